@@ -18,16 +18,9 @@ const layers = [
   ["plugin", "commands"],
 ];
 
-const folders = (names) =>
-  `^provider/src/(${names.map((name) => (name.endsWith(")") ? name : `${name}/`)).join("|")})`;
+const folders = (names) => `^provider/src/(${names.map((name) => (name.endsWith(")") ? name : `${name}/`)).join("|")})`;
 
-const forbid = (name, comment, from, to) => ({
-  name,
-  comment,
-  severity: "error",
-  from,
-  to,
-});
+const forbid = (name, comment, from, to) => ({ name, comment, severity: "error", from, to });
 
 export default {
   forbidden: [
@@ -45,10 +38,7 @@ export default {
       "program-loads-no-provider",
       "A program loads the classes, which must not load zod, ssh2 or the handlers.",
       { path: "^provider/src/index\\.ts$" },
-      {
-        path: `node_modules/(zod|ssh2|saxes)/|${folders(["ssh", "cluster", "lifecycle"])}`,
-        reachable: true,
-      },
+      { path: `node_modules/(zod|ssh2|saxes)/|${folders(["ssh", "cluster", "lifecycle"])}`, reachable: true },
     ),
     forbid(
       "ssh2-only-in-ssh",

@@ -8,10 +8,7 @@ export default tseslint.config(
   js.configs.recommended,
   tseslint.configs.recommended,
   prettier,
-  {
-    files: ["**/*.mjs"],
-    languageOptions: { globals: { process: "readonly", console: "readonly" } },
-  },
+  { files: ["**/*.mjs"], languageOptions: { globals: { process: "readonly", console: "readonly" } } },
   {
     files: ["provider/src/**/*.ts"],
     // These files hold the only module state: caches of pure functions, and the declarations in a program's own process.
@@ -27,23 +24,14 @@ export default tseslint.config(
     // Two rules that need types. One program for all files takes two thirds of the time that `projectService` does, which makes one
     // for each tsconfig.json.
     files: ["**/*.ts"],
-    languageOptions: {
-      parserOptions: {
-        project: "./tsconfig.json",
-        tsconfigRootDir: import.meta.dirname,
-      },
-    },
+    languageOptions: { parserOptions: { project: "./tsconfig.json", tsconfigRootDir: import.meta.dirname } },
     rules: {
       "@typescript-eslint/no-floating-promises": [
         "error",
         {
           // The runner waits for what it is told of.
           allowForKnownSafeCalls: [
-            {
-              from: "package",
-              package: "node:test",
-              name: ["test", "describe", "it", "suite"],
-            },
+            { from: "package", package: "node:test", name: ["test", "describe", "it", "suite"] },
           ],
         },
       ],

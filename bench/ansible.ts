@@ -1,11 +1,5 @@
 /** The same job by Ansible's modules for Pacemaker, those of the collection community.general. */
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inNamespace, type Lab } from "../lab";
@@ -52,10 +46,7 @@ export async function ansible(
   cleanUp.push(() => rmSync(folder, { recursive: true, force: true }));
   const host = ({ name, address }: Lab["nodes"][number]) =>
     `${name} ansible_host=${address} ansible_user=${lab.user} ansible_ssh_private_key_file=${lab.privateKeyPath} ansible_python_interpreter=/usr/bin/python3`;
-  writeFileSync(
-    join(folder, "hosts"),
-    `[nodes]\n${lab.nodes.map(host).join("\n")}\n[first]\n${lab.nodes[0]!.name}\n`,
-  );
+  writeFileSync(join(folder, "hosts"), `[nodes]\n${lab.nodes.map(host).join("\n")}\n[first]\n${lab.nodes[0]!.name}\n`);
   writeFileSync(join(folder, "smtp.yml"), playbook(lab));
   writeFileSync(
     join(folder, "ansible.cfg"),
@@ -74,18 +65,13 @@ export async function ansible(
         { timeoutMs: 300_000 },
       );
       rmSync(join(folder, ".ansible", "cp"), { recursive: true, force: true });
-      if (code !== 0)
-        throw new Error(
-          `ansible-playbook ended with ${code}: ${stdout}${stderr}`,
-        );
+      if (code !== 0) throw new Error(`ansible-playbook ended with ${code}: ${stdout}${stderr}`);
     },
   };
 }
 
 /** Ansible in a folder of the cache; undefined where it cannot be had. */
-async function install(
-  say: (line: string) => void,
-): Promise<string | undefined> {
+async function install(say: (line: string) => void): Promise<string | undefined> {
   const home = join(cacheRoot(), "bench", wanted.replace(/=+/, "-"));
   const bin = join(home, "bin");
   const done = join(home, "done");
@@ -98,9 +84,7 @@ async function install(
     ]) {
       const { code, stderr } = await capture(argv, { timeoutMs: 900_000 });
       if (code !== 0) {
-        say(
-          `no Ansible: ${argv.join(" ")} ended with ${code}: ${stderr.trim()}`,
-        );
+        say(`no Ansible: ${argv.join(" ")} ended with ${code}: ${stderr.trim()}`);
         return undefined;
       }
     }

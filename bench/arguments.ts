@@ -88,8 +88,7 @@ export function parseArguments(words: readonly string[]): BenchOptions {
   if (!suite) throw new Error(`"${values.suite}" is no suite.`);
   const only = values.only.flatMap((names) => names.split(","));
   for (const name of only)
-    if (!(parts as readonly string[]).includes(name))
-      throw new Error(`"${name}" is none of ${parts.join(", ")}.`);
+    if (!(parts as readonly string[]).includes(name)) throw new Error(`"${name}" is none of ${parts.join(", ")}.`);
   return {
     help: values.help,
     report: values.report,

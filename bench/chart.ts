@@ -32,12 +32,7 @@ export function chart(panels: readonly Panel[], footer: string): string {
       parts.push(
         text(left - 10, y + 13, bar.label, bar.ours ? "label ours" : "label"),
         `<rect x="${left}" y="${y}" width="${length.toFixed(1)}" height="18" rx="2" class="${bar.ours ? "bar ours" : "bar"}"/>`,
-        text(
-          left + length + 6,
-          y + 13,
-          `${bar.value.toFixed(1)} ${unit}`,
-          "value",
-        ),
+        text(left + length + 6, y + 13, `${bar.value.toFixed(1)} ${unit}`, "value"),
       );
     }
     top += head + bars.length * line + 14;
@@ -69,9 +64,6 @@ function wrapped(words: string): string[] {
 }
 
 function text(x: number, y: number, words: string, style: string): string {
-  const escaped = words
-    .replace(/&/g, "&amp;")
-    .replace(/</g, "&lt;")
-    .replace(/>/g, "&gt;");
+  const escaped = words.replace(/&/g, "&amp;").replace(/</g, "&lt;").replace(/>/g, "&gt;");
   return `<text x="${x.toFixed(1)}" y="${y}" class="${style}">${escaped}</text>`;
 }

@@ -1,15 +1,6 @@
 /** Many clusters in one program: labs of a single node each, all brought up before the clock runs. */
 import { readFileSync } from "node:fs";
-import {
-  labDown,
-  labReset,
-  labUp,
-  ownNamespace,
-  relayTo,
-  type Lab,
-  type Relay,
-  type Suite,
-} from "../lab";
+import { labDown, labReset, labUp, ownNamespace, relayTo, type Lab, type Relay, type Suite } from "../lab";
 import { inTurns, type Figures } from "./measure";
 import { watchingProcessors } from "./processors";
 import { BenchProject } from "./project";
@@ -56,37 +47,23 @@ export async function measureClusters(
     }
     // The CLI runs where the relays listen: on the machine's own loopback.
     const outside = { ...reached[0]!.lab, namespace: ownNamespace };
-    const one = await BenchProject.make(
-      outside,
-      program(reached.slice(0, 1)),
-      cleanUp,
-    );
+    const one = await BenchProject.make(outside, program(reached.slice(0, 1)), cleanUp);
     const all = await BenchProject.make(outside, program(reached), cleanUp);
     const way = (name: string, project: BenchProject) => ({
       name,
       async run() {
         await Promise.all(reached.map(({ lab }) => labReset(lab)));
-        const { result, usedBetween } = await watchingProcessors(() =>
-          project.run("up"),
-        );
+        const { result, usedBetween } = await watchingProcessors(() => project.run("up"));
         project.forget();
         const { began, span } = result.notes;
         return {
           [name]: span,
           // Where it is near 1, the machine that runs the clusters too is the limit.
-          [`${name}: share of the processors`]: usedBetween(
-            began,
-            began + span * 1000,
-          ),
+          [`${name}: share of the processors`]: usedBetween(began, began + span * 1000),
         };
       },
     });
-    return await inTurns(
-      [way("1 cluster", one), way(`${count} clusters at once`, all)],
-      rounds,
-      figures,
-      say,
-    );
+    return await inTurns([way("1 cluster", one), way(`${count} clusters at once`, all)], rounds, figures, say);
   } finally {
     for (const { relay } of reached) relay.close();
     for (const name of names) await labDown(name);

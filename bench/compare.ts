@@ -5,10 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { labDown, labReset, labUp, type Lab } from "../lab";
 import { REPO } from "../scripts/cli/places";
-import {
-  copyModules,
-  linkDependencies,
-} from "../tests/cluster/harness/modules";
+import { copyModules, linkDependencies } from "../tests/cluster/harness/modules";
 import { smtpStack } from "../tests/cluster/harness/stack";
 import { Figures, inTurns, shown, type Way } from "./measure";
 import { BenchProject } from "./project";
@@ -24,31 +21,19 @@ const jobs = [
 /** Builds a commit in `folder`, with the dependencies of the working tree. */
 function build(commit: string, folder: string): void {
   mkdirSync(folder);
-  const archive = execFileSync("git", ["archive", "--end-of-options", commit], {
-    cwd: REPO,
-    maxBuffer: Infinity,
-  });
+  const archive = execFileSync("git", ["archive", "--end-of-options", commit], { cwd: REPO, maxBuffer: Infinity });
   execFileSync("tar", ["-x", "-C", folder], { input: archive });
   linkDependencies(folder);
-  execFileSync(process.execPath, ["scripts/build.mjs"], {
-    cwd: folder,
-    stdio: "inherit",
-  });
+  execFileSync(process.execPath, ["scripts/build.mjs"], { cwd: folder, stdio: "inherit" });
 }
 
 /** Returns one way for each job and version. The versions of a job follow each other. */
-async function waysOf(
-  lab: Lab,
-  modulesByVersion: Record<string, string>,
-  cleanUp: (() => void)[],
-): Promise<Way[]> {
+async function waysOf(lab: Lab, modulesByVersion: Record<string, string>, cleanUp: (() => void)[]): Promise<Way[]> {
   const ways: Way[] = [];
   for (const job of jobs)
     for (const [version, modules] of Object.entries(modulesByVersion)) {
       const name = `${job.name}, ${version}`;
-      const project = await BenchProject.make(
-        ...([lab, job.text, cleanUp, {}, modules] as const),
-      );
+      const project = await BenchProject.make(...([lab, job.text, cleanUp, {}, modules] as const));
       const run = async (): Promise<Record<string, number>> => {
         await labReset(lab);
         project.forget();
@@ -68,14 +53,10 @@ async function main(): Promise<number> {
   }
   const root = mkdtempSync(join(tmpdir(), "pacemaker-compare-"));
   const cleanUp = [(): void => rmSync(root, { recursive: true, force: true })];
-  const install = (checkout: string): string =>
-    dirname(copyModules(mkdtempSync(join(root, "modules-")), checkout));
+  const install = (checkout: string): string => dirname(copyModules(mkdtempSync(join(root, "modules-")), checkout));
   try {
     build(commit, join(root, "checkout"));
-    const versions = {
-      before: install(join(root, "checkout")),
-      now: install(REPO),
-    };
+    const versions = { before: install(join(root, "checkout")), now: install(REPO) };
     const options = { suite: "bookworm", name: labName } as const;
     const lab = await labUp(options, console.error);
     const figures = new Figures();

@@ -21,13 +21,7 @@ interface Setup {
   readonly kinds: readonly DrillKind[];
 }
 
-const kinds: readonly DrillKind[] = [
-  "standby",
-  "stop-node",
-  "kill",
-  "hang",
-  "cut",
-];
+const kinds: readonly DrillKind[] = ["standby", "stop-node", "kill", "hang", "cut"];
 
 /** One `pulumi up` leads from each to the next. Those without a check come first, so that nothing of a check can affect them. */
 const setups: readonly Setup[] = [
@@ -67,10 +61,7 @@ interface OutageRun {
 /** Measures every kind of fault on every setup. Returns what could not be measured, and why. */
 export async function measureOutages(run: OutageRun): Promise<string[]> {
   const { lab, rounds, figures, say } = run;
-  const stack = new LabStack(
-    lab,
-    await BenchProject.make(lab, "", run.cleanUp),
-  );
+  const stack = new LabStack(lab, await BenchProject.make(lab, "", run.cleanUp));
   const failures: string[] = [];
   for (const setup of setups) {
     const ways = setup.kinds.map((kind) => outageWay(run, stack, setup, kind));
@@ -83,10 +74,7 @@ export async function measureOutages(run: OutageRun): Promise<string[]> {
 }
 
 /** The planned failover in cold standby, with short timeouts for the start and the stop. */
-export async function shortTimeoutsWay(
-  lab: Lab,
-  cleanUp: (() => void)[],
-): Promise<Way> {
+export async function shortTimeoutsWay(lab: Lab, cleanUp: (() => void)[]): Promise<Way> {
   const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
   const inputs = { timeouts: { start: "5s", stop: "5s" } };
   return {
@@ -109,10 +97,7 @@ class LabStack {
     private readonly project: BenchProject,
   ) {}
 
-  async with<Result>(
-    inputs: object,
-    work: () => Promise<Result>,
-  ): Promise<Result> {
+  async with<Result>(inputs: object, work: () => Promise<Result>): Promise<Result> {
     const wanted = `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
     const before = this.program;
     this.program = undefined;
@@ -135,28 +120,17 @@ class LabStack {
   }
 }
 
-function outageWay(
-  { lab, figures, picture }: OutageRun,
-  labStack: LabStack,
-  setup: Setup,
-  kind: DrillKind,
-): Way {
+function outageWay({ lab, figures, picture }: OutageRun, labStack: LabStack, setup: Setup, kind: DrillKind): Way {
   const { stack, standby, healthCheck } = setup;
   const isDrawn = stack === "cold" && kind === "standby";
-  const options = [
-    ...["--seconds", String(secondsFor(setup, kind))],
-    ...(isDrawn ? ["--svg", picture] : []),
-  ];
+  const options = [...["--seconds", String(secondsFor(setup, kind))], ...(isDrawn ? ["--svg", picture] : [])];
   const drawn: { outageMs: number; svg: string }[] = [];
   return {
     name: `${stack}, ${kind}`,
     async run() {
       // A hang that nothing notices has no median, so it is watched once.
-      if (kind === "hang" && figures.values.has(noFailoverFigure(stack)))
-        return {};
-      const report = await labStack.with({ standby, healthCheck }, () =>
-        drill(lab, kind, options),
-      );
+      if (kind === "hang" && figures.values.has(noFailoverFigure(stack))) return {};
+      const report = await labStack.with({ standby, healthCheck }, () => drill(lab, kind, options));
       if (isDrawn) {
         const svg = readFileSync(picture, "utf8");
         drawn.push({ outageMs: report.outageMs, svg });
@@ -176,32 +150,19 @@ function secondsFor({ healthCheck }: Setup, kind: DrillKind): number {
   return 90;
 }
 
-function figuresOf(
-  stack: Stack,
-  kind: DrillKind,
-  report: Report,
-): Record<string, number> {
+function figuresOf(stack: Stack, kind: DrillKind, report: Report): Record<string, number> {
   const { outageMs, outageBeganMs = 0, phases, bounds } = report;
-  if (report.noFailoverWithinMs !== undefined)
-    return { [noFailoverFigure(stack)]: report.noFailoverWithinMs / 1000 };
+  if (report.noFailoverWithinMs !== undefined) return { [noFailoverFigure(stack)]: report.noFailoverWithinMs / 1000 };
   const found = { [outageFigure(stack, kind)]: outageMs / 1000 };
   if (kind === "kill" && phases.detect !== undefined)
-    found[recoveryFigure(stack)] =
-      (outageBeganMs + outageMs - phases.detect) / 1000;
+    found[recoveryFigure(stack)] = (outageBeganMs + outageMs - phases.detect) / 1000;
   if (kind === "cut" && bounds.tokenMs !== undefined)
     found[tokenFigure] = (bounds.tokenMs + (bounds.consensusMs ?? 0)) / 1000;
   return found;
 }
 
-async function drill(
-  lab: Lab,
-  kind: DrillKind,
-  options: readonly string[],
-): Promise<Report> {
-  const { stdout, stderr } = await ours(lab, [
-    ...["drill", "--json", "--kind", kind],
-    ...options,
-  ]);
+async function drill(lab: Lab, kind: DrillKind, options: readonly string[]): Promise<Report> {
+  const { stdout, stderr } = await ours(lab, [...["drill", "--json", "--kind", kind], ...options]);
   // The exit code is 1 also after a report that says "no failover".
   if (stdout === "") throw new Error(`the drill "${kind}" failed: ${stderr}`);
   return JSON.parse(stdout) as Report;

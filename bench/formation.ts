@@ -27,10 +27,7 @@ const fencing = new pacemaker.ClusterProperties("no-fencing", {
 new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask }, { dependsOn: fencing });
 `;
 
-async function onNewMachines<Result>(
-  suite: Suite,
-  work: (lab: Lab) => Promise<Result>,
-): Promise<Result> {
+async function onNewMachines<Result>(suite: Suite, work: (lab: Lab) => Promise<Result>): Promise<Result> {
   await labDown(labName);
   const lab = await labUp({ suite, name: labName, stage: "installed" });
   try {
@@ -43,25 +40,15 @@ async function onNewMachines<Result>(
 /** `pcs cluster destroy` would wait for the election in a default cluster that has just started. That is not measured. */
 async function waitForDefaultClusters(lab: Lab): Promise<void> {
   for (const { name } of lab.nodes)
-    await sshUntil(lab, name, "sleep 1; crm_mon -1 || true", (text) =>
-      text.includes("partition with quorum"),
-    );
+    await sshUntil(lab, name, "sleep 1; crm_mon -1 || true", (text) => text.includes("partition with quorum"));
 }
 
 async function formByHand(lab: Lab): Promise<void> {
   const first = lab.nodes[0]!.name;
   const password = randomBytes(12).toString("hex");
-  for (const { name } of lab.nodes)
-    await ssh(
-      lab,
-      name,
-      "pcs cluster destroy && chpasswd",
-      `hacluster:${password}\n`,
-    );
+  for (const { name } of lab.nodes) await ssh(lab, name, "pcs cluster destroy && chpasswd", `hacluster:${password}\n`);
   // The addresses are needed because each machine's own name is 127.0.1.1.
-  const nodes = lab.nodes
-    .map(({ name, address }) => `${name} addr=${address}`)
-    .join(" ");
+  const nodes = lab.nodes.map(({ name, address }) => `${name} addr=${address}`).join(" ");
   await ssh(lab, first, `pcs host auth ${nodes} -u hacluster`, `${password}\n`);
   await ssh(lab, first, `pcs cluster setup mail ${nodes} --enable`);
   await ssh(lab, first, "pcs cluster start --all --wait");
@@ -87,33 +74,22 @@ async function cutPower(lab: Lab): Promise<number> {
 export function formationWays(suite: Suite, cleanUp: (() => void)[]): Way[] {
   const projectOf = (lab: Lab, inputs: string): Promise<BenchProject> =>
     BenchProject.make(lab, program(inputs), cleanUp, {}, snapshotModules());
-  const toGreeting = async (
-    lab: Lab,
-    name: string,
-    work: () => Promise<unknown>,
-  ): Promise<Record<string, number>> => {
+  const toGreeting = async (lab: Lab, name: string, work: () => Promise<unknown>): Promise<Record<string, number>> => {
     await waitForDefaultClusters(lab);
     const seconds = await timed(lab, name, async () => void (await work()));
     return { [name]: seconds[name]! };
   };
-  const way = (
-    name: string,
-    run: (lab: Lab) => Promise<Record<string, number>>,
-  ): Way => ({
+  const way = (name: string, run: (lab: Lab) => Promise<Record<string, number>>): Way => ({
     name,
     run: () => onNewMachines(suite, run),
   });
   return [
     way(names.ours, async (lab) => {
       const project = await projectOf(lab, "");
-      const seconds = await toGreeting(lab, names.ours, () =>
-        project.run("up"),
-      );
+      const seconds = await toGreeting(lab, names.ours, () => project.run("up"));
       return { ...seconds, [names.defaultToken]: await cutPower(lab) };
     }),
-    way(names.byHand, (lab) =>
-      toGreeting(lab, names.byHand, () => formByHand(lab)),
-    ),
+    way(names.byHand, (lab) => toGreeting(lab, names.byHand, () => formByHand(lab))),
     way(names.shortToken, async (lab) => {
       await (await projectOf(lab, "totem: { token: 1000 }")).run("up");
       return { [names.shortToken]: await cutPower(lab) };

@@ -15,11 +15,7 @@ export interface Goal extends Derived {
 }
 
 /** @param above a figure, or a figure and those to subtract from it */
-const ratio = (
-  what: string,
-  above: string | string[],
-  below: string,
-): Derived => ({
+const ratio = (what: string, above: string | string[], below: string): Derived => ({
   what,
   measured: (figures) => figures.ratio([above].flat(), [below]),
 });
@@ -32,10 +28,7 @@ const highest = (what: string, name: string): Derived => ({
   },
 });
 
-const median = (what: string, name: string): Derived => ({
-  what,
-  measured: (figures) => figures.median(name),
-});
+const median = (what: string, name: string): Derived => ({ what, measured: (figures) => figures.median(name) });
 
 /** How much longer the outage of a killed Postfix is than that of a planned failover of the same stack. */
 const killOverPlanned = (standby: "cold" | "hot"): Derived => ({
@@ -60,51 +53,19 @@ export const ratios = {
     "ours, first handler to 220",
     "raw patch",
   ),
-  byHand: ratio(
-    "`pulumi up` over by hand, both to the first greeting",
-    "ours, to 220",
-    "by hand",
-  ),
-  byHandToEnd: ratio(
-    "`pulumi up` over by hand, both to their ends",
-    "ours, whole up",
-    "by hand, to its end",
-  ),
-  script: ratio(
-    "`pulumi up` over the script, both to the first greeting",
-    "ours, to 220",
-    "script",
-  ),
-  ansible: ratio(
-    "`pulumi up` over Ansible, both to the first greeting",
-    "ours, to 220",
-    "Ansible",
-  ),
-  ansibleToEnd: ratio(
-    "`pulumi up` over Ansible, both to their ends",
-    "ours, whole up",
-    "Ansible, to its end",
-  ),
-  manyRawPatch: ratio(
-    "100 addresses: the provider's part over one raw CIB patch",
-    "100: ours",
-    "100: raw patch",
-  ),
-  manyPcs: ratio(
-    "100 addresses: the provider's part over `pcs -f`",
-    "100: ours",
-    "100: pcs -f",
-  ),
+  byHand: ratio("`pulumi up` over by hand, both to the first greeting", "ours, to 220", "by hand"),
+  byHandToEnd: ratio("`pulumi up` over by hand, both to their ends", "ours, whole up", "by hand, to its end"),
+  script: ratio("`pulumi up` over the script, both to the first greeting", "ours, to 220", "script"),
+  ansible: ratio("`pulumi up` over Ansible, both to the first greeting", "ours, to 220", "Ansible"),
+  ansibleToEnd: ratio("`pulumi up` over Ansible, both to their ends", "ours, whole up", "Ansible, to its end"),
+  manyRawPatch: ratio("100 addresses: the provider's part over one raw CIB patch", "100: ours", "100: raw patch"),
+  manyPcs: ratio("100 addresses: the provider's part over `pcs -f`", "100: ours", "100: pcs -f"),
   noChange: ratio(
     "the provider's part of an `up` without changes, 300 addresses over 3",
     "300: our part of a no-op up",
     "3: our part of a no-op up",
   ),
-  clusters: ratio(
-    "10 clusters at once over 1",
-    "10 clusters at once",
-    "1 cluster",
-  ),
+  clusters: ratio("10 clusters at once over 1", "10 clusters at once", "1 cluster"),
   preview: ratio(
     "preview of 300 new addresses over one that contacts no cluster",
     "preview of 300",
@@ -126,20 +87,8 @@ export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
 );
 
 export const goals: readonly Goal[] = [
-  {
-    ...median(
-      "planned failover in hot standby, seconds",
-      outageFigure("hot", "standby"),
-    ),
-    atMost: 0.5,
-  },
-  {
-    ...median(
-      "killed Postfix in hot standby, seconds from its detection",
-      recoveryFigure("hot"),
-    ),
-    atMost: 1,
-  },
+  { ...median("planned failover in hot standby, seconds", outageFigure("hot", "standby")), atMost: 0.5 },
+  { ...median("killed Postfix in hot standby, seconds from its detection", recoveryFigure("hot")), atMost: 1 },
   { ...killOverPlanned("cold"), atMost: 2.5 },
   { ...killOverPlanned("hot"), atMost: 2.5 },
   {
@@ -150,10 +99,7 @@ export const goals: readonly Goal[] = [
     atMost: 35,
   },
   {
-    ...median(
-      "hung Postfix in hot standby with `healthCheck`, seconds",
-      outageFigure("hot with healthCheck", "hang"),
-    ),
+    ...median("hung Postfix in hot standby with `healthCheck`, seconds", outageFigure("hot with healthCheck", "hang")),
     atMost: 20,
   },
   {
@@ -168,47 +114,23 @@ export const goals: readonly Goal[] = [
   { ...ratios.manyRawPatch, atMost: 2 },
   { ...ratios.noChange, atMost: 1.5 },
   {
-    ...highest(
-      "remote commands of an `up` without changes, 300 addresses",
-      "300: remote commands of a no-op up",
-    ),
+    ...highest("remote commands of an `up` without changes, 300 addresses", "300: remote commands of a no-op up"),
     atMost: 6,
   },
   // Two for each node that runs some of them: its name, and what is there.
-  {
-    ...highest(
-      "remote commands of a refresh, 300 addresses",
-      "300: remote commands of a refresh",
-    ),
-    atMost: 12,
-  },
+  { ...highest("remote commands of a refresh, 300 addresses", "300: remote commands of a refresh"), atMost: 12 },
   { ...ratios.preview, atMost: 1.2 },
-  {
-    ...highest(
-      "remote commands of a preview of 300 new addresses",
-      "preview of 300: remote commands",
-    ),
-    atMost: 4,
-  },
+  { ...highest("remote commands of a preview of 300 new addresses", "preview of 300: remote commands"), atMost: 4 },
   { ...ratios.previewChanges, atMost: 1.2 },
   {
-    ...highest(
-      "remote commands of a preview of 300 changed addresses",
-      "preview of 300 changes: remote commands",
-    ),
+    ...highest("remote commands of a preview of 300 changed addresses", "preview of 300 changes: remote commands"),
     atMost: 4,
   },
   {
-    ...highest(
-      "seconds for which Postfix runs on a node without its address",
-      "ours, seconds out of place",
-    ),
+    ...highest("seconds for which Postfix runs on a node without its address", "ours, seconds out of place"),
     atMost: 0,
   },
-  {
-    ...highest("changes of concurrent writers that were lost", "lost changes"),
-    atMost: 0,
-  },
+  { ...highest("changes of concurrent writers that were lost", "lost changes"), atMost: 0 },
   ...sizeRatios.map((growth) => ({ ...growth, atMost: 15 })),
 ];
 

@@ -12,19 +12,10 @@ export interface Machine {
   node: string;
 }
 
-export function thisMachine(
-  suite: string | undefined,
-  versions: Record<string, string>,
-): Machine {
+export function thisMachine(suite: string | undefined, versions: Record<string, string>): Machine {
   const all = cpus();
   const processor = all[0]?.model.trim();
-  return {
-    suite,
-    versions,
-    cpus: all.length,
-    processor,
-    node: process.version,
-  };
+  return { suite, versions, cpus: all.length, processor, node: process.version };
 }
 
 export function describeMachine(machine: Machine): string {

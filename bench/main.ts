@@ -1,21 +1,8 @@
 /** The measurements, side by side in one go: npm run bench. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import {
-  labDown,
-  labDownAtOnce,
-  labNames,
-  labObstacles,
-  labUp,
-  obstaclesMessage,
-  type Lab,
-} from "../lab";
-import {
-  parseArguments,
-  usage,
-  type BenchOptions,
-  type Part,
-} from "./arguments";
+import { labDown, labDownAtOnce, labNames, labObstacles, labUp, obstaclesMessage, type Lab } from "../lab";
+import { parseArguments, usage, type BenchOptions, type Part } from "./arguments";
 import { endRunning } from "../tests/cluster/harness/pulumi";
 import { measureClusters } from "./clusters";
 import { measureOutages, shortTimeoutsWay } from "./failover";
@@ -49,10 +36,7 @@ interface Bench {
 }
 
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
-const work: Record<
-  Exclude<Part, "clusters" | "formation" | "size">,
-  (bench: Bench) => Promise<string[]>
-> = {
+const work: Record<Exclude<Part, "clusters" | "formation" | "size">, (bench: Bench) => Promise<string[]>> = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
     inTurns(await smtpWays(lab, cleanUp, say), options.rounds, figures, say),
   placement: async ({ options, lab, figures, cleanUp }) =>
@@ -60,17 +44,9 @@ const work: Record<
   scale: async ({ options, lab, figures, cleanUp }) => {
     const { sizes, rounds } = options;
     const compared = sizes.filter((size) => size <= mostCompared);
-    const failures = await inTurns(
-      await scaleWays(lab, compared, cleanUp),
-      ...([rounds, figures, say] as const),
-    );
+    const failures = await inTurns(await scaleWays(lab, compared, cleanUp), ...([rounds, figures, say] as const));
     for (const size of sizes.filter((one) => one > mostCompared))
-      failures.push(
-        ...(await inTurns(
-          [await standingWay(lab, size, cleanUp)],
-          ...([rounds, figures, say] as const),
-        )),
-      );
+      failures.push(...(await inTurns([await standingWay(lab, size, cleanUp)], ...([rounds, figures, say] as const))));
     return failures;
   },
   preview: async ({ options: { sizes, rounds }, lab, figures, cleanUp }) => {
@@ -82,28 +58,14 @@ const work: Record<
     return inTurns(ways, options.rounds, figures, say);
   },
   failover: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(
-      [await shortTimeoutsWay(lab, cleanUp)],
-      options.rounds,
-      figures,
-      say,
-    ),
+    inTurns([await shortTimeoutsWay(lab, cleanUp)], options.rounds, figures, say),
   drill: ({ options, ...bench }) =>
-    measureOutages({
-      ...bench,
-      rounds: options.drillRounds,
-      picture: join(options.out, "failover.svg"),
-      say,
-    }),
-  writers: ({ options, lab, figures }) =>
-    measureWriters(lab, options.writerRounds, figures, say),
+    measureOutages({ ...bench, rounds: options.drillRounds, picture: join(options.out, "failover.svg"), say }),
+  writers: ({ options, lab, figures }) => measureWriters(lab, options.writerRounds, figures, say),
 };
 
 /** Writes after each part what is known by then: a run that is ended early has not been for nothing. */
-async function measure(
-  options: BenchOptions,
-  cleanUp: (() => void)[],
-): Promise<void> {
+async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<void> {
   const { suite, rounds, clusters } = options;
   mkdirSync(options.out, { recursive: true });
   const figures = readResults(options.out);
@@ -117,13 +79,7 @@ async function measure(
     figures.begin(name);
     const before = load();
     const write = (failures: string[]): Promise<void> => {
-      figures.end({
-        date: new Date().toISOString(),
-        rounds: times,
-        load: [before, load()],
-        machine,
-        failures,
-      });
+      figures.end({ date: new Date().toISOString(), rounds: times, load: [before, load()], machine, failures });
       return publish(options.out, figures);
     };
     const save = (): Promise<void> => write(["the run was ended early"]);
@@ -133,8 +89,7 @@ async function measure(
     });
     await write(failures);
   };
-  if (options.only.includes("size"))
-    await part("size", () => inTurns(sizeWays(), rounds, figures, say));
+  if (options.only.includes("size")) await part("size", () => inTurns(sizeWays(), rounds, figures, say));
   if (!needsLab(options)) return print(figures);
   const name = `bench-${suite}`;
   // Where only clusters are measured, it tells the versions.
@@ -143,25 +98,15 @@ async function measure(
     machine = thisMachine(suite, lab.versions);
     for (const wanted of options.only)
       if (wanted !== "clusters" && wanted !== "formation" && wanted !== "size")
-        await part(
-          wanted,
-          (save) => work[wanted]({ options, lab, figures, cleanUp, save }),
-          roundsOf(wanted, options),
-        );
+        await part(wanted, (save) => work[wanted]({ options, lab, figures, cleanUp, save }), roundsOf(wanted, options));
   } finally {
     if (!options.keep) await labDown(name);
   }
   // With the other lab down: ten nodes are as many as a small machine takes.
   if (options.only.includes("clusters"))
-    await part("clusters", () =>
-      measureClusters(
-        ...([suite, clusters, rounds, figures, cleanUp, say] as const),
-      ),
-    );
+    await part("clusters", () => measureClusters(...([suite, clusters, rounds, figures, cleanUp, say] as const)));
   if (options.only.includes("formation"))
-    await part("formation", () =>
-      inTurns(formationWays(suite, cleanUp), rounds, figures, say),
-    );
+    await part("formation", () => inTurns(formationWays(suite, cleanUp), rounds, figures, say));
   print(figures);
 }
 
@@ -186,19 +131,14 @@ function print(figures: Figures): void {
 }
 
 /** Ctrl-C and the like leave nothing behind: the labs that this run brings up are the only ones with these names. */
-function takeDownOnSignals(
-  options: BenchOptions,
-  cleanUp: readonly (() => void)[],
-): void {
+function takeDownOnSignals(options: BenchOptions, cleanUp: readonly (() => void)[]): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     // The harness would end the process at once.
     process.removeAllListeners(signal);
     process.once(signal, () => {
       endRunning();
       say(`${signal}: taking down what is up`);
-      const ours = labNames().filter((name) =>
-        /^bench-(bookworm|trixie|machines|c\d+)$/.test(name),
-      );
+      const ours = labNames().filter((name) => /^bench-(bookworm|trixie|machines|c\d+)$/.test(name));
       for (const name of options.keep ? [] : ours) labDownAtOnce(name, signal);
       for (const clean of cleanUp) clean();
       process.exit(130);
@@ -214,8 +154,7 @@ async function main(): Promise<number> {
   }
   if (options.report) {
     const figures = readResults(options.out);
-    if (figures.parts.size === 0)
-      throw new Error(`${options.out} has no results to report.`);
+    if (figures.parts.size === 0) throw new Error(`${options.out} has no results to report.`);
     await publish(options.out, figures);
     print(figures);
     return 0;

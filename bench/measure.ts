@@ -50,10 +50,7 @@ export class Figures {
   }
 
   /** The median of the rounds' own ratios: what is slow in a round is slow for both. */
-  ratio(
-    above: readonly string[],
-    below: readonly string[],
-  ): number | undefined {
+  ratio(above: readonly string[], below: readonly string[]): number | undefined {
     const [over, under] = [this.differences(above), this.differences(below)];
     const pairs = over.flatMap((value, round) => {
       const other = under[round];
@@ -84,9 +81,7 @@ export class Figures {
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = Math.floor(sorted.length / 2);
-  return sorted.length % 2 === 1
-    ? sorted[middle]!
-    : (sorted[middle - 1]! + sorted[middle]!) / 2;
+  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
 /** One thing that is measured: what it returns are seconds, or whatever unit its names say. */
@@ -115,9 +110,7 @@ export async function inTurns(
         for (const [what, value] of measured) figures.add(what, value);
         say(
           `round ${round} of ${rounds}, load ${load()}: ` +
-            measured
-              .map(([what, value]) => `${what} ${shown(value)}`)
-              .join(", "),
+            measured.map(([what, value]) => `${what} ${shown(value)}`).join(", "),
         );
       } catch (error) {
         failed.set(name, (error as Error).message);

@@ -7,12 +7,7 @@ import { formationFigures } from "./formationFigures";
 import { goals, ratios, sizeRatios, type Derived } from "./goals";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
-import {
-  columns,
-  outageRows,
-  shortTimeoutsFigure,
-  tokenFigure,
-} from "./outages";
+import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
@@ -25,22 +20,15 @@ type Row = readonly [label: string, ...figures: (string | undefined)[]];
 const missing = "-";
 const notMeasured = "Not measured.";
 
-const releases: Readonly<Record<Suite, string>> = {
-  bookworm: "Debian 12",
-  trixie: "Debian 13",
-};
+const releases: Readonly<Record<Suite, string>> = { bookworm: "Debian 12", trixie: "Debian 13" };
 
 /** The page with all its tables written from the figures. */
-export async function fillPage(
-  page: string,
-  figures: FiguresBySuite,
-): Promise<string> {
+export async function fillPage(page: string, figures: FiguresBySuite): Promise<string> {
   let text = page;
   for (const [name, content] of Object.entries(tablesOf(figures))) {
     const [begin, end] = [`<!-- ${name}: begin -->`, `<!-- ${name}: end -->`];
     const [from, to] = [text.indexOf(begin), text.indexOf(end)];
-    if (from < 0 || to < from)
-      throw new Error(`${pageFile} needs ${begin} and, after it, ${end}.`);
+    if (from < 0 || to < from) throw new Error(`${pageFile} needs ${begin} and, after it, ${end}.`);
     text = `${text.slice(0, from)}${begin}\n\n${content}\n\n${text.slice(to)}`;
   }
   const options = await resolveConfig(pageFile);
@@ -92,19 +80,14 @@ function shortTimeoutsTable(all: FiguresBySuite): string {
 }
 
 function smtpTables(figures: Figures): string {
-  const { rawPatch, byHand, byHandToEnd, script, ansible, ansibleToEnd } =
-    ratios;
+  const { rawPatch, byHand, byHandToEnd, script, ansible, ansibleToEnd } = ratios;
   return [
     mediansTable(
       figures,
       ["seconds", "to the first greeting", "to its end"],
       [
         ["`pulumi up --skip-preview`", "ours, to 220", "ours, whole up"],
-        [
-          "the provider's part of it",
-          "ours, first handler to 220",
-          "ours, the handlers",
-        ],
+        ["the provider's part of it", "ours, first handler to 220", "ours, the handlers"],
         ["`pulumi destroy --skip-preview`", undefined, "ours, whole destroy"],
         ["`pulumi up` of an empty program", undefined, "an empty up"],
         ["by hand, one command at a time", "by hand", "by hand, to its end"],
@@ -113,14 +96,7 @@ function smtpTables(figures: Figures): string {
         ["one raw CIB patch", "raw patch", undefined],
       ],
     ),
-    ratiosTable(figures, [
-      rawPatch,
-      byHand,
-      byHandToEnd,
-      script,
-      ansible,
-      ansibleToEnd,
-    ]),
+    ratiosTable(figures, [rawPatch, byHand, byHandToEnd, script, ansible, ansibleToEnd]),
   ].join("\n\n");
 }
 
@@ -137,10 +113,7 @@ function formationTables(all: FiguresBySuite): string {
       row("to the first greeting, by hand with pcs", byHand),
       [
         "ratio of these two, median of the rounds",
-        ...suites.map(
-          (suite) =>
-            ratios.formation.measured(all[suite])?.toFixed(2) ?? missing,
-        ),
+        ...suites.map((suite) => ratios.formation.measured(all[suite])?.toFixed(2) ?? missing),
       ],
       row("no greeting after a power cut, default token", defaultToken),
       row("the same with `totem: { token: 1000 }`", shortToken),
@@ -150,10 +123,7 @@ function formationTables(all: FiguresBySuite): string {
 
 function scaleTables(figures: Figures): string {
   const sizes = figures.sizes();
-  const row = (label: string, name: string): Row => [
-    label,
-    ...sizes.map((size) => `${size}: ${name}`),
-  ];
+  const row = (label: string, name: string): Row => [label, ...sizes.map((size) => `${size}: ${name}`)];
   return [
     mediansTable(
       figures,
@@ -166,18 +136,11 @@ function scaleTables(figures: Figures): string {
         row("`pulumi up` without changes, seconds", "a whole no-op up"),
         row("the provider's part of it, seconds", "our part of a no-op up"),
         row("its remote commands", "remote commands of a no-op up"),
-        row(
-          "the provider's part of a refresh, seconds",
-          "our part of a refresh",
-        ),
+        row("the provider's part of a refresh, seconds", "our part of a refresh"),
         row("its remote commands", "remote commands of a refresh"),
       ],
     ),
-    ratiosTable(figures, [
-      ratios.manyRawPatch,
-      ratios.manyPcs,
-      ratios.noChange,
-    ]),
+    ratiosTable(figures, [ratios.manyRawPatch, ratios.manyPcs, ratios.noChange]),
   ].join("\n\n");
 }
 
@@ -185,16 +148,8 @@ function clustersTables(figures: Figures): string {
   return [
     mediansTable(
       figures,
-      [
-        "one program",
-        "the provider's part, seconds",
-        "share of the processors in use",
-      ],
-      ["1 cluster", "10 clusters at once"].map((name) => [
-        name,
-        name,
-        `${name}: share of the processors`,
-      ]),
+      ["one program", "the provider's part, seconds", "share of the processors in use"],
+      ["1 cluster", "10 clusters at once"].map((name) => [name, name, `${name}: share of the processors`]),
     ),
     ratiosTable(figures, [ratios.clusters]),
   ].join("\n\n");
@@ -202,10 +157,7 @@ function clustersTables(figures: Figures): string {
 
 function safetyTable(figures: Figures): string {
   const rows = [
-    [
-      "seconds of Postfix without its address, `pulumi up` and `destroy`",
-      "ours, seconds out of place",
-    ],
+    ["seconds of Postfix without its address, `pulumi up` and `destroy`", "ours, seconds out of place"],
     ["the same when it is set up by hand", "by hand, seconds out of place"],
     ["changes that concurrent writers have lost", "lost changes"],
   ] as const;
@@ -228,12 +180,7 @@ function previewTables(figures: Figures): string {
   return [
     mediansTable(
       figures,
-      [
-        "`pulumi preview` of",
-        "seconds",
-        "with no cluster contacted",
-        "remote commands",
-      ],
+      ["`pulumi preview` of", "seconds", "with no cluster contacted", "remote commands"],
       [
         ["an empty program", "an empty preview", undefined, undefined],
         row("300 new addresses", "preview of 300"),
@@ -250,10 +197,7 @@ function sizeTables(figures: Figures): string {
     mediansTable(
       figures,
       ["CPU time, seconds", ...sizes.map((size) => `${size} primitives`)],
-      sizeCommands.map((command) => [
-        `\`${command}\``,
-        ...sizes.map((size) => sizeFigure(command, size)),
-      ]),
+      sizeCommands.map((command) => [`\`${command}\``, ...sizes.map((size) => sizeFigure(command, size))]),
     ),
     ratiosTable(figures, sizeRatios),
   ].join("\n\n");
@@ -287,10 +231,7 @@ function runsTables(all: FiguresBySuite): string {
       byMachine.set(machine, [...(byMachine.get(machine) ?? []), row]);
     }
   return [...byMachine]
-    .map(
-      ([machine, rows]) =>
-        `On ${machine}:\n\n${table(["command", "date", "load before, after"], rows)}`,
-    )
+    .map(([machine, rows]) => `On ${machine}:\n\n${table(["command", "date", "load before, after"], rows)}`)
     .join("\n\n");
 }
 
@@ -307,37 +248,23 @@ function medianCell(figures: Figures, name: string | undefined): string {
   return value === undefined ? missing : shown(value);
 }
 
-function mediansTable(
-  figures: Figures,
-  head: readonly string[],
-  rows: readonly Row[],
-): string {
+function mediansTable(figures: Figures, head: readonly string[], rows: readonly Row[]): string {
   return table(
     head,
-    rows.map(([label, ...names]) => [
-      label,
-      ...names.map((name) => medianCell(figures, name)),
-    ]),
+    rows.map(([label, ...names]) => [label, ...names.map((name) => medianCell(figures, name))]),
   );
 }
 
 function ratiosTable(figures: Figures, wanted: readonly Derived[]): string {
   return table(
     ["ratio", "median of the rounds"],
-    wanted.map(({ what, measured }) => [
-      what,
-      measured(figures)?.toFixed(2) ?? missing,
-    ]),
+    wanted.map(({ what, measured }) => [what, measured(figures)?.toFixed(2) ?? missing]),
   );
 }
 
 /** A row of which nothing was measured is left out. */
 function table(head: readonly string[], rows: readonly string[][]): string {
-  const measured = rows.filter(([, ...cells]) =>
-    cells.some((cell) => cell !== missing),
-  );
+  const measured = rows.filter(([, ...cells]) => cells.some((cell) => cell !== missing));
   if (measured.length === 0) return notMeasured;
-  return [head, head.map(() => "---"), ...measured]
-    .map((row) => `| ${row.join(" | ")} |`)
-    .join("\n");
+  return [head, head.map(() => "---"), ...measured].map((row) => `| ${row.join(" | ")} |`).join("\n");
 }

@@ -6,11 +6,7 @@ import { columns, outageFigure } from "./outages";
 
 interface Wanted {
   readonly title: string;
-  readonly bars: readonly (readonly [
-    label: string,
-    figure: string,
-    ours?: boolean,
-  ])[];
+  readonly bars: readonly (readonly [label: string, figure: string, ours?: boolean])[];
 }
 
 const smtp: Wanted = {
@@ -36,17 +32,9 @@ const scale = (size: number): Wanted => ({
 });
 
 const drills: Wanted = {
-  title:
-    "Each kind of failover, as a drill's client sees it, seconds without a banner",
+  title: "Each kind of failover, as a drill's client sees it, seconds without a banner",
   bars: drillKinds.flatMap((kind) =>
-    columns.map(
-      (stack) =>
-        [
-          `${kind}, ${stack}`,
-          outageFigure(stack, kind),
-          stack.endsWith("healthCheck"),
-        ] as const,
-    ),
+    columns.map((stack) => [`${kind}, ${stack}`, outageFigure(stack, kind), stack.endsWith("healthCheck")] as const),
   ),
 };
 

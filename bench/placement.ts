@@ -6,28 +6,19 @@ import type { Way } from "./measure";
 import { BenchProject } from "./project";
 import { byHand } from "./smtp";
 
-export async function placementWays(
-  lab: Lab,
-  cleanUp: (() => void)[],
-): Promise<Way[]> {
+export async function placementWays(lab: Lab, cleanUp: (() => void)[]): Promise<Way[]> {
   const ours = await BenchProject.make(lab, smtpStack.program, cleanUp);
-  const watched =
-    (name: string, work: () => Promise<void>) =>
-    async (): Promise<Record<string, number>> => {
-      await labReset(lab);
-      const sampler = await Sampler.start(lab);
-      try {
-        await work();
-      } finally {
-        await sampler.stop();
-      }
-      const windows = sampler
-        .misplacements()
-        .map(({ from, to }) => Math.max(0.05, to - from));
-      return {
-        [`${name}, seconds out of place`]: windows.reduce((a, b) => a + b, 0),
-      };
-    };
+  const watched = (name: string, work: () => Promise<void>) => async (): Promise<Record<string, number>> => {
+    await labReset(lab);
+    const sampler = await Sampler.start(lab);
+    try {
+      await work();
+    } finally {
+      await sampler.stop();
+    }
+    const windows = sampler.misplacements().map(({ from, to }) => Math.max(0.05, to - from));
+    return { [`${name}, seconds out of place`]: windows.reduce((a, b) => a + b, 0) };
+  };
   return [
     {
       name: "ours",

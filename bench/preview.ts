@@ -5,31 +5,21 @@ import type { Way } from "./measure";
 import { BenchProject } from "./project";
 import { patchIn, program, questions, remoteCommands } from "./scale";
 
-export async function previewWays(
-  lab: Lab,
-  size: number,
-  cleanUp: (() => void)[],
-): Promise<Way[]> {
+export async function previewWays(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Way[]> {
   await labReset(lab);
   const empty = await BenchProject.make(lab, program(0), cleanUp);
   const project = await BenchProject.make(lab, program(size), cleanUp);
   return [
     {
       name: "an empty preview",
-      run: async () => ({
-        "an empty preview": (await empty.run("preview")).outcome.seconds,
-      }),
+      run: async () => ({ "an empty preview": (await empty.run("preview")).outcome.seconds }),
     },
     ...withBaseline(`preview of ${size}`, project, program(size)),
   ];
 }
 
 /** Makes that many, and has each of them get another interval of its monitor. */
-export async function changeWays(
-  lab: Lab,
-  size: number,
-  cleanUp: (() => void)[],
-): Promise<Way[]> {
+export async function changeWays(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Way[]> {
   await labReset(lab);
   await patchIn(lab, size);
   // Only the state is to be made, and Pulumi would write all of it after each resource.
@@ -46,11 +36,7 @@ export async function changeWays(
  * A preview and its baseline: the same program, state and provider, whose check and diff return at once. A round counts
  * only if the baseline ran no remote command, and the real preview ran some.
  */
-function withBaseline(
-  name: string,
-  project: BenchProject,
-  text: string,
-): Way[] {
+function withBaseline(name: string, project: BenchProject, text: string): Way[] {
   const preview = (idleHandlers: string) => {
     project.change(text, { [idle]: idleHandlers, PACEMAKER_DEBUG: "1" });
     return project.run("preview");
@@ -61,8 +47,7 @@ function withBaseline(
       name: baseline,
       async run() {
         const run = await preview("check diff");
-        if (remoteCommands(run) + questions(run) > 0)
-          throw new Error("the baseline has contacted the cluster");
+        if (remoteCommands(run) + questions(run) > 0) throw new Error("the baseline has contacted the cluster");
         return { [baseline]: run.outcome.seconds };
       },
     },
@@ -70,8 +55,7 @@ function withBaseline(
       name,
       async run() {
         const run = await preview("");
-        if (remoteCommands(run) === 0)
-          throw new Error("the preview has not reached the cluster");
+        if (remoteCommands(run) === 0) throw new Error("the preview has not reached the cluster");
         return {
           [name]: run.outcome.seconds,
           [`${name}: remote commands`]: remoteCommands(run),

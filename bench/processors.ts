@@ -16,20 +16,13 @@ function sample(): Sample {
   // The last two are part of the first two.
   const ticks = line.split(/\s+/).slice(1, 9).map(Number);
   const [, , , idle = 0, waiting = 0] = ticks;
-  return {
-    at: Date.now(),
-    idle: idle + waiting,
-    all: ticks.reduce((sum, one) => sum + one, 0),
-  };
+  return { at: Date.now(), idle: idle + waiting, all: ticks.reduce((sum, one) => sum + one, 0) };
 }
 
 /** Runs the work, and tells afterwards which share of the processors' time was used between two moments, from 0 to 1. */
 export async function watchingProcessors<Result>(
   work: () => Promise<Result>,
-): Promise<{
-  result: Result;
-  usedBetween: (from: number, to: number) => number;
-}> {
+): Promise<{ result: Result; usedBetween: (from: number, to: number) => number }> {
   const samples = [sample()];
   const timer = setInterval(() => samples.push(sample()), everyMs);
   try {

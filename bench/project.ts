@@ -28,14 +28,8 @@ export class BenchProject {
     nodeModules = (modules ??= notingModules()),
   ): Promise<BenchProject> {
     // The harness asks of a test nothing but what is to be done at its end.
-    const context = {
-      after: (work: () => void) => cleanUp.push(work),
-    } as unknown as TestContext;
-    const project = await makeProject(context, lab, {
-      program,
-      nodeModules,
-      env,
-    });
+    const context = { after: (work: () => void) => cleanUp.push(work) } as unknown as TestContext;
+    const project = await makeProject(context, lab, { program, nodeModules, env });
     const root = dirname(project.dir);
     cpSync(join(root, "state"), join(root, "state-empty"), { recursive: true });
     return new BenchProject(project, root);
@@ -54,17 +48,11 @@ export class BenchProject {
     cpSync(join(this.root, "state-empty"), state, { recursive: true });
   }
 
-  async run(
-    verb: "preview" | "up" | "refresh" | "destroy",
-    timeoutSeconds = 900,
-  ): Promise<Run> {
-    const { result, notes } = await Notes.during(
-      join(this.root, "notes"),
-      (env) => {
-        Object.assign(this.project.env, env);
-        return this.project[verb]([], { timeoutSeconds });
-      },
-    );
+  async run(verb: "preview" | "up" | "refresh" | "destroy", timeoutSeconds = 900): Promise<Run> {
+    const { result, notes } = await Notes.during(join(this.root, "notes"), (env) => {
+      Object.assign(this.project.env, env);
+      return this.project[verb]([], { timeoutSeconds });
+    });
     return { outcome: succeeded(result), notes };
   }
 }

@@ -19,24 +19,18 @@ export function filesOf(figures: Figures): Record<string, string> {
       .map(({ machine }) => describeMachine(machine)),
   );
   const footer = `Medians of the rounds, on one machine that also runs the three nodes: ${[...machines].join("; ")}.`;
-  return {
-    "results.json": formatResults(figures),
-    "results.svg": chart(panels(figures), footer),
-  };
+  return { "results.json": formatResults(figures), "results.svg": chart(panels(figures), footer) };
 }
 
 /** The figures of the repository's own results.json files. */
 export function publishedFigures(): FiguresBySuite {
-  return Object.fromEntries(
-    suites.map((suite) => [suite, readResults(folderOf(suite))]),
-  ) as FiguresBySuite;
+  return Object.fromEntries(suites.map((suite) => [suite, readResults(folderOf(suite))])) as FiguresBySuite;
 }
 
 /** Writes the folder's files, and the page if the folder is one that the page shows. */
 export async function publish(folder: string, figures: Figures): Promise<void> {
   mkdirSync(folder, { recursive: true });
-  for (const [name, text] of Object.entries(filesOf(figures)))
-    writeFileSync(join(folder, name), text);
+  for (const [name, text] of Object.entries(filesOf(figures))) writeFileSync(join(folder, name), text);
   if (!suites.some((suite) => folderOf(suite) === folder)) return;
   const page = readFileSync(pageFile, "utf8");
   writeFileSync(pageFile, await fillPage(page, publishedFigures()));

@@ -22,36 +22,19 @@ export function tables(figures: Figures): string {
   });
   const outages = outageRows(figures);
   return [
-    table(
-      ["measured, in seconds unless told", "median", "range", "rounds"],
-      measured,
-    ),
-    ...(outages.length > 0
-      ? [table(["seconds without a greeting", ...columns], outages)]
-      : []),
-    table(
-      ["goal, as the median ratio of the rounds", "at most", "is", ""],
-      reached,
-    ),
-    table(
-      ["for comparison, as the median ratio of the rounds", "is"],
-      compared,
-    ),
+    table(["measured, in seconds unless told", "median", "range", "rounds"], measured),
+    ...(outages.length > 0 ? [table(["seconds without a greeting", ...columns], outages)] : []),
+    table(["goal, as the median ratio of the rounds", "at most", "is", ""], reached),
+    table(["for comparison, as the median ratio of the rounds", "is"], compared),
   ].join("\n\n");
 }
 
 function table(head: string[], rows: string[][]): string {
-  const widths = head.map((_, column) =>
-    Math.max(...[head, ...rows].map((row) => row[column]!.length)),
-  );
+  const widths = head.map((_, column) => Math.max(...[head, ...rows].map((row) => row[column]!.length)));
   return [head, widths.map((width) => "-".repeat(width)), ...rows]
     .map((row) =>
       row
-        .map((cell, column) =>
-          column === 0
-            ? cell.padEnd(widths[0]!)
-            : cell.padStart(widths[column]!),
-        )
+        .map((cell, column) => (column === 0 ? cell.padEnd(widths[0]!) : cell.padStart(widths[column]!)))
         .join("  ")
         .trimEnd(),
     )

@@ -13,9 +13,7 @@ interface Stored {
 /** The figures that are stored in a folder; none if it has no results.json. */
 export function readResults(folder: string): Figures {
   const file = join(folder, "results.json");
-  return existsSync(file)
-    ? parseResults(readFileSync(file, "utf8"))
-    : new Figures();
+  return existsSync(file) ? parseResults(readFileSync(file, "utf8")) : new Figures();
 }
 
 export function parseResults(text: string): Figures {
@@ -31,21 +29,13 @@ export function parseResults(text: string): Figures {
 }
 
 export function formatResults(figures: Figures): string {
-  const measured = [...figures.values].map(
-    ([name, values]): [string, object] => [
-      name,
-      {
-        part: figures.partOf.get(name),
-        median: rounded(median(values)),
-        values,
-      },
-    ],
-  );
+  const measured = [...figures.values].map(([name, values]): [string, object] => [
+    name,
+    { part: figures.partOf.get(name), median: rounded(median(values)), values },
+  ]);
   const reached = goals.flatMap(({ what, atMost, measured }) => {
     const value = measured(figures);
-    return value === undefined
-      ? []
-      : [{ what, atMost, measured: rounded(value), holds: value <= atMost }];
+    return value === undefined ? [] : [{ what, atMost, measured: rounded(value), holds: value <= atMost }];
   });
   const compared = comparisons.flatMap(({ what, measured }) => {
     const value = measured(figures);

@@ -23,8 +23,7 @@ export function addresses(size: number): Address[] {
 
 function grouped(all: readonly Address[]): [string, Address[]][] {
   const groups = new Map<string, Address[]>();
-  for (const one of all)
-    groups.set(one.group, [...(groups.get(one.group) ?? []), one]);
+  for (const one of all) groups.set(one.group, [...(groups.get(one.group) ?? []), one]);
   return [...groups];
 }
 
@@ -48,18 +47,12 @@ function patch(size: number): string {
   const primitive = ({ id, ip }: Address) =>
     `<primitive id="${id}" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="${id}-options">` +
     options(ip)
-      .map(
-        ([name, value]) =>
-          `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
-      )
+      .map(([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`)
       .join("") +
     `</instance_attributes><operations>` +
     `<op id="${id}-monitor" name="monitor" interval="30s"/></operations></primitive>`;
   const groups = grouped(addresses(size))
-    .map(
-      ([id, members]) =>
-        `<group id="${id}">${members.map(primitive).join("")}</group>`,
-    )
+    .map(([id, members]) => `<group id="${id}">${members.map(primitive).join("")}</group>`)
     .join("");
   return `<resources>${groups}</resources>`;
 }
@@ -95,8 +88,7 @@ function allStarted(lab: Lab, size: number): Promise<void> {
   );
 }
 
-const patching =
-  "cibadmin --modify --allow-create --scope resources --xml-pipe";
+const patching = "cibadmin --modify --allow-create --scope resources --xml-pipe";
 
 /** Has that many run, in the fastest way there is. */
 export async function patchIn(lab: Lab, size: number): Promise<void> {
@@ -106,15 +98,11 @@ export async function patchIn(lab: Lab, size: number): Promise<void> {
 
 /** The lines that say which remote command ran. The CLI prints each of them twice, its log holds it once. */
 export const remoteCommands = ({ outcome }: Run): number =>
-  outcome.diagnostics.flatMap(
-    ({ message }) => message.match(/pacemaker: \S+ [\d.]+ s, /g) ?? [],
-  ).length;
+  outcome.diagnostics.flatMap(({ message }) => message.match(/pacemaker: \S+ [\d.]+ s, /g) ?? []).length;
 
 /** What was run by a command that runs others. */
 export const questions = ({ outcome }: Run): number =>
-  outcome.diagnostics.flatMap(
-    ({ message }) => message.match(/pacemaker: \S+ in its session, /g) ?? [],
-  ).length;
+  outcome.diagnostics.flatMap(({ message }) => message.match(/pacemaker: \S+ in its session, /g) ?? []).length;
 
 /** PACEMAKER_DEBUG tells which commands ran. */
 const projectOf = (lab: Lab, size: number, cleanUp: (() => void)[]) =>
@@ -145,30 +133,20 @@ async function nothingToDo(project: BenchProject, size: number) {
 export const mostCompared = 100;
 
 /** Made in the first round, and there in all of them. */
-export async function standingWay(
-  lab: Lab,
-  size: number,
-  cleanUp: (() => void)[],
-): Promise<Way> {
+export async function standingWay(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Way> {
   const project = await projectOf(lab, size, cleanUp);
   let made = false;
   return {
     name: `${size}: ours`,
     async run() {
-      const first = made
-        ? {}
-        : await labReset(lab).then(() => making(project, size));
+      const first = made ? {} : await labReset(lab).then(() => making(project, size));
       made = true;
       return { ...first, ...(await nothingToDo(project, size)) };
     },
   };
 }
 
-export async function scaleWays(
-  lab: Lab,
-  sizes: readonly number[],
-  cleanUp: (() => void)[],
-): Promise<Way[]> {
+export async function scaleWays(lab: Lab, sizes: readonly number[], cleanUp: (() => void)[]): Promise<Way[]> {
   const node = lab.nodes[0]!.name;
   const ways: Way[] = [];
   for (const size of new Set([3, ...sizes])) {
@@ -177,10 +155,7 @@ export async function scaleWays(
       name: `${size}: ours`,
       async run() {
         await labReset(lab);
-        const measured = {
-          ...(await making(project, size)),
-          ...(await nothingToDo(project, size)),
-        };
+        const measured = { ...(await making(project, size)), ...(await nothingToDo(project, size)) };
         project.forget();
         return measured;
       },
@@ -196,10 +171,7 @@ export async function scaleWays(
         return { [`${size}: ${name}`]: (Date.now() - started) / 1000 };
       },
     });
-    ways.push(
-      timed("raw patch", patching, patch(size)),
-      timed("pcs -f", "sh -se", oneByOne(size)),
-    );
+    ways.push(timed("raw patch", patching, patch(size)), timed("pcs -f", "sh -se", oneByOne(size)));
   }
   return ways;
 }

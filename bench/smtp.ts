@@ -26,40 +26,23 @@ const patch = (lab: Lab) =>
 export async function byHand(lab: Lab): Promise<void> {
   const node = lab.nodes[0]!.name;
   await ssh(lab, node, "pcs status");
-  for (const { name } of lab.nodes)
-    await ssh(lab, name, "systemctl stop postfix; systemctl disable postfix");
+  for (const { name } of lab.nodes) await ssh(lab, name, "systemctl stop postfix; systemctl disable postfix");
   const monitor = "op monitor interval=30s";
   await ssh(
     lab,
     node,
     `pcs resource create smtp_ip ocf:heartbeat:IPaddr2 ip=${lab.floatingAddress} cidr_netmask=${lab.cidrNetmask} ${monitor}`,
   );
-  await ssh(
-    lab,
-    node,
-    `pcs resource create smtp_service systemd:${units[lab.suite]} ${monitor}`,
-  );
-  await ssh(
-    lab,
-    node,
-    "pcs resource group add smtp-stack smtp_ip smtp_service",
-  );
-  await sshUntil(
-    lab,
-    node,
-    "pcs status resources",
-    (text) => (text.match(/Started/g) ?? []).length === 2,
-  );
+  await ssh(lab, node, `pcs resource create smtp_service systemd:${units[lab.suite]} ${monitor}`);
+  await ssh(lab, node, "pcs resource group add smtp-stack smtp_ip smtp_service");
+  await sshUntil(lab, node, "pcs status resources", (text) => (text.match(/Started/g) ?? []).length === 2);
   await onAll(lab, "ip -4 address show; ss -lntp");
 }
 
 /** As somebody would who knows pcs well: all nodes at once, one file, one push. */
 async function byScript(lab: Lab): Promise<void> {
   const node = lab.nodes[0]!.name;
-  await onAll(
-    lab,
-    `systemctl disable --now postfix; systemctl stop ${units[lab.suite]}`,
-  );
+  await onAll(lab, `systemctl disable --now postfix; systemctl stop ${units[lab.suite]}`);
   const monitor = "op monitor interval=30s";
   await ssh(
     lab,
@@ -78,11 +61,7 @@ rm "$f" "$f.old"
 }
 
 /** Measures from here to the first 220, and, where the work itself is longer, to its end. */
-export async function timed(
-  lab: Lab,
-  name: string,
-  work: () => Promise<void>,
-): Promise<Record<string, number>> {
+export async function timed(lab: Lab, name: string, work: () => Promise<void>): Promise<Record<string, number>> {
   const prober = new Prober(lab);
   try {
     const started = Date.now();
@@ -91,27 +70,17 @@ export async function timed(
     await work();
     const done = Date.now();
     const served = (await answered).t * 1000;
-    return {
-      [name]: (served - started) / 1000,
-      [`${name}, to its end`]: (Math.max(done, served) - started) / 1000,
-    };
+    return { [name]: (served - started) / 1000, [`${name}, to its end`]: (Math.max(done, served) - started) / 1000 };
   } finally {
     await prober.stop();
   }
 }
 
-export async function smtpWays(
-  lab: Lab,
-  cleanUp: (() => void)[],
-  say: (line: string) => void,
-): Promise<Way[]> {
+export async function smtpWays(lab: Lab, cleanUp: (() => void)[], say: (line: string) => void): Promise<Way[]> {
   const ours = await BenchProject.make(lab, smtpStack.program, cleanUp);
   const empty = await BenchProject.make(lab, "", cleanUp);
   const playbook = await ansible(lab, cleanUp, say);
-  const way = (name: string, work: () => Promise<void>): Way => ({
-    name,
-    run: () => timed(lab, name, work),
-  });
+  const way = (name: string, work: () => Promise<void>): Way => ({ name, run: () => timed(lab, name, work) });
   const ways: Way[] = [
     {
       name: "ours",
@@ -153,17 +122,9 @@ export async function smtpWays(
       name: "raw patch",
       async run() {
         // The limit: nothing is left to do but the patch. The real unit stops after its wrapper, unless it is named.
-        await onAll(
-          lab,
-          `systemctl disable --quiet --now postfix; systemctl stop ${units[lab.suite]}`,
-        );
+        await onAll(lab, `systemctl disable --quiet --now postfix; systemctl stop ${units[lab.suite]}`);
         return timed(lab, "raw patch", async () => {
-          await ssh(
-            lab,
-            lab.nodes[0]!.name,
-            "cibadmin --create --scope resources --xml-pipe",
-            patch(lab),
-          );
+          await ssh(lab, lab.nodes[0]!.name, "cibadmin --create --scope resources --xml-pipe", patch(lab));
         });
       },
     },

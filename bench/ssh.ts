@@ -2,18 +2,9 @@
 import { capture } from "../lab/command";
 import { sshArgv, type Lab } from "../lab";
 
-export async function ssh(
-  lab: Lab,
-  node: string,
-  command: string,
-  stdin = "",
-): Promise<string> {
-  const { code, stdout, stderr } = await capture(
-    [...sshArgv(lab, node), command],
-    { stdin, timeoutMs: 900_000 },
-  );
-  if (code !== 0)
-    throw new Error(`"${command}" on ${node} ended with ${code}: ${stderr}`);
+export async function ssh(lab: Lab, node: string, command: string, stdin = ""): Promise<string> {
+  const { code, stdout, stderr } = await capture([...sshArgv(lab, node), command], { stdin, timeoutMs: 900_000 });
+  if (code !== 0) throw new Error(`"${command}" on ${node} ended with ${code}: ${stderr}`);
   return stdout;
 }
 
@@ -27,8 +18,7 @@ export async function sshUntil(
 ): Promise<void> {
   const end = Date.now() + seconds * 1000;
   while (!fits(await ssh(lab, node, command)))
-    if (Date.now() > end)
-      throw new Error(`"${command}" did not come to it within ${seconds} s`);
+    if (Date.now() > end) throw new Error(`"${command}" did not come to it within ${seconds} s`);
 }
 
 /** Runs a step on every node at the same time. */

@@ -23,8 +23,7 @@ export async function measureWriters(
     for (let round = 1; round <= rounds; round += 1) {
       lost.push(...(await writers.round(random)));
       figures.add("lost changes", lost.length);
-      if (round % every === 0)
-        say(`writers: round ${round} of ${rounds}, ${lost.length} lost`);
+      if (round % every === 0) say(`writers: round ${round} of ${rounds}, ${lost.length} lost`);
     }
   } finally {
     await writers.end();

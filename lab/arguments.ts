@@ -2,14 +2,7 @@
 
 import { parseArgs } from "node:util";
 
-import {
-  isSuite,
-  stages,
-  suites,
-  type LabOptions,
-  type Stage,
-  type Suite,
-} from "./plan";
+import { isSuite, stages, suites, type LabOptions, type Stage, type Suite } from "./plan";
 
 export type LabCommand =
   | { verb: "help" }
@@ -109,9 +102,7 @@ export function parseArguments(words: readonly string[]): LabCommand {
           suite,
           name: values.name,
           nodes: parseNodes(values.nodes),
-          ...(values.stage !== undefined && {
-            stage: parseStage(values.stage),
-          }),
+          ...(values.stage !== undefined && { stage: parseStage(values.stage) }),
         },
       };
     case "down":
@@ -121,11 +112,7 @@ export function parseArguments(words: readonly string[]): LabCommand {
       }
       return { verb, all: true };
     case "status":
-      return {
-        verb,
-        json: values.json,
-        name: values.name ?? suite,
-      };
+      return { verb, json: values.json, name: values.name ?? suite };
     default:
       return { verb: "reset", name };
   }

@@ -1,15 +1,7 @@
 /** The root filesystem that all nodes of a suite share, built once and cached. */
 
 import { createHash } from "node:crypto";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-} from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { unescaped } from "./containers";
@@ -27,14 +19,12 @@ const buildMs = 30 * 60_000;
 export function recipeHash(suite: Suite, recipe = clusterRecipe): string {
   const { packages, hooks } = recipe;
   const hash = createHash("sha256").update(JSON.stringify([suite, packages]));
-  for (const { script, args = [] } of hooks)
-    hash.update(readFileSync(script)).update(args.join(" "));
+  for (const { script, args = [] } of hooks) hash.update(readFileSync(script)).update(args.join(" "));
   return hash.digest("hex").slice(0, 12);
 }
 
 /** The name of a base without its hash. */
-const baseName = (suite: Suite, { prefix }: Recipe): string =>
-  `${prefix}${suite}`;
+const baseName = (suite: Suite, { prefix }: Recipe): string => `${prefix}${suite}`;
 
 /** Where the base of a suite stands, once it is built. */
 export function basePath(suite: Suite, recipe = clusterRecipe): string {
@@ -64,12 +54,7 @@ export async function ensureBase(
 }
 
 /** Builds beside the cache's entries and renames at the end: an entry is whole or not there. */
-async function build(
-  suite: Suite,
-  recipe: Recipe,
-  log: (line: string) => void,
-  signal?: AbortSignal,
-): Promise<void> {
+async function build(suite: Suite, recipe: Recipe, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
   mkdirSync(basesDir(), { recursive: true, mode: 0o755 });
   const name = baseName(suite, recipe);
   const dir = mkdtempSync(join(basesDir(), unfinished(name)));
@@ -107,8 +92,7 @@ function removeLeftovers(base: string): void {
   const mounts = unescaped(readFileSync("/proc/self/mountinfo", "utf8"));
   for (const name of readdirSync(basesDir())) {
     const path = join(basesDir(), name);
-    const ours =
-      name.startsWith(unfinished(base)) || name.startsWith(`${base}-`);
+    const ours = name.startsWith(unfinished(base)) || name.startsWith(`${base}-`);
     if (ours && !mounts.includes(path)) {
       rmSync(path, { recursive: true, force: true });
     }

@@ -9,14 +9,7 @@
  * They also say which processes are ours: the cgroup of the unified hierarchy can be killed as a whole.
  */
 
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  readdirSync,
-  rmdirSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 import { waitUntil } from "./wait";
@@ -41,8 +34,7 @@ export function parseHierarchies(mountinfo: string): Hierarchy[] {
     found.set(mount, {
       mount,
       unified: type === "cgroup2",
-      cpuset:
-        type === "cgroup" && (options ?? "").split(",").includes("cpuset"),
+      cpuset: type === "cgroup" && (options ?? "").split(",").includes("cpuset"),
     });
   }
   return [...found.values()];
@@ -109,10 +101,7 @@ function isPid1(pid: number): boolean {
 
 function processes(cgroup: string): number[] {
   try {
-    return readFileSync(join(cgroup, "cgroup.procs"), "utf8")
-      .split("\n")
-      .filter(Boolean)
-      .map(Number);
+    return readFileSync(join(cgroup, "cgroup.procs"), "utf8").split("\n").filter(Boolean).map(Number);
   } catch {
     return [];
   }
@@ -121,10 +110,7 @@ function processes(cgroup: string): number[] {
 /** Every process in a cgroup and below it. */
 export function allProcesses(cgroup: string): number[] {
   if (!existsSync(cgroup)) return [];
-  return [
-    ...processes(cgroup),
-    ...children(cgroup).flatMap((child) => allProcesses(child)),
-  ];
+  return [...processes(cgroup), ...children(cgroup).flatMap((child) => allProcesses(child))];
 }
 
 function children(cgroup: string): string[] {
@@ -180,9 +166,7 @@ export async function removeCgroups(lab: string, node?: string): Promise<void> {
 }
 
 function removeTree(cgroup: string): boolean {
-  return (
-    children(cgroup).map(removeTree).every(Boolean) && removeCgroup(cgroup)
-  );
+  return children(cgroup).map(removeTree).every(Boolean) && removeCgroup(cgroup);
 }
 
 /** Whether it is gone. A process that is just ending holds its cgroup a moment longer. */

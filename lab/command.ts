@@ -30,10 +30,7 @@ export class Interrupted extends Error {
 }
 
 /** Runs a program to its end and reports its exit code, whatever it is. */
-export function capture(
-  argv: readonly string[],
-  options: CommandOptions = {},
-): Promise<CommandResult> {
+export function capture(argv: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
   const [program, ...args] = argv;
   return new Promise((resolve, reject) => {
     const child = spawn(program ?? "", args, {
@@ -71,14 +68,9 @@ export function capture(
       if (options.signal?.aborted) reject(options.signal.reason as Error);
       resolve({
         code: code ?? 128,
-        late:
-          signal !== null &&
-          options.timeoutMs !== undefined &&
-          Date.now() - started >= options.timeoutMs,
+        late: signal !== null && options.timeoutMs !== undefined && Date.now() - started >= options.timeoutMs,
         stdout: Buffer.concat(stdout).toString(),
-        stderr:
-          Buffer.concat(stderr).toString() +
-          (signal ? `\nended by ${signal}` : ""),
+        stderr: Buffer.concat(stderr).toString() + (signal ? `\nended by ${signal}` : ""),
       });
     });
     child.stdin.end(options.stdin ?? "");
@@ -86,10 +78,7 @@ export function capture(
 }
 
 /** Runs a program that has to succeed, and returns what it printed. */
-export async function run(
-  argv: readonly string[],
-  options: CommandOptions = {},
-): Promise<string> {
+export async function run(argv: readonly string[], options: CommandOptions = {}): Promise<string> {
   const result = await capture(argv, options);
   if (result.code !== 0) {
     const words = (result.stderr.trim() || result.stdout.trim()).slice(-2000);
@@ -102,10 +91,7 @@ export async function run(
 }
 
 /** Runs a program on this terminal, and passes its exit code on. */
-export function passThrough(
-  argv: readonly string[],
-  env: NodeJS.ProcessEnv = process.env,
-): Promise<number> {
+export function passThrough(argv: readonly string[], env: NodeJS.ProcessEnv = process.env): Promise<number> {
   const [program, ...args] = argv;
   return new Promise((resolve, reject) => {
     const child = spawn(program ?? "", args, { stdio: "inherit", env });

@@ -15,31 +15,15 @@ import {
 import { once } from "node:events";
 import { join } from "node:path";
 
-import {
-  entryCgroup,
-  killCgroup,
-  leaderOf,
-  makeCgroups,
-  removeCgroups,
-} from "./cgroups";
-import {
-  capture,
-  run,
-  type CommandOptions,
-  type CommandResult,
-} from "./command";
+import { entryCgroup, killCgroup, leaderOf, makeCgroups, removeCgroups } from "./cgroups";
+import { capture, run, type CommandOptions, type CommandResult } from "./command";
 import { namespacePath } from "./network";
 import { labDir, nodePaths } from "./paths";
 import type { NodePlan } from "./plan";
 
-export async function mountRoot(
-  lab: string,
-  node: string,
-  base: string,
-): Promise<string> {
+export async function mountRoot(lab: string, node: string, base: string): Promise<string> {
   const paths = nodePaths(lab, node);
-  for (const dir of [paths.upper, paths.work, paths.root])
-    mkdirSync(dir, { recursive: true });
+  for (const dir of [paths.upper, paths.work, paths.root]) mkdirSync(dir, { recursive: true });
   // It becomes the node's "/", whatever the umask here.
   chmodSync(paths.upper, 0o755);
   await run([
@@ -52,13 +36,9 @@ export async function mountRoot(
 }
 
 /** Enters the cgroups whose files come first, up to "--", then becomes the program after it. */
-const enterCgroups =
-  'umask 022; while [ "$1" != -- ]; do echo $$ >"$1" || exit 125; shift; done; shift; exec "$@"';
+const enterCgroups = 'umask 022; while [ "$1" != -- ]; do echo $$ >"$1" || exit 125; shift; done; shift; exec "$@"';
 
-export function enteringCgroups(
-  files: readonly string[],
-  argv: readonly string[],
-): string[] {
+export function enteringCgroups(files: readonly string[], argv: readonly string[]): string[] {
   return ["/bin/sh", "-c", enterCgroups, "sh", ...files, "--", ...argv];
 }
 
@@ -93,10 +73,7 @@ export async function boot(lab: string, node: NodePlan): Promise<void> {
     detached: true,
     stdio: ["ignore", console, console],
     // systemd 256 and later boot in the unified hierarchy only; the machine's may be hybrid.
-    env: {
-      PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
-      SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1",
-    },
+    env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1" },
   });
   await once(child, "spawn");
   child.unref();
@@ -132,21 +109,13 @@ export const nodeEnvironment = {
 };
 
 /** The command line that runs a program on a node, as root, without ssh. */
-export function onNode(
-  lab: string,
-  node: string,
-  argv: readonly string[],
-): string[] {
+export function onNode(lab: string, node: string, argv: readonly string[]): string[] {
   const leader = leaderOf(lab, node);
   if (leader === undefined) throw new Error(`${node} of lab ${lab} is down.`);
   const enter = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"];
   return enteringCgroups(
     [entryCgroup(lab, node)],
-    [
-      ...["nsenter", "--target", String(leader), ...enter, "--root", "--wd"],
-      "--",
-      ...argv,
-    ],
+    [...["nsenter", "--target", String(leader), ...enter, "--root", "--wd"], "--", ...argv],
   );
 }
 
@@ -172,9 +141,7 @@ export async function runOnNode(
 
 /** A path as it is: in mountinfo, a blank is "\\040". */
 export function unescaped(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_, octal: string) =>
-    String.fromCharCode(parseInt(octal, 8)),
-  );
+  return text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
 }
 
 /** What lies mounted below a folder, deepest first, from the text of /proc/self/mountinfo. */
@@ -189,8 +156,7 @@ export function mountsBelow(mountinfo: string, dir: string): string[] {
 export async function unmountLab(lab: string): Promise<void> {
   // A link may lead to it.
   const dir = existsSync(labDir(lab)) ? realpathSync(labDir(lab)) : labDir(lab);
-  const mounts = () =>
-    mountsBelow(readFileSync("/proc/self/mountinfo", "utf8"), dir);
+  const mounts = () => mountsBelow(readFileSync("/proc/self/mountinfo", "utf8"), dir);
   for (const mount of mounts()) await run(["umount", mount]);
   const left = mounts();
   if (left.length > 0) throw new Error(`Still mounted: ${left.join(", ")}`);

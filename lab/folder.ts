@@ -3,14 +3,7 @@
  * lost+found, or what the owner of the folder above keeps there.
  */
 
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  rmSync,
-  rmdirSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { labDir, labFile, stateRoot } from "./paths";

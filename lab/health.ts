@@ -22,14 +22,9 @@ function attributes(tag: string): Map<string, string> {
 
 /** Reads `crm_mon --output-as=xml`. */
 export function parseCrmMon(xml: string): ClusterView {
-  const tags = (name: string) =>
-    [...xml.matchAll(new RegExp(`<${name} [^>]*>`, "g"))].map(([tag]) =>
-      attributes(tag),
-    );
+  const tags = (name: string) => [...xml.matchAll(new RegExp(`<${name} [^>]*>`, "g"))].map(([tag]) => attributes(tag));
   const dc = tags("current_dc")[0];
-  const active = tags("resource").filter(
-    (resource) => resource.get("active") === "true",
-  );
+  const active = tags("resource").filter((resource) => resource.get("active") === "true");
   const id = (tag: Map<string, string>) => tag.get("id") ?? "";
   return {
     quorum: dc?.get("with_quorum") === "true",
@@ -44,17 +39,11 @@ export function parseCrmMon(xml: string): ClusterView {
 }
 
 /** The cluster as one node sees it; undefined while Pacemaker does not answer there. */
-export async function viewFrom(
-  lab: string,
-  node: string,
-): Promise<ClusterView | undefined> {
+export async function viewFrom(lab: string, node: string): Promise<ClusterView | undefined> {
   if (leaderOf(lab, node) === undefined) return undefined;
-  const result = await captureOnNode(
-    lab,
-    node,
-    ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"],
-    { timeoutMs: 5_000 },
-  );
+  const result = await captureOnNode(lab, node, ["crm_mon", "--one-shot", "--inactive", "--output-as=xml"], {
+    timeoutMs: 5_000,
+  });
   return result.code === 0 ? parseCrmMon(result.stdout) : undefined;
 }
 
@@ -65,11 +54,7 @@ const services = new Map([
 ]);
 
 /** The first node that is down or does not listen on one of the ports, in words; undefined if there is none. */
-export function findSilentNode(
-  lab: string,
-  nodes: readonly NodePlan[],
-  ports: readonly number[],
-): string | undefined {
+export function findSilentNode(lab: string, nodes: readonly NodePlan[], ports: readonly number[]): string | undefined {
   for (const node of nodes) {
     if (leaderOf(lab, node.name) === undefined) {
       return `${node.name} is down`;
@@ -84,15 +69,9 @@ export function findSilentNode(
 }
 
 /** What a lab that is in use lacks. The nodes of a lab that came up without a cluster need only sshd. */
-export async function findMissingInUse({
-  name,
-  nodes,
-  stage,
-}: LabPlan): Promise<string | undefined> {
+export async function findMissingInUse({ name, nodes, stage }: LabPlan): Promise<string | undefined> {
   // Postfix may have been handed to the cluster, or stopped by a test: that is a matter for `reset`.
-  return stage
-    ? findSilentNode(name, nodes, [22])
-    : findMissing(name, nodes, [22, 2224]);
+  return stage ? findSilentNode(name, nodes, [22]) : findMissing(name, nodes, [22, 2224]);
 }
 
 /** What a healthy lab still lacks, in words; undefined if nothing. */

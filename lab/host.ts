@@ -1,12 +1,6 @@
 /** What the machine has to offer, and the Debian packages that `up` adds to it. */
 
-import {
-  accessSync,
-  constants,
-  existsSync,
-  readFileSync,
-  statfsSync,
-} from "node:fs";
+import { accessSync, constants, existsSync, readFileSync, statfsSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -71,8 +65,7 @@ const thisMachine: Machine = {
   filesystems: () => readText("/proc/filesystems"),
   unifiedCgroups: () => hierarchies().some((hierarchy) => hierarchy.unified),
   isPrivileged: () => hasAdminRights(readText("/proc/self/status")),
-  stateOnOverlay: () =>
-    statfsSync(nearestExisting(stateRoot())).type === overlayMagic,
+  stateOnOverlay: () => statfsSync(nearestExisting(stateRoot())).type === overlayMagic,
 };
 
 /** CAP_SYS_ADMIN, by the text of /proc/PID/status. */
@@ -88,28 +81,20 @@ export function labObstacles(machine: Machine = thisMachine): string[] {
   }
   const obstacles: string[] = [];
   if (machine.uid !== 0) {
-    obstacles.push(
-      "it needs root, for containers and network namespaces (run it with sudo)",
-    );
+    obstacles.push("it needs root, for containers and network namespaces (run it with sudo)");
   }
   if (machine.uid === 0 && !machine.isPrivileged()) {
-    obstacles.push(
-      "it needs CAP_SYS_ADMIN: start this container privileged, or use a virtual machine",
-    );
+    obstacles.push("it needs CAP_SYS_ADMIN: start this container privileged, or use a virtual machine");
   }
   const lacking = Object.keys(tools).filter((tool) => !machine.has(tool));
   if (lacking.length > 0 && !machine.has("apt-get")) {
-    obstacles.push(
-      `it needs ${lacking.join(", ")}, and there is no apt-get to install them with`,
-    );
+    obstacles.push(`it needs ${lacking.join(", ")}, and there is no apt-get to install them with`);
   }
   if (!/\boverlay$/m.test(machine.filesystems()) && !machine.has("modprobe")) {
     obstacles.push("it needs overlayfs, which this kernel does not have");
   }
   if (!machine.exists("/proc/self/ns/net")) {
-    obstacles.push(
-      "it needs network namespaces, which this kernel does not have",
-    );
+    obstacles.push("it needs network namespaces, which this kernel does not have");
   }
   if (!machine.unifiedCgroups()) {
     obstacles.push("it needs a cgroup v2 hierarchy below /sys/fs/cgroup");
@@ -123,10 +108,7 @@ export function labObstacles(machine: Machine = thisMachine): string[] {
 }
 
 export function obstaclesMessage(obstacles: readonly string[]): string {
-  return [
-    "The lab cannot run on this machine:",
-    ...obstacles.map((obstacle) => `  - ${obstacle}`),
-  ].join("\n");
+  return ["The lab cannot run on this machine:", ...obstacles.map((obstacle) => `  - ${obstacle}`)].join("\n");
 }
 
 export class ObstaclesError extends Error {
@@ -136,17 +118,10 @@ export class ObstaclesError extends Error {
 }
 
 /** Installs the Debian packages that are missing, and says so. */
-export async function installTools(
-  log: (line: string) => void,
-  signal?: AbortSignal,
-): Promise<void> {
+export async function installTools(log: (line: string) => void, signal?: AbortSignal): Promise<void> {
   if (missingPackages().length > 0) {
     // Labs that come up at the same time miss the same packages, and one apt-get takes away what another has fetched.
-    await withLock("_packages", () => installPackages(log, signal), {
-      log,
-      timeoutMs: 2 * aptMs,
-      signal,
-    });
+    await withLock("_packages", () => installPackages(log, signal), { log, timeoutMs: 2 * aptMs, signal });
   }
   if (!/\boverlay$/m.test(readText("/proc/filesystems"))) {
     await run(["modprobe", "overlay"], { signal });
@@ -161,10 +136,7 @@ function missingPackages(): string[] {
   return [...new Set(packages)];
 }
 
-async function installPackages(
-  log: (line: string) => void,
-  signal?: AbortSignal,
-): Promise<void> {
+async function installPackages(log: (line: string) => void, signal?: AbortSignal): Promise<void> {
   const packages = missingPackages();
   if (packages.length === 0) return;
   log(`installing ${packages.join(", ")}`);
@@ -176,21 +148,13 @@ export async function aptInstall(
   log: (line: string) => void,
   signal?: AbortSignal,
 ): Promise<void> {
-  const env = {
-    ...process.env,
-    DEBIAN_FRONTEND: "noninteractive",
-    LC_ALL: "C.UTF-8",
-  };
+  const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C.UTF-8" };
   // Somebody else's installation, such as an automatic upgrade, may be under way.
   const aptGet = ["apt-get", "-o", "DPkg::Lock::Timeout=300"];
   const install = ["install", "-y", "--no-install-recommends", ...packages];
   const perform = (argv: readonly string[]) =>
     withProgress(`apt-get ${argv[0]}`, log, (onLine) =>
-      untilUnlocked(
-        () =>
-          run([...aptGet, ...argv], { env, signal, timeoutMs: aptMs, onLine }),
-        signal,
-      ),
+      untilUnlocked(() => run([...aptGet, ...argv], { env, signal, timeoutMs: aptMs, onLine }), signal),
     );
   try {
     await perform(["update"]);
@@ -214,8 +178,7 @@ export async function untilUnlocked<Result>(
       return await work();
     } catch (error) {
       const isLocked = /Could not get lock/.test(String(error));
-      if (!isLocked || signal?.aborted === true || Date.now() > end)
-        throw error;
+      if (!isLocked || signal?.aborted === true || Date.now() > end) throw error;
       await sleep(pauseMs);
     }
 }

@@ -5,24 +5,10 @@ export { labUp, prepareLabs, sshArgv, type Log } from "./up";
 export { labDown, labDownAtOnce } from "./down";
 export { rebuildMachine, waitBooted } from "./machines";
 export { labReset } from "./reset";
-export {
-  cutNode,
-  execOnNode,
-  healNode,
-  startNode,
-  stopNode,
-  waitMissed,
-  waitOnline,
-} from "./nodes";
+export { cutNode, execOnNode, healNode, startNode, stopNode, waitMissed, waitOnline } from "./nodes";
 export { describeLab, requireLab, type Lab } from "./lab";
 export { labNames } from "./folder";
 export { labObstacles, obstaclesMessage, ObstaclesError } from "./host";
 export { inNamespace } from "./network";
 export { ownNamespace, relayTo, type Relay } from "./relay";
-export {
-  planLab,
-  suites,
-  type LabOptions,
-  type Stage,
-  type Suite,
-} from "./plan";
+export { planLab, suites, type LabOptions, type Stage, type Suite } from "./plan";

@@ -31,9 +31,7 @@ export function describeLab(name: string): Lab | undefined {
 export function requireLab(name: string): Lab {
   const lab = describeLab(name);
   if (!lab) {
-    throw new Error(
-      `Lab ${name} is not up. Start it with: npm run lab -- up --name ${name}`,
-    );
+    throw new Error(`Lab ${name} is not up. Start it with: npm run lab -- up --name ${name}`);
   }
   return lab;
 }

@@ -1,12 +1,6 @@
 /** One command at a time changes a lab, or what all labs share. A lock whose owner has died does not count. */
 
-import {
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { stateRoot } from "./paths";
@@ -53,12 +47,7 @@ export async function withLock<T>(
   await waitUntil(
     `another command on ${what.startsWith("_") ? what.slice(1) : `lab ${what}`} to end`,
     async () => tryLock(file, self),
-    {
-      timeoutMs,
-      intervalMs: 100,
-      signal,
-      onMissing: (owner) => log?.(`... ${owner}`),
-    },
+    { timeoutMs, intervalMs: 100, signal, onMissing: (owner) => log?.(`... ${owner}`) },
   );
   held.add(file);
   try {
@@ -90,8 +79,7 @@ function tryLock(file: string, self: string): string | undefined {
   }
   const pid = Number(owner.split(" ")[0]);
   // An empty one was made a moment ago, or on a full disk.
-  const isDead =
-    owner === "" ? Date.now() - since > 10_000 : identify(pid) !== owner;
+  const isDead = owner === "" ? Date.now() - since > 10_000 : identify(pid) !== owner;
   if (isDead) rmSync(file, { force: true });
   return `process ${pid} holds ${file}`;
 }

@@ -19,14 +19,8 @@ import { bareRecipe, packageSource, recipeOf } from "./recipes";
 import { waitUntil } from "./wait";
 
 /** Writes what a machine needs before its first boot. */
-export async function writeMachineFiles(
-  root: string,
-  plan: LabPlan,
-  node: NodePlan,
-  publicKey: string,
-): Promise<void> {
-  const put = (path: string, text: string): void =>
-    writeFileSync(join(root, path), text, { mode: 0o644 });
+export async function writeMachineFiles(root: string, plan: LabPlan, node: NodePlan, publicKey: string): Promise<void> {
+  const put = (path: string, text: string): void => writeFileSync(join(root, path), text, { mode: 0o644 });
   put("etc/hostname", `${node.name}\n`);
   // As Debian's installer leaves it: the machine's own name is a loopback address, and the others are unknown.
   put(
@@ -52,9 +46,7 @@ async function addPackageDefaults(root: string, plan: LabPlan): Promise<void> {
   const target = join(root, packageSource);
   mkdirSync(target, { recursive: true });
   await run(["mount", "--bind", "-o", "ro", source, target]);
-  const corosync = readdirSync(source).find((name) =>
-    name.startsWith("corosync_"),
-  );
+  const corosync = readdirSync(source).find((name) => name.startsWith("corosync_"));
   await run([
     ...["sh", "-c", 'dpkg-deb --fsys-tarfile "$1" | tar -x -C "$2" "$3"', "sh"],
     ...[join(source, corosync ?? ""), root, "./etc/corosync/corosync.conf"],
@@ -62,17 +54,13 @@ async function addPackageDefaults(root: string, plan: LabPlan): Promise<void> {
 }
 
 /** Waits until the machines accept ssh. Those with the packages also have to run pcsd. */
-export function waitBooted(
-  { name, stage }: LabPlan,
-  nodes: readonly NodePlan[],
-  signal?: AbortSignal,
-): Promise<void> {
+export function waitBooted({ name, stage }: LabPlan, nodes: readonly NodePlan[], signal?: AbortSignal): Promise<void> {
   const ports = stage === "installed" ? [22, 2224] : [22];
-  return waitUntil(
-    "the machines to boot",
-    () => Promise.resolve(findSilentNode(name, nodes, ports)),
-    { intervalMs: 150, timeoutMs: 180_000, signal },
-  );
+  return waitUntil("the machines to boot", () => Promise.resolve(findSilentNode(name, nodes, ports)), {
+    intervalMs: 150,
+    timeoutMs: 180_000,
+    signal,
+  });
 }
 
 /** Replaces a node by a new machine with the same name and address. Returns its new ed25519 host key. */

@@ -1,11 +1,6 @@
 /** The command `npm run lab`. */
 
-import {
-  parseArguments,
-  usage,
-  UsageError,
-  type LabCommand,
-} from "./arguments";
+import { parseArguments, usage, UsageError, type LabCommand } from "./arguments";
 import { Interrupted, passThrough } from "./command";
 import { nodeEnvironment, onNode } from "./containers";
 import { labDown } from "./down";
@@ -32,9 +27,7 @@ function stopwatch(): (line: string) => void {
   };
 }
 
-async function up(
-  command: Extract<LabCommand, { verb: "up" }>,
-): Promise<number> {
+async function up(command: Extract<LabCommand, { verb: "up" }>): Promise<number> {
   const log = stopwatch();
   const interrupt = new AbortController();
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -57,17 +50,13 @@ function howToUse(lab: Lab): string {
   ].join("\n");
 }
 
-async function start(
-  command: Extract<LabCommand, { verb: "start" }>,
-): Promise<number> {
+async function start(command: Extract<LabCommand, { verb: "start" }>): Promise<number> {
   const lab = requireLab(command.name);
   const log = stopwatch();
   await withLock(lab.name, () => startNode(lab, command.node), { log });
   log(`waiting for ${command.node} to be online`);
   const started = lab.nodes.filter(({ name }) => name === command.node);
-  await (lab.stage
-    ? waitBooted(lab, started)
-    : waitHealthy(lab.name, started, { timeoutMs: 60_000 }, [22, 2224]));
+  await (lab.stage ? waitBooted(lab, started) : waitHealthy(lab.name, started, { timeoutMs: 60_000 }, [22, 2224]));
   log("online");
   return 0;
 }
@@ -86,11 +75,7 @@ async function perform(command: LabCommand): Promise<number> {
       return 0;
     case "status": {
       const statuses = await labStatus(command.name);
-      print(
-        command.json
-          ? JSON.stringify(statuses, undefined, 2)
-          : statusText(statuses),
-      );
+      print(command.json ? JSON.stringify(statuses, undefined, 2) : statusText(statuses));
       return statuses.every(({ healthy }) => healthy) ? 0 : 1;
     }
     case "reset":
@@ -109,10 +94,7 @@ async function perform(command: LabCommand): Promise<number> {
     }
     case "run": {
       const lab = requireLab(command.name);
-      return passThrough(inNamespace(lab.namespace, command.argv), {
-        ...process.env,
-        PACEMAKER_LAB: lab.path,
-      });
+      return passThrough(inNamespace(lab.namespace, command.argv), { ...process.env, PACEMAKER_LAB: lab.path });
     }
   }
 }

@@ -7,14 +7,7 @@
 import { existsSync, readdirSync } from "node:fs";
 
 import { capture, run } from "./command";
-import {
-  clientAddress,
-  namespaceOf,
-  networkPrefix,
-  nodeInterface,
-  type LabPlan,
-  type NodePlan,
-} from "./plan";
+import { clientAddress, namespaceOf, networkPrefix, nodeInterface, type LabPlan, type NodePlan } from "./plan";
 
 const bridge = "lab0";
 
@@ -25,8 +18,7 @@ export function namespacePath(namespace: string): string {
 export async function makeNetwork(plan: LabPlan): Promise<void> {
   const client = plan.namespace;
   await run(["ip", "netns", "add", client]);
-  for (const node of plan.nodes)
-    await run(["ip", "netns", "add", node.namespace]);
+  for (const node of plan.nodes) await run(["ip", "netns", "add", node.namespace]);
   await ipBatch(client, [
     "link set lo up",
     `link add ${bridge} type bridge forward_delay 0`,
@@ -47,9 +39,7 @@ export async function makeNetwork(plan: LabPlan): Promise<void> {
 }
 
 async function ipBatch(namespace: string, lines: string[]): Promise<void> {
-  await run(["ip", "-netns", namespace, "-batch", "-"], {
-    stdin: lines.join("\n"),
-  });
+  await run(["ip", "-netns", namespace, "-batch", "-"], { stdin: lines.join("\n") });
 }
 
 /** What a machine that boots has: its own address, and none that it held before it lost its power. */
@@ -61,11 +51,7 @@ export async function resetAddresses(node: NodePlan): Promise<void> {
 }
 
 /** Pulls a node's cable out, or puts it back. */
-export async function setLink(
-  plan: Pick<LabPlan, "namespace">,
-  node: string,
-  state: "up" | "down",
-): Promise<void> {
+export async function setLink(plan: Pick<LabPlan, "namespace">, node: string, state: "up" | "down"): Promise<void> {
   await run(["ip", "-netns", plan.namespace, "link", "set", node, state]);
 }
 
@@ -73,9 +59,7 @@ export async function setLink(
 export function namespacesOfLab(lab: string): string[] {
   const own = namespaceOf(lab);
   if (!existsSync("/run/netns")) return [];
-  return readdirSync("/run/netns").filter(
-    (name) => name === own || name.startsWith(`${own}.`),
-  );
+  return readdirSync("/run/netns").filter((name) => name === own || name.startsWith(`${own}.`));
 }
 
 export async function removeNetwork(lab: string): Promise<void> {
@@ -85,9 +69,6 @@ export async function removeNetwork(lab: string): Promise<void> {
 }
 
 /** The command line that runs a program in a namespace: with `ip netns exec` it would lose sight of /sys/fs/cgroup. */
-export function inNamespace(
-  namespace: string,
-  argv: readonly string[],
-): string[] {
+export function inNamespace(namespace: string, argv: readonly string[]): string[] {
   return ["nsenter", `--net=${namespacePath(namespace)}`, "--", ...argv];
 }

@@ -1,27 +1,11 @@
 /** Writes into a node's root what it needs before its first boot: who it is, its cluster, its keys. */
 
 import { randomBytes } from "node:crypto";
-import {
-  chmodSync,
-  chownSync,
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, chownSync, cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { run } from "./command";
-import {
-  corosyncConf,
-  hostsFile,
-  initialCib,
-  pcsKnownHosts,
-  pcsSettings,
-  pcsUsers,
-  resolvConf,
-} from "./node-texts";
+import { corosyncConf, hostsFile, initialCib, pcsKnownHosts, pcsSettings, pcsUsers, resolvConf } from "./node-texts";
 import type { LabPlan, NodePlan } from "./plan";
 import { allDone } from "./wait";
 
@@ -40,18 +24,11 @@ export function makeSecrets(plan: LabPlan, publicKey: string): LabSecrets {
     publicKey,
     corosyncKey: randomBytes(256),
     pacemakerKey: randomBytes(256),
-    pcsTokens: new Map(
-      plan.nodes.map((node) => [node.name, randomBytes(32).toString("hex")]),
-    ),
+    pcsTokens: new Map(plan.nodes.map((node) => [node.name, randomBytes(32).toString("hex")])),
   };
 }
 
-export async function writeNodeFiles(
-  root: string,
-  plan: LabPlan,
-  node: NodePlan,
-  secrets: LabSecrets,
-): Promise<void> {
+export async function writeNodeFiles(root: string, plan: LabPlan, node: NodePlan, secrets: LabSecrets): Promise<void> {
   const put = (path: string, content: string | Buffer, mode = 0o644) => {
     writeFileSync(join(root, path), content, { mode });
     chmodSync(join(root, path), mode);
@@ -64,21 +41,12 @@ export async function writeNodeFiles(
 
   const emptyCib = await run(["chroot", root, "cibadmin", "--empty"]);
   putCluster(root, put, plan, secrets, initialCib(emptyCib));
-  put(
-    "var/lib/pcsd/known-hosts",
-    pcsKnownHosts(plan, secrets.pcsTokens),
-    0o600,
-  );
-  put(
-    "var/lib/pcsd/pcs_users.conf",
-    pcsUsers(secrets.pcsTokens.get(node.name) ?? ""),
-    0o600,
-  );
+  put("var/lib/pcsd/known-hosts", pcsKnownHosts(plan, secrets.pcsTokens), 0o600);
+  put("var/lib/pcsd/pcs_users.conf", pcsUsers(secrets.pcsTokens.get(node.name) ?? ""), 0o600);
   put("var/lib/pcsd/pcs_settings.conf", pcsSettings(plan));
 
   putMail(root, node);
-  for (const home of ["root", "home/operator", "home/deploy"])
-    authorise(root, home, secrets.publicKey);
+  for (const home of ["root", "home/operator", "home/deploy"]) authorise(root, home, secrets.publicKey);
   await allDone([makeHostKeys(root, node), setPassword(root)]);
 }
 
@@ -101,15 +69,10 @@ function putCluster(
 /** Postfix as the package configures it for an Internet site, under the node's own name. */
 export function putMail(root: string, node: NodePlan): void {
   const file = join(root, "etc/postfix/main.cf");
-  const settings = readFileSync(file, "utf8").replace(
-    /^myhostname\s*=.*$/m,
-    `myhostname = ${node.name}.lab.example`,
-  );
+  const settings = readFileSync(file, "utf8").replace(/^myhostname\s*=.*$/m, `myhostname = ${node.name}.lab.example`);
   writeFileSync(file, settings);
   mkdirSync(join(root, pristineDir), { recursive: true, mode: 0o700 });
-  cpSync(join(root, "etc/postfix"), join(root, pristineDir, "postfix"), {
-    recursive: true,
-  });
+  cpSync(join(root, "etc/postfix"), join(root, pristineDir, "postfix"), { recursive: true });
 }
 
 export function authorise(root: string, home: string, publicKey: string): void {
@@ -122,27 +85,21 @@ export function authorise(root: string, home: string, publicKey: string): void {
   chownSync(file, uid, gid);
 }
 
-export async function makeHostKeys(
-  root: string,
-  node: NodePlan,
-): Promise<void> {
+export async function makeHostKeys(root: string, node: NodePlan): Promise<void> {
   await allDone(
-    [["ed25519"], ["ecdsa", "-b", "256"], ["rsa", "-b", "2048"]].map(
-      ([type, ...size]) =>
-        run([
-          ...["ssh-keygen", "-q", "-N", "", "-C", `root@${node.name}`],
-          ...["-t", type ?? "", ...size],
-          ...["-f", join(root, `etc/ssh/ssh_host_${type}_key`)],
-        ]),
+    [["ed25519"], ["ecdsa", "-b", "256"], ["rsa", "-b", "2048"]].map(([type, ...size]) =>
+      run([
+        ...["ssh-keygen", "-q", "-N", "", "-C", `root@${node.name}`],
+        ...["-t", type ?? "", ...size],
+        ...["-f", join(root, `etc/ssh/ssh_host_${type}_key`)],
+      ]),
     ),
   );
 }
 
 /** pcsd's own user: a password that nobody knows, as long as nobody asks for one. */
 async function setPassword(root: string): Promise<void> {
-  await run(["chroot", root, "chpasswd"], {
-    stdin: `hacluster:${randomBytes(24).toString("hex")}\n`,
-  });
+  await run(["chroot", root, "chpasswd"], { stdin: `hacluster:${randomBytes(24).toString("hex")}\n` });
 }
 
 /** The public host keys of a node, as `type base64`. */

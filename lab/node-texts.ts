@@ -53,10 +53,7 @@ export function initialCib(empty: string): string {
   const properties = [
     ["stonith-enabled", "false"],
     ["dc-deadtime", "1s"],
-  ].map(
-    ([name, value]) =>
-      `<nvpair id="cib-bootstrap-options-${name}" name="${name}" value="${value}"/>`,
-  );
+  ].map(([name, value]) => `<nvpair id="cib-bootstrap-options-${name}" name="${name}" value="${value}"/>`);
   const section = [
     '<crm_config><cluster_property_set id="cib-bootstrap-options">',
     ...properties,
@@ -71,9 +68,7 @@ export function hostsFile(plan: LabPlan): string {
   return [
     "127.0.0.1 localhost",
     "::1 localhost ip6-localhost ip6-loopback",
-    ...plan.nodes.map(
-      (node) => `${node.address} ${node.name}.lab.example ${node.name}`,
-    ),
+    ...plan.nodes.map((node) => `${node.address} ${node.name}.lab.example ${node.name}`),
     `${clientAddress} ${clientName}.lab.example ${clientName}`,
     "",
   ].join("\n");
@@ -83,23 +78,13 @@ export function hostsFile(plan: LabPlan): string {
 export const resolvConf = "options timeout:1 attempts:1\n";
 
 /** What `pcs host auth` leaves on the node that asked: how to reach every pcsd, and with which token. */
-export function pcsKnownHosts(
-  plan: LabPlan,
-  tokens: Map<string, string>,
-): string {
+export function pcsKnownHosts(plan: LabPlan, tokens: Map<string, string>): string {
   const hosts = plan.nodes.map((node) => [
     node.name,
-    {
-      dest_list: [{ addr: node.address, port: 2224 }],
-      token: tokens.get(node.name),
-    },
+    { dest_list: [{ addr: node.address, port: 2224 }], token: tokens.get(node.name) },
   ]);
   return `${JSON.stringify(
-    {
-      format_version: 1,
-      data_version: 1,
-      known_hosts: Object.fromEntries(hosts),
-    },
+    { format_version: 1, data_version: 1, known_hosts: Object.fromEntries(hosts) },
     undefined,
     2,
   )}\n`;
@@ -108,13 +93,7 @@ export function pcsKnownHosts(
 /** What `pcs host auth` leaves on the node that was asked: the tokens that pcsd accepts. */
 export function pcsUsers(token: string): string {
   return `${JSON.stringify(
-    [
-      {
-        creation_date: "2024-01-01 00:00:00 +0000",
-        username: "hacluster",
-        token,
-      },
-    ],
+    [{ creation_date: "2024-01-01 00:00:00 +0000", username: "hacluster", token }],
     undefined,
     2,
   )}\n`;
@@ -125,18 +104,8 @@ export function pcsSettings(plan: LabPlan): string {
     {
       format_version: 2,
       data_version: 1,
-      clusters: [
-        { name: clusterName, nodes: plan.nodes.map((node) => node.name) },
-      ],
-      permissions: {
-        local_cluster: [
-          {
-            type: "group",
-            name: "haclient",
-            allow: ["grant", "read", "write"],
-          },
-        ],
-      },
+      clusters: [{ name: clusterName, nodes: plan.nodes.map((node) => node.name) }],
+      permissions: { local_cluster: [{ type: "group", name: "haclient", allow: ["grant", "read", "write"] }] },
     },
     undefined,
     2,

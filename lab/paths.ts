@@ -7,11 +7,7 @@ export function cacheRoot(): string {
   return (
     // An empty one is none: the bases would lie wherever one stands.
     process.env["PACEMAKER_LAB_CACHE"] ||
-    join(
-      process.env["XDG_CACHE_HOME"] ||
-        join(homedir() || userInfo().homedir, ".cache"),
-      "pulumi-pacemaker",
-    )
+    join(process.env["XDG_CACHE_HOME"] || join(homedir() || userInfo().homedir, ".cache"), "pulumi-pacemaker")
   );
 }
 
@@ -24,10 +20,7 @@ export function basesDir(): string {
  * that a person names may be anybody's, so that the labs have one of their own in there.
  */
 export function stateRoot(): string {
-  return resolve(
-    process.env["PACEMAKER_LAB_STATE"] || "/var/lib",
-    "pulumi-pacemaker-lab",
-  );
+  return resolve(process.env["PACEMAKER_LAB_STATE"] || "/var/lib", "pulumi-pacemaker-lab");
 }
 
 export function labDir(name: string): string {

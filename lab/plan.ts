@@ -68,15 +68,8 @@ export function planLab(options: LabOptions = {}): LabPlan {
   }
   const nodes = Array.from({ length: count }, (_, index) => {
     const node = `node-${String(index + 1).padStart(2, "0")}`;
-    return {
-      name: node,
-      address: `192.0.2.${11 + index}`,
-      namespace: namespaceOf(name, node),
-    };
+    return { name: node, address: `192.0.2.${11 + index}`, namespace: namespaceOf(name, node) };
   });
   const { stage = "cluster" } = options;
-  return {
-    ...{ name, suite, nodes, namespace: namespaceOf(name) },
-    ...(stage !== "cluster" && { stage }),
-  };
+  return { ...{ name, suite, nodes, namespace: namespaceOf(name) }, ...(stage !== "cluster" && { stage }) };
 }

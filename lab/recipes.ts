@@ -25,10 +25,7 @@ const systemPackages = [
   ...["procps", "openssh-server", "sudo"],
 ];
 
-const clusterPackages = [
-  ...["pacemaker", "corosync", "pcs", "resource-agents"],
-  ...["pacemaker-cli-utils", "postfix"],
-];
+const clusterPackages = [...["pacemaker", "corosync", "pcs", "resource-agents"], ...["pacemaker-cli-utils", "postfix"]];
 
 /** A machine with the cluster packages, Postfix and the tools of the tests. */
 export const clusterRecipe: Recipe = {
@@ -53,16 +50,11 @@ export const bareRecipe: Recipe = {
   prefix: "bare-",
   packages: [...systemPackages, "python3", "nftables"],
   hooks: [
-    {
-      phase: "customize",
-      script: script("bare.sh"),
-      args: [...clusterPackages, "corosync-qdevice", "corosync-qnetd"],
-    },
+    { phase: "customize", script: script("bare.sh"), args: [...clusterPackages, "corosync-qdevice", "corosync-qnetd"] },
   ],
 };
 
-export const recipeOf = ({ stage }: Pick<LabPlan, "stage">): Recipe =>
-  stage === "bare" ? bareRecipe : clusterRecipe;
+export const recipeOf = ({ stage }: Pick<LabPlan, "stage">): Recipe => (stage === "bare" ? bareRecipe : clusterRecipe);
 
 /** Returns the option of mmdebstrap that runs a hook. A hook with arguments is a shell command. */
 export function hookOption({ phase, script, args }: Hook): string {

@@ -35,25 +35,15 @@ export interface Relay {
  *
  * @param listen the loopback address, and the port (0: a free one)
  */
-export async function relayTo(
-  lab: Lab,
-  address: string,
-  listen = { host: "127.0.0.1", port: 0 },
-): Promise<Relay> {
-  const [program = "", ...args] = inNamespace(lab.namespace, [
-    ...[process.execPath, "-e", inside, address, "22"],
-  ]);
-  const child: ChildProcess = spawn(program, args, {
-    stdio: ["ignore", "inherit", "inherit", "ipc"],
-  });
+export async function relayTo(lab: Lab, address: string, listen = { host: "127.0.0.1", port: 0 }): Promise<Relay> {
+  const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", inside, address, "22"]]);
+  const child: ChildProcess = spawn(program, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
   await new Promise((resolve, reject) => {
     child.once("message", resolve);
     child.once("error", reject);
     child.once("exit", () => reject(new Error("the relay ended")));
   });
-  const server = createServer({ pauseOnConnect: true }, (socket) =>
-    child.send("client", socket),
-  );
+  const server = createServer({ pauseOnConnect: true }, (socket) => child.send("client", socket));
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
     server.listen(listen.port, listen.host, resolve);

@@ -24,9 +24,7 @@ export async function labReset(lab: Lab): Promise<void> {
 async function resetLab(lab: Lab): Promise<void> {
   await reviveNodes(lab);
   await emptyCluster(lab);
-  await allDone(
-    lab.nodes.map((node) => resetNode(lab, node.name, node.address)),
-  );
+  await allDone(lab.nodes.map((node) => resetNode(lab, node.name, node.address)));
   await waitHealthy(lab.name, lab.nodes, { timeoutMs: 120_000 });
 }
 
@@ -65,12 +63,9 @@ async function emptyCluster(lab: Lab): Promise<void> {
 }
 
 async function pushBaseline(lab: Lab, node: string): Promise<void> {
-  await runOnNode(
-    lab.name,
-    node,
-    ["cibadmin", "--replace", "--scope", "configuration", "--xml-pipe"],
-    { stdin: readFileSync(baselineFile(lab.name), "utf8") },
-  );
+  await runOnNode(lab.name, node, ["cibadmin", "--replace", "--scope", "configuration", "--xml-pipe"], {
+    stdin: readFileSync(baselineFile(lab.name), "utf8"),
+  });
 }
 
 /** Whether everything has stopped, and not rather got stuck. */
@@ -81,8 +76,7 @@ async function waitEmpty(lab: Lab, node: string): Promise<boolean> {
     async () => {
       const view = await viewFrom(lab.name, node);
       if (!view) return `Pacemaker does not answer on ${node}`;
-      stuck =
-        view.active.length > 0 && view.active.length === view.blocked.length;
+      stuck = view.active.length > 0 && view.active.length === view.blocked.length;
       if (stuck) return undefined;
       if (view.active.length > 0) {
         return `${view.active.join(", ")} still active`;
@@ -98,9 +92,7 @@ async function waitEmpty(lab: Lab, node: string): Promise<boolean> {
 }
 
 function queryStatus(lab: Lab, node: string): Promise<string> {
-  return runOnNode(lab.name, node, [
-    ...["cibadmin", "--query", "--scope", "status"],
-  ]);
+  return runOnNode(lab.name, node, [...["cibadmin", "--query", "--scope", "status"]]);
 }
 
 /**
@@ -111,27 +103,18 @@ async function forgetHistory(lab: Lab, node: string): Promise<void> {
   const status = await queryStatus(lab, node);
   const past: [RegExp, string][] = [
     [/<lrm_resource /, "//node_state/lrm/lrm_resources/lrm_resource"],
-    [
-      /<node_state [^>]*remote_node="true"/,
-      "//node_state[@remote_node='true']",
-    ],
+    [/<node_state [^>]*remote_node="true"/, "//node_state[@remote_node='true']"],
     [/<ticket_state /, "//status/tickets/ticket_state"],
   ];
   for (const [found, xpath] of past) {
     if (!found.test(status)) continue;
-    await runOnNode(lab.name, node, [
-      ...["cibadmin", "--delete-all", "--force", "--xpath", xpath],
-    ]);
+    await runOnNode(lab.name, node, [...["cibadmin", "--delete-all", "--force", "--xpath", xpath]]);
   }
-  const remembered = [
-    ...status.matchAll(
-      /<nvpair [^>]*name="((?:fail-count|last-failure)-[^"]*)"/g,
-    ),
-  ].map(([, name]) => name ?? "");
+  const remembered = [...status.matchAll(/<nvpair [^>]*name="((?:fail-count|last-failure)-[^"]*)"/g)].map(
+    ([, name]) => name ?? "",
+  );
   for (const name of new Set(remembered)) {
-    await captureOnNode(lab.name, node, [
-      ...["attrd_updater", "--delete", "--name", name, "--all"],
-    ]);
+    await captureOnNode(lab.name, node, [...["attrd_updater", "--delete", "--name", name, "--all"]]);
   }
 }
 
@@ -184,11 +167,7 @@ fi
 systemctl start $wanted
 `;
 
-async function resetNode(
-  lab: Lab,
-  node: string,
-  address: string,
-): Promise<void> {
+async function resetNode(lab: Lab, node: string, address: string): Promise<void> {
   await runOnNode(lab.name, node, [
     ...["/bin/sh", "-c", nodeScript, "reset"],
     ...[address, nodeInterface, pristineDir],

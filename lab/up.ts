@@ -8,12 +8,7 @@ import { boot, captureOnNode, mountRoot, runOnNode } from "./containers";
 import { run } from "./command";
 import { removeLab } from "./down";
 import { allProcesses, unifiedCgroup } from "./cgroups";
-import {
-  labNames,
-  makeLabFolder,
-  refuseElsewhere,
-  refuseForeign,
-} from "./folder";
+import { labNames, makeLabFolder, refuseElsewhere, refuseForeign } from "./folder";
 import { findMissingInUse, waitHealthy } from "./health";
 import { installTools, labObstacles, ObstaclesError } from "./host";
 import { describeLab, type Lab } from "./lab";
@@ -37,20 +32,13 @@ import { allDone } from "./wait";
 export type Log = (line: string) => void;
 
 /** Installs what this machine lacks and builds the bases of the suites: then each lab comes up at once. */
-export async function prepareLabs(
-  suites: readonly Suite[],
-  log: Log = () => undefined,
-): Promise<void> {
+export async function prepareLabs(suites: readonly Suite[], log: Log = () => undefined): Promise<void> {
   await installTools(log);
   for (const suite of suites) await ensureBase(suite, log);
 }
 
 /** Brings a lab up, or finds it up and healthy. Leaves nothing behind when it fails or is interrupted. */
-export async function labUp(
-  options: LabOptions = {},
-  log: Log = () => undefined,
-  signal?: AbortSignal,
-): Promise<Lab> {
+export async function labUp(options: LabOptions = {}, log: Log = () => undefined, signal?: AbortSignal): Promise<Lab> {
   const { name } = planLab(options);
   const obstacles = labObstacles();
   if (obstacles.length > 0) throw new ObstaclesError(obstacles);
@@ -89,15 +77,9 @@ function asItWas(options: LabOptions, there: Lab | undefined): LabOptions {
 }
 
 /** Why what there is of a lab does not serve, in words; undefined if it does, or if there is nothing. */
-async function findFlaw(
-  name: string,
-  there: Lab | undefined,
-  options: LabOptions,
-): Promise<string | undefined> {
+async function findFlaw(name: string, there: Lab | undefined, options: LabOptions): Promise<string | undefined> {
   if (!there) {
-    return labNames().includes(name)
-      ? "the one that is there has not come up"
-      : undefined;
+    return labNames().includes(name) ? "the one that is there has not come up" : undefined;
   }
   return mismatch(there, options) ?? (await findMissingInUse(there));
 }
@@ -119,22 +101,14 @@ export function mismatch(
   return undefined;
 }
 
-async function build(
-  plan: LabPlan,
-  log: Log,
-  signal?: AbortSignal,
-): Promise<Lab> {
+async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab> {
   const base = await ensureBase(plan.suite, log, signal, recipeOf(plan));
-  if (plan.stage === "installed")
-    await ensureBase(plan.suite, log, signal, bareRecipe);
+  if (plan.stage === "installed") await ensureBase(plan.suite, log, signal, bareRecipe);
   const dir = makeLabFolder(plan.name);
 
   log(`making ${plan.nodes.length} nodes of ${plan.suite} and their network`);
   const key = join(dir, "id_ed25519");
-  await run([
-    ...["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab"],
-    ...["-f", key],
-  ]);
+  await run([...["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab"], ...["-f", key]]);
   const secrets = makeSecrets(plan, readFileSync(`${key}.pub`, "utf8"));
   await allDone([
     makeNetwork(plan),
@@ -178,24 +152,13 @@ async function build(
 }
 
 function writeKnownHosts(plan: LabPlan, file: string): Record<string, string> {
-  const keys = plan.nodes.map((node) => ({
-    node,
-    keys: readHostKeys(nodePaths(plan.name, node.name).root),
-  }));
-  const lines = keys.flatMap(({ node, keys }) =>
-    keys.map((key) => `${node.address},${node.name} ${key}\n`),
-  );
+  const keys = plan.nodes.map((node) => ({ node, keys: readHostKeys(nodePaths(plan.name, node.name).root) }));
+  const lines = keys.flatMap(({ node, keys }) => keys.map((key) => `${node.address},${node.name} ${key}\n`));
   writeFileSync(file, lines.join(""));
-  return Object.fromEntries(
-    keys.map(({ node, keys }) => [node.address, keys[0] ?? ""]),
-  );
+  return Object.fromEntries(keys.map(({ node, keys }) => [node.address, keys[0] ?? ""]));
 }
 
-async function waitFormed(
-  plan: LabPlan,
-  log: Log,
-  signal?: AbortSignal,
-): Promise<void> {
+async function waitFormed(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<void> {
   await waitHealthy(plan.name, plan.nodes, {
     timeoutMs: 180_000,
     intervalMs: 250,
@@ -212,9 +175,7 @@ async function settle(plan: LabPlan): Promise<void> {
     ...["crm_attribute", "--type", "crm_config"],
     ...["--name", "dc-deadtime", "--delete"],
   ]);
-  const configuration = await runOnNode(plan.name, node, [
-    ...["cibadmin", "--query", "--scope", "configuration"],
-  ]);
+  const configuration = await runOnNode(plan.name, node, [...["cibadmin", "--query", "--scope", "configuration"]]);
   writeFileSync(baselineFile(plan.name), configuration);
 }
 
@@ -223,9 +184,7 @@ async function readVersions(plan: LabPlan): Promise<Lab["versions"]> {
     ...["dpkg-query", "--show", "--showformat", "${Version}\n"],
     ...["pacemaker", "pcs"],
   ]);
-  const [pacemaker = "", pcs = ""] = status.stdout
-    .split("\n")
-    .map((version) => version.replace(/-[^-]*$/, ""));
+  const [pacemaker = "", pcs = ""] = status.stdout.split("\n").map((version) => version.replace(/-[^-]*$/, ""));
   return { pacemaker, pcs };
 }
 
@@ -242,7 +201,5 @@ export function sshArgv(lab: Lab, node: string): string[] {
 }
 
 async function checkSsh(lab: Lab, node: string): Promise<void> {
-  await run([...sshArgv(lab, node), "-o", "BatchMode=yes", "true"], {
-    timeoutMs: 15_000,
-  });
+  await run([...sshArgv(lab, node), "-o", "BatchMode=yes", "true"], { timeoutMs: 15_000 });
 }

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { format } from "prettier";
+import { format, resolveConfig } from "prettier";
 import { ensureBase } from "../lab/base";
 import { capture } from "../lab/command";
 import type { Suite } from "../lab/plan";
@@ -52,10 +52,7 @@ async function installed(suite: Suite): Promise<Installed> {
     `mount --bind ${base} ${base} && mount -o remount,bind,ro ${base} && mount -t proc proc ${base}/proc && ` +
     `mount --rbind /dev ${base}/dev && exec chroot ${base} /bin/sh -s`;
   const { code, stdout, stderr } = await capture(
-    [
-      ...["unshare", "--mount", "--uts", "--propagation", "private"],
-      ...["/bin/sh", "-c", entered],
-    ],
+    [...["unshare", "--mount", "--uts", "--propagation", "private"], ...["/bin/sh", "-c", entered]],
     { stdin: script, timeoutMs: 20 * 60_000 },
   );
   if (code !== 0) throw new Error(`the agents of ${suite}: ${stderr}`);
@@ -67,8 +64,7 @@ async function installed(suite: Suite): Promise<Installed> {
         const [file = "", ...lines] = part.split("\n");
         const parameters = parametersIn(lines.join("\n"));
         const agent = `ocf:${file.replace("/", ":")}`;
-        if (!parameters)
-          console.error(`${agent} of ${suite} says nothing of itself`);
+        if (!parameters) console.error(`${agent} of ${suite} says nothing of itself`);
         return parameters ? [[agent, parameters] as const] : [];
       }),
     ),
@@ -82,9 +78,7 @@ function parametersIn(printed: string): Map<string, Described> | undefined {
   const elements = children(child(parseXml(text), "parameters"), "parameter");
   return new Map(
     [...metadata].map(([name, parameter]) => {
-      const element = elements.find(
-        ({ attributes: { name: one } }) => one === name,
-      );
+      const element = elements.find(({ attributes: { name: one } }) => one === name);
       const given = child(element, "content")?.attributes.default;
       return [name, { ...parameter, default: given }];
     }),
@@ -102,16 +96,10 @@ function defaultOf(found: readonly Described[]): string {
   const [first, ...others] = found.map((one) => one.default);
   if (first === undefined || first === "" || first.length > 40) return "";
   const isSame = others.every((one) => one === first);
-  return isSame && !/[\r\n`]/.test(first)
-    ? `default ${JSON.stringify(first)}`
-    : "";
+  return isSame && !/[\r\n`]/.test(first) ? `default ${JSON.stringify(first)}` : "";
 }
 
-function parameterText(
-  name: string,
-  found: readonly (Described | undefined)[],
-  debian: readonly string[],
-): string {
+function parameterText(name: string, found: readonly (Described | undefined)[], debian: readonly string[]): string {
   const all = found.filter((one) => one !== undefined);
   const last = all.at(-1)!;
   const deprecated = all.find(({ isDeprecated }) => isDeprecated);
@@ -123,11 +111,8 @@ function parameterText(
       last.isRequired ? "required" : "",
       defaultOf(all),
       only ? `on ${debian[found.indexOf(all[0])]} alone` : "",
-      deprecated
-        ? `@deprecated ${instead === "" ? "leave it out" : `use ${instead}`}`
-        : "",
-    ]).replace(", @deprecated", ". @deprecated") +
-    `${JSON.stringify(name)}?: Value;`
+      deprecated ? `@deprecated ${instead === "" ? "leave it out" : `use ${instead}`}` : "",
+    ]).replace(", @deprecated", ". @deprecated") + `${JSON.stringify(name)}?: Value;`
   );
 }
 
@@ -147,9 +132,7 @@ async function main(): Promise<void> {
           parameterText(
             name,
             known.map((one) => one.get(name)),
-            known.length === found.length
-              ? debian
-              : [debian[described.indexOf(known[0])]!],
+            known.length === found.length ? debian : [debian[described.indexOf(known[0])]!],
           ),
         )
         .join("\n") +
@@ -172,7 +155,7 @@ export interface AgentOptions {
 ${agents.join("\n")}
 }
 `;
-  writeFileSync(path, await format(text, { parser: "typescript" }));
+  writeFileSync(path, await format(text, { ...(await resolveConfig(path)), parser: "typescript" }));
   console.error(`${agents.length} agents in ${path}`);
 }
 

@@ -17,8 +17,7 @@ function removeStaleOutput() {
   for (const path of readdirSync(dist, { recursive: true })) {
     const origins = [path, path.replace(/\.(d\.ts|js)$/, ".ts")];
     const hasSource = origins.some((name) => existsSync(join(sources, name)));
-    if (!hasSource && path !== ".tsbuildinfo")
-      rmSync(join(dist, path), { recursive: true, force: true });
+    if (!hasSource && path !== ".tsbuildinfo") rmSync(join(dist, path), { recursive: true, force: true });
   }
 }
 

@@ -4,32 +4,9 @@ import { parseDemo, usage, UsageError } from "./demo/arguments";
 import { showOnNode } from "./demo/cluster";
 import { Interrupted } from "./demo/program";
 import { heading, say, seconds, stopwatch } from "./demo/screen";
-import {
-  configure,
-  pulumiArgv,
-  stackExists,
-  stackName,
-  stackOn,
-} from "./demo/stack";
-import {
-  activeNode,
-  again,
-  endStandby,
-  failover,
-  look,
-  pulumi,
-  seconds2,
-} from "./demo/tour";
-import {
-  describeLab,
-  labDown,
-  labObstacles,
-  labUp,
-  ObstaclesError,
-  type Lab,
-  type Stage,
-  type Suite,
-} from "../lab";
+import { configure, pulumiArgv, stackExists, stackName, stackOn } from "./demo/stack";
+import { activeNode, again, endStandby, failover, look, pulumi, seconds2 } from "./demo/tour";
+import { describeLab, labDown, labObstacles, labUp, ObstaclesError, type Lab, type Stage, type Suite } from "../lab";
 import { passThrough } from "../lab/command";
 import { labDir } from "../lab/paths";
 
@@ -50,11 +27,7 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
     heading(title);
   };
   try {
-    begin(
-      stage === "bare"
-        ? "Three bare machines on this machine"
-        : "A cluster of three nodes on this machine",
-    );
+    begin(stage === "bare" ? "Three bare machines on this machine" : "A cluster of three nodes on this machine");
     const lab = await bringUp(wanted, stage, figures, signal);
     if (stage === "bare" && !stackExists(lab))
       await showOnNode(
@@ -81,25 +54,17 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
     // Bare machines have no cluster to ask yet.
     if (stage !== "bare") await endStandby(lab, signal);
     // The cluster may have been reset, or worked on by hand, since the state was written.
-    if (known)
-      await pulumi(stack, ["refresh", "--yes", "--skip-preview"], signal);
+    if (known) await pulumi(stack, ["refresh", "--yes", "--skip-preview"], signal);
     const up = await pulumi(stack, ["up", "--yes", "--skip-preview"], signal);
-    figures.push([
-      known ? "pulumi up, on what was there" : "pulumi up",
-      seconds(up),
-    ]);
+    figures.push([known ? "pulumi up, on what was there" : "pulumi up", seconds(up)]);
 
     begin(`It works, on ${await activeNode(lab, signal)}`);
     await look(lab, signal);
 
     begin("Failover");
     const { outage, onReturn } = await failover(lab, signal);
-    figures.push([
-      "outage of the failover, as a client saw it",
-      seconds2(outage),
-    ]);
-    if (onReturn > 0)
-      figures.push(["outage of the way back", seconds2(onReturn)]);
+    figures.push(["outage of the failover, as a client saw it", seconds2(outage)]);
+    if (onReturn > 0) figures.push(["outage of the way back", seconds2(onReturn)]);
 
     begin("The second pulumi up changes nothing");
     await again(stack, signal);
@@ -136,9 +101,7 @@ async function bringUp(
   );
   if (!wasUp) figures.push(["lab up", seconds(Date.now() - started)]);
   const nodes = lab.nodes.map(({ name, address }) => `${name} ${address}`);
-  const versions = lab.stage
-    ? ""
-    : `, Pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`;
+  const versions = lab.stage ? "" : `, Pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`;
   say(`\n${nodes.join(", ")}; Debian ${lab.suite}${versions}`);
   return lab;
 }
@@ -180,8 +143,7 @@ async function down(): Promise<void> {
 
 async function throughToPulumi(argv: readonly string[]): Promise<number> {
   const lab = describeLab(labName);
-  if (!lab || !stackExists(lab))
-    throw new Error(`The demo is not up. Bring it up with: npm run demo`);
+  if (!lab || !stackExists(lab)) throw new Error(`The demo is not up. Bring it up with: npm run demo`);
   const { bin } = await ensurePulumi((line) => console.error(line));
   const stack = stackOn(lab, bin);
   process.chdir(stack.project);

@@ -30,10 +30,7 @@ const exempt = [
 function filesMatching(pattern: string): string[] {
   // With --git-dir, git accepts a checkout that belongs to another user.
   const git = ["--git-dir=.git", "ls-files", "-z", "--exclude-standard"];
-  return execFileSync("git", [...git, "--cached", "--others", pattern], {
-    cwd: REPO,
-    encoding: "utf8",
-  })
+  return execFileSync("git", [...git, "--cached", "--others", pattern], { cwd: REPO, encoding: "utf8" })
     .split("\0")
     .filter((file) => file !== "" && !exempt.includes(file))
     .filter((file) => existsSync(join(REPO, file)));
@@ -43,11 +40,7 @@ async function main(): Promise<void> {
   const bin = await ensureConda(linters, console.log);
   const run = (tool: string, options: string[], files: string[]): void => {
     if (files.length === 0) return;
-    const { status, error } = spawnSync(
-      join(bin, tool),
-      [...options, ...files],
-      { cwd: REPO, stdio: "inherit" },
-    );
+    const { status, error } = spawnSync(join(bin, tool), [...options, ...files], { cwd: REPO, stdio: "inherit" });
     if (error) throw error;
     if (status !== 0) process.exitCode = 1;
   };
@@ -58,11 +51,7 @@ async function main(): Promise<void> {
   for (const folder of new Set(python.map((file) => dirname(file))))
     run(
       "mypy",
-      [
-        "--strict",
-        "--follow-imports=silent",
-        "--cache-dir=node_modules/.cache/mypy",
-      ],
+      ["--strict", "--follow-imports=silent", "--cache-dir=node_modules/.cache/mypy"],
       python.filter((file) => dirname(file) === folder),
     );
   run("shellcheck", [], filesMatching("*.sh"));

@@ -10,10 +10,7 @@ async function main(): Promise<void> {
     env: { ...process.env, PATH: pathWith(bin) },
   });
   // The terminal sends Ctrl-C to all of us; a second one would make pulumi drop everything.
-  process.on(
-    "SIGINT",
-    process.stdin.isTTY ? () => {} : () => child.kill("SIGINT"),
-  );
+  process.on("SIGINT", process.stdin.isTTY ? () => {} : () => child.kill("SIGINT"));
   for (const signal of ["SIGTERM", "SIGHUP"] as const) {
     process.on(signal, () => child.kill(signal));
   }

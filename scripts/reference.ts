@@ -11,10 +11,7 @@ import { publicProgram } from "./reference/program";
 /** By path: the pages as they should stand there. */
 export async function pages(): Promise<Readonly<Record<string, string>>> {
   const program = publicProgram();
-  const written = {
-    "docs/reference.md": referencePage(readDeclared(program)),
-    "docs/api.md": apiPage(program),
-  };
+  const written = { "docs/reference.md": referencePage(readDeclared(program)), "docs/api.md": apiPage(program) };
   const formatted = Object.entries(written).map(async ([path, text]) => {
     const filepath = join(REPO, path);
     const options = await resolveConfig(filepath);

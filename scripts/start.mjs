@@ -4,13 +4,7 @@
 // This file stays readable for old versions of Node, so that they get a message and no syntax error.
 const wanted = 20;
 if (Number(process.versions.node.split(".")[0]) < wanted) {
-  console.error(
-    "This project needs Node.js " +
-      wanted +
-      " or newer; this is " +
-      process.version +
-      ".",
-  );
+  console.error("This project needs Node.js " + wanted + " or newer; this is " + process.version + ".");
   process.exit(1);
 }
 import("./start/main.mjs").then(({ main }) => main(process.argv.slice(2)));

@@ -16,9 +16,7 @@ const CLUSTER_TIMEOUT = 40 * 60_000;
 function openProgress(restart: boolean): Progress | undefined {
   const commit = cleanCommit(REPO);
   if (commit === undefined) {
-    console.log(
-      "The working tree is not a clean commit, so this run cannot be resumed.",
-    );
+    console.log("The working tree is not a clean commit, so this run cannot be resumed.");
     return undefined;
   }
   const progress = new Progress(REPO, commit, cacheRoot());
@@ -41,54 +39,39 @@ function abortOnSignals(): AbortSignal {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
-    options: {
-      all: { type: "boolean" },
-      restart: { type: "boolean" },
-      lanes: { type: "string", default: "2" },
-    },
+    options: { all: { type: "boolean" }, restart: { type: "boolean" }, lanes: { type: "string", default: "2" } },
     allowPositionals: true,
   });
   const { all = false, restart = false } = values;
-  if (!/^[1-9]\d*$/.test(values.lanes))
-    throw new Error("--lanes needs the number of files that run at a time.");
+  if (!/^[1-9]\d*$/.test(values.lanes)) throw new Error("--lanes needs the number of files that run at a time.");
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = all ? "1" : "0";
   const selection = select(findTests(REPO), positionals, all);
   const files = [...selection.fast, ...selection.cluster];
 
   const progress = all ? openProgress(restart) : undefined;
-  const results = (progress?.history() ?? []).filter(({ file }) =>
-    files.includes(file),
-  );
-  const isPending = (file: string): boolean =>
-    !results.some((result) => result.file === file && hasPassed(result));
+  const results = (progress?.history() ?? []).filter(({ file }) => files.includes(file));
+  const isPending = (file: string): boolean => !results.some((result) => result.file === file && hasPassed(result));
   const fast = selection.fast.filter(isPending);
   const cluster = selection.cluster.filter(isPending);
-  console.log(
-    `Running ${fast.length + cluster.length} of ${files.length} selected test files.`,
-  );
+  console.log(`Running ${fast.length + cluster.length} of ${files.length} selected test files.`);
   const onResult = (result: FileResult): void => {
     results.push(result);
-    if (progress?.record(result) === false)
-      console.log(`The working tree has changed: ${result.file} is not kept.`);
+    if (progress?.record(result) === false) console.log(`The working tree has changed: ${result.file} is not kept.`);
   };
 
   // Both preparations may run apt-get, so they do not overlap. The cluster's builds overlap with the fast tests.
   if (fast.length > 0) await ensureSshd(console.log);
-  const prepared =
-    cluster.length > 0 ? prepareCluster(cluster, console.log) : [];
+  const prepared = cluster.length > 0 ? prepareCluster(cluster, console.log) : [];
   const signal = abortOnSignals();
   const options = { concurrency: Number(values.lanes), signal, onResult };
   await runFiles(fast, { ...options, timeout: FAST_TIMEOUT });
 
   let labsLeft: string[] = [];
   const obstacles = await prepared;
-  if (obstacles.length > 0)
-    console.log(`The cluster tests cannot run: ${obstacles.join("; ")}`);
+  if (obstacles.length > 0) console.log(`The cluster tests cannot run: ${obstacles.join("; ")}`);
   else if (cluster.length > 0)
-    labsLeft = await withLanes(console.log, () =>
-      runFiles(cluster, { ...options, timeout: CLUSTER_TIMEOUT }),
-    );
+    labsLeft = await withLanes(console.log, () => runFiles(cluster, { ...options, timeout: CLUSTER_TIMEOUT }));
 
   const ci = isCI(process.env);
   const { lines, code } = summarize({ files, results, labsLeft, ci });

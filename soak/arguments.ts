@@ -68,30 +68,20 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     },
   });
   const part = parts.find((name) => name === positionals[0]);
-  if (!values.help && (!part || positionals.length > 1))
-    throw new Error(`Say one of ${parts.join(", ")}.`);
+  if (!values.help && (!part || positionals.length > 1)) throw new Error(`Say one of ${parts.join(", ")}.`);
   const suite = suites.find((name) => name === values.suite);
-  if (values.suite !== undefined && !suite)
-    throw new Error(`"${values.suite}" is no suite.`);
+  if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is no suite.`);
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
-    if (!kind)
-      throw new Error(`"${word}" is none of ${faultKinds.join(", ")}.`);
+    if (!kind) throw new Error(`"${word}" is none of ${faultKinds.join(", ")}.`);
     return kind;
   });
   return {
     help: values.help,
     part: part ?? "chaos",
-    suites: suite
-      ? [suite]
-      : part === "mail" || part === "preview"
-        ? suites
-        : ["bookworm"],
+    suites: suite ? [suite] : part === "mail" || part === "preview" ? suites : ["bookworm"],
     messages: whole("--messages", values.messages),
-    seed:
-      values.seed === undefined
-        ? Math.floor(Math.random() * 1_000_000)
-        : whole("--seed", values.seed, 0),
+    seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole("--seed", values.seed, 0),
     from: whole("--from", values.from),
     rounds: whole("--rounds", values.rounds),
     ...(kinds === undefined ? {} : { kinds }),
@@ -106,8 +96,6 @@ export function parseArguments(words: readonly string[]): SoakOptions {
 function whole(option: string, text: string, least = 1): number {
   const number = Number(text);
   if (!Number.isInteger(number) || number < least)
-    throw new Error(
-      `${option} takes whole numbers from ${least} on, not "${text}".`,
-    );
+    throw new Error(`${option} takes whole numbers from ${least} on, not "${text}".`);
   return number;
 }

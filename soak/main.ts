@@ -17,13 +17,7 @@ import { endRunning } from "../tests/cluster/harness/pulumi";
 import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
-import {
-  columns,
-  faults,
-  mailThroughFailovers,
-  row,
-  standbys,
-} from "./mail/run";
+import { columns, faults, mailThroughFailovers, row, standbys } from "./mail/run";
 import { tally } from "./preview/judge";
 import { holds, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
@@ -46,9 +40,7 @@ async function chaosRounds(lab: Lab, options: SoakOptions): Promise<number> {
   await chaos(lab, plan, say, (report) => {
     const { round, seconds, wrong, outputs, codes } = report;
     appendFileSync(log, `${JSON.stringify({ seed, suite, ...report })}\n`);
-    const ended = Object.entries(codes).map(
-      ([name, code]) => `${name} ${code}`,
-    );
+    const ended = Object.entries(codes).map(([name, code]) => `${name} ${code}`);
     say(
       `  ${wrong.length === 0 ? "holds" : "DOES NOT HOLD"} after ${seconds.toFixed(0)} s (codes under faults: ${ended.join(", ")})`,
     );
@@ -77,24 +69,18 @@ async function propertyCases(lab: Lab, options: SoakOptions): Promise<number> {
   say(`seed ${seed}`);
   try {
     await properties(
-      ...([
-        lab,
-        { seed, rounds, ...(path === undefined ? {} : { path }) },
-      ] as const),
+      ...([lab, { seed, rounds, ...(path === undefined ? {} : { path }) }] as const),
       ({ pieces, life, steps, wrong }) => {
         count += 1;
         say(`${count}: ${pieces.join(", ")}; ${JSON.stringify(life)}`);
-        for (const line of [...steps, ...wrong])
-          console.log(`          ${line}`);
+        for (const line of [...steps, ...wrong]) console.log(`          ${line}`);
       },
     );
   } catch (error) {
     const { cause } = error as Error;
     console.log((error as Error).message.split("\n").slice(0, 2).join("\n"));
     console.log(cause instanceof Error ? cause.message : "");
-    console.log(
-      `once more: npm run soak -- properties --suite ${suite} --seed ${seed} --rounds ${rounds}`,
-    );
+    console.log(`once more: npm run soak -- properties --suite ${suite} --seed ${seed} --rounds ${rounds}`);
     return 1;
   }
   console.log(`${count} cases hold (seed ${seed}, ${suite})`);
@@ -120,36 +106,24 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
       "the update failed": one.output?.split("\n") ?? [],
     }))
       for (const line of lines) console.log(`          ${what}: ${line}`);
-    say(
-      `  once more: npm run soak -- preview --suite ${suite} --seed ${seed} --from ${one.round.number} --rounds 1`,
-    );
+    say(`  once more: npm run soak -- preview --suite ${suite} --seed ${seed} --from ${one.round.number} --rounds 1`);
   };
   try {
     await previews(lab, options, say, report);
   } finally {
     const count = all.filter(({ verdict }) => verdict === "agrees").length;
     console.log(formatTable(["kind of change", "foreseen"], tally(all)));
-    console.log(
-      `${count} of ${all.length} were foreseen (seed ${seed}, ${suite})`,
-    );
+    console.log(`${count} of ${all.length} were foreseen (seed ${seed}, ${suite})`);
     const others = all.filter(
       ({ verdict, output, foreseen, happened }) =>
-        verdict === "agrees" &&
-        output === undefined &&
-        foreseen.some(([first = ""]) => !happened.includes(first)),
+        verdict === "agrees" && output === undefined && foreseen.some(([first = ""]) => !happened.includes(first)),
     );
-    console.log(
-      `${others.length} of them went as the preview named second: another node, or back to the same`,
-    );
+    console.log(`${others.length} of them went as the preview named second: another node, or back to the same`);
     const blind = all.filter(({ verdict }) => verdict === "blind spot");
-    console.log(
-      `${blind.length} others depended on a promotion, which the preview cannot foresee`,
-    );
+    console.log(`${blind.length} others depended on a promotion, which the preview cannot foresee`);
     const failed = all.filter((one) => !holds(one));
     const numbers = failed.map(({ round }) => round.number).join(", ");
-    console.log(
-      `${all.length - failed.length} rounds hold, ${failed.length} do not${numbers && `: ${numbers}`}`,
-    );
+    console.log(`${all.length - failed.length} rounds hold, ${failed.length} do not${numbers && `: ${numbers}`}`);
   }
   return all.every(holds) ? 0 : 1;
 }
@@ -159,11 +133,7 @@ async function mailRuns(lab: Lab, options: SoakOptions): Promise<number> {
   let code = 0;
   for (const standby of standbys) {
     await labReset(lab);
-    const run = await mailThroughFailovers(
-      lab,
-      { standby, faults, messages: options.messages },
-      say,
-    );
+    const run = await mailThroughFailovers(lab, { standby, faults, messages: options.messages }, say);
     mailRows.push(row(lab.suite, run));
     console.log(formatTable(columns, mailRows));
     for (const line of run.verdict.wrong) console.log(line);
@@ -174,12 +144,7 @@ async function mailRuns(lab: Lab, options: SoakOptions): Promise<number> {
 
 const mailRows: string[][] = [];
 
-const work = {
-  chaos: chaosRounds,
-  properties: propertyCases,
-  preview: previewRounds,
-  mail: mailRuns,
-};
+const work = { chaos: chaosRounds, properties: propertyCases, preview: previewRounds, mail: mailRuns };
 
 /** Whoever ends a run early finds no lab left either: the process ends with the signal, so it is taken down before that. */
 function takenDownOnInterrupt(name: string): void {
@@ -193,9 +158,7 @@ function takenDownOnInterrupt(name: string): void {
 async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
   const own = `soak-${options.part}-${suite}`;
   if (!options.keep && options.lab === undefined) takenDownOnInterrupt(own);
-  const lab = options.lab
-    ? requireLab(options.lab)
-    : await labUp({ suite, name: own }, say);
+  const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own }, say);
   try {
     return await work[options.part](lab, options);
   } finally {

@@ -5,8 +5,7 @@ export class Random {
 
   constructor(...seed: (string | number)[]) {
     this.state = 2166136261;
-    for (const char of seed.join("/"))
-      this.state = Math.imul(this.state ^ char.charCodeAt(0), 16777619) >>> 0;
+    for (const char of seed.join("/")) this.state = Math.imul(this.state ^ char.charCodeAt(0), 16777619) >>> 0;
   }
 
   /** From 0 up to, but not including, 1 (mulberry32). */

@@ -13,15 +13,10 @@ import {
   requestsReplacement,
 } from "../provider/src/pulumi/cliArgs";
 
-const urn =
-  "urn:pulumi:test::infra::pacemaker:index:SmtpStack$pulumi-nodejs:dynamic/pacemaker:FloatingIp::smtp_ip";
+const urn = "urn:pulumi:test::infra::pacemaker:index:SmtpStack$pulumi-nodejs:dynamic/pacemaker:FloatingIp::smtp_ip";
 
 const names = (...words: string[]): boolean =>
-  requestsReplacement(
-    ["/usr/bin/pulumi", "up", "--yes", ...words],
-    "floatingIp",
-    urn,
-  );
+  requestsReplacement(["/usr/bin/pulumi", "up", "--yes", ...words], "floatingIp", urn);
 
 test("--replace and --target-replace match a resource by its URN or by a wildcard", () => {
   for (const flag of ["--replace", "--target-replace"]) {
@@ -54,8 +49,7 @@ test("--replace matches by resource type or wildcard if the URN is not known yet
 
 test("detects when --target or --exclude leaves a member's group out of the run", () => {
   const isLeftOut = (...words: string[]) =>
-    targetsIncludeGroup(["pulumi", "up", ...words], "smtp-stack", urn) ===
-    false;
+    targetsIncludeGroup(["pulumi", "up", ...words], "smtp-stack", urn) === false;
   const group = urn.replace("FloatingIp::smtp_ip", "ResourceGroup::smtp-stack");
   assert.equal(isLeftOut("--target", urn), true);
   assert.equal(isLeftOut(`-t=${urn}`), true);
@@ -79,10 +73,7 @@ test("--target-replace is a target, and a group that may be left out does not co
   assert.equal(includes(urn, "--target-replace", urn), false);
   assert.equal(includes(urn, "--target-replace", "**"), true);
   assert.equal(includes(urn, "--exclude", "**::db"), true);
-  assert.equal(
-    includes(urn, "--exclude", "**::db", "--exclude-dependents"),
-    undefined,
-  );
+  assert.equal(includes(urn, "--exclude", "**::db", "--exclude-dependents"), undefined);
   assert.equal(includes(urn, "--target", urn, "--target", other), undefined);
   assert.equal(includes(urn, "--target", urn, "--target-dependents"), true);
   assert.equal(includes(urn, "-t", urn, "--target-dependents=false"), false);
@@ -92,43 +83,31 @@ test("--target-replace is a target, and a group that may be left out does not co
 });
 
 test("a clone's resource is known to stay only if no target can be that resource", () => {
-  const stays = (...words: string[]) =>
-    targetsOnlyClones(["destroy", ...words], "db-clone");
+  const stays = (...words: string[]) => targetsOnlyClones(["destroy", ...words], "db-clone");
   const types = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker";
   assert.equal(stays("-t", `${types}:Clone::any-name`), true);
   assert.equal(stays("-t", "**::db-clone"), true);
-  assert.equal(
-    stays("-t", "**::db-clone", "-t", `${types}:Primitive::database`),
-    false,
-  );
+  assert.equal(stays("-t", "**::db-clone", "-t", `${types}:Primitive::database`), false);
   assert.equal(stays("-t", "**"), false);
   assert.equal(stays("--exclude-protected"), false);
 });
 
 test("--target, --exclude and --exclude-protected count as targeting options", () => {
-  const isPart = (...words: string[]) =>
-    hasTargetingOptions(["pulumi", "destroy", ...words]);
+  const isPart = (...words: string[]) => hasTargetingOptions(["pulumi", "destroy", ...words]);
   assert.equal(isPart("--yes"), false);
-  for (const option of ["-t", "--target", "-x", "--exclude"])
-    assert.equal(isPart(option, urn), true, option);
+  for (const option of ["-t", "--target", "-x", "--exclude"]) assert.equal(isPart(option, urn), true, option);
   assert.equal(isPart("--exclude-protected"), true);
 });
 
 test("targeting options are also read from PULUMI_OPTION_* variables and from short forms such as -tURN and -yt", () => {
   const isPart = (env: NodeJS.ProcessEnv, ...words: string[]): boolean =>
-    hasTargetingOptions(
-      withEnvironmentOptions(env, ["pulumi", "preview", ...words]),
-    );
+    hasTargetingOptions(withEnvironmentOptions(env, ["pulumi", "preview", ...words]));
   assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "0" }, "-v9"), false);
   assert.equal(isPart({}, "-t**::db"), true);
   assert.equal(isPart({}, "-yt", "**::db"), true);
   assert.equal(isPart({ PULUMI_OPTION_EXCLUDE_PROTECTED: "1" }), true);
   const env = { PULUMI_OPTION_TARGET: "a,b" };
-  assert.deepEqual(withEnvironmentOptions(env, ["up"]), [
-    "up",
-    "--target=a",
-    "--target=b",
-  ]);
+  assert.deepEqual(withEnvironmentOptions(env, ["up"]), ["up", "--target=a", "--target=b"]);
   assert.deepEqual(withEnvironmentOptions(env, ["up", "-tc"]), ["up", "-tc"]);
 });
 
@@ -147,24 +126,16 @@ test("an update runs a preview first, unless --skip-preview or -f is given", () 
 test("a stack name such as up or pre is not mistaken for a command", () => {
   assert.equal(isUpdateWithPreview(["refresh", "--stack", "up"]), false);
   assert.equal(isPreviewCommand(["up", "--yes", "--stack", "pre"]), false);
-  assert.equal(
-    isPreviewCommand(["--non-interactive", "preview", "-s", "up"]),
-    true,
-  );
+  assert.equal(isPreviewCommand(["--non-interactive", "preview", "-s", "up"]), true);
 });
 
 test("a resource may be left out of a run if no target matches it, or if it may be excluded by name or as a dependent", () => {
-  const isLeft = (...words: string[]): boolean =>
-    mayExcludeResource(["pulumi", "destroy", ...words], "db");
+  const isLeft = (...words: string[]): boolean => mayExcludeResource(["pulumi", "destroy", ...words], "db");
   const urn = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker";
   assert.equal(isLeft(), false);
   assert.equal(isLeft("--target", `${urn}:Clone::db-clone`), true);
-  assert.equal(
-    isLeft("-t", `${urn}:Primitive::db`, "--target-dependents"),
-    false,
-  );
-  for (const all of ["**", "**db", "**::db", "urn:pulumi:**"])
-    assert.equal(isLeft(`--target=${all}`), false, all);
+  assert.equal(isLeft("-t", `${urn}:Primitive::db`, "--target-dependents"), false);
+  for (const all of ["**", "**db", "**::db", "urn:pulumi:**"]) assert.equal(isLeft(`--target=${all}`), false, all);
   assert.equal(isLeft("--exclude", "**::db"), true);
   assert.equal(isLeft("--exclude-protected"), false);
   assert.equal(isLeft("--target-replace", "**::web"), true);
@@ -175,10 +146,7 @@ test("a resource may be left out of a run if no target matches it, or if it may 
 test("a constraint's resources are known to stay only if every target is a constraint", () => {
   const type = "urn:pulumi:s::p::pulumi-nodejs:dynamic/pacemaker:";
   const only = (...targets: string[]) =>
-    targetsOnlyConstraints(
-      ["destroy", ...targets.flatMap((one) => ["--target", one])],
-      "ban",
-    );
+    targetsOnlyConstraints(["destroy", ...targets.flatMap((one) => ["--target", one])], "ban");
   assert.equal(only(`${type}OrderConstraint::other`, "**::ban"), true);
   assert.equal(only(`${type}OrderConstraint::other`, `${type}Clone::c`), false);
   assert.equal(only("**"), false);

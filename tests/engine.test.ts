@@ -35,11 +35,7 @@ require("node:child_process").execFileSync(process.execPath, rest.length > 0 ? [
  * @param between the command lines of its ancestor processes, starting with the Pulumi CLI
  * @param script the script that the provider process runs, and its arguments
  */
-function learnt(
-  between: string[][],
-  [script = "", ...words]: string[],
-  env: NodeJS.ProcessEnv = {},
-): unknown {
+function learnt(between: string[][], [script = "", ...words]: string[], env: NodeJS.ProcessEnv = {}): unknown {
   const path = written(
     script,
     `require(${JSON.stringify(require.resolve("tsx/cjs"))});
@@ -50,10 +46,7 @@ console.log(JSON.stringify({ address: engine.engineAddress(), isPreview: host.is
   );
   const CHAIN = JSON.stringify([...between, ["node", path, ...words]]);
   return JSON.parse(
-    execFileSync(process.execPath, [starter], {
-      encoding: "utf8",
-      env: { ...process.env, ...env, CHAIN },
-    }),
+    execFileSync(process.execPath, [starter], { encoding: "utf8", env: { ...process.env, ...env, CHAIN } }),
   );
 }
 
@@ -65,39 +58,23 @@ const ways: Record<string, [between: string[][], script: string[]]> = {
   "dynamic providers": [[["pulumi-resource-pulumi-nodejs"]], dynamic],
   "dynamic providers, with --logflow and --tracing": [
     [["pulumi-resource-pulumi-nodejs"]],
-    [
-      dynamic[0]!,
-      "--logtostderr",
-      "-v=3",
-      "--tracing",
-      "127.0.0.1:9411",
-      address,
-    ],
+    [dynamic[0]!, "--logtostderr", "-v=3", "--tracing", "127.0.0.1:9411", address],
   ],
   "dynamic providers, behind a shim for node": [
     [["pulumi-resource-pulumi-nodejs"], ["volta-shim", ...dynamic]],
     dynamic,
   ],
-  "the plugin as a program": [
-    [],
-    ["pulumi-resource-pacemaker", "--logtostderr", address],
-  ],
-  "the plugin by its PulumiPlugin.yaml": [
-    [["pulumi-language-nodejs"]],
-    ["cmd/run-plugin/index.js", "plugin", address],
-  ],
+  "the plugin as a program": [[], ["pulumi-resource-pacemaker", "--logtostderr", address]],
+  "the plugin by its PulumiPlugin.yaml": [[["pulumi-language-nodejs"]], ["cmd/run-plugin/index.js", "plugin", address]],
 };
 
 for (const [way, [between, script]] of Object.entries(ways))
   test(`detects the engine address and a targeted preview: ${way}`, () => {
-    assert.deepEqual(
-      learnt([[...preview, "-t", "**::db"], ...between], script),
-      {
-        address,
-        isPreview: true,
-        asksAboutAll: false,
-      },
-    );
+    assert.deepEqual(learnt([[...preview, "-t", "**::db"], ...between], script), {
+      address,
+      isPreview: true,
+      asksAboutAll: false,
+    });
   });
 
 test("detects a Pulumi CLI whose executable has a version suffix", () => {
@@ -109,26 +86,20 @@ test("detects a Pulumi CLI whose executable has a version suffix", () => {
 });
 
 test("does not assume that all resources are checked if the CLI's command line is not found", () => {
-  assert.deepEqual(learnt([preview, ["sandbox"]], dynamic), {
-    address,
-    isPreview: false,
-    asksAboutAll: false,
-  });
+  assert.deepEqual(learnt([preview, ["sandbox"]], dynamic), { address, isPreview: false, asksAboutAll: false });
 });
 
 test("a process that is not a provider detects neither an engine address nor a preview", () => {
-  assert.deepEqual(learnt([preview], ["index.js", address]), {
-    isPreview: false,
-    asksAboutAll: true,
-  });
+  assert.deepEqual(learnt([preview], ["index.js", address]), { isPreview: false, asksAboutAll: true });
 });
 
 test("does not assume that all resources are checked if PULUMI_ENABLE_LEGACY_DIFF is true", () => {
   for (const value of ["true", ""])
-    assert.deepEqual(
-      learnt([preview], dynamic, { PULUMI_ENABLE_LEGACY_DIFF: value }),
-      { address, isPreview: true, asksAboutAll: value === "" },
-    );
+    assert.deepEqual(learnt([preview], dynamic, { PULUMI_ENABLE_LEGACY_DIFF: value }), {
+      address,
+      isPreview: true,
+      asksAboutAll: value === "",
+    });
 });
 
 const hasPs = spawnSync("ps", ["-p", String(process.pid)]).status === 0;

@@ -30,15 +30,10 @@ export function generateCluster(size: number, serial = 0): GeneratedCluster {
   const numbers = [...Array(Math.ceil(size / primitivesPerSet)).keys()];
   const sets = numbers.map(servicesOf);
   const resources = sets.flatMap((set) => set.resources);
-  const primitives = resources.flatMap((resource) =>
-    resource.kind === "primitive" ? [resource] : resource.members,
-  );
+  const primitives = resources.flatMap((resource) => (resource.kind === "primitive" ? [resource] : resource.members));
   const constraints = sets.flatMap((set) => set.constraints);
   const resultAttributes = { "api-version": "2.25", request: serial };
-  const states = [
-    tag("nodes", {}, nodeNames.map(nodeStatus)),
-    tag("resources", {}, resources.map(resourceStatus)),
-  ];
+  const states = [tag("nodes", {}, nodeNames.map(nodeStatus)), tag("resources", {}, resources.map(resourceStatus))];
   return {
     primitives,
     cib: tag("cib", { num_updates: serial, ...cibAttributes }, [
@@ -71,12 +66,7 @@ const cibAttributes: Values = {
 };
 
 const summary = tag("summary", {}, [
-  tag("current_dc", {
-    present: true,
-    version: "2.1.5",
-    name: nodeNames[0],
-    with_quorum: true,
-  }),
+  tag("current_dc", { present: true, version: "2.1.5", name: nodeNames[0], with_quorum: true }),
   tag("cluster_options", { "stonith-enabled": false }),
 ]);
 
@@ -86,32 +76,15 @@ function configuration(
   constraints: readonly string[],
   workers: readonly string[],
 ): string {
-  const references = (name: string): string[] =>
-    workers.map((id) => tag(name, { id }));
-  const properties = {
-    "stonith-enabled": false,
-    "placement-strategy": "utilization",
-  };
+  const references = (name: string): string[] => workers.map((id) => tag(name, { id }));
+  const properties = { "stonith-enabled": false, "placement-strategy": "utilization" };
   const nodes = nodeNames.map((uname) =>
-    tag(
-      "node",
-      { id: uname, uname },
-      attributeSet("utilization", uname, { memory: 100_000 }),
-    ),
+    tag("node", { id: uname, uname }, attributeSet("utilization", uname, { memory: 100_000 })),
   );
   const prefers = (rsc: string): string =>
-    tag("rsc_location", {
-      id: `location-${rsc}`,
-      rsc,
-      node: nodeNames[0],
-      score: 10,
-    });
+    tag("rsc_location", { id: `location-${rsc}`, rsc, node: nodeNames[0], score: 10 });
   return tag("configuration", {}, [
-    tag(
-      "crm_config",
-      {},
-      attributeSet("cluster_property_set", "cluster", properties),
-    ),
+    tag("crm_config", {}, attributeSet("cluster_property_set", "cluster", properties)),
     tag("nodes", {}, nodes),
     tag("resources", {}, [
       tag("template", { id: workerTemplate, ...agentAttributes(dummy) }),
@@ -131,74 +104,42 @@ function configuration(
 
 function agentAttributes(agent: string): Values {
   const [standard = "", second = "", type] = agent.split(":");
-  return type === undefined
-    ? { class: standard, type: second }
-    : { class: standard, provider: second, type };
+  return type === undefined ? { class: standard, type: second } : { class: standard, provider: second, type };
 }
 
 function resourceXml(resource: GeneratedResource): string {
   const { id } = resource;
   const meta = attributeSet("meta_attributes", id, resource.meta);
-  if (resource.kind !== "primitive")
-    return tag(resource.kind, { id }, [
-      ...meta,
-      ...resource.members.map(resourceXml),
-    ]);
+  if (resource.kind !== "primitive") return tag(resource.kind, { id }, [...meta, ...resource.members.map(resourceXml)]);
   const { template, agent, options, utilization } = resource;
-  return tag(
-    "primitive",
-    { id, ...(template ? { template } : agentAttributes(agent)) },
-    [
-      ...attributeSet("instance_attributes", id, options),
-      ...meta,
-      ...attributeSet("utilization", id, utilization),
-      tag("operations", {}, [
-        tag("op", { id: `${id}-monitor`, name: "monitor", interval: "30s" }),
-      ]),
-    ],
-  );
+  return tag("primitive", { id, ...(template ? { template } : agentAttributes(agent)) }, [
+    ...attributeSet("instance_attributes", id, options),
+    ...meta,
+    ...attributeSet("utilization", id, utilization),
+    tag("operations", {}, [tag("op", { id: `${id}-monitor`, name: "monitor", interval: "30s" })]),
+  ]);
 }
 
 const exitCodes = { start: 1, monitor: 7 } as const;
 
-function nodeState(
-  node: string,
-  primitives: readonly GeneratedPrimitive[],
-): string {
+function nodeState(node: string, primitives: readonly GeneratedPrimitive[]): string {
   const attributes: Record<string, string> = {};
   for (const { id, failures = [], promotedOn } of primitives) {
     if (promotedOn === node) attributes[`master-${id}`] = "10";
     for (const { task } of failures.filter((one) => one.node === node))
-      attributes[`fail-count-${id}#${task}_0`] =
-        task === "start" ? "INFINITY" : "1";
+      attributes[`fail-count-${id}#${task}_0`] = task === "start" ? "INFINITY" : "1";
   }
   const history = primitives.map((primitive) =>
-    tag(
-      "lrm_resource",
-      { id: primitive.id, ...agentAttributes(primitive.agent) },
-      operationsOn(node, primitive),
-    ),
+    tag("lrm_resource", { id: primitive.id, ...agentAttributes(primitive.agent) }, operationsOn(node, primitive)),
   );
   return tag("node_state", { id: node, uname: node }, [
-    tag(
-      "transient_attributes",
-      { id: node },
-      attributeSet("instance_attributes", `status-${node}`, attributes),
-    ),
+    tag("transient_attributes", { id: node }, attributeSet("instance_attributes", `status-${node}`, attributes)),
     tag("lrm", { id: node }, [tag("lrm_resources", {}, history)]),
   ]);
 }
 
-function operationsOn(
-  node: string,
-  { id, nodes, movedFrom, failures = [] }: GeneratedPrimitive,
-): string[] {
-  const operation = (
-    key: string,
-    task: string,
-    exitCode: number,
-    secondsAgo: number,
-  ): string =>
+function operationsOn(node: string, { id, nodes, movedFrom, failures = [] }: GeneratedPrimitive): string[] {
+  const operation = (key: string, task: string, exitCode: number, secondsAgo: number): string =>
     tag("lrm_rsc_op", {
       id: `${id}_${key}_0`,
       operation: task,
@@ -226,11 +167,7 @@ function nodeStatus(name: string): string {
 
 function resourceStatus(resource: GeneratedResource): string {
   if (resource.kind !== "primitive")
-    return tag(
-      resource.kind,
-      { id: resource.id },
-      resource.members.map(resourceStatus),
-    );
+    return tag(resource.kind, { id: resource.id }, resource.members.map(resourceStatus));
   const { id, agent, nodes, promotedOn } = resource;
   const instance = (role: string, node?: string): string =>
     tag(
@@ -241,9 +178,7 @@ function resourceStatus(resource: GeneratedResource): string {
   const role = "promotedOn" in resource ? "Unpromoted" : "Started";
   return nodes.length === 0
     ? instance("Stopped")
-    : nodes
-        .map((node) => instance(node === promotedOn ? "Promoted" : role, node))
-        .join("");
+    : nodes.map((node) => instance(node === promotedOn ? "Promoted" : role, node)).join("");
 }
 
 function failuresOf({ id, failures = [] }: GeneratedPrimitive): string[] {

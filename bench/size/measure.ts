@@ -9,8 +9,7 @@ export const sizeCommands = ["lint", "status", "graph", "adopt"] as const;
 /** The numbers of primitives that are compared. */
 export const [smallSize, largeSize] = [300, 3000];
 
-export const sizeFigure = (command: string, size: number): string =>
-  `${command} of ${size} primitives, CPU time`;
+export const sizeFigure = (command: string, size: number): string => `${command} of ${size} primitives, CPU time`;
 
 /** Each command runs in a process of its own, so that none pays for the memory that another one has left. */
 export function sizeWays(): Way[] {

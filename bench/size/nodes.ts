@@ -6,10 +6,7 @@ import type { GeneratedCluster } from "./cluster";
 import { nodeNames } from "./services";
 
 /** @param hosts the address of each node, in the order of `nodeNames` */
-export function generatedNodes(
-  cluster: GeneratedCluster,
-  hosts: readonly string[],
-): OpenHost {
+export function generatedNodes(cluster: GeneratedCluster, hosts: readonly string[]): OpenHost {
   const answers = nodeNames.map((node) => answersOf(cluster, node));
   return (_connection, address) =>
     Promise.resolve({
@@ -18,9 +15,7 @@ export function generatedNodes(
       exec: (argv, { stdin = "" } = {}) => {
         const stdout = answers[hosts.indexOf(address)]!(argv, stdin);
         return stdout === undefined
-          ? Promise.reject(
-              new Error(`A generated node cannot run: ${argv.join(" ")}`),
-            )
+          ? Promise.reject(new Error(`A generated node cannot run: ${argv.join(" ")}`))
           : Promise.resolve({ code: 0, stdout, stderr: "" });
       },
     });
@@ -37,10 +32,10 @@ function answersOf(cluster: GeneratedCluster, node: string): Answer {
   const addresses = JSON.stringify([
     {
       ifname: "eth0",
-      addr_info: [
-        `10.255.0.${node.at(-1)}`,
-        ...active.flatMap(({ options }) => options?.ip ?? []),
-      ].map((local) => ({ local, prefixlen: 8 })),
+      addr_info: [`10.255.0.${node.at(-1)}`, ...active.flatMap(({ options }) => options?.ip ?? [])].map((local) => ({
+        local,
+        prefixlen: 8,
+      })),
     },
   ]);
   const units = unitsOf(cluster.primitives);
@@ -63,20 +58,16 @@ function answersOf(cluster: GeneratedCluster, node: string): Answer {
       case "find":
         return argv[1] === "/etc/systemd/system" ? "" : undefined;
       case "systemctl":
-        return argv[1] === "show"
-          ? show(argv.slice(argv.indexOf("--") + 1))
-          : undefined;
+        return argv[1] === "show" ? show(argv.slice(argv.indexOf("--") + 1)) : undefined;
     }
     if (stdin.startsWith("import json\njobs")) return forLint;
     if (words.includes("greetSeconds")) return greeting;
     if (words.includes("/proc/net/tcp")) return `${addresses}\n${smtpListener}`;
     if (words.includes("echo queue")) return emptyQueue;
     if (words.includes("--list-options")) return "";
-    if (words.includes("exec postconf"))
-      return argv.includes("-M") ? "" : postfixSettings;
+    if (words.includes("exec postconf")) return argv.includes("-M") ? "" : postfixSettings;
     if (words.includes("configOf")) return "/etc/postfix\n";
-    if (stdin.includes("crm_simulate --xml-file"))
-      return withoutTransition(cluster, stdin);
+    if (stdin.includes("crm_simulate --xml-file")) return withoutTransition(cluster, stdin);
     return undefined;
   };
 }
@@ -88,9 +79,7 @@ const postfixSettings = "inet_interfaces = all\ninet_protocols = all\n";
 
 function unitsOf(primitives: GeneratedCluster["primitives"]): string[] {
   return primitives.flatMap(({ agent }) =>
-    agent.startsWith("systemd:")
-      ? [`${agent.slice("systemd:".length)}.service`]
-      : [],
+    agent.startsWith("systemd:") ? [`${agent.slice("systemd:".length)}.service`] : [],
   );
 }
 
@@ -102,12 +91,7 @@ function unitProperties(unit: string, isActive: boolean): string {
 }
 
 /** What the node tells `lint`. Its units are enabled, and each Postfix differs between the nodes, so that both are reported. */
-function lintAnswers(
-  node: string,
-  units: readonly string[],
-  shown: string,
-  addresses: string,
-): string {
+function lintAnswers(node: string, units: readonly string[], shown: string, addresses: string): string {
   const setup: PostfixSetup = {
     version: "3.7.11",
     names: [],
@@ -134,10 +118,7 @@ function lintAnswers(
 }
 
 /** What the script that simulates transitions prints for a cluster that has nothing left to do. */
-function withoutTransition(
-  { cib, status, simulation }: GeneratedCluster,
-  script: string,
-): string {
+function withoutTransition({ cib, status, simulation }: GeneratedCluster, script: string): string {
   const [boundary] = /shadow-[0-9a-f]+/.exec(script) ?? [];
   return Object.entries({ simulation, cib, mon: status, end: "" })
     .map(([name, text]) => `${boundary} ${name} 0\n${text}\n`)

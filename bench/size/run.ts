@@ -17,11 +17,7 @@ export interface CommandResult {
  * @param size the number of primitives
  * @param serial must differ between the runs of a process: it keeps one run from using what another has read
  */
-export async function runOnGenerated(
-  words: readonly string[],
-  size: number,
-  serial: number,
-): Promise<CommandResult> {
+export async function runOnGenerated(words: readonly string[], size: number, serial: number): Promise<CommandResult> {
   const hosts = nodeNames.map((node) => `${node}.run-${serial}.invalid`);
   const cluster = generateCluster(size, serial);
   // `run` creates a deployment of its own on this pool.
@@ -35,10 +31,5 @@ export async function runOnGenerated(
     pool,
   );
   const { user, system } = process.cpuUsage(before);
-  return {
-    code,
-    stdout: stdout.join(""),
-    stderr: stderr.join(""),
-    cpuSeconds: (user + system) / 1e6,
-  };
+  return { code, stdout: stdout.join(""), stderr: stderr.join(""), cpuSeconds: (user + system) / 1e6 };
 }

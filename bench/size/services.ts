@@ -51,31 +51,20 @@ export const workerOf = (set: number): string => `worker${set}`;
 export function servicesOf(set: number): Services {
   const home = nodeNames[set % nodeNames.length]!;
   const other = nodeNames[(set + 1) % nodeNames.length]!;
-  const primitive = (
-    id: string,
-    agent: string,
-    more: Partial<GeneratedPrimitive> = {},
-  ): GeneratedPrimitive => ({
+  const primitive = (id: string, agent: string, more: Partial<GeneratedPrimitive> = {}): GeneratedPrimitive => ({
     kind: "primitive",
     id,
     agent,
     nodes: [home],
     ...more,
   });
-  const address = (
-    id: string,
-    host: number,
-    more: Partial<GeneratedPrimitive> = {},
-  ): GeneratedPrimitive =>
+  const address = (id: string, host: number, more: Partial<GeneratedPrimitive> = {}): GeneratedPrimitive =>
     primitive(id, "ocf:heartbeat:IPaddr2", {
-      options: {
-        ip: `10.${set >> 8}.${set & 255}.${host}`,
-        cidr_netmask: "8",
-      },
+      options: { ip: `10.${set >> 8}.${set & 255}.${host}`, cidr_netmask: "8" },
       ...more,
     });
-  const parts = [webGroup, mailServices, database, looseServices, troubled].map(
-    (part) => part({ set, home, other, primitive, address }),
+  const parts = [webGroup, mailServices, database, looseServices, troubled].map((part) =>
+    part({ set, home, other, primitive, address }),
   );
   return {
     resources: parts.flatMap(({ resources }) => resources),
@@ -88,16 +77,8 @@ interface Context {
   /** The node on which most resources of the set run. */
   readonly home: string;
   readonly other: string;
-  readonly primitive: (
-    id: string,
-    agent: string,
-    more?: Partial<GeneratedPrimitive>,
-  ) => GeneratedPrimitive;
-  readonly address: (
-    id: string,
-    host: number,
-    more?: Partial<GeneratedPrimitive>,
-  ) => GeneratedPrimitive;
+  readonly primitive: (id: string, agent: string, more?: Partial<GeneratedPrimitive>) => GeneratedPrimitive;
+  readonly address: (id: string, host: number, more?: Partial<GeneratedPrimitive>) => GeneratedPrimitive;
 }
 
 /** A group that has left its preferred node after a failure. */
@@ -113,10 +94,7 @@ function webGroup({ set, other, primitive, address }: Context): Services {
       failures: [{ node: other, task: "monitor" }],
     }),
   ];
-  return {
-    resources: [{ kind: "group", id, members }],
-    constraints: [location(id, other, "50")],
-  };
+  return { resources: [{ kind: "group", id, members }], constraints: [location(id, other, "50")] };
 }
 
 /** One SmtpStack in cold standby, and one in hot standby. */
@@ -128,26 +106,18 @@ function mailServices({ set, primitive, address }: Context): Services {
       {
         kind: "group",
         id: `${cold}-stack`,
-        members: [
-          address(`${cold}_ip`, 2),
-          primitive(`${cold}_service`, `systemd:postfix@${cold}`),
-        ],
+        members: [address(`${cold}_ip`, 2), primitive(`${cold}_service`, `systemd:postfix@${cold}`)],
       },
       address(`${hot}_ip`, 3),
       {
         kind: "clone",
         id: clone,
         meta: { interleave: "true" },
-        members: [
-          primitive(`${hot}_service`, `systemd:postfix@${hot}`, {
-            nodes: nodeNames,
-            meta: hotStandbyMeta,
-          }),
-        ],
+        members: [primitive(`${hot}_service`, `systemd:postfix@${hot}`, { nodes: nodeNames, meta: hotStandbyMeta })],
       },
     ],
-    constraints: desiredStandbyConstraints([`${hot}_ip`], clone).map(
-      ({ name, id, attributes }) => tag(name, { id, ...attributes }),
+    constraints: desiredStandbyConstraints([`${hot}_ip`], clone).map(({ name, id, attributes }) =>
+      tag(name, { id, ...attributes }),
     ),
   };
 }
@@ -156,18 +126,10 @@ function mailServices({ set, primitive, address }: Context): Services {
 function database({ set, home, primitive, address }: Context): Services {
   const [clone, ip] = [`db${set}-clone`, `db${set}_ip`];
   const promotedOn = set % 5 === 0 ? undefined : home;
-  const instances = primitive(`db${set}`, "ocf:pacemaker:Stateful", {
-    nodes: nodeNames,
-    promotedOn,
-  });
+  const instances = primitive(`db${set}`, "ocf:pacemaker:Stateful", { nodes: nodeNames, promotedOn });
   return {
     resources: [
-      {
-        kind: "clone",
-        id: clone,
-        meta: { promotable: "true" },
-        members: [instances],
-      },
+      { kind: "clone", id: clone, meta: { promotable: "true" }, members: [instances] },
       address(ip, 4, { nodes: promotedOn ? [promotedOn] : [] }),
     ],
     constraints: [
@@ -187,10 +149,7 @@ function looseServices(context: Context): Services {
       primitive(dns, `systemd:dns@${set}`),
       address(`${cache}_ip`, 6),
       primitive(cache, `systemd:cache@${set}`),
-      primitive(worker, dummy, {
-        template: workerTemplate,
-        nodes: [nodeNames[0]],
-      }),
+      primitive(worker, dummy, { template: workerTemplate, nodes: [nodeNames[0]] }),
     ],
     constraints: [
       colocation(dns, `${dns}_ip`),
@@ -204,10 +163,7 @@ function looseServices(context: Context): Services {
 
 /** Resources that do not run, each for another reason. */
 function troubled({ set, primitive }: Context): Services {
-  const stopped = (
-    name: string,
-    more: Partial<GeneratedPrimitive> = {},
-  ): GeneratedPrimitive =>
+  const stopped = (name: string, more: Partial<GeneratedPrimitive> = {}): GeneratedPrimitive =>
     primitive(`${name}${set}`, dummy, { nodes: [], ...more });
   return {
     resources: [
@@ -220,41 +176,24 @@ function troubled({ set, primitive }: Context): Services {
         id: `batch${set}`,
         members: [
           primitive(`spool${set}`, dummy, { utilization: { memory: "1" } }),
-          stopped("broken", {
-            failures: nodeNames.map((node) => ({ node, task: "start" })),
-          }),
+          stopped("broken", { failures: nodeNames.map((node) => ({ node, task: "start" })) }),
         ],
       },
     ],
     constraints: [
       order(`disabled${set}`, `dependent${set}`),
-      tag("rsc_ticket", {
-        id: `ticket-standby${set}`,
-        rsc: `standby${set}`,
-        ticket: "site",
-      }),
+      tag("rsc_ticket", { id: `ticket-standby${set}`, rsc: `standby${set}`, ticket: "site" }),
     ],
   };
 }
 
-function location(
-  rsc: string,
-  node: string,
-  score: string,
-  id = `location-${rsc}-${node}-${score}`,
-): string {
+function location(rsc: string, node: string, score: string, id = `location-${rsc}-${node}-${score}`): string {
   return tag("rsc_location", { id, rsc, node, score });
 }
 
 function colocation(rsc: string, primary: string, more: Values = {}): string {
   const id = `colocation-${rsc}-${primary}-INFINITY`;
-  return tag("rsc_colocation", {
-    id,
-    rsc,
-    "with-rsc": primary,
-    score: "INFINITY",
-    ...more,
-  });
+  return tag("rsc_colocation", { id, rsc, "with-rsc": primary, score: "INFINITY", ...more });
 }
 
 function order(first: string, then: string, more: Values = {}): string {

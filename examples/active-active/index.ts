@@ -13,9 +13,7 @@ const nginx = new pacemaker.Primitive("nginx", {
 const web = new pacemaker.Clone("web", { resource: nginx });
 
 const cidrNetmask = config.requireNumber("cidrNetmask");
-const addresses = Object.entries(
-  config.requireObject<Record<string, string>>("addresses"),
-).map(([name, ip]) => {
+const addresses = Object.entries(config.requireObject<Record<string, string>>("addresses")).map(([name, ip]) => {
   const address = new pacemaker.FloatingIp(
     name,
     // It moves for a reason only: not since something else has come or gone.
@@ -45,6 +43,4 @@ addresses.forEach(({ name, address }, index) => {
     });
 });
 
-export const urls = addresses.map(
-  ({ address }) => pulumi.interpolate`http://${address.ip}/`,
-);
+export const urls = addresses.map(({ address }) => pulumi.interpolate`http://${address.ip}/`);

@@ -11,9 +11,7 @@ interface Fencing {
 }
 
 const config = new pulumi.Config();
-const device = config.getBoolean("withoutFencing")
-  ? undefined
-  : config.requireObject<Fencing>("fencing");
+const device = config.getBoolean("withoutFencing") ? undefined : config.requireObject<Fencing>("fencing");
 
 // The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
 const cluster = new pacemaker.Cluster("mail", {

@@ -9,10 +9,7 @@ const nic = config.get("nic");
 const files = new pacemaker.SynchronizedFiles("gateway_files", {
   files: {
     "/etc/nginx/nginx.conf": {
-      content: nginxConf(
-        config.require("name"),
-        config.requireObject<string[]>("backends"),
-      ),
+      content: nginxConf(config.require("name"), config.requireObject<string[]>("backends")),
     },
     "/etc/nginx/gateway.pem": { content: config.require("certificate") },
     "/etc/nginx/gateway.key": {

@@ -6,10 +6,7 @@ const config = new pulumi.Config();
 // Two Postfixes in one queue destroy it. That a node which is not heard of does not write to it any more is known once it is fenced.
 const power = new pacemaker.StonithDevice("power", {
   agent: config.require("fenceAgent"),
-  options:
-    config.requireSecretObject<Record<string, string | number | boolean>>(
-      "fenceOptions",
-    ),
+  options: config.requireSecretObject<Record<string, string | number | boolean>>("fenceOptions"),
   hosts: config.requireObject<Record<string, string | number>>("plugs"),
 });
 const fencing = new pacemaker.ClusterProperties(

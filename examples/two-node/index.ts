@@ -67,11 +67,7 @@ const address = new pacemaker.FloatingIp(
   },
   afterFencing,
 );
-const service = new pacemaker.SystemdResource(
-  "web_service",
-  { unit: "nginx", group: "web" },
-  afterFencing,
-);
+const service = new pacemaker.SystemdResource("web_service", { unit: "nginx", group: "web" }, afterFencing);
 const web = new pacemaker.ResourceGroup("web", {
   members: [address.resourceId, service.resourceId],
   // What priority-fencing-delay goes by.

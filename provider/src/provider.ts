@@ -8,8 +8,7 @@ import { startProviderDeployment } from "./session/providerProcess";
 
 const deployment = startProviderDeployment(resourceTypes);
 
-const handlersOf = (name: string): Handlers =>
-  createHandlers(deployment, resourceTypes.get(name)!);
+const handlersOf = (name: string): Handlers => createHandlers(deployment, resourceTypes.get(name)!);
 
 export const floatingIp = handlersOf("floatingIp");
 export const primitive = handlersOf("primitive");

@@ -1,11 +1,4 @@
-import {
-  copyFileSync,
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  renameSync,
-} from "node:fs";
+import { copyFileSync, chmodSync, existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { command, findInPath, tail } from "./command";
@@ -28,9 +21,7 @@ export function goVersion(text: string): number[] {
 }
 
 /** Why this machine cannot build; undefined when `go` serves. */
-export async function goObstacle(
-  go: string | undefined,
-): Promise<string | undefined> {
+export async function goObstacle(go: string | undefined): Promise<string | undefined> {
   const needed = goNeeded();
   if (go === undefined) return "there is no Go";
   // Asked inside the module: a Go that may fetch a newer toolchain does so here.
@@ -58,31 +49,18 @@ function goEnvironment(): NodeJS.ProcessEnv {
   return { ...process.env, HOME: home(), CGO_ENABLED: "0" };
 }
 
-export async function compile(
-  go: string,
-  program: GoProgram,
-  out: string,
-  log: Log,
-): Promise<void> {
+export async function compile(go: string, program: GoProgram, out: string, log: Log): Promise<void> {
   const started = Date.now();
   let packages = 0;
   const timer = setInterval(() => {
     const seconds = Math.round((Date.now() - started) / 1000);
-    log(
-      `  ${program.name}: ${seconds} s, ${packages} packages fetched or compiled`,
-    );
+    log(`  ${program.name}: ${seconds} s, ${packages} packages fetched or compiled`);
   }, 10_000);
   // Go puts its temporary files into /tmp otherwise, which may be small.
   const temporary = join(out, ".temporary");
   mkdirSync(temporary, { recursive: true });
   // Whatever runs beside it goes first.
-  const args = [
-    ...["-n", "19", go, "build", "-v"],
-    ...program.flags,
-    "-o",
-    join(out, program.name),
-    program.package,
-  ];
+  const args = [...["-n", "19", go, "build", "-v"], ...program.flags, "-o", join(out, program.name), program.package];
   const result = await command("nice", args, {
     cwd: program.module,
     env: { GOTMPDIR: temporary, ...FEW_COLLECTIONS, ...goEnvironment() },
@@ -92,19 +70,14 @@ export async function compile(
   clearInterval(timer);
   rmSync(temporary, { recursive: true, force: true });
   if (result.code !== 0) {
-    throw new Error(
-      `go build of ${program.package} failed:\n${tail(result.stderr)}`,
-    );
+    throw new Error(`go build of ${program.package} failed:\n${tail(result.stderr)}`);
   }
-  log(
-    `  ${program.name}: done in ${Math.round((Date.now() - started) / 1000)} s`,
-  );
+  log(`  ${program.name}: done in ${Math.round((Date.now() - started) / 1000)} s`);
 }
 
 function removeLeftovers(parent: string): void {
   for (const name of readdirSync(parent)) {
-    if (name.startsWith(".building-"))
-      rmSync(join(parent, name), { recursive: true });
+    if (name.startsWith(".building-")) rmSync(join(parent, name), { recursive: true });
   }
 }
 
@@ -116,17 +89,13 @@ export async function build(go: string, dir: string, log: Log): Promise<void> {
   const aside = join(parent, `.building-${basename(dir)}`);
   const bin = join(aside, "bin");
   mkdirSync(bin, { recursive: true });
-  log(
-    `building the Pulumi CLI ${OWN_VERSION} from its Go modules: about 6 minutes on 2 cores, once`,
-  );
+  log(`building the Pulumi CLI ${OWN_VERSION} from its Go modules: about 6 minutes on 2 cores, once`);
   for (const program of PROGRAMS) await compile(go, program, bin, log);
   const script = join(bin, basename(RESOURCE_SCRIPT));
   copyFileSync(RESOURCE_SCRIPT, script);
   chmodSync(script, 0o755);
   if (!(await holdsVersion(bin, OWN_VERSION))) {
-    throw new Error(
-      `the built pulumi in ${bin} does not print v${OWN_VERSION}`,
-    );
+    throw new Error(`the built pulumi in ${bin} does not print v${OWN_VERSION}`);
   }
   if (existsSync(dir)) rmSync(dir, { recursive: true }); // incomplete, or the caller would have used it
   renameSync(aside, dir);

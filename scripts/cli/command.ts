@@ -19,11 +19,7 @@ export interface CommandOptions {
 }
 
 /** Runs one command, bounded in time, together with its children. Never rejects. */
-export function command(
-  file: string,
-  args: readonly string[],
-  options: CommandOptions,
-): Promise<Outcome> {
+export function command(file: string, args: readonly string[], options: CommandOptions): Promise<Outcome> {
   return new Promise((resolve) => {
     const child = spawn(file, args, {
       cwd: options.cwd,
@@ -47,9 +43,7 @@ export function command(
       endGroup();
     }, options.timeout);
     process.once("exit", endGroup);
-    child.stdout
-      .setEncoding("utf8")
-      .on("data", (text: string) => (stdout += text));
+    child.stdout.setEncoding("utf8").on("data", (text: string) => (stdout += text));
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       stderr += text;
       const lines = (partial + text).split("\n");
@@ -59,19 +53,11 @@ export function command(
     const settle = (code: number | undefined, why = ""): void => {
       clearTimeout(timer);
       process.off("exit", endGroup);
-      const reason = late
-        ? `no end after ${Math.round(options.timeout / 1000)} s`
-        : why;
-      resolve({
-        code,
-        stdout,
-        stderr: [stderr, reason].filter(Boolean).join("\n"),
-      });
+      const reason = late ? `no end after ${Math.round(options.timeout / 1000)} s` : why;
+      resolve({ code, stdout, stderr: [stderr, reason].filter(Boolean).join("\n") });
     };
     child.on("error", (error) => settle(undefined, error.message));
-    child.on("close", (code, signal) =>
-      settle(code ?? undefined, signal ? `killed by ${signal}` : ""),
-    );
+    child.on("close", (code, signal) => settle(code ?? undefined, signal ? `killed by ${signal}` : ""));
   });
 }
 
@@ -85,13 +71,8 @@ export function isExecutable(path: string): boolean {
 }
 
 /** The first folder of `path` that holds the executable. */
-export function findInPath(
-  name: string,
-  path = process.env.PATH ?? "",
-): string | undefined {
-  return path
-    .split(delimiter)
-    .find((dir) => dir !== "" && isExecutable(join(dir, name)));
+export function findInPath(name: string, path = process.env.PATH ?? ""): string | undefined {
+  return path.split(delimiter).find((dir) => dir !== "" && isExecutable(join(dir, name)));
 }
 
 /** The last lines of a command's output, for an error message. */

@@ -12,17 +12,11 @@ const DOWNLOAD_LIMIT = 5 * 60_000;
  */
 export async function download(): Promise<string | undefined> {
   const wrapper = join(REPO, "node_modules/pulumi/run.js");
-  const { code, stderr } = await command(
-    process.execPath,
-    [wrapper, "version"],
-    {
-      env: { ...process.env, HOME: home(), PULUMI_VERSION: OWN_VERSION },
-      timeout: DOWNLOAD_LIMIT,
-    },
-  );
+  const { code, stderr } = await command(process.execPath, [wrapper, "version"], {
+    env: { ...process.env, HOME: home(), PULUMI_VERSION: OWN_VERSION },
+    timeout: DOWNLOAD_LIMIT,
+  });
   if (code !== 0) return tail(stderr, 1);
   const bin = join(npxVersionDir(OWN_VERSION), "bin");
-  return (await holdsVersion(bin, OWN_VERSION))
-    ? undefined
-    : `${bin} is not complete`;
+  return (await holdsVersion(bin, OWN_VERSION)) ? undefined : `${bin} is not complete`;
 }

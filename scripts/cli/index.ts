@@ -22,19 +22,13 @@ export interface PulumiCli {
 /** Finds a Pulumi CLI that serves this project, or brings one; throws with the ways out when it cannot. */
 export async function ensurePulumi(log: Log): Promise<PulumiCli> {
   const installed = await findInstalled();
-  if (installed && misfit(installed))
-    log(`${misfit(installed)}; looking for another`);
+  if (installed && misfit(installed)) log(`${misfit(installed)}; looking for another`);
   const kept = await findKept();
   const [first] = sourcesToTry(installed, kept !== undefined);
   if (first === "installed") {
-    return {
-      bin: installed!.dir,
-      version: installed!.version.replace(/^v/, ""),
-      source: first,
-    };
+    return { bin: installed!.dir, version: installed!.version.replace(/^v/, ""), source: first };
   }
-  if (first === "cache")
-    return { bin: kept!, version: OWN_VERSION, source: first };
+  if (first === "cache") return { bin: kept!, version: OWN_VERSION, source: first };
   const lock = `${cacheDir()}.lock`;
   const { withLock } = await import("../start/lock.mjs");
   return withLock(
@@ -57,15 +51,11 @@ async function findKept(): Promise<string | undefined> {
 
 async function bring(log: Log): Promise<PulumiCli> {
   const kept = await findKept(); // by the process that held the lock before
-  if (kept !== undefined)
-    return { bin: kept, version: OWN_VERSION, source: "cache" };
+  if (kept !== undefined) return { bin: kept, version: OWN_VERSION, source: "cache" };
   const npx = join(npxVersionDir(OWN_VERSION), "bin");
-  log(
-    `no fitting Pulumi CLI here: downloading ${OWN_VERSION} by its npm package`,
-  );
+  log(`no fitting Pulumi CLI here: downloading ${OWN_VERSION} by its npm package`);
   const noDownload = await download();
-  if (noDownload === undefined)
-    return { bin: npx, version: OWN_VERSION, source: "downloaded" };
+  if (noDownload === undefined) return { bin: npx, version: OWN_VERSION, source: "downloaded" };
   log(`the download is not possible (${noDownload})`);
   const go = findGo();
   const noBuild = await goObstacle(go);

@@ -1,11 +1,5 @@
 /** What programs in other languages need besides the CLI: for the tests alone. */
-import {
-  existsSync,
-  mkdirSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-} from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { compile, findGo, goObstacle, type Log } from "./build";
 import { cacheRoot } from "./places";
@@ -16,17 +10,10 @@ const module = join(__dirname, "languages");
 const generator = join(module, "generate");
 
 /** Of the same modules as the engine, and with its flags, so that little is left to compile where that was built. */
-const common = {
-  module,
-  flags: flags(OWN_VERSION, "-tags", "osusergo,grpcnotrace"),
-};
+const common = { module, flags: flags(OWN_VERSION, "-tags", "osusergo,grpcnotrace") };
 
 const PROGRAMS: readonly GoProgram[] = [
-  {
-    ...common,
-    name: "pulumi-language-yaml",
-    package: "github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml",
-  },
+  { ...common, name: "pulumi-language-yaml", package: "github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml" },
   { ...common, name: "pulumi-generate-sdk", package: "./generate" },
 ];
 
@@ -42,10 +29,7 @@ export interface Languages {
 export async function ensureLanguages(log: Log): Promise<Languages> {
   const hash = recipeHash(PROGRAMS, join(generator, "main.go"));
   const folder = join(cacheRoot(), "languages", `${OWN_VERSION}-${hash}`);
-  const found = {
-    yaml: join(folder, "yaml"),
-    generators: join(folder, "generators"),
-  };
+  const found = { yaml: join(folder, "yaml"), generators: join(folder, "generators") };
   if (existsSync(folder)) return found;
   const { withLock } = await import("../start/lock.mjs");
   await withLock(
@@ -61,10 +45,7 @@ export async function ensureLanguages(log: Log): Promise<Languages> {
 async function build(folder: string, log: Log): Promise<void> {
   const go = findGo();
   const obstacle = await goObstacle(go);
-  if (obstacle !== undefined)
-    throw new Error(
-      `The language hosts cannot be built from their Go modules: ${obstacle}.`,
-    );
+  if (obstacle !== undefined) throw new Error(`The language hosts cannot be built from their Go modules: ${obstacle}.`);
   log(`building the hosts of other languages from their Go modules, once`);
   const aside = `${folder}.building`;
   rmSync(aside, { recursive: true, force: true });
@@ -75,9 +56,6 @@ async function build(folder: string, log: Log): Promise<void> {
   await compile(go!, PROGRAMS[0]!, yaml, log);
   await compile(go!, PROGRAMS[1]!, generators, log);
   for (const language of ["python", "nodejs"])
-    symlinkSync(
-      PROGRAMS[1]!.name,
-      join(generators, `pulumi-language-${language}`),
-    );
+    symlinkSync(PROGRAMS[1]!.name, join(generators, `pulumi-language-${language}`));
   renameSync(aside, folder);
 }

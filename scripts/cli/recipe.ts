@@ -12,8 +12,7 @@ export interface GoProgram {
   flags: readonly string[];
 }
 
-const VERSION_VARIABLE =
-  "github.com/pulumi/pulumi/sdk/v3/go/common/version.Version";
+const VERSION_VARIABLE = "github.com/pulumi/pulumi/sdk/v3/go/common/version.Version";
 
 /**
  * The flags of the vendor's own release builds, a result that does not depend on the folder, and less work for the compiler: nothing
@@ -38,8 +37,7 @@ export const PROGRAMS: readonly GoProgram[] = [
     // It serves the engine above it and the SDKs of this project.
     name: "pulumi-language-nodejs",
     module: join(__dirname, "language-nodejs"),
-    package:
-      "github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs",
+    package: "github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs",
     flags: flags("3.68.0"),
   },
   {
@@ -51,20 +49,14 @@ export const PROGRAMS: readonly GoProgram[] = [
 ];
 
 /** The starter of dynamic providers: a script that the SDK's npm package carries. */
-export const RESOURCE_SCRIPT = join(
-  REPO,
-  "node_modules/@pulumi/pulumi/pulumi-resource-pulumi-nodejs",
-);
+export const RESOURCE_SCRIPT = join(REPO, "node_modules/@pulumi/pulumi/pulumi-resource-pulumi-nodejs");
 
 /**
  * Changes whenever the files in the cache would.
  *
  * @param others what the programs are made from besides their modules
  */
-export function recipeHash(
-  programs: readonly GoProgram[],
-  ...others: readonly string[]
-): string {
+export function recipeHash(programs: readonly GoProgram[], ...others: readonly string[]): string {
   const hash = createHash("sha256");
   hash.update(`${process.platform} ${process.arch}\0`);
   for (const { name, module, package: path, flags } of programs) {
@@ -78,11 +70,7 @@ export function recipeHash(
 
 /** The folder that holds `bin` with the three programs. */
 export function cacheDir(): string {
-  return join(
-    cacheRoot(),
-    "cli",
-    `${OWN_VERSION}-${recipeHash(PROGRAMS, RESOURCE_SCRIPT)}`,
-  );
+  return join(cacheRoot(), "cli", `${OWN_VERSION}-${recipeHash(PROGRAMS, RESOURCE_SCRIPT)}`);
 }
 
 /** The oldest Go that the recipe takes: the `go` line of the engine's go.mod. */

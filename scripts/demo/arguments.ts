@@ -19,10 +19,7 @@ export const usage = `Usage: npm run demo [-- WHAT]
   pulumi ARGS...       the Pulumi CLI on the demo's stack: preview, up, refresh, destroy, stack, config, ...`;
 
 /** @param env holds the options that npm has taken for its own, since no "--" stood before them */
-export function parseDemo(
-  words: readonly string[],
-  env: NodeJS.ProcessEnv = process.env,
-): DemoCommand {
+export function parseDemo(words: readonly string[], env: NodeJS.ProcessEnv = process.env): DemoCommand {
   const [first, second, ...more] = words;
   if (first === "pulumi") return { verb: "pulumi", argv: words.slice(1) };
   if (words.includes("--from-scratch")) {
@@ -33,13 +30,9 @@ export function parseDemo(
     if (rest.verb === "tour") return { ...rest, fromScratch: true };
     throw new UsageError(`The demo does not know "${words.join(" ")}".`);
   }
-  const kept = ["down", "suite", "from-scratch"].find(
-    (name) => env[`npm_config_${name.replace("-", "_")}`],
-  );
+  const kept = ["down", "suite", "from-scratch"].find((name) => env[`npm_config_${name.replace("-", "_")}`]);
   if (first === undefined && kept !== undefined)
-    throw new UsageError(
-      `npm has kept --${kept} for itself: write "npm run demo -- --${kept}".`,
-    );
+    throw new UsageError(`npm has kept --${kept} for itself: write "npm run demo -- --${kept}".`);
   if (first === undefined) return { verb: "tour" };
   if (words.length === 1) {
     if (first === "--help" || first === "-h") return { verb: "help" };
@@ -52,7 +45,6 @@ export function parseDemo(
       : undefined;
   if (suite === undefined || more.length > 0 || (second && second !== suite))
     throw new UsageError(`The demo does not know "${words.join(" ")}".`);
-  if (!isSuite(suite))
-    throw new UsageError(`--suite is ${suites.join(" or ")}, not "${suite}".`);
+  if (!isSuite(suite)) throw new UsageError(`--suite is ${suites.join(" or ")}, not "${suite}".`);
   return { verb: "tour", suite };
 }

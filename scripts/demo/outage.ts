@@ -10,10 +10,7 @@ export const smtpPort = 25;
 
 /** The longest time without a greeting between two greetings, in milliseconds. */
 export function longestGap(greetings: readonly number[]): number {
-  return Math.max(
-    0,
-    ...greetings.slice(1).map((time, index) => time - greetings[index]!),
-  );
+  return Math.max(0, ...greetings.slice(1).map((time, index) => time - greetings[index]!));
 }
 
 export interface Prober {
@@ -27,11 +24,7 @@ export interface Prober {
 }
 
 /** A client in the lab's network that connects every 25 ms, or as often as it is told, and waits for the banner. */
-export function startProber(
-  lab: Lab,
-  signal: AbortSignal,
-  everyMs = probeMs,
-): Prober {
+export function startProber(lab: Lab, signal: AbortSignal, everyMs = probeMs): Prober {
   const [program = "", ...args] = inNamespace(lab.namespace, [
     process.execPath,
     ...process.execArgv,
@@ -44,9 +37,7 @@ export function startProber(
   const ended = once(child, "close").catch(() => undefined);
   child.stdin.on("error", () => undefined);
   const greetings: number[] = [];
-  createInterface(child.stdout).on("line", (line) =>
-    greetings.push(Number(line)),
-  );
+  createInterface(child.stdout).on("line", (line) => greetings.push(Number(line)));
   return {
     greeted: (count, since) =>
       waitUntil(

@@ -24,11 +24,7 @@ export async function runOnTerminal(
 ): Promise<number> {
   signal.throwIfAborted();
   const [program = "", ...args] = argv;
-  const child = spawn(program, args, {
-    cwd,
-    env,
-    stdio: ["ignore", "inherit", "inherit"],
-  });
+  const child = spawn(program, args, { cwd, env, stdio: ["ignore", "inherit", "inherit"] });
   let grace: NodeJS.Timeout | undefined;
   let late = false;
   const end = (tell: boolean): void => {
@@ -51,8 +47,7 @@ export async function runOnTerminal(
       child.on("close", (status) => resolve(status ?? 128));
     });
     signal.throwIfAborted();
-    if (late)
-      throw new Error(`it was ended after ${timeoutMs / 1000} s, its bound`);
+    if (late) throw new Error(`it was ended after ${timeoutMs / 1000} s, its bound`);
     return code;
   } finally {
     clearTimeout(timer);

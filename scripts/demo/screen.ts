@@ -1,8 +1,7 @@
 /** What a person sees. Everything goes to stdout, in the order in which it happened. */
 
 const styled = process.stdout.isTTY && !process.env.NO_COLOR;
-const bold = (text: string): string =>
-  styled ? `\u001b[1m${text}\u001b[22m` : text;
+const bold = (text: string): string => (styled ? `\u001b[1m${text}\u001b[22m` : text);
 
 export function say(text = ""): void {
   process.stdout.write(`${text}\n`);

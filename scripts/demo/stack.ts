@@ -27,20 +27,14 @@ export function stackOn(lab: Lab, bin: string): Stack {
   const dir = dirOf(lab);
   // Pulumi's processes would look for each other behind a proxy.
   const foreign = /^(PULUMI_|SSH_AUTH_SOCK$|(grpc|https?|all)_proxy$)/i;
-  const own = Object.entries(process.env).filter(
-    ([name]) => !foreign.test(name),
-  );
+  const own = Object.entries(process.env).filter(([name]) => !foreign.test(name));
   return {
     lab,
     bin,
     project: lab.stage ? join(REPO, "examples/from-scratch") : REPO,
     dir,
     configFile: configFileOf(lab),
-    env: {
-      ...Object.fromEntries(own),
-      ...offlineEnv(dir),
-      PATH: pathWith(bin),
-    },
+    env: { ...Object.fromEntries(own), ...offlineEnv(dir), PATH: pathWith(bin) },
   };
 }
 
@@ -54,8 +48,7 @@ const configured = new Set([
 export function pulumiArgv(stack: Stack, argv: readonly string[]): string[] {
   const [command = "", ...rest] = argv;
   const more =
-    configured.has(command) &&
-    !rest.some((word) => word.startsWith("--config-file"))
+    configured.has(command) && !rest.some((word) => word.startsWith("--config-file"))
       ? ["--config-file", stack.configFile]
       : [];
   return inNamespace(stack.lab.namespace, [
@@ -80,27 +73,20 @@ function configFileOf(lab: Lab): string {
 }
 
 /** Makes the stack where there is none, and configures it for the lab. */
-export async function configure(
-  stack: Stack,
-  signal: AbortSignal,
-): Promise<void> {
+export async function configure(stack: Stack, signal: AbortSignal): Promise<void> {
   const { lab, dir, project } = stack;
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   // "stack init" and "config" write beside the project's file: a copy of it keeps that out of the checkout.
   copyFileSync(join(project, "Pulumi.yaml"), join(dir, "Pulumi.yaml"));
-  const pulumi = async (
-    argv: readonly string[],
-    cwd: string,
-    stdin?: string,
-  ): Promise<void> => {
-    const result = await capture(
-      [join(stack.bin, "pulumi"), ...argv, "--non-interactive", "--cwd", cwd],
-      { env: stack.env, timeoutMs: 60_000, signal, stdin },
-    );
+  const pulumi = async (argv: readonly string[], cwd: string, stdin?: string): Promise<void> => {
+    const result = await capture([join(stack.bin, "pulumi"), ...argv, "--non-interactive", "--cwd", cwd], {
+      env: stack.env,
+      timeoutMs: 60_000,
+      signal,
+      stdin,
+    });
     if (result.code !== 0)
-      throw new Error(
-        `"pulumi ${argv.slice(0, 2).join(" ")}" ended with code ${result.code}: ${result.stderr.trim()}`,
-      );
+      throw new Error(`"pulumi ${argv.slice(0, 2).join(" ")}" ended with code ${result.code}: ${result.stderr.trim()}`);
   };
   if (!stackExists(lab)) await pulumi(["stack", "init", stackName], dir);
   await pulumi(["stack", "select", stackName], project);
@@ -111,26 +97,18 @@ export async function configure(
     ...lab.hosts.flatMap((host, index) => [
       `pacemaker:connection.hosts[${index}]=${host}`,
       // The keys of new machines are not known.
-      ...(lab.stage
-        ? []
-        : [`pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]}`]),
+      ...(lab.stage ? [] : [`pacemaker:connection.hostKeys["${host}"]=${lab.hostKeys[host]}`]),
     ]),
     ...(lab.stage ? ["withoutFencing=true"] : []),
   ];
   const stackOption = ["--stack", stackName];
   await pulumi(
-    [
-      ...["config", "set-all", ...stackOption, "--path"],
-      ...plain.flatMap((pair) => ["--plaintext", pair]),
-    ],
+    [...["config", "set-all", ...stackOption, "--path"], ...plain.flatMap((pair) => ["--plaintext", pair])],
     dir,
   );
   // By standard input: every user of the machine can read a command line.
   await pulumi(
-    [
-      ...["config", "set", ...stackOption, "--path", "--secret"],
-      "pacemaker:connection.privateKey",
-    ],
+    [...["config", "set", ...stackOption, "--path", "--secret"], "pacemaker:connection.privateKey"],
     dir,
     readFileSync(lab.privateKeyPath, "utf8"),
   );

@@ -2,13 +2,7 @@
 
 import { execOnNode, type Lab } from "../../lab";
 import { waitUntil } from "../../lab/wait";
-import {
-  nodeOf,
-  readEpoch,
-  readStatus,
-  showOnClient,
-  showOnNode,
-} from "./cluster";
+import { nodeOf, readEpoch, readStatus, showOnClient, showOnNode } from "./cluster";
 import { probeMs, smtpPort, startProber } from "./outage";
 import { runOnTerminal } from "./program";
 import { prompt, say } from "./screen";
@@ -17,11 +11,7 @@ import { pulumiArgv, type Stack } from "./stack";
 const members = ["smtp_ip", "smtp_service"];
 
 /** Runs the CLI on the stack, shown as a person can type it. Returns the milliseconds that it took. */
-export async function pulumi(
-  stack: Stack,
-  argv: readonly string[],
-  signal: AbortSignal,
-): Promise<number> {
+export async function pulumi(stack: Stack, argv: readonly string[], signal: AbortSignal): Promise<number> {
   prompt("$", `npm run demo -- pulumi ${argv.join(" ")}`);
   const started = Date.now();
   const code = await runOnTerminal(pulumiArgv(stack, argv), {
@@ -30,19 +20,14 @@ export async function pulumi(
     timeoutMs: 10 * 60_000,
     signal,
   });
-  if (code !== 0)
-    throw new Error(`"pulumi ${argv.join(" ")}" ended with code ${code}`);
+  if (code !== 0) throw new Error(`"pulumi ${argv.join(" ")}" ended with code ${code}`);
   return Date.now() - started;
 }
 
 /** The node that runs the stack. */
-export async function activeNode(
-  lab: Lab,
-  signal: AbortSignal,
-): Promise<string> {
+export async function activeNode(lab: Lab, signal: AbortSignal): Promise<string> {
   const node = nodeOf(await readStatus(lab, signal), members);
-  if (node === undefined)
-    throw new Error(`${members.join(" and ")} do not run on one node`);
+  if (node === undefined) throw new Error(`${members.join(" and ")} do not run on one node`);
   return node;
 }
 
@@ -72,17 +57,12 @@ async function banner(lab: Lab, signal: AbortSignal): Promise<void> {
 }
 
 /** Sends the active node into standby and back, and measures how long a client is not greeted. */
-export async function failover(
-  lab: Lab,
-  signal: AbortSignal,
-): Promise<{ outage: number; onReturn: number }> {
+export async function failover(lab: Lab, signal: AbortSignal): Promise<{ outage: number; onReturn: number }> {
   const from = await activeNode(lab, signal);
   const prober = startProber(lab, signal);
   let standby = false;
   try {
-    say(
-      `A client connects to ${lab.floatingAddress}:${smtpPort} every ${probeMs} ms and waits for the banner.\n`,
-    );
+    say(`A client connects to ${lab.floatingAddress}:${smtpPort} every ${probeMs} ms and waits for the banner.\n`);
     await prober.greeted(20, Date.now());
     const start = Date.now();
     standby = true;
@@ -93,9 +73,7 @@ export async function failover(
       async () => {
         const node = nodeOf(await readStatus(lab, signal), members);
         to = node ?? "";
-        return node === undefined || node === from
-          ? "it does not yet"
-          : undefined;
+        return node === undefined || node === from ? "it does not yet" : undefined;
       },
       { timeoutMs: 120_000, intervalMs: 200, signal },
     );
@@ -122,9 +100,7 @@ export async function failover(
     await prober.stop();
     if (standby)
       await showOnNode(lab, from, `pcs node unstandby ${from}`).catch(() =>
-        say(
-          `${from} is left in standby: npm run lab -- exec ${from} --name ${lab.name} -- pcs node unstandby ${from}`,
-        ),
+        say(`${from} is left in standby: npm run lab -- exec ${from} --name ${lab.name} -- pcs node unstandby ${from}`),
       );
   }
 }
@@ -132,29 +108,17 @@ export async function failover(
 /** Waits until the cluster has carried out all that it plans. */
 async function settled(lab: Lab, signal: AbortSignal): Promise<void> {
   const argv = ["crm_resource", "--wait", "--timeout=100"];
-  const result = await execOnNode(lab, lab.nodes[0]!.name, argv, {
-    timeoutMs: 120_000,
-    signal,
-  });
-  if (result.code !== 0)
-    throw new Error(
-      `waited for the cluster to come to rest, in vain: ${result.stderr.trim()}`,
-    );
+  const result = await execOnNode(lab, lab.nodes[0]!.name, argv, { timeoutMs: 120_000, signal });
+  if (result.code !== 0) throw new Error(`waited for the cluster to come to rest, in vain: ${result.stderr.trim()}`);
 }
 
 /** The same program once more. Fails when Pulumi plans anything or the cluster's configuration moves on. */
 export async function again(stack: Stack, signal: AbortSignal): Promise<void> {
   const before = await readEpoch(stack.lab, signal);
-  await pulumi(
-    stack,
-    ["up", "--yes", "--skip-preview", "--expect-no-changes"],
-    signal,
-  );
+  await pulumi(stack, ["up", "--yes", "--skip-preview", "--expect-no-changes"], signal);
   const after = await readEpoch(stack.lab, signal);
   if (after !== before)
-    throw new Error(
-      `nothing was to change, but the cluster's configuration went from epoch ${before} to ${after}`,
-    );
+    throw new Error(`nothing was to change, but the cluster's configuration went from epoch ${before} to ${after}`);
   say(
     `The epoch of the cluster's configuration was ${before}, and still is: nothing was written.\n` +
       `(activeNode is what the last change found; "pulumi up --refresh" looks again.)`,

@@ -7,8 +7,7 @@ const immutableClasses = /Error$|^RegExp$|^URL$/;
 const statefulFactories = /^create(Pool|Memo)$/;
 
 /** A Map or Set that is made with its contents is a lookup table. */
-const isTable = (node) =>
-  ["Map", "Set"].includes(node.callee.name) && node.arguments.length > 0;
+const isTable = (node) => ["Map", "Set"].includes(node.callee.name) && node.arguments.length > 0;
 
 function createsState(node) {
   switch (node?.type) {
@@ -30,8 +29,7 @@ export const noModuleState = {
   meta: {
     type: "problem",
     messages: {
-      state:
-        "Module-level state: pass it as a parameter, or keep it in the Deployment or the ClusterSession.",
+      state: "Module-level state: pass it as a parameter, or keep it in the Deployment or the ClusterSession.",
     },
   },
   create(context) {
@@ -40,40 +38,27 @@ export const noModuleState = {
 
     /** Whether code assigns to a property of the variable, or calls a method that changes it. */
     const isMutated = (variable) =>
-      variable.references.some(
-        ({ identifier: { parent: member }, identifier }) => {
-          if (
-            member.type !== "MemberExpression" ||
-            member.object !== identifier
-          )
-            return false;
-          const use = member.parent;
-          return (
-            (use.type === "AssignmentExpression" && use.left === member) ||
-            use.type === "UpdateExpression" ||
-            (use.type === "CallExpression" &&
-              use.callee === member &&
-              mutators.test(member.property.name ?? ""))
-          );
-        },
-      );
+      variable.references.some(({ identifier: { parent: member }, identifier }) => {
+        if (member.type !== "MemberExpression" || member.object !== identifier) return false;
+        const use = member.parent;
+        return (
+          (use.type === "AssignmentExpression" && use.left === member) ||
+          use.type === "UpdateExpression" ||
+          (use.type === "CallExpression" && use.callee === member && mutators.test(member.property.name ?? ""))
+        );
+      });
 
     function checkDeclaration(declaration) {
       for (const declarator of declaration.declarations) {
         const variables = context.sourceCode.getDeclaredVariables(declarator);
-        if (
-          declaration.kind !== "const" ||
-          createsState(declarator.init) ||
-          variables.some(isMutated)
-        )
+        if (declaration.kind !== "const" || createsState(declarator.init) || variables.some(isMutated))
           report(declarator);
       }
     }
 
     return {
       "Program > VariableDeclaration": checkDeclaration,
-      "Program > ExportNamedDeclaration > VariableDeclaration":
-        checkDeclaration,
+      "Program > ExportNamedDeclaration > VariableDeclaration": checkDeclaration,
       "PropertyDefinition[static=true]"(field) {
         if (!field.readonly || createsState(field.value)) report(field);
       },

@@ -31,10 +31,7 @@ export function apiPage(program: ts.Program): string {
 }
 
 /** What the compiler writes for a file, without its imports, and the files of ours that these name. */
-function declarationsOf(
-  program: ts.Program,
-  path: string,
-): { statements: string; imported: string[] } {
+function declarationsOf(program: ts.Program, path: string): { statements: string; imported: string[] } {
   let text = "";
   program.emit(program.getSourceFile(path), (_, written) => (text = written));
   const file = ts.createSourceFile(path, text, ts.ScriptTarget.Latest);

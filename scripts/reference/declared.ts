@@ -56,9 +56,7 @@ export function readDeclared(program: ts.Program): Declared {
 
   const describe = (symbol: ts.Symbol) => ({
     name: symbol.name,
-    text: plain(
-      ts.displayPartsToString(symbol.getDocumentationComment(checker)),
-    ),
+    text: plain(ts.displayPartsToString(symbol.getDocumentationComment(checker))),
     examples: symbol
       .getJsDocTags(checker)
       .filter(({ name }) => name === "example")
@@ -75,13 +73,11 @@ export function readDeclared(program: ts.Program): Declared {
       ...describe(symbol),
       type: spell(declaration.type),
       isOptional: (symbol.flags & ts.SymbolFlags.Optional) !== 0,
-      from:
-        "name" in parent && parent.name ? parent.name.getText() : symbol.name,
+      from: "name" in parent && parent.name ? parent.name.getText() : symbol.name,
     };
   }
 
-  const fieldsOf = (type: ts.Type): Field[] =>
-    type.getProperties().flatMap((symbol) => fieldOf(symbol) ?? []);
+  const fieldsOf = (type: ts.Type): Field[] => type.getProperties().flatMap((symbol) => fieldOf(symbol) ?? []);
 
   /** The text of a type; what it names is noted among the types. */
   function spell(node: ts.TypeNode): string {
@@ -97,22 +93,15 @@ export function readDeclared(program: ts.Program): Declared {
       .replace(/;? }/g, " }");
     return text
       .replace(/<(?:Resource)?Reference>/g, "")
-      .replace(
-        /\b(?:OptionsOf<\w+>|Reference|Attributes|Agent)(?![\w<])/g,
-        (name) => spelled[name] ?? name,
-      );
+      .replace(/\b(?:OptionsOf<\w+>|Reference|Attributes|Agent)(?![\w<])/g, (name) => spelled[name] ?? name);
   }
 
   function note(name: ts.EntityName): void {
     const found = checker.getSymbolAtLocation(name);
-    const symbol =
-      found && found.flags & ts.SymbolFlags.Alias
-        ? checker.getAliasedSymbol(found)
-        : found;
+    const symbol = found && found.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(found) : found;
     const declaration = symbol?.declarations?.[0];
     if (!symbol || !declaration || types.has(symbol.name)) return;
-    if (!declaration.getSourceFile().fileName.includes("/provider/src/"))
-      return;
+    if (!declaration.getSourceFile().fileName.includes("/provider/src/")) return;
     if (symbol.name in spelled || symbol.name === "OptionsOf") {
       if (ts.isTypeAliasDeclaration(declaration)) spell(declaration.type);
       return;
@@ -128,13 +117,9 @@ export function readDeclared(program: ts.Program): Declared {
     });
   }
 
-  const exported = checker.getExportsOfModule(
-    checker.getSymbolAtLocation(file)!,
-  );
+  const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(file)!);
   const kinds = exported.flatMap((symbol): Kind[] => {
-    const [made] = checker
-      .getTypeOfSymbolAtLocation(symbol, file)
-      .getConstructSignatures();
+    const [made] = checker.getTypeOfSymbolAtLocation(symbol, file).getConstructSignatures();
     const args = made?.getParameters()[1];
     if (!made || !args) return [];
     const inputs = fieldsOf(checker.getTypeOfSymbolAtLocation(args, file));
@@ -142,10 +127,7 @@ export function readDeclared(program: ts.Program): Declared {
     const outputs = fieldsOf(made.getReturnType()).filter(
       ({ name, from }) => !names.has(name) && !pulumisOwn.has(from),
     );
-    const original =
-      symbol.flags & ts.SymbolFlags.Alias
-        ? checker.getAliasedSymbol(symbol)
-        : symbol;
+    const original = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     return [{ ...describe(original), inputs, outputs }];
   });
   return { kinds, types: [...types.values()].flatMap((one) => one ?? []) };
@@ -168,13 +150,9 @@ function withoutPulumi(node: ts.TypeNode): ts.TypeNode {
         )
           return visit(one.typeArguments![0]!);
         if (ts.isUnionTypeNode(one)) {
-          const rest = one.types.filter(
-            ({ kind }) => kind !== ts.SyntaxKind.UndefinedKeyword,
-          );
+          const rest = one.types.filter(({ kind }) => kind !== ts.SyntaxKind.UndefinedKeyword);
           const visited = rest.map((part) => visit(part) as ts.TypeNode);
-          return visited.length === 1
-            ? visited[0]!
-            : ts.factory.createUnionTypeNode(visited);
+          return visited.length === 1 ? visited[0]! : ts.factory.createUnionTypeNode(visited);
         }
         if (ts.isParenthesizedTypeNode(one)) return visit(one.type);
         return ts.visitEachChild(one, visit, context);

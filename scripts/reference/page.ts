@@ -5,19 +5,8 @@ import type { Declared, Field, Kind, NamedType } from "./declared";
 const topics: Readonly<Record<string, readonly string[]>> = {
   "A whole service": ["SmtpStack"],
   "The cluster itself": ["Cluster"],
-  "What runs on the cluster": [
-    "FloatingIp",
-    "SystemdResource",
-    "Primitive",
-    "ResourceGroup",
-    "Clone",
-  ],
-  "Where and when it runs": [
-    "LocationConstraint",
-    "ColocationConstraint",
-    "OrderConstraint",
-    "TicketConstraint",
-  ],
+  "What runs on the cluster": ["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"],
+  "Where and when it runs": ["LocationConstraint", "ColocationConstraint", "OrderConstraint", "TicketConstraint"],
   "Files on every node": ["SynchronizedFiles", "PostfixConfiguration"],
   Fencing: ["StonithDevice", "StonithLevel"],
   "Settings of the cluster": [
@@ -43,8 +32,7 @@ const shared: Readonly<Record<string, string>> = {
 
 /** Types so short that they are written out where they are named. */
 const isShort = ({ alias }: NamedType): boolean =>
-  alias !== undefined &&
-  /^("[^|]+"|[a-z]+)( \| ("[^|]+"|[a-z]+))*$/.test(alias);
+  alias !== undefined && /^("[^|]+"|[a-z]+)( \| ("[^|]+"|[a-z]+))*$/.test(alias);
 
 const anchor = (heading: string): string =>
   heading
@@ -52,8 +40,7 @@ const anchor = (heading: string): string =>
     .replace(/[^\w\s-]/g, "")
     .replace(/\s/g, "-");
 
-const link = (heading: string, text = heading): string =>
-  `[${text}](#${anchor(heading)})`;
+const link = (heading: string, text = heading): string => `[${text}](#${anchor(heading)})`;
 
 /**
  * The whole page, as prettier leaves it but for its line ends.
@@ -69,9 +56,7 @@ export function referencePage({ kinds, types }: Declared): string {
       `scripts/reference/page.ts: put under a topic: ${missing.map(({ name }) => name).join(", ") || "nothing"}; take away: ` +
         `${gone.join(", ") || "nothing"}`,
     );
-  const short = new Map(
-    types.filter(isShort).map(({ name, alias }) => [name, alias!]),
-  );
+  const short = new Map(types.filter(isShort).map(({ name, alias }) => [name, alias!]));
   const long = namedBy(
     kinds.flatMap(({ inputs, outputs }) => [...inputs, ...outputs]),
     types.filter((one) => !short.has(one.name) && !isShared(one)),
@@ -80,13 +65,8 @@ export function referencePage({ kinds, types }: Declared): string {
 
   /** A type, linked to the first one that it names and that is described below. */
   const typeText = (type: string): string => {
-    const whole = type.replace(
-      /\b[A-Z]\w+\b/g,
-      (name) => short.get(name) ?? name,
-    );
-    const inside = (whole.match(/\b[A-Z]\w+\b/g) ?? []).find((name) =>
-      named.has(name),
-    );
+    const whole = type.replace(/\b[A-Z]\w+\b/g, (name) => short.get(name) ?? name);
+    const inside = (whole.match(/\b[A-Z]\w+\b/g) ?? []).find((name) => named.has(name));
     return inside ? link(inside, `\`${whole}\``) : `\`${whole}\``;
   };
 
@@ -103,9 +83,7 @@ export function referencePage({ kinds, types }: Declared): string {
 
   const others = (fields: readonly Field[]): string => {
     const lines = Object.entries(shared).flatMap(([from, heading]) => {
-      const names = fields
-        .filter((field) => field.from === from)
-        .map(({ name }) => `\`${name}\``);
+      const names = fields.filter((field) => field.from === from).map(({ name }) => `\`${name}\``);
       return names.length > 0 ? [`${names.join(", ")} (${link(heading)})`] : [];
     });
     return lines.length > 0 ? `Further inputs: ${lines.join("; ")}.` : "";
@@ -147,8 +125,7 @@ export function referencePage({ kinds, types }: Declared): string {
     );
 
   const contents = Object.entries(topics).map(
-    ([topic, names]) =>
-      `| ${topic} | ${names.map((name) => link(name)).join(", ")} |`,
+    ([topic, names]) => `| ${topic} | ${names.map((name) => link(name)).join(", ")} |`,
   );
   return `${paragraphs(
     "<!-- Written by `npm run reference` from the doc comments in provider/src: change those, not this page. -->",
@@ -158,24 +135,17 @@ export function referencePage({ kinds, types }: Declared): string {
     "Every input takes a plain value or a Pulumi `Output`. Every input is an output too. An input that is not marked as required can be left out.",
     ...Object.entries(topics).flatMap(([topic, names]) => [
       `## ${topic}`,
-      ...names.map((name) =>
-        kindSection(kinds.find((kind) => kind.name === name)!),
-      ),
+      ...names.map((name) => kindSection(kinds.find((kind) => kind.name === name)!)),
     ]),
     "## Shared inputs",
     ...Object.entries(shared).map(sharedSection),
     "## Types",
-    ...[...long]
-      .sort((one, other) => one.name.localeCompare(other.name, "en"))
-      .map(typeSection),
+    ...[...long].sort((one, other) => one.name.localeCompare(other.name, "en")).map(typeSection),
   )}\n`;
 }
 
 /** The types that the fields name, and those that these name in turn. */
-function namedBy(
-  fields: readonly Field[],
-  types: readonly NamedType[],
-): readonly NamedType[] {
+function namedBy(fields: readonly Field[], types: readonly NamedType[]): readonly NamedType[] {
   const found = new Set<NamedType>();
   const follow = (text: string): void => {
     for (const name of text.match(/\b[A-Z]\w+\b/g) ?? []) {
@@ -191,8 +161,7 @@ function namedBy(
 
 const isShared = ({ name }: NamedType): boolean => name in shared;
 
-const paragraphs = (...parts: readonly (string | false)[]): string =>
-  parts.filter(Boolean).join("\n\n");
+const paragraphs = (...parts: readonly (string | false)[]): string => parts.filter(Boolean).join("\n\n");
 
 /** One a line, each a whole one. */
 const examples = (field: Field): string =>

@@ -29,38 +29,24 @@ interface Classes {
 /** The classes that the package exports. */
 export function readClasses(configuration: string): Classes {
   const folder = dirname(configuration);
-  const { config } = ts.readConfigFile(configuration, (path) =>
-    ts.sys.readFile(path),
-  ) as { config: unknown };
+  const { config } = ts.readConfigFile(configuration, (path) => ts.sys.readFile(path)) as { config: unknown };
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, folder);
   const program = ts.createProgram([join(folder, "src/index.ts")], options);
   const checker = program.getTypeChecker();
-  const index = checker.getSymbolAtLocation(
-    program.getSourceFile(join(folder, "src/index.ts"))!,
-  )!;
+  const index = checker.getSymbolAtLocation(program.getSourceFile(join(folder, "src/index.ts"))!)!;
   const resources: ResourceDeclaration[] = [];
   const components: ComponentDeclaration[] = [];
   for (const exported of checker.getExportsOfModule(index)) {
-    const symbol =
-      exported.flags & ts.SymbolFlags.Alias
-        ? checker.getAliasedSymbol(exported)
-        : exported;
+    const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
     const declaration = symbol.declarations?.find(ts.isClassDeclaration);
     if (!declaration) continue;
-    const common = {
-      type: symbol.name,
-      description: described(checker, symbol),
-    };
+    const common = { type: symbol.name, description: described(checker, symbol) };
     const base = declaration.heritageClauses?.[0]?.types[0]?.expression;
     if (base && ts.isCallExpression(base) && base.typeArguments) {
-      const [inputs, outputs] = base.typeArguments.map((node) =>
-        checker.getTypeFromTypeNode(node),
-      );
+      const [inputs, outputs] = base.typeArguments.map((node) => checker.getTypeFromTypeNode(node));
       resources.push({ ...common, inputs: inputs!, outputs: outputs! });
     } else {
-      const constructor = declaration.members.find(
-        ts.isConstructorDeclaration,
-      )!;
+      const constructor = declaration.members.find(ts.isConstructorDeclaration)!;
       components.push({
         ...common,
         inputs: checker.getTypeAtLocation(constructor.parameters[1]!),
@@ -70,22 +56,13 @@ export function readClasses(configuration: string): Classes {
       });
     }
   }
-  return {
-    checker,
-    resources,
-    components,
-    enumerations: enumerationsIn(program, join(folder, "src")),
-  };
+  return { checker, resources, components, enumerations: enumerationsIn(program, join(folder, "src")) };
 }
 
 /** The same for the same texts in any order. */
-export const enumerationKey = (values: readonly string[]): string =>
-  JSON.stringify([...values].sort());
+export const enumerationKey = (values: readonly string[]): string => JSON.stringify([...values].sort());
 
-function enumerationsIn(
-  program: ts.Program,
-  folder: string,
-): Map<string, string> {
+function enumerationsIn(program: ts.Program, folder: string): Map<string, string> {
   const checker = program.getTypeChecker();
   const found = program
     .getSourceFiles()
@@ -96,9 +73,7 @@ function enumerationsIn(
       const values = (type.isUnion() ? type.types : [type]).map((one) =>
         one.isStringLiteral() ? one.value : undefined,
       );
-      return values.includes(undefined)
-        ? []
-        : [[enumerationKey(values as string[]), name.text] as const];
+      return values.includes(undefined) ? [] : [[enumerationKey(values as string[]), name.text] as const];
     });
   return new Map(found);
 }

@@ -3,9 +3,7 @@ import type { Property, TypeSpec } from "./types";
 
 const attributes: TypeSpec = {
   type: "object",
-  additionalProperties: {
-    oneOf: [{ type: "string" }, { type: "number" }, { type: "boolean" }],
-  },
+  additionalProperties: { oneOf: [{ type: "string" }, { type: "number" }, { type: "boolean" }] },
 };
 
 const monitors: Property = {

@@ -1,17 +1,7 @@
 import { TypeFlags, type Symbol as TsSymbol } from "typescript";
-import {
-  described,
-  type ComponentDeclaration,
-  type ResourceDeclaration,
-} from "./classes";
+import { described, type ComponentDeclaration, type ResourceDeclaration } from "./classes";
 import { withMonitorsInput } from "./monitors";
-import {
-  requiredOf,
-  specsOf,
-  type Property,
-  type PropertySpec,
-  type Types,
-} from "./types";
+import { requiredOf, specsOf, type Property, type PropertySpec, type Types } from "./types";
 import { resourceTypeFor } from "../../provider/src/plugin/typeTokens";
 import { connectionSecrets } from "../../provider/src/sdk/connection";
 
@@ -31,10 +21,7 @@ function inputsOf(type: string): Readonly<Record<string, unknown>> {
 }
 
 /** A resource: the names of its inputs are its schema's, their types and words those of its interface. */
-export function resourceSpec(
-  types: Types,
-  { type, description, inputs, outputs }: ResourceDeclaration,
-): ResourceSpec {
+export function resourceSpec(types: Types, { type, description, inputs, outputs }: ResourceDeclaration): ResourceSpec {
   const { checker } = types;
   const schemas = inputsOf(type);
   const { secrets } = resourceTypeFor(type);
@@ -45,8 +32,7 @@ export function resourceSpec(
       types.property(one, {
         schema: schemas[one.name],
         // All resources share the type of this input, even if one of them returns it as a secret.
-        secret:
-          one.name === "connection" ? connectionSecrets : secrets(one.name),
+        secret: one.name === "connection" ? connectionSecrets : secrets(one.name),
       }),
     );
   const given = withMonitorsInput(declared);
@@ -54,27 +40,19 @@ export function resourceSpec(
   // As an input it has the better words, and the type is the same, unless the output extends the input.
   const isExtended = (name: string) =>
     resourceTypeFor(type).type.declaredInputs !== undefined &&
-    own.some(
-      (one) =>
-        one.name === name &&
-        checker.getTypeOfSymbol(one).flags & TypeFlags.Object,
-    );
+    own.some((one) => one.name === name && checker.getTypeOfSymbol(one).flags & TypeFlags.Object);
   const isInput = (name: string) => name in schemas && !isExtended(name);
   const shown = [
     ...given
       .filter(({ name }) => !isExtended(name))
       .map((one) => ({
         ...asOutput(one),
-        isRequired:
-          one.isRequired ||
-          own.some((it) => it.name === one.name && !types.mayBeMissing(it)),
+        isRequired: one.isRequired || own.some((it) => it.name === one.name && !types.mayBeMissing(it)),
       })),
     ...own
       .filter(({ name }) => !isInput(name))
       .map((one) =>
-        one.name === "connection"
-          ? untypedOutput(types, one)
-          : types.property(one, { secret: secrets(one.name) }),
+        one.name === "connection" ? untypedOutput(types, one) : types.property(one, { secret: secrets(one.name) }),
       ),
   ];
   return {
@@ -93,10 +71,7 @@ export function resourceSpec(
  * properties, and overflows its stack on such a type. A connection that is meant to be passed on therefore has no type.
  */
 function untypedOutput({ checker }: Types, symbol: TsSymbol): Property {
-  const spec = {
-    description: described(checker, symbol),
-    $ref: "pulumi.json#/Any",
-  };
+  const spec = { description: described(checker, symbol), $ref: "pulumi.json#/Any" };
   return { name: symbol.name, isRequired: true, spec };
 }
 
@@ -108,27 +83,19 @@ function asOutput({ spec, ...property }: Property): Property {
 }
 
 /** A component. What an input of the same name is to one of its resources, it is here. */
-export function componentSpec(
-  types: Types,
-  { description, inputs, outputs }: ComponentDeclaration,
-): ResourceSpec {
+export function componentSpec(types: Types, { description, inputs, outputs }: ComponentDeclaration): ResourceSpec {
   const parts = ["FloatingIp", "SystemdResource", "ResourceGroup"];
-  const schemas = Object.assign({}, ...parts.map(inputsOf)) as Readonly<
-    Record<string, unknown>
-  >;
+  const schemas = Object.assign({}, ...parts.map(inputsOf)) as Readonly<Record<string, unknown>>;
   const { secrets: postfix } = resourceTypeFor("PostfixConfiguration");
-  const given = types.checker.getPropertiesOfType(inputs).map((one) =>
-    types.property(one, {
-      schema: schemas[one.name],
-      secret: one.name === "postfix" ? postfix : postfix(one.name),
-    }),
-  );
+  const given = types.checker
+    .getPropertiesOfType(inputs)
+    .map((one) =>
+      types.property(one, { schema: schemas[one.name], secret: one.name === "postfix" ? postfix : postfix(one.name) }),
+    );
   const shown = outputs.map((one) => {
     const input = given.find(({ name }) => name === one.name);
     const type = types.shownBy(one);
-    return input
-      ? { ...asOutput(input), isRequired: !types.mayBeMissing(one, type) }
-      : types.property(one, {}, type);
+    return input ? { ...asOutput(input), isRequired: !types.mayBeMissing(one, type) } : types.property(one, {}, type);
   });
   return {
     description,

@@ -49,9 +49,7 @@ const eventual = ["Promise", "OutputInstance"];
 
 const anything: TypeSpec = { $ref: "pulumi.json#/Any" };
 
-const reference = (name: string): TypeSpec => ({
-  $ref: `#/types/pacemaker:index:${name}`,
-});
+const reference = (name: string): TypeSpec => ({ $ref: `#/types/pacemaker:index:${name}` });
 
 /** The types that have names, as far as something has them. */
 export class Types {
@@ -80,17 +78,10 @@ export class Types {
    *
    * @param type that of what it holds, where it holds an Output
    */
-  property(
-    symbol: ts.Symbol,
-    known: Known,
-    type = this.checker.getTypeOfSymbol(symbol),
-  ): Property {
+  property(symbol: ts.Symbol, known: Known, type = this.checker.getTypeOfSymbol(symbol)): Property {
     const { secret } = known;
     const description = described(this.checker, symbol);
-    const spec = this.spec(type, {
-      ...known,
-      property: symbol,
-    });
+    const spec = this.spec(type, { ...known, property: symbol });
     return {
       name: symbol.name,
       isRequired: !this.mayBeMissing(symbol, type),
@@ -104,10 +95,7 @@ export class Types {
     };
   }
 
-  mayBeMissing(
-    symbol: ts.Symbol,
-    type = this.checker.getTypeOfSymbol(symbol),
-  ): boolean {
+  mayBeMissing(symbol: ts.Symbol, type = this.checker.getTypeOfSymbol(symbol)): boolean {
     return (
       (symbol.flags & ts.SymbolFlags.Optional) !== 0 ||
       membersOf(type).some(({ flags }) => flags & ts.TypeFlags.Undefined)
@@ -118,13 +106,9 @@ export class Types {
   shownBy(symbol: ts.Symbol): ts.Type {
     const type = this.checker.getTypeOfSymbol(symbol);
     // An Output is that and what is lifted of its value, which the compiler may have taken apart.
-    const parts = membersOf(type).flatMap((one) =>
-      one.isIntersection() ? one.types : [one],
-    );
+    const parts = membersOf(type).flatMap((one) => (one.isIntersection() ? one.types : [one]));
     const output = parts.find((one) => one.symbol?.name === "OutputInstance");
-    return output
-      ? this.checker.getTypeArguments(output as ts.TypeReference)[0]!
-      : type;
+    return output ? this.checker.getTypeArguments(output as ts.TypeReference)[0]! : type;
   }
 
   spec(type: ts.Type, place: Place): TypeSpec {
@@ -136,14 +120,9 @@ export class Types {
     );
     const literals = members.filter((one) => one.isStringLiteral());
     const isText = members.some((one) => isAnyText(one));
-    const others = members.filter(
-      (one) => !isAnyText(one) && !one.isStringLiteral(),
-    );
+    const others = members.filter((one) => !isAnyText(one) && !one.isStringLiteral());
     // Pulumi's SDK for Python takes a list only where nothing else may stand.
-    if (
-      others.some((one) => this.checker.isArrayType(one)) &&
-      (isText || literals.length > 0 || others.length > 1)
-    )
+    if (others.some((one) => this.checker.isArrayType(one)) && (isText || literals.length > 0 || others.length > 1))
       return anything;
     const specs = [
       ...(isText
@@ -159,51 +138,40 @@ export class Types {
       ...others.map((one) => this.single(one, place)),
     ];
     // Of true and false there are two types.
-    const different = [
-      ...new Map(specs.map((one) => [JSON.stringify(one), one])).values(),
-    ];
-    if (different.length === 0)
-      throw new Error(
-        `${place.property.name} has no type that Pulumi's schema knows`,
-      );
+    const different = [...new Map(specs.map((one) => [JSON.stringify(one), one])).values()];
+    if (different.length === 0) throw new Error(`${place.property.name} has no type that Pulumi's schema knows`);
     return different.length === 1 ? different[0]! : { oneOf: different };
   }
 
   private single(type: ts.Type, place: Place): TypeSpec {
     const { checker } = this;
     if (type.flags & ts.TypeFlags.BooleanLike) return { type: "boolean" };
-    if (type.flags & ts.TypeFlags.NumberLike)
-      return { type: isWhole(place.schema) ? "integer" : "number" };
+    if (type.flags & ts.TypeFlags.NumberLike) return { type: isWhole(place.schema) ? "integer" : "number" };
     if (checker.isArrayType(type))
       return {
         type: "array",
-        items: this.spec(
-          checker.getTypeArguments(type as ts.TypeReference)[0]!,
-          { ...place, schema: within(place.schema, "") },
-        ),
+        items: this.spec(checker.getTypeArguments(type as ts.TypeReference)[0]!, {
+          ...place,
+          schema: within(place.schema, ""),
+        }),
       };
     const values = type.getStringIndexType();
     if (values) {
       return {
         type: "object",
-        additionalProperties: this.spec(values, {
-          property: place.property,
-          ...knownWithin(place, ""),
-        }),
+        additionalProperties: this.spec(values, { property: place.property, ...knownWithin(place, "") }),
       };
     }
     return this.object(type, place);
   }
 
   private object(type: ts.Type, place: Place): TypeSpec {
-    if (type.symbol.flags & ts.SymbolFlags.Class)
-      return { $ref: `#/resources/pacemaker:index:${type.symbol.name}` };
+    if (type.symbol.flags & ts.SymbolFlags.Class) return { $ref: `#/resources/pacemaker:index:${type.symbol.name}` };
     const name = pathTo(type.symbol.declarations?.[0]);
     if (this.named.has(name)) return reference(name);
     // A connection holds another one.
     this.named.set(name, { type: "object", properties: {} });
-    const known =
-      name === "Connection" ? { ...place, schema: connectionSchema } : place;
+    const known = name === "Connection" ? { ...place, schema: connectionSchema } : place;
     const properties = this.checker
       .getPropertiesOfType(type)
       .map((one) => this.property(one, knownWithin(known, one.name)));
@@ -216,22 +184,14 @@ export class Types {
     return reference(name);
   }
 
-  private enumeration(
-    values: readonly string[],
-    property: ts.Symbol,
-  ): TypeSpec {
+  private enumeration(values: readonly string[], property: ts.Symbol): TypeSpec {
     const key = enumerationKey(values);
     const name =
       this.enumerations.get(key) ??
       // One value alone means the same wherever it may be given.
-      (values.length === 1
-        ? capital(property.name)
-        : pathTo(property.declarations?.[0]));
+      (values.length === 1 ? capital(property.name) : pathTo(property.declarations?.[0]));
     this.enumerations.set(key, name);
-    this.named.set(name, {
-      type: "string",
-      enum: [...values].sort().map((value) => ({ value })),
-    });
+    this.named.set(name, { type: "string", enum: [...values].sort().map((value) => ({ value })) });
     return reference(name);
   }
 
@@ -248,9 +208,7 @@ export interface Property {
   readonly spec: PropertySpec;
 }
 
-export const specsOf = (
-  properties: readonly Property[],
-): Record<string, PropertySpec> =>
+export const specsOf = (properties: readonly Property[]): Record<string, PropertySpec> =>
   Object.fromEntries(properties.map(({ name, spec }) => [name, spec]));
 
 export const requiredOf = (properties: readonly Property[]): string[] =>
@@ -258,10 +216,7 @@ export const requiredOf = (properties: readonly Property[]): string[] =>
 
 /** What is known of a part of a value. */
 function knownWithin({ schema, secret }: Known, name: string): Known {
-  return {
-    schema: within(schema, name),
-    secret: typeof secret === "function" ? secret(name) : undefined,
-  };
+  return { schema: within(schema, name), secret: typeof secret === "function" ? secret(name) : undefined };
 }
 
 /** The schema of a part; undefined where none says anything of it. */
@@ -273,19 +228,13 @@ function within(schema: unknown, name: string): unknown {
 }
 
 function unwrapped(schema: unknown): unknown {
-  return schema instanceof z.ZodOptional || schema instanceof z.ZodDefault
-    ? unwrapped(schema.unwrap())
-    : schema;
+  return schema instanceof z.ZodOptional || schema instanceof z.ZodDefault ? unwrapped(schema.unwrap()) : schema;
 }
 
 /** Whether it takes whole numbers alone. */
 function isWhole(schema: unknown): boolean {
   const own = unwrapped(schema);
-  return (
-    own instanceof z.ZodType &&
-    own.safeParse(1).success &&
-    !own.safeParse(1.5).success
-  );
+  return own instanceof z.ZodType && own.safeParse(1).success && !own.safeParse(1.5).success;
 }
 
 function defaultOf(schema: unknown): { default?: unknown } {
@@ -297,27 +246,17 @@ function defaultOf(schema: unknown): { default?: unknown } {
 /** What a type without a name is called: after the interface or the type that has it, and its names there. */
 function pathTo(node: ts.Node | undefined): string {
   if (!node) return "";
-  if (
-    ts.isInterfaceDeclaration(node) ||
-    ts.isClassDeclaration(node) ||
-    ts.isTypeAliasDeclaration(node)
-  )
+  if (ts.isInterfaceDeclaration(node) || ts.isClassDeclaration(node) || ts.isTypeAliasDeclaration(node))
     return (node.name?.text ?? "").replace(/(Args|Outputs)$/, "");
-  const own =
-    ts.isPropertySignature(node) || ts.isPropertyDeclaration(node)
-      ? capital(node.name.getText())
-      : "";
+  const own = ts.isPropertySignature(node) || ts.isPropertyDeclaration(node) ? capital(node.name.getText()) : "";
   return `${pathTo(node.parent)}${own}`;
 }
 
-const membersOf = (type: ts.Type): readonly ts.Type[] =>
-  type.isUnion() ? type.types : [type];
+const membersOf = (type: ts.Type): readonly ts.Type[] => (type.isUnion() ? type.types : [type]);
 
 /** `string`, also as `string & {}`, beside which an editor proposes values. */
 const isAnyText = (type: ts.Type): boolean =>
   (type.flags & ts.TypeFlags.String) !== 0 ||
-  (type.isIntersection() &&
-    type.types.some(({ flags }) => flags & ts.TypeFlags.String));
+  (type.isIntersection() && type.types.some(({ flags }) => flags & ts.TypeFlags.String));
 
-const capital = (word: string): string =>
-  word.charAt(0).toUpperCase() + word.slice(1);
+const capital = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);

@@ -1,11 +1,5 @@
 import { createHash } from "node:crypto";
-import {
-  existsSync,
-  readFileSync,
-  readdirSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 function readJson(path) {
@@ -19,8 +13,7 @@ function readJson(path) {
 export function satisfies(wanted, installed) {
   const there = installed.packages ?? {};
   return Object.entries(wanted.packages ?? {}).every(([path, entry]) => {
-    if (!path.startsWith("node_modules/") && !path.includes("/node_modules/"))
-      return true; // ours
+    if (!path.startsWith("node_modules/") && !path.includes("/node_modules/")) return true; // ours
     const found = there[path];
     // npm leaves out what is optional and made for another platform
     if (found === undefined) return entry.optional === true;
@@ -46,13 +39,7 @@ function sourceFiles(path) {
 
 function sourcesHash(repo) {
   const hash = createHash("sha256");
-  const roots = [
-    "tsconfig.json",
-    "package-lock.json",
-    "provider/tsconfig.json",
-    "provider/src",
-    "scripts/build.mjs",
-  ];
+  const roots = ["tsconfig.json", "package-lock.json", "provider/tsconfig.json", "provider/src", "scripts/build.mjs"];
   for (const file of roots.flatMap((root) => sourceFiles(join(repo, root)))) {
     hash.update(`${file.slice(repo.length)}\0`).update(readFileSync(file));
   }

@@ -35,8 +35,7 @@ function completeEnvironment() {
   // Pulumi's processes speak with each other by gRPC, which in Node.js asks the proxy for this machine too.
   const around = env.no_proxy || env.NO_PROXY || "";
   // A star counts where it stands alone.
-  if (around !== "*")
-    env.no_proxy = withWords(around, ",", ["127.0.0.1", "localhost"]);
+  if (around !== "*") env.no_proxy = withWords(around, ",", ["127.0.0.1", "localhost"]);
 }
 
 async function prepare() {
@@ -52,9 +51,7 @@ async function prepare() {
   if (!isBuilt(repo)) {
     say("dist is older than its sources: npm run build");
     const mark = markBuilt(repo);
-    const failure = await step(repo, "npm", ["run", "--silent", "build"]).catch(
-      (error) => error,
-    );
+    const failure = await step(repo, "npm", ["run", "--silent", "build"]).catch((error) => error);
     if (failure === undefined) return mark();
     // The compiler writes what it can: one who is in the middle of an edit wants to run the rest.
     if (!hasOutput(repo)) throw failure;
@@ -66,20 +63,14 @@ export async function main([file, ...args]) {
   completeEnvironment();
   try {
     if (!isInstalled(repo) || !isLinked(repo) || !isBuilt(repo)) {
-      await withLock(
-        lockDir(),
-        (pid) => say(`waiting for process ${pid}, which builds`),
-        prepare,
-      );
+      await withLock(lockDir(), (pid) => say(`waiting for process ${pid}, which builds`), prepare);
     }
   } catch (error) {
     say(error.message);
     process.exit(1);
   }
   if (file === undefined) return;
-  const path = [resolve(file), resolve(repo, file)].find((candidate) =>
-    existsSync(candidate),
-  );
+  const path = [resolve(file), resolve(repo, file)].find((candidate) => existsSync(candidate));
   if (path === undefined) {
     say(`there is no ${file}`);
     process.exit(2);

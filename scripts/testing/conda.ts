@@ -15,24 +15,17 @@ const folderOf = ({ packages }: CondaEnvironment): string =>
   join(cacheRoot(), "python", packages.join("-").replaceAll("=", "-"));
 
 /** A conda environment cannot be moved into place, so this file tells a whole one from an interrupted one. */
-const markerOf = (environment: CondaEnvironment): string =>
-  join(folderOf(environment), "complete");
+const markerOf = (environment: CondaEnvironment): string => join(folderOf(environment), "complete");
 
 /** Why the environment cannot be had on this machine; undefined where it can. */
-export function condaObstacle(
-  environment: CondaEnvironment,
-): string | undefined {
-  return existsSync(markerOf(environment)) ||
-    findInPath("micromamba") !== undefined
+export function condaObstacle(environment: CondaEnvironment): string | undefined {
+  return existsSync(markerOf(environment)) || findInPath("micromamba") !== undefined
     ? undefined
     : `${environment.name} comes from conda-forge, and micromamba is not on the PATH. Install micromamba and run this again.`;
 }
 
 /** Returns the folder of the environment's programs. The first call installs it. */
-export async function ensureConda(
-  environment: CondaEnvironment,
-  log: (line: string) => void,
-): Promise<string> {
+export async function ensureConda(environment: CondaEnvironment, log: (line: string) => void): Promise<string> {
   const folder = folderOf(environment);
   if (!existsSync(markerOf(environment))) {
     const obstacle = condaObstacle(environment);
@@ -40,8 +33,7 @@ export async function ensureConda(
     const { withLock } = await import("../start/lock.mjs");
     await withLock(
       `${folder}.lock`,
-      (pid) =>
-        log(`waiting for process ${pid}, which installs ${environment.name}`),
+      (pid) => log(`waiting for process ${pid}, which installs ${environment.name}`),
       async () => {
         if (!existsSync(markerOf(environment))) await install(environment, log);
       },
@@ -50,10 +42,7 @@ export async function ensureConda(
   return join(folder, "bin");
 }
 
-async function install(
-  environment: CondaEnvironment,
-  log: (line: string) => void,
-): Promise<void> {
+async function install(environment: CondaEnvironment, log: (line: string) => void): Promise<void> {
   const { name, packages } = environment;
   const folder = folderOf(environment);
   log(`installing ${name} from conda-forge, once`);
@@ -67,9 +56,6 @@ async function install(
     ],
     { timeout: 10 * 60_000 },
   );
-  if (code !== 0)
-    throw new Error(
-      `micromamba could not install ${name} from conda-forge:\n${tail(stderr)}`,
-    );
+  if (code !== 0) throw new Error(`micromamba could not install ${name} from conda-forge:\n${tail(stderr)}`);
   writeFileSync(markerOf(environment), "");
 }

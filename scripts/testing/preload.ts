@@ -23,5 +23,4 @@ function prepareTestProcess(): void {
 }
 
 // A process that a test starts with process.execArgv loads this file too, and must be left alone.
-if (process.env.PACEMAKER_TEST_RUNNER === String(process.ppid))
-  prepareTestProcess();
+if (process.env.PACEMAKER_TEST_RUNNER === String(process.ppid)) prepareTestProcess();

@@ -1,12 +1,6 @@
 /** The results of `npm run test:all` for one commit. They are kept in the cache folder, so that a run can resume. */
 import { execFileSync } from "node:child_process";
-import {
-  appendFileSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-} from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { FileResult } from "./run";
 

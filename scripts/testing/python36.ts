@@ -14,8 +14,6 @@ export function python36Obstacle(): string | undefined {
 }
 
 /** Returns the path of the interpreter. The first call installs it into the cache. */
-export async function ensurePython36(
-  log: (line: string) => void,
-): Promise<string> {
+export async function ensurePython36(log: (line: string) => void): Promise<string> {
   return join(await ensureConda(python36, log), "python3.6");
 }

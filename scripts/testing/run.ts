@@ -35,12 +35,9 @@ export async function runFiles(
   // Node adds a listener for each file, and would report more than ten as a leak.
   setMaxListeners(0, signal);
   const options = { files, concurrency, timeout, signal, execArgv: [preload] };
-  await pipeline(
-    Readable.from(counting(run(options), files, signal, onResult)),
-    new spec(),
-    process.stdout,
-    { end: false },
-  );
+  await pipeline(Readable.from(counting(run(options), files, signal, onResult)), new spec(), process.stdout, {
+    end: false,
+  });
 }
 
 /**
@@ -54,16 +51,12 @@ async function* counting(
   onResult: (result: FileResult) => void,
 ): AsyncGenerator<TestEvent> {
   const results = new Map<string, FileResult>(
-    files.map((file) => [
-      file,
-      { file, passed: 0, failed: 0, skipped: 0, seconds: 0 },
-    ]),
+    files.map((file) => [file, { file, passed: 0, failed: 0, skipped: 0, seconds: 0 }]),
   );
   const completed = new Set<FileResult>();
   let current: FileResult | undefined;
   const turnTo = (next: FileResult | undefined): void => {
-    if (current && current !== next && completed.has(current))
-      onResult(current);
+    if (current && current !== next && completed.has(current)) onResult(current);
     current = next;
   };
   for await (const event of events) {
@@ -89,9 +82,7 @@ async function* counting(
 }
 
 /** A suite counts only if it is skipped or one of its own hooks has failed. */
-function outcomeOf(
-  event: Extract<TestEvent, { type: "test:pass" | "test:fail" }>,
-): keyof Tally | undefined {
+function outcomeOf(event: Extract<TestEvent, { type: "test:pass" | "test:fail" }>): keyof Tally | undefined {
   const { skip, todo, details } = event.data;
   if (skip !== undefined || todo !== undefined) return "skipped";
   const isSuite = details.type === "suite";

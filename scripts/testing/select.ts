@@ -19,8 +19,7 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
 /** The tests on the file-backed cluster. `npm test` runs all of them, after the list above. */
-const isOnFileCluster = (file: string): boolean =>
-  file.startsWith("tests/cluster/config/");
+const isOnFileCluster = (file: string): boolean => file.startsWith("tests/cluster/config/");
 
 export interface Selection {
   fast: string[];
@@ -39,31 +38,16 @@ export function findTests(repo: string): string[] {
  * @param words "fast" and "cluster" choose a group. Any other word chooses every file whose path contains it.
  * @param all whether the cluster tests outside the standard list run although no word names them
  */
-export function select(
-  files: readonly string[],
-  words: readonly string[],
-  all: boolean,
-): Selection {
+export function select(files: readonly string[], words: readonly string[], all: boolean): Selection {
   const groups = words.filter((word) => word === "fast" || word === "cluster");
-  const parts = words
-    .filter((word) => word !== "fast" && word !== "cluster")
-    .map((word) => word.replace(/^\.\//, ""));
-  const unknown = parts.find(
-    (part) => !files.some((file) => file.includes(part)),
-  );
-  if (unknown !== undefined)
-    throw new Error(`No test file has "${unknown}" in its path.`);
-  const named = files.filter(
-    (file) => parts.length === 0 || parts.some((part) => file.includes(part)),
-  );
-  const isCluster = (file: string): boolean =>
-    file.startsWith("tests/cluster/");
-  const wants = (group: "fast" | "cluster"): boolean =>
-    groups.length === 0 || groups.includes(group);
+  const parts = words.filter((word) => word !== "fast" && word !== "cluster").map((word) => word.replace(/^\.\//, ""));
+  const unknown = parts.find((part) => !files.some((file) => file.includes(part)));
+  if (unknown !== undefined) throw new Error(`No test file has "${unknown}" in its path.`);
+  const named = files.filter((file) => parts.length === 0 || parts.some((part) => file.includes(part)));
+  const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
+  const wants = (group: "fast" | "cluster"): boolean => groups.length === 0 || groups.includes(group);
   const cluster =
-    all || parts.length > 0
-      ? named.filter(isCluster)
-      : [...STANDARD_CLUSTER_TESTS, ...files.filter(isOnFileCluster)];
+    all || parts.length > 0 ? named.filter(isCluster) : [...STANDARD_CLUSTER_TESTS, ...files.filter(isOnFileCluster)];
   return {
     fast: wants("fast") ? named.filter((file) => !isCluster(file)) : [],
     cluster: wants("cluster") ? cluster : [],

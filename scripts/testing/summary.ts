@@ -13,21 +13,13 @@ export interface RunOutcome {
   ci: boolean;
 }
 
-export function summarize({ files, results, labsLeft, ci }: RunOutcome): {
-  lines: string[];
-  code: number;
-} {
-  const latest = [
-    ...new Map(results.map((result) => [result.file, result])).values(),
-  ];
-  const describe = (result: FileResult): string =>
-    `${result.file}: ${closingLine(result)} (${result.seconds} s)`;
+export function summarize({ files, results, labsLeft, ci }: RunOutcome): { lines: string[]; code: number } {
+  const latest = [...new Map(results.map((result) => [result.file, result])).values()];
+  const describe = (result: FileResult): string => `${result.file}: ${closingLine(result)} (${result.seconds} s)`;
   const section = (title: string, items: readonly string[]): string[] =>
     items.length > 0 ? [title, ...items.map((item) => `  ${item}`), ""] : [];
   const repeated = results.filter((result) => !latest.includes(result));
-  const notRun = files.filter(
-    (file) => !latest.some((result) => result.file === file),
-  );
+  const notRun = files.filter((file) => !latest.some((result) => result.file === file));
   const counted = sum([
     ...latest,
     { passed: 0, failed: labsLeft.length, skipped: 0 },
@@ -37,14 +29,8 @@ export function summarize({ files, results, labsLeft, ci }: RunOutcome): {
   const slowest = [...latest].sort((a, b) => b.seconds - a.seconds);
   const lines = [
     ...section("The slowest files:", slowest.slice(0, 15).map(describe)),
-    ...section(
-      "Earlier results on this commit that a later run has replaced:",
-      repeated.map(describe),
-    ),
-    ...section(
-      "Files with failed or skipped tests:",
-      latest.filter((result) => !hasPassed(result)).map(describe),
-    ),
+    ...section("Earlier results on this commit that a later run has replaced:", repeated.map(describe)),
+    ...section("Files with failed or skipped tests:", latest.filter((result) => !hasPassed(result)).map(describe)),
     ...section("Files that did not run, counted as skipped:", notRun),
     ...section("Labs that are still up:", labsLeft),
     ...(ci && counted.skipped > 0 ? ["In CI a skipped test fails."] : []),

@@ -7,13 +7,8 @@ export interface Tally {
 }
 
 export function sum(tallies: readonly Tally[]): Tally {
-  const total = (key: keyof Tally): number =>
-    tallies.reduce((count, tally) => count + tally[key], 0);
-  return {
-    passed: total("passed"),
-    failed: total("failed"),
-    skipped: total("skipped"),
-  };
+  const total = (key: keyof Tally): number => tallies.reduce((count, tally) => count + tally[key], 0);
+  return { passed: total("passed"), failed: total("failed"), skipped: total("skipped") };
 }
 
 /** In CI a skipped test counts as a failure, because nobody would read the notice. */

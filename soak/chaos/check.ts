@@ -1,11 +1,6 @@
 /** What must hold when a round is over. Each look gives, in words, what does not. */
 import { execOnNode, type Lab } from "../../lab";
-import {
-  addresses,
-  cibText,
-  onEveryNode,
-  statuses,
-} from "../../tests/cluster/harness/cluster";
+import { addresses, cibText, onEveryNode, statuses } from "../../tests/cluster/harness/cluster";
 import type { Outcome } from "../../tests/cluster/harness/pulumi";
 import { eventually } from "../../tests/cluster/harness/wait";
 import { foreignPrimitives } from "./foreign";
@@ -16,19 +11,15 @@ const kinds =
   /\[(validation|configuration|connect|auth|trust|rights|quorum|conflict|timeout|unknown-outcome|cluster)\]/;
 
 /** What an error must not show to a person. */
-const insides =
-  /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
+const insides = /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
 
 /** Of a command that failed: each error says its kind, and so which row of docs/errors.md helps. */
 export function wordsOfFailure(outcome: Outcome, wasKilled: boolean): string[] {
   const found: string[] = [];
-  if (outcome.output.includes("ended by the test"))
-    found.push(`${outcome.command} did not end by itself`);
+  if (outcome.output.includes("ended by the test")) found.push(`${outcome.command} did not end by itself`);
   if (outcome.code === 0 || wasKilled) return found;
-  if (insides.test(outcome.output))
-    found.push(`${outcome.command} failed and shows its insides`);
-  if (!kinds.test(outcome.output))
-    found.push(`${outcome.command} failed and names no kind of error`);
+  if (insides.test(outcome.output)) found.push(`${outcome.command} failed and shows its insides`);
+  if (!kinds.test(outcome.output)) found.push(`${outcome.command} failed and names no kind of error`);
   return found;
 }
 
@@ -42,10 +33,7 @@ export function wordsOfChange(outcome: Outcome): string[] {
 }
 
 /** Looks again until nothing is wrong, or for so long. */
-export async function settles(
-  look: () => Promise<string[]>,
-  seconds: number,
-): Promise<string[]> {
+export async function settles(look: () => Promise<string[]>, seconds: number): Promise<string[]> {
   let last: string[] = [];
   await eventually(
     "it to be as it must be",
@@ -67,15 +55,12 @@ export function placement(lab: Lab, programs: Programs): Promise<string[]> {
     const known = await statuses(lab);
     const inUse = new Map<string, string>();
     for (const id of foreignPrimitives)
-      if (known.get(id)?.role !== "Started")
-        wrong.push(`${id} is ${known.get(id)?.role ?? "unknown"}`);
+      if (known.get(id)?.role !== "Started") wrong.push(`${id} is ${known.get(id)?.role ?? "unknown"}`);
     for (const name of stackNames) {
       const state = programs[name];
       const placeOf = (slot: string): string | undefined => {
         const status = known.get(idOf(state, slot));
-        return status?.role === "Started" && status.nodes.length === 1
-          ? status.nodes[0]
-          : undefined;
+        return status?.role === "Started" && status.nodes.length === 1 ? status.nodes[0] : undefined;
       };
       for (const [slot, declared] of Object.entries(state.resources)) {
         const node = placeOf(slot);
@@ -87,16 +72,12 @@ export function placement(lab: Lab, programs: Programs): Promise<string[]> {
           const wanted = `192.0.2.${declared.last}/24`;
           for (const other of lab.nodes) {
             const isThere = (await addresses(lab, other.name)).includes(wanted);
-            if (isThere !== (other.name === node))
-              wrong.push(
-                `${wanted} is ${isThere ? "" : "not "}on ${other.name}`,
-              );
+            if (isThere !== (other.name === node)) wrong.push(`${wanted} is ${isThere ? "" : "not "}on ${other.name}`);
           }
         }
       }
       for (const [id, members] of Object.entries(state.groups))
-        if (new Set(members.map(placeOf)).size > 1)
-          wrong.push(`the members of ${id} are apart`);
+        if (new Set(members.map(placeOf)).size > 1) wrong.push(`the members of ${id} are apart`);
     }
     const active = await onEveryNode(
       lab,
@@ -104,17 +85,13 @@ export function placement(lab: Lab, programs: Programs): Promise<string[]> {
     );
     for (const [node, text] of Object.entries(active))
       for (const unit of text.split("\n").filter(Boolean))
-        if (inUse.has(unit) && inUse.get(unit) !== node)
-          wrong.push(`${unit} runs on ${node} too`);
+        if (inUse.has(unit) && inUse.get(unit) !== node) wrong.push(`${unit} runs on ${node} too`);
     return wrong;
   }, 60);
 }
 
 /** Of the units that are managed now, none would be started at boot. */
-export async function enabledUnits(
-  lab: Lab,
-  programs: Programs,
-): Promise<string[]> {
+export async function enabledUnits(lab: Lab, programs: Programs): Promise<string[]> {
   const managed = stackNames.flatMap((name) =>
     Object.values(programs[name].resources).flatMap(({ unit }) => unit ?? []),
   );
@@ -131,9 +108,7 @@ export async function enabledUnits(
 }
 
 export async function verify(lab: Lab): Promise<string[]> {
-  const { code, stdout, stderr } = await execOnNode(lab, lab.nodes[0]!.name, [
-    ...["crm_verify", "--live-check", "-V"],
-  ]);
+  const { code, stdout, stderr } = await execOnNode(lab, lab.nodes[0]!.name, [...["crm_verify", "--live-check", "-V"]]);
   return code === 0 ? [] : [`crm_verify: ${stdout}${stderr}`];
 }
 

@@ -1,11 +1,6 @@
 /** The checks of a chaos round on the resources with constraints. */
 import type { Lab } from "../../lab";
-import {
-  differencesFrom,
-  runningInstances,
-  setTickets,
-  watchLogs,
-} from "../constraints/cluster";
+import { differencesFrom, runningInstances, setTickets, watchLogs } from "../constraints/cluster";
 import { onlyDeletes } from "../constraints/evolve";
 import { violations, type Run } from "../constraints/invariant";
 import { readLogs } from "../constraints/log";
@@ -23,10 +18,7 @@ export interface ConstraintChecks {
 }
 
 /** Sets the tickets of the round, and begins to watch Pacemaker's logs. */
-export async function watchConstraints(
-  lab: Lab,
-  round: Round,
-): Promise<ConstraintChecks> {
+export async function watchConstraints(lab: Lab, round: Round): Promise<ConstraintChecks> {
   const { before, deployment, operations } = round.constrained;
   const { program, tickets } = deployment;
   if (tickets.join() !== before.tickets.join()) {
@@ -58,10 +50,7 @@ export async function watchConstraints(
       }
     },
     async finish() {
-      const differences = await settles(
-        () => differencesFrom(lab, deployment),
-        30,
-      );
+      const differences = await settles(() => differencesFrom(lab, deployment), 30);
       await judge();
       wrong.push(...differences);
       if (wrong.length === 0) return [];

@@ -1,12 +1,5 @@
 /** The faults of a round: each strikes once, and can be healed whether it has struck or not. */
-import {
-  cutNode,
-  execOnNode,
-  healNode,
-  startNode,
-  stopNode,
-  type Lab,
-} from "../../lab";
+import { cutNode, execOnNode, healNode, startNode, stopNode, type Lab } from "../../lab";
 import { cibText } from "../../tests/cluster/harness/cluster";
 import { family } from "../../tests/cluster/life/interrupt";
 import { ownId } from "./stacks";
@@ -33,8 +26,7 @@ export const faultKinds = [
 export type FaultKind = (typeof faultKinds)[number];
 
 /** Whether a fault can make Pacemaker stop a resource and start it elsewhere. The others only disturb a run. */
-export const mayCauseFailover = (kind: FaultKind): boolean =>
-  !/CLI|provider|ssh|by hand/.test(kind);
+export const mayCauseFailover = (kind: FaultKind): boolean => !/CLI|provider|ssh|by hand/.test(kind);
 
 export interface Scene {
   readonly lab: Lab;
@@ -55,14 +47,8 @@ interface Fault {
   readonly heal?: Heal;
 }
 
-const shell = async (
-  lab: Lab,
-  node: string,
-  script: string,
-): Promise<string> => {
-  const { stdout } = await execOnNode(lab, node, ["/bin/sh", "-c", script], {
-    timeoutMs: 60_000,
-  });
+const shell = async (lab: Lab, node: string, script: string): Promise<string> => {
+  const { stdout } = await execOnNode(lab, node, ["/bin/sh", "-c", script], { timeoutMs: 60_000 });
   return stdout.trim();
 };
 
@@ -70,11 +56,7 @@ const shell = async (
 const killDaemon = (name: string): Fault => ({
   async strike({ lab, node }) {
     // The node's own processes alone are seen there.
-    const pids = await shell(
-      lab,
-      node,
-      `pids=$(pidof ${name}) && kill -KILL $pids && echo $pids`,
-    );
+    const pids = await shell(lab, node, `pids=$(pidof ${name}) && kill -KILL $pids && echo $pids`);
     return pids === "" ? undefined : `${name} (${pids}) on ${node}`;
   },
 });
@@ -82,10 +64,7 @@ const killDaemon = (name: string): Fault => ({
 /** The daemon and all that it has forked: a session that is open hangs too. */
 const sshds = "pids=$(pidof sshd sshd-session sshd-auth)";
 
-const endFamily = (
-  cli: number,
-  matches: (argv: string[]) => boolean,
-): string | undefined => {
+const endFamily = (cli: number, matches: (argv: string[]) => boolean): string | undefined => {
   if (cli === 0) return undefined;
   const killed = family(cli).filter(({ pid, argv }) => {
     if (!matches(argv)) return false;
@@ -95,24 +74,16 @@ const endFamily = (
       return false; // it has ended since
     }
   });
-  return killed.length > 0
-    ? `process ${killed.map(({ pid }) => pid).join(", ")}`
-    : undefined;
+  return killed.length > 0 ? `process ${killed.map(({ pid }) => pid).join(", ")}` : undefined;
 };
 
 const filler = "/tmp/chaos-filler";
 const handmade = "hand";
 
 export const faults: Record<FaultKind, Fault> = {
-  "kill CLI": {
-    strike: async ({ cli }) =>
-      endFamily(cli, ([program]) => program?.split("/").at(-1) === "pulumi"),
-  },
+  "kill CLI": { strike: async ({ cli }) => endFamily(cli, ([program]) => program?.split("/").at(-1) === "pulumi") },
   "kill provider": {
-    strike: async ({ cli }) =>
-      endFamily(cli, (argv) =>
-        argv.some((word) => word.includes("dynamic-provider")),
-      ),
+    strike: async ({ cli }) => endFamily(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
   },
   "kill ssh sessions": {
     async strike({ lab }) {
@@ -132,11 +103,7 @@ export const faults: Record<FaultKind, Fault> = {
   },
   "kill sshd": {
     async strike({ lab, node }) {
-      const pids = await shell(
-        lab,
-        node,
-        `${sshds}; kill -KILL $pids && echo $pids`,
-      );
+      const pids = await shell(lab, node, `${sshds}; kill -KILL $pids && echo $pids`);
       return pids === "" ? undefined : `sshd (${pids}) on ${node}`;
     },
     async heal({ lab, node }) {
@@ -177,11 +144,7 @@ export const faults: Record<FaultKind, Fault> = {
   },
   "stop sshd": {
     async strike({ lab, node }) {
-      const pids = await shell(
-        lab,
-        node,
-        `${sshds}; kill -STOP $pids && echo $pids`,
-      );
+      const pids = await shell(lab, node, `${sshds}; kill -STOP $pids && echo $pids`);
       return pids === "" ? undefined : `sshd (${pids}) on ${node}`;
     },
     async heal({ lab, node }) {
@@ -190,11 +153,7 @@ export const faults: Record<FaultKind, Fault> = {
   },
   "stop pacemaker-based": {
     async strike({ lab, node }) {
-      const pid = await shell(
-        lab,
-        node,
-        "pid=$(pidof pacemaker-based) && kill -STOP $pid && echo $pid",
-      );
+      const pid = await shell(lab, node, "pid=$(pidof pacemaker-based) && kill -STOP $pid && echo $pid");
       return pid === "" ? undefined : `pacemaker-based (${pid}) on ${node}`;
     },
     async heal({ lab, node }) {
@@ -217,13 +176,7 @@ export const faults: Record<FaultKind, Fault> = {
         .map(([, id]) => id!)
         .filter((id) => ownId.test(id));
       if (ids.length === 0) return undefined;
-      await shell(
-        lab,
-        other,
-        ids
-          .map((id) => `crm_resource --ban --resource ${id} --node ${node}`)
-          .join("; "),
-      );
+      await shell(lab, other, ids.map((id) => `crm_resource --ban --resource ${id} --node ${node}`).join("; "));
       return `${ids.join(", ")} from ${node}`;
     },
     async heal({ lab, node, other }) {

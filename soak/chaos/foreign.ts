@@ -30,23 +30,15 @@ const constraints = [
 ];
 
 /** Every primitive among them. Those of a clone run on each node. */
-export const foreignPrimitives = [
-  ...["foreign-templated", "foreign-alone", "foreign-one", "foreign-two"],
-];
+export const foreignPrimitives = [...["foreign-templated", "foreign-alone", "foreign-one", "foreign-two"]];
 
 export async function makeForeign(lab: Lab): Promise<void> {
   const node = lab.nodes[0]!.name;
   const create = (scope: string, xml: string) =>
-    onNode(
-      ...([lab, node] as const),
-      ...["cibadmin", "--create", "--scope", scope, "--xml-text", xml],
-    );
+    onNode(...([lab, node] as const), ...["cibadmin", "--create", "--scope", scope, "--xml-text", xml]);
   for (const xml of resources) await create("resources", xml);
   for (const xml of constraints) await create("constraints", xml);
-  await onNode(
-    ...([lab, node] as const),
-    ...["pcs", "tag", "create", "foreign-tag", "foreign-one", "foreign-alone"],
-  );
+  await onNode(...([lab, node] as const), ...["pcs", "tag", "create", "foreign-tag", "foreign-one", "foreign-alone"]);
 }
 
 /** The whole configuration but for what the stacks made, in one spelling. */
@@ -63,27 +55,14 @@ const unordered = [
 
 function render(element: Element, margin: string): string[] {
   const { id, name } = element.attributes;
-  if (["primitive", "group"].includes(element.name) && ownId.test(id ?? ""))
-    return [];
-  if (
-    /^(primitive|group|clone|rsc_\w+)$/.test(element.name) &&
-    generatedId.test(id ?? "")
-  )
-    return [];
+  if (["primitive", "group"].includes(element.name) && ownId.test(id ?? "")) return [];
+  if (/^(primitive|group|clone|rsc_\w+)$/.test(element.name) && generatedId.test(id ?? "")) return [];
   // Pacemaker's own note that a failure was forgotten.
   if (name === "last-lrm-refresh") return [];
-  const children = element.children.map((child) =>
-    render(child, `${margin}  `).join("\n"),
-  );
+  const children = element.children.map((child) => render(child, `${margin}  `).join("\n"));
   const shown = children.filter(Boolean);
   // "pcs node unstandby" leaves an empty set behind, and the first tag or property a section.
-  if (
-    shown.length === 0 &&
-    ["instance_attributes", "tags", "cluster_property_set"].includes(
-      element.name,
-    )
-  )
-    return [];
+  if (shown.length === 0 && ["instance_attributes", "tags", "cluster_property_set"].includes(element.name)) return [];
   if (unordered.includes(element.name)) shown.sort();
   const attributes = Object.entries(element.attributes)
     .sort(([a], [b]) => (a < b ? -1 : 1))

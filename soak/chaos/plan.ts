@@ -10,15 +10,7 @@ import { nodeNames } from "../constraints/generate";
 import { sourceOf } from "../constraints/source";
 import { Random } from "../random";
 import { faultKinds, type FaultKind } from "./faults";
-import {
-  evolve,
-  initial,
-  programFor,
-  stackNames,
-  type Evolution,
-  type StackName,
-  type StackState,
-} from "./stacks";
+import { evolve, initial, programFor, stackNames, type Evolution, type StackName, type StackState } from "./stacks";
 
 export type Verb = "up" | "refreshed up" | "refresh" | "destroy";
 
@@ -49,9 +41,7 @@ export interface Round {
   readonly unitsAsInstalled: boolean;
 }
 
-export type Programs = Record<StackName, StackState> & {
-  readonly constrained: Deployment;
-};
+export type Programs = Record<StackName, StackState> & { readonly constrained: Deployment };
 
 export function sourceFor(stack: StackName, programs: Programs): string {
   const more = stack === "a" ? sourceOf(programs.constrained.program) : "";
@@ -67,11 +57,7 @@ export interface PlanOptions {
   readonly kinds?: readonly FaultKind[];
 }
 
-export function planRound(
-  number: number,
-  before: Programs,
-  options: PlanOptions,
-): Round {
+export function planRound(number: number, before: Programs, options: PlanOptions): Round {
   const stacks = Object.fromEntries(
     stackNames.map((stack) => {
       const random = new Random(options.seed, number, "stack", stack);
@@ -90,19 +76,13 @@ export function planRound(
   const count = isQuick || random.chance(0.7) ? 1 : 2;
   const faults = Array.from({ length: count }, (): PlannedFault => {
     const kind = random.pick(options.kinds ?? faultKinds);
-    const lasting = random.chance(isQuick ? 0 : 0.3)
-      ? undefined
-      : random.between(1, isQuick ? 3 : 12);
+    const lasting = random.chance(isQuick ? 0 : 0.3) ? undefined : random.between(1, isQuick ? 3 : 12);
     return {
       kind,
       node: random.between(0, options.nodes - 1),
       stack: random.pick(stackNames),
       moment: random.chance(0.6)
-        ? {
-            step: random.pick([
-              ...["staging", "stopping", "change 1", "change 2", "change 3"],
-            ]),
-          }
+        ? { step: random.pick([...["staging", "stopping", "change 1", "change 2", "change 3"]]) }
         : { seconds: random.between(20, 70) / 10 },
       ...(lasting === undefined ? {} : { seconds: lasting }),
     };
@@ -117,14 +97,8 @@ export function planRound(
   return { number, stacks, constrained, faults, unitsAsInstalled };
 }
 
-function planConstrained(
-  before: Deployment,
-  verb: Verb,
-  nodes: readonly string[],
-  random: Random,
-): ConstrainedChange {
-  if (verb === "up" || verb === "refreshed up")
-    return { before, ...evolveConstraints(before, nodes, random) };
+function planConstrained(before: Deployment, verb: Verb, nodes: readonly string[], random: Random): ConstrainedChange {
+  if (verb === "up" || verb === "refreshed up") return { before, ...evolveConstraints(before, nodes, random) };
   const deployment = { ...before, tickets: someTickets(random) };
   return { before, deployment, operations: [] };
 }
@@ -134,17 +108,12 @@ export function programsBefore(number: number, options: PlanOptions): Programs {
   const random = new Random(options.seed, "constraints");
   const constrained = randomDeployment(nodeNames(options.nodes), random);
   let programs: Programs = { a: initial("a"), b: initial("b"), constrained };
-  for (let round = 1; round < number; round += 1)
-    programs = programsAfter(planRound(round, programs, options));
+  for (let round = 1; round < number; round += 1) programs = programsAfter(planRound(round, programs, options));
   return programs;
 }
 
 export function programsAfter({ stacks, constrained }: Round): Programs {
-  return {
-    a: stacks.a.state,
-    b: stacks.b.state,
-    constrained: constrained.deployment,
-  };
+  return { a: stacks.a.state, b: stacks.b.state, constrained: constrained.deployment };
 }
 
 /** In a line. */
@@ -153,10 +122,7 @@ export function describe(round: Round): string {
   const parts = [
     ...stackNames.map((stack) => {
       const { verb } = stacks[stack];
-      const operations = [
-        ...stacks[stack].operations,
-        ...(stack === "a" ? constrained.operations : []),
-      ];
+      const operations = [...stacks[stack].operations, ...(stack === "a" ? constrained.operations : [])];
       return `${stack}: ${verb}${operations.length > 0 ? ` (${operations.join(", ")})` : ""}`;
     }),
     ...faults.map(({ kind, node, stack, moment, seconds }) => {

@@ -5,9 +5,7 @@ import type { Project } from "../../tests/cluster/harness/project";
 import { settles } from "./check";
 
 /** The environment under which `leftProviders` can tell which processes have loaded the provider. */
-export const notingProviders = {
-  NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "noteProvider.cjs"))}`,
-};
+export const notingProviders = { NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "noteProvider.cjs"))}` };
 
 /** A provider finishes its current change for up to 60 seconds after its CLI has gone, and then closes its connections. */
 const secondsToEnd = 70;
@@ -21,8 +19,7 @@ const secondsToEnd = 70;
  */
 export async function leftProviders(project: Project): Promise<string[]> {
   const folder = dirname(project.dir);
-  const noted = (): string[] =>
-    readdirSync(project.env.HOME!).filter((name) => /^provider-/.test(name));
+  const noted = (): string[] => readdirSync(project.env.HOME!).filter((name) => /^provider-/.test(name));
   if (noted().length === 0) return ["no process has noted the provider"];
   const left = await settles(
     async () =>
@@ -41,9 +38,7 @@ function processesIn(folder: string): number[] {
     if (!/^\d+$/.test(name)) return [];
     try {
       const argv = readFileSync(`/proc/${name}/cmdline`, "utf8");
-      const isOurs =
-        argv.includes("dynamic-provider") &&
-        readlinkSync(`/proc/${name}/cwd`).startsWith(folder);
+      const isOurs = argv.includes("dynamic-provider") && readlinkSync(`/proc/${name}/cwd`).startsWith(folder);
       return isOurs ? [Number(name)] : [];
     } catch {
       return []; // it has ended since

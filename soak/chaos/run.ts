@@ -6,11 +6,7 @@ import { onEveryNode } from "../../tests/cluster/harness/cluster";
 import { makeProject, type Project } from "../../tests/cluster/harness/project";
 import type { Outcome } from "../../tests/cluster/harness/pulumi";
 import { makeUnit } from "../../tests/cluster/life/programs";
-import {
-  changesIn,
-  watched,
-  type Step,
-} from "../../tests/cluster/life/interrupt";
+import { changesIn, watched, type Step } from "../../tests/cluster/life/interrupt";
 import { setTickets } from "../constraints/cluster";
 import { ticketNames } from "../constraints/generate";
 import { settled } from "../preview/hands";
@@ -67,9 +63,7 @@ type Projects = Record<StackName, Project>;
 /** What is to be done at the end, last things first, in the words of a test. */
 export class Cleanup {
   private readonly works: (() => unknown)[] = [];
-  readonly context = {
-    after: (work: () => unknown) => this.works.push(work),
-  } as unknown as TestContext;
+  readonly context = { after: (work: () => unknown) => this.works.push(work) } as unknown as TestContext;
 
   async run(): Promise<void> {
     for (const work of this.works.splice(0).reverse()) await work();
@@ -77,11 +71,7 @@ export class Cleanup {
 }
 
 /** A lab with the units, with what is foreign, and with both stacks as they are declared before a round. */
-async function setUp(
-  lab: Lab,
-  cleanup: Cleanup,
-  programs: Programs,
-): Promise<Projects> {
+async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Projects> {
   for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
   await clearLeftovers(lab);
   await makeForeign(lab);
@@ -94,8 +84,7 @@ async function setUp(
         env: notingProviders,
       });
       const outcome = await project.up();
-      if (outcome.code !== 0)
-        throw new Error(`stack ${stack} cannot be made:\n${outcome.output}`);
+      if (outcome.code !== 0) throw new Error(`stack ${stack} cannot be made:\n${outcome.output}`);
       return [stack, project] as const;
     }),
   );
@@ -142,16 +131,14 @@ export async function chaos(
         scene.projects = await setUp(lab, cleanup, programs);
       }
       say(`round ${round.number}: ${describe(round)}`);
-      const done = await play(lab, scene.projects, round, say).catch(
-        (error: Error): RoundReport => ({
-          round,
-          seconds: 0,
-          struck: [],
-          codes: { a: -1, b: -1 },
-          wrong: [`the round broke off: ${error.stack ?? error.message}`],
-          outputs: [],
-        }),
-      );
+      const done = await play(lab, scene.projects, round, say).catch((error: Error): RoundReport => ({
+        round,
+        seconds: 0,
+        struck: [],
+        codes: { a: -1, b: -1 },
+        wrong: [`the round broke off: ${error.stack ?? error.message}`],
+        outputs: [],
+      }));
       report(done);
       if (done.wrong.length > 0) await end();
       programs = programsAfter(round);
@@ -168,11 +155,7 @@ export async function chaos(
 const secondsUnderFaults = 2 * 300 + 120;
 
 /** Runs the command of the Pulumi CLI that a round calls `verb`. */
-const run = (
-  project: Project,
-  verb: Verb,
-  onStart: (pid: number) => void,
-): Promise<Outcome> => {
+const run = (project: Project, verb: Verb, onStart: (pid: number) => void): Promise<Outcome> => {
   const settings = { onStart, timeoutSeconds: secondsUnderFaults };
   if (verb === "refreshed up") return project.up(["--refresh"], settings);
   return project[verb]([], settings);
@@ -185,31 +168,19 @@ const run = (
  * @param before what was printed under the faults
  */
 async function upAgain(project: Project, before: string): Promise<Outcome> {
-  if (
-    /"pulumi up --refresh" to start the resources that are still declared/.test(
-      before,
-    )
-  )
+  if (/"pulumi up --refresh" to start the resources that are still declared/.test(before))
     return project.up(["--refresh"]);
   const outcome = await project.up();
-  return /, interrupted while deleting/.test(outcome.output)
-    ? project.up(["--refresh"])
-    : outcome;
+  return /, interrupted while deleting/.test(outcome.output) ? project.up(["--refresh"]) : outcome;
 }
 
-async function play(
-  lab: Lab,
-  projects: Projects,
-  round: Round,
-  say: (line: string) => void,
-): Promise<RoundReport> {
+async function play(lab: Lab, projects: Projects, round: Round, say: (line: string) => void): Promise<RoundReport> {
   const started = Date.now();
   const after = programsAfter(round);
   const wrong: string[] = [];
   const outputs: string[] = [];
   await makeByHand(lab, round);
-  for (const stack of stackNames)
-    projects[stack].writeProgram(sourceFor(stack, after));
+  for (const stack of stackNames) projects[stack].writeProgram(sourceFor(stack, after));
   const foreign = await foreignConfiguration(lab);
   const constraints = await watchConstraints(lab, round);
 
@@ -217,9 +188,7 @@ async function play(
   const killed = (stack: StackName): boolean =>
     round.faults.some(
       (fault, index) =>
-        struck[index] !== undefined &&
-        fault.stack === stack &&
-        ["kill CLI", "kill provider"].includes(fault.kind),
+        struck[index] !== undefined && fault.stack === stack && ["kill CLI", "kill provider"].includes(fault.kind),
     );
   for (const stack of stackNames) {
     outputs.push(shown(`${stack} under faults`, outcomes[stack]));
@@ -227,19 +196,13 @@ async function play(
   }
   await heal(lab, round.faults);
   await constraints.healed(
-    round.faults.some(
-      ({ kind }, index) =>
-        struck[index] !== undefined && mayCauseFailover(kind),
-    ),
+    round.faults.some(({ kind }, index) => struck[index] !== undefined && mayCauseFailover(kind)),
   );
   // A CLI that was killed leaves its lock.
   for (const stack of stackNames)
-    if (killed(stack))
-      await projects[stack].pulumi(["cancel", "--yes", "--stack", "test"]);
+    if (killed(stack)) await projects[stack].pulumi(["cancel", "--yes", "--stack", "test"]);
 
-  const both = (
-    before: (stack: StackName) => string,
-  ): Promise<[StackName, Outcome][]> =>
+  const both = (before: (stack: StackName) => string): Promise<[StackName, Outcome][]> =>
     Promise.all(
       stackNames.map(async (stack): Promise<[StackName, Outcome]> => [
         stack,
@@ -265,11 +228,9 @@ async function play(
     ...(await leftovers(lab)),
   );
   const now = await foreignConfiguration(lab);
-  if (now !== foreign)
-    wrong.push(`what is foreign has changed:\n${differenceOf(foreign, now)}`);
+  if (now !== foreign) wrong.push(`what is foreign has changed:\n${differenceOf(foreign, now)}`);
   for (const stack of stackNames)
-    for (const line of await leftProviders(projects[stack]))
-      wrong.push(`${stack}: ${line}`);
+    for (const line of await leftProviders(projects[stack])) wrong.push(`${stack}: ${line}`);
   const seconds = (Date.now() - started) / 1000;
   const codes = { a: outcomes.a.code, b: outcomes.b.code };
   return { round, seconds, struck, codes, wrong, outputs };
@@ -285,9 +246,7 @@ async function makeByHand(lab: Lab, round: Round): Promise<void> {
   if (!round.unitsAsInstalled) return;
   // Those that no resource of either stack runs, before or after.
   const text = await execOnNode(lab, node, ["cibadmin", "--query"]);
-  const free = allUnits().filter(
-    (unit) => !text.stdout.includes(`type="${unit}"`),
-  );
+  const free = allUnits().filter((unit) => !text.stdout.includes(`type="${unit}"`));
   await onEveryNode(lab, `systemctl enable --now --quiet ${free.join(" ")}`);
 }
 
@@ -296,10 +255,7 @@ async function underFaults(
   projects: Projects,
   round: Round,
   say: (line: string) => void,
-): Promise<{
-  outcomes: Record<StackName, Outcome>;
-  struck: (string | undefined)[];
-}> {
+): Promise<{ outcomes: Record<StackName, Outcome>; struck: (string | undefined)[] }> {
   const pids: Record<StackName, number> = { a: 0, b: 0 };
   const struck: (string | undefined)[] = round.faults.map(() => undefined);
   const begun = round.faults.map(() => false);
@@ -317,44 +273,25 @@ async function underFaults(
     await faults[fault.kind].heal?.(scene);
   };
   const begin = (fault: PlannedFault, index: number): void => {
-    working.push(
-      strike(fault, index).catch((error: Error) =>
-        say(`  ${fault.kind} failed: ${error.message}`),
-      ),
-    );
+    working.push(strike(fault, index).catch((error: Error) => say(`  ${fault.kind} failed: ${error.message}`)));
   };
   const timers = round.faults.map((fault, index) => {
     const { moment } = fault;
-    return "seconds" in moment
-      ? setTimeout(() => begin(fault, index), moment.seconds * 1000)
-      : undefined;
+    return "seconds" in moment ? setTimeout(() => begin(fault, index), moment.seconds * 1000) : undefined;
   });
   const onStep = (step: Step): void => {
     for (const [index, fault] of round.faults.entries())
-      if ("step" in fault.moment && fault.moment.step === step)
-        begin(fault, index);
+      if ("step" in fault.moment && fault.moment.step === step) begin(fault, index);
   };
-  const outcomes = await watched(
-    lab,
-    await changesIn(lab),
-    onStep,
-    async () => {
-      const all = await Promise.all(
-        stackNames.map(
-          async (stack) =>
-            [
-              stack,
-              await run(
-                projects[stack],
-                round.stacks[stack].verb,
-                (pid) => (pids[stack] = pid),
-              ),
-            ] as const,
-        ),
-      );
-      return Object.fromEntries(all) as Record<StackName, Outcome>;
-    },
-  );
+  const outcomes = await watched(lab, await changesIn(lab), onStep, async () => {
+    const all = await Promise.all(
+      stackNames.map(
+        async (stack) =>
+          [stack, await run(projects[stack], round.stacks[stack].verb, (pid) => (pids[stack] = pid))] as const,
+      ),
+    );
+    return Object.fromEntries(all) as Record<StackName, Outcome>;
+  });
   isOver = true;
   for (const timer of timers) clearTimeout(timer);
   await Promise.all(working);

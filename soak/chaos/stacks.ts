@@ -1,11 +1,5 @@
 /** What the two stacks declare, and how a round changes it. Pure: a round's programs follow from the seed alone. */
-import {
-  address,
-  group,
-  programOf,
-  service,
-  type Declaration,
-} from "../../tests/cluster/life/programs";
+import { address, group, programOf, service, type Declaration } from "../../tests/cluster/life/programs";
 import type { Random } from "../random";
 
 export const stackNames = ["a", "b"] as const;
@@ -38,8 +32,7 @@ export interface StackState {
   readonly groups: Record<string, string[]>;
 }
 
-export type Operation =
-  "create" | "update" | "reorder" | "move" | "replace" | "adopt" | "delete";
+export type Operation = "create" | "update" | "reorder" | "move" | "replace" | "adopt" | "delete";
 
 /** A resource that somebody makes by hand, before the program declares it. */
 export interface Handmade {
@@ -62,10 +55,7 @@ const slotsOf = (stack: StackName): Slot[] => [
   { name: `${stack}_s2`, kind: "service" },
 ];
 
-const groupsOf = (stack: StackName): string[] => [
-  `${stack}-web`,
-  `${stack}-more`,
-];
+const groupsOf = (stack: StackName): string[] => [`${stack}-web`, `${stack}-more`];
 
 /** The units of a service: it may be changed from one to the other. */
 const unitsOf = (slot: string): [string, string] => [
@@ -96,9 +86,7 @@ export function initial(stack: StackName): StackState {
       resources[name] = {
         generation: 0,
         group: web,
-        ...(kind === "address"
-          ? { last: firstAddress[stack] + index }
-          : { unit: unitsOf(name)[0] }),
+        ...(kind === "address" ? { last: firstAddress[stack] + index } : { unit: unitsOf(name)[0] }),
       };
   return { resources, groups: { [web]: members } };
 }
@@ -109,11 +97,7 @@ export function idOf(state: StackState, slot: string): string {
 }
 
 /** One to three operations, one after the other. */
-export function evolve(
-  stack: StackName,
-  before: StackState,
-  random: Random,
-): Evolution {
+export function evolve(stack: StackName, before: StackState, random: Random): Evolution {
   let state = structuredClone(before);
   // It has been taken over by now.
   for (const one of Object.values(state.resources)) {
@@ -133,8 +117,7 @@ export function evolve(
     const next = structuredClone(state);
     const made: Handmade[] = [];
     const about = change[wanted](stack, next, random, made);
-    if (about === undefined || made.some(({ id }) => there.includes(id)))
-      continue;
+    if (about === undefined || made.some(({ id }) => there.includes(id))) continue;
     state = next;
     handmade.push(...made);
     operations.push(`${wanted} ${about}`);
@@ -142,12 +125,7 @@ export function evolve(
   return { state, operations, handmade };
 }
 
-type Change = (
-  stack: StackName,
-  state: StackState,
-  random: Random,
-  handmade: Handmade[],
-) => string | undefined;
+type Change = (stack: StackName, state: StackState, random: Random, handmade: Handmade[]) => string | undefined;
 
 const change: Record<Operation, Change> = {
   create(stack, state, random) {
@@ -165,32 +143,24 @@ const change: Record<Operation, Change> = {
     if (found.isHandmade) found.adopt = "update";
     const what = random.pick(["interval", "meta", "own", "own"] as const);
     if (what === "interval") {
-      const others = ["30s", "20s", "1min"].filter(
-        (one) => one !== (found.monitorInterval ?? "30s"),
-      );
+      const others = ["30s", "20s", "1min"].filter((one) => one !== (found.monitorInterval ?? "30s"));
       found.monitorInterval = random.pick(others);
     } else if (what === "meta") {
       if (found.meta && random.chance(0.4)) delete found.meta;
       else {
-        const attribute = random.pick([
-          "migration-threshold",
-          "failure-timeout",
-        ]);
+        const attribute = random.pick(["migration-threshold", "failure-timeout"]);
         const number = random.between(5, 9);
         // In seconds, a failure would be over, and its resource back, while it is looked at.
         const unit = attribute === "failure-timeout" ? "min" : "";
         found.meta = { [attribute]: `${number}${unit}` };
       }
-    } else if (found.unit === undefined)
-      found.last = freeAddress(stack, state, random);
+    } else if (found.unit === undefined) found.last = freeAddress(stack, state, random);
     else found.unit = unitsOf(name).find((one) => one !== found.unit)!;
     return `${name} ${what}`;
   },
 
   reorder(_stack, state, random) {
-    const several = Object.entries(state.groups).filter(
-      ([, members]) => members.length > 1,
-    );
+    const several = Object.entries(state.groups).filter(([, members]) => members.length > 1);
     if (several.length === 0) return undefined;
     const [id, members] = random.pick(several);
     state.groups[id] = [...members.slice(1), members[0]!];
@@ -209,8 +179,7 @@ const change: Record<Operation, Change> = {
   replace(_stack, state, random) {
     const name = present(state, random);
     // Under another id, it would not take over what was made by hand, and that has its address or unit.
-    if (name === undefined || state.resources[name]!.isHandmade)
-      return undefined;
+    if (name === undefined || state.resources[name]!.isHandmade) return undefined;
     state.resources[name]!.generation += 1;
     return name;
   },
@@ -251,21 +220,12 @@ const present = (state: StackState, random: Random): string | undefined => {
   return names.length === 0 ? undefined : random.pick(names);
 };
 
-const absent = (
-  stack: StackName,
-  state: StackState,
-  random: Random,
-): Slot | undefined => {
+const absent = (stack: StackName, state: StackState, random: Random): Slot | undefined => {
   const slots = slotsOf(stack).filter(({ name }) => !state.resources[name]);
   return slots.length === 0 ? undefined : random.pick(slots);
 };
 
-function fresh(
-  stack: StackName,
-  state: StackState,
-  slot: Slot,
-  random: Random,
-): Declared {
+function fresh(stack: StackName, state: StackState, slot: Slot, random: Random): Declared {
   return {
     generation: 0,
     ...(slot.kind === "address"
@@ -274,28 +234,16 @@ function fresh(
   };
 }
 
-function freeAddress(
-  stack: StackName,
-  state: StackState,
-  random: Random,
-): number {
+function freeAddress(stack: StackName, state: StackState, random: Random): number {
   const taken = Object.values(state.resources).map(({ last }) => last);
   const all = Array.from({ length: 12 }, (_, i) => firstAddress[stack] + i);
   return random.pick(all.filter((last) => !taken.includes(last)));
 }
 
 /** Puts it somewhere else than where it was: into one of the groups, or alone. */
-function place(
-  stack: StackName,
-  state: StackState,
-  name: string,
-  random: Random,
-  from?: string,
-): void {
+function place(stack: StackName, state: StackState, name: string, random: Random, from?: string): void {
   const found = state.resources[name]!;
-  const places = [...groupsOf(stack), undefined].filter(
-    (group) => group !== from || from === undefined,
-  );
+  const places = [...groupsOf(stack), undefined].filter((group) => group !== from || from === undefined);
   const into = random.pick(places);
   if (into === undefined) return;
   found.group = into;
@@ -314,24 +262,16 @@ function leave(state: StackState, name: string): void {
 
 /** The stack's program. */
 export function programFor(state: StackState): string {
-  const resources = Object.entries(state.resources).map(
-    ([name, one]): Declaration => {
-      const inputs = {
-        resourceId: idOf(state, name),
-        ...(one.group === undefined ? {} : { group: one.group }),
-        ...(one.monitorInterval === undefined
-          ? {}
-          : { monitorInterval: one.monitorInterval }),
-        ...(one.meta === undefined ? {} : { meta: one.meta }),
-        ...(one.adopt === undefined ? {} : { adopt: one.adopt }),
-      };
-      return one.unit === undefined
-        ? address(name, one.last!, inputs)
-        : service(name, one.unit, inputs);
-    },
-  );
-  const groups = Object.entries(state.groups).map(([id, members]) =>
-    group(id, members),
-  );
+  const resources = Object.entries(state.resources).map(([name, one]): Declaration => {
+    const inputs = {
+      resourceId: idOf(state, name),
+      ...(one.group === undefined ? {} : { group: one.group }),
+      ...(one.monitorInterval === undefined ? {} : { monitorInterval: one.monitorInterval }),
+      ...(one.meta === undefined ? {} : { meta: one.meta }),
+      ...(one.adopt === undefined ? {} : { adopt: one.adopt }),
+    };
+    return one.unit === undefined ? address(name, one.last!, inputs) : service(name, one.unit, inputs);
+  });
+  const groups = Object.entries(state.groups).map(([id, members]) => group(id, members));
   return programOf(...resources, ...groups);
 }

@@ -35,11 +35,7 @@ export interface Situation {
 }
 
 /** The reasons why the program forbids the action. There are none if it allows it. */
-export function objections(
-  program: Program,
-  action: Action,
-  situation: Situation,
-): string[] {
+export function objections(program: Program, action: Action, situation: Situation): string[] {
   const service = serviceWith(program, action.id);
   if (!service) return [`it has no ${action.id}`];
   return [
@@ -47,23 +43,15 @@ export function objections(
     ...program.constraints.flatMap((constraint) => {
       if (!constraint.services.includes(service.name)) return [];
       const reason = objection(program, constraint, service, action, situation);
-      return reason === undefined
-        ? []
-        : [`${reason} (${constraintId(program, constraint)})`];
+      return reason === undefined ? [] : [`${reason} (${constraintId(program, constraint)})`];
     }),
   ];
 }
 
-function groupObjections(
-  { primitives, clone }: Service,
-  { task, id, node }: Action,
-  { running }: Situation,
-): string[] {
-  if (task === "promote")
-    return clone?.promotable ? [] : ["it is not promotable"];
+function groupObjections({ primitives, clone }: Service, { task, id, node }: Action, { running }: Situation): string[] {
+  if (task === "promote") return clone?.promotable ? [] : ["it is not promotable"];
   const previous = primitives[primitives.findIndex((one) => one.id === id) - 1];
-  return !previous ||
-    running.some((one) => one.id === previous.id && one.node === node)
+  return !previous || running.some((one) => one.id === previous.id && one.node === node)
     ? []
     : [`${previous.id}, the member before it, does not run on ${node}`];
 }
@@ -76,15 +64,11 @@ function objection(
   situation: Situation,
 ): string | undefined {
   if (constraint.kind === "order")
-    return action.task === "start"
-      ? orderObjection(program, constraint, service, situation)
-      : undefined;
-  if (constraint.role === "Promoted" && action.task !== "promote")
-    return undefined;
+    return action.task === "start" ? orderObjection(program, constraint, service, situation) : undefined;
+  if (constraint.role === "Promoted" && action.task !== "promote") return undefined;
   switch (constraint.kind) {
     case "location":
-      return constraint.score === "-INFINITY" &&
-        constraint.nodes.includes(action.node)
+      return constraint.score === "-INFINITY" && constraint.nodes.includes(action.node)
         ? `it is banned from ${action.node}`
         : undefined;
     case "ticket":
@@ -92,13 +76,7 @@ function objection(
         ? undefined
         : `the ticket ${constraint.ticket} is not granted`;
     case "colocation":
-      return colocationObjection(
-        program,
-        constraint,
-        service,
-        action,
-        situation,
-      );
+      return colocationObjection(program, constraint, service, action, situation);
   }
 }
 
@@ -114,18 +92,13 @@ function colocationObjection(
   if (name === undefined) return undefined;
   const ids = serviceNamed(program, name).primitives.map(({ id }) => id);
   const nodes = placed
-    .filter(
-      ({ id, isPromoted }) => ids.includes(id) && (isPromoted || !withRole),
-    )
+    .filter(({ id, isPromoted }) => ids.includes(id) && (isPromoted || !withRole))
     .map((instance) => instance.node);
   const state = withRole ? "promoted" : "placed";
-  if (score === "-INFINITY" && nodes.includes(node))
-    return `${name} is ${state} on ${node}`;
+  if (score === "-INFINITY" && nodes.includes(node)) return `${name} is ${state} on ${node}`;
   // Pacemaker ignores a colocation of the Promoted role while the other resource is placed nowhere.
   if (role === "Promoted" && nodes.length === 0) return undefined;
-  return score === "INFINITY" && !nodes.includes(node)
-    ? `${name} is not ${state} on ${node}`
-    : undefined;
+  return score === "INFINITY" && !nodes.includes(node) ? `${name} is not ${state} on ${node}` : undefined;
 }
 
 function orderObjection(
@@ -140,24 +113,15 @@ function orderObjection(
   const missing = firsts.filter(
     (name) =>
       !serviceNamed(program, name).primitives.every(({ id }) =>
-        running.some(
-          (one) => one.id === id && (one.isPromoted || !needsPromotion),
-        ),
+        running.some((one) => one.id === id && (one.isPromoted || !needsPromotion)),
       ),
   );
-  const isMet =
-    missing.length === 0 ||
-    (constraint.waitsFor === "any" && missing.length < firsts.length);
-  return isMet
-    ? undefined
-    : `${missing.join(" and ")} must be ${needsPromotion ? "promoted" : "started"} first`;
+  const isMet = missing.length === 0 || (constraint.waitsFor === "any" && missing.length < firsts.length);
+  return isMet ? undefined : `${missing.join(" and ")} must be ${needsPromotion ? "promoted" : "started"} first`;
 }
 
 /** The services that must run once the cluster has settled, if the program is `isPlaceable`. */
-export function servicesThatMustRun(
-  program: Program,
-  tickets: readonly string[],
-): Service[] {
+export function servicesThatMustRun(program: Program, tickets: readonly string[]): Service[] {
   const started = new Set<string>();
   const promoted = new Set<string>();
   const isMet = (one: Constraint, name: string): boolean => {
@@ -165,20 +129,13 @@ export function servicesThatMustRun(
     if (one.kind === "ticket") return tickets.includes(one.ticket);
     const isOrder = one.kind === "order";
     if (isOrder ? one.isOptional : one.score !== "INFINITY") return true;
-    const needsPromotion = isOrder
-      ? one.firstAction === "promote"
-      : one.withRole === "Promoted";
-    return dependenciesIn(one, name).every((other) =>
-      (needsPromotion ? promoted : started).has(other),
-    );
+    const needsPromotion = isOrder ? one.firstAction === "promote" : one.withRole === "Promoted";
+    return dependenciesIn(one, name).every((other) => (needsPromotion ? promoted : started).has(other));
   };
   for (const { name } of program.services) {
-    const unmet = program.constraints.filter(
-      (one) => one.services.includes(name) && !isMet(one, name),
-    );
+    const unmet = program.constraints.filter((one) => one.services.includes(name) && !isMet(one, name));
     if (unmet.length === 0) promoted.add(name);
-    if (unmet.every((one) => one.kind !== "order" && one.role === "Promoted"))
-      started.add(name);
+    if (unmet.every((one) => one.kind !== "order" && one.role === "Promoted")) started.add(name);
   }
   return program.services.filter(({ name }) => started.has(name));
 }

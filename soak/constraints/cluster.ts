@@ -12,9 +12,7 @@ const logFile = "/var/log/pacemaker/pacemaker.log";
 
 /** Returns a function that reads what each node has logged since this call. */
 export async function watchLogs(lab: Lab): Promise<() => Promise<string[]>> {
-  const sizes = await Promise.all(
-    lab.nodes.map(({ name }) => onNode(lab, name, "stat", "-c%s", logFile)),
-  );
+  const sizes = await Promise.all(lab.nodes.map(({ name }) => onNode(lab, name, "stat", "-c%s", logFile)));
   const script = `tail -c "+$1" ${logFile} | grep -aE "$2" || true`;
   return () =>
     Promise.all(
@@ -26,13 +24,9 @@ export async function watchLogs(lab: Lab): Promise<() => Promise<string[]>> {
 }
 
 /** Grants these tickets and revokes the others. */
-export async function setTickets(
-  lab: Lab,
-  granted: readonly string[],
-): Promise<void> {
+export async function setTickets(lab: Lab, granted: readonly string[]): Promise<void> {
   const commands = ticketNames.map(
-    (name) =>
-      `crm_ticket --ticket ${name} --${granted.includes(name) ? "grant" : "revoke"} --force`,
+    (name) => `crm_ticket --ticket ${name} --${granted.includes(name) ? "grant" : "revoke"} --force`,
   );
   await onNode(lab, lab.nodes[0]!.name, "/bin/sh", "-ec", commands.join("\n"));
 }
@@ -56,15 +50,9 @@ export async function runningInstances(lab: Lab): Promise<Instance[]> {
  * How a settled cluster differs from the program. It must have exactly the declared primitives and constraints, run
  * nothing that is forbidden, and run all that nothing holds back. So a removed constraint must have lost its effect.
  */
-export async function differencesFrom(
-  lab: Lab,
-  { program, tickets }: Deployment,
-): Promise<string[]> {
+export async function differencesFrom(lab: Lab, { program, tickets }: Deployment): Promise<string[]> {
   const configuration = one(await cib(lab), "configuration");
-  const present = [
-    ...one(configuration, "constraints").children,
-    ...all(configuration, "primitive"),
-  ]
+  const present = [...one(configuration, "constraints").children, ...all(configuration, "primitive")]
     .map(({ attributes }) => attributes.id ?? "")
     .filter((id) => generatedId.test(id));
   const declared = [
@@ -74,18 +62,12 @@ export async function differencesFrom(
   const running = await runningInstances(lab);
   const situation = { placed: running, running, tickets };
   return [
-    ...present
-      .filter((id) => !declared.includes(id))
-      .map((id) => `${id} is in the CIB, but not in the program`),
-    ...declared
-      .filter((id) => !present.includes(id))
-      .map((id) => `${id} is in the program, but not in the CIB`),
+    ...present.filter((id) => !declared.includes(id)).map((id) => `${id} is in the CIB, but not in the program`),
+    ...declared.filter((id) => !present.includes(id)).map((id) => `${id} is in the program, but not in the CIB`),
     ...running.flatMap(({ id, node, isPromoted }) =>
-      objections(
-        program,
-        { id, node, task: isPromoted ? "promote" : "start" },
-        situation,
-      ).map((reason) => `${id} runs on ${node}, but ${reason}`),
+      objections(program, { id, node, task: isPromoted ? "promote" : "start" }, situation).map(
+        (reason) => `${id} runs on ${node}, but ${reason}`,
+      ),
     ),
     ...servicesThatMustRun(program, tickets)
       .flatMap(({ primitives }) => primitives)

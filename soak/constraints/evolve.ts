@@ -1,11 +1,6 @@
 /** How a round changes a program with constraints. Everything here follows from the seed alone. */
 import type { Random } from "../random";
-import {
-  randomConstraint,
-  randomPrimitive,
-  randomService,
-  ticketNames,
-} from "./generate";
+import { randomConstraint, randomPrimitive, randomService, ticketNames } from "./generate";
 import { isPlaceable } from "./placeable";
 import {
   constraintId,
@@ -44,30 +39,19 @@ const fewestServices = 2;
 const mostServices = 5;
 
 /** A new program. `serial` is that of the program before it. */
-export function randomDeployment(
-  nodes: readonly string[],
-  random: Random,
-  serial = 0,
-): Deployment {
+export function randomDeployment(nodes: readonly string[], random: Random, serial = 0): Deployment {
   const editor = { program: emptyProgram(), serial, nodes, random };
-  for (let count = random.between(3, 4); count > 0; count -= 1)
-    attempt(editor, "add-service");
+  for (let count = random.between(3, 4); count > 0; count -= 1) attempt(editor, "add-service");
   const tickets = someTickets(random);
   return { program: editor.program, serial: editor.serial, tickets };
 }
 
 /** One to three operations on the program. A ticket may be granted or revoked before they are applied. */
-export function evolve(
-  before: Deployment,
-  nodes: readonly string[],
-  random: Random,
-): Change {
+export function evolve(before: Deployment, nodes: readonly string[], random: Random): Change {
   const editor = { ...before, nodes, random };
   const operations: string[] = [];
   while (operations.length === 0) {
-    const wanted = Array.from({ length: random.pick([1, 1, 2, 3]) }, () =>
-      random.pick(weighted),
-    );
+    const wanted = Array.from({ length: random.pick([1, 1, 2, 3]) }, () => random.pick(weighted));
     // Pulumi deletes last. Editing in the same order keeps the program placeable while old and new constraints coexist.
     for (const operation of Object.keys(edits) as Operation[]) {
       const about = wanted.includes(operation) && attempt(editor, operation);
@@ -79,22 +63,19 @@ export function evolve(
   return { deployment: { program, serial, tickets }, operations };
 }
 
-export const someTickets = (random: Random): string[] =>
-  ticketNames.filter(() => random.chance(0.5));
+export const someTickets = (random: Random): string[] => ticketNames.filter(() => random.chance(0.5));
 
 /** Makes the edit if the result is placeable, and returns what it was about. */
 function attempt(editor: Editor, operation: Operation): string | undefined {
   const { program } = editor;
   editor.program = structuredClone(program);
   const about = edits[operation](editor);
-  if (about !== undefined && isPlaceable(editor.program, editor.nodes))
-    return about;
+  if (about !== undefined && isPlaceable(editor.program, editor.nodes)) return about;
   editor.program = program;
   return undefined;
 }
 
-const newName = (editor: Editor, prefix = ""): string =>
-  `p_${prefix}${(editor.serial += 1)}`;
+const newName = (editor: Editor, prefix = ""): string => `p_${prefix}${(editor.serial += 1)}`;
 
 /** Adds a random constraint on the service if the program stays placeable. */
 function constrain(editor: Editor, service: Service): Constraint | undefined {
@@ -114,14 +95,8 @@ function changeId(editor: Editor, object: Wrapper): void {
 
 /** A random service. One that others depend on is more likely, because its replacement affects them. */
 function serviceToReplace({ program, random }: Editor): Service {
-  const needed = program.constraints.flatMap(({ kind, services }) =>
-    kind === "ticket" ? [] : services.slice(0, -1),
-  );
-  const names = [
-    ...program.services.map(({ name }) => name),
-    ...needed,
-    ...needed,
-  ];
+  const needed = program.constraints.flatMap(({ kind, services }) => (kind === "ticket" ? [] : services.slice(0, -1)));
+  const names = [...program.services.map(({ name }) => name), ...needed, ...needed];
   return serviceNamed(program, random.pick(names));
 }
 
@@ -131,18 +106,14 @@ const edits = {
     if (program.services.length >= mostServices) return undefined;
     const service = randomService(newName(editor), random);
     program.services.push(service);
-    for (let count = random.between(2, 3); count > 0; count -= 1)
-      constrain(editor, service);
+    for (let count = random.between(2, 3); count > 0; count -= 1) constrain(editor, service);
     return outermost(service).id;
   },
 
   "add-member"(editor: Editor): string | undefined {
     const { program, random } = editor;
     // The provider refuses to add a member to a cloned group.
-    const groups = program.services.filter(
-      ({ group, clone, primitives }) =>
-        group && !clone && primitives.length < 3,
-    );
+    const groups = program.services.filter(({ group, clone, primitives }) => group && !clone && primitives.length < 3);
     if (groups.length === 0) return undefined;
     const { primitives } = random.pick(groups);
     const member = randomPrimitive(newName(editor), "Dummy", random);
@@ -165,10 +136,7 @@ const edits = {
     const draft = { name, nodes, random };
     const changed = randomConstraint(program, service, draft, kind);
     if (!changed || changed.form === "sets") return undefined;
-    program.constraints[program.constraints.indexOf(old)] = {
-      ...changed,
-      form: "class",
-    };
+    program.constraints[program.constraints.indexOf(old)] = { ...changed, form: "class" };
     return name;
   },
 
@@ -186,9 +154,7 @@ const edits = {
     const { random } = editor;
     const { primitives, group, clone } = serviceToReplace(editor);
     // The provider refuses to replace a resource in a clone, so the clone itself is replaced.
-    const object =
-      clone ??
-      random.pick([random.pick(primitives), ...(group ? [group] : [])]);
+    const object = clone ?? random.pick([random.pick(primitives), ...(group ? [group] : [])]);
     const { id } = object;
     changeId(editor, object);
     return id;
@@ -205,16 +171,13 @@ const edits = {
     const groups = program.services.filter((one) => one.primitives.length > 1);
     if (groups.length === 0) return undefined;
     const { primitives } = random.pick(groups);
-    return primitives.splice(random.between(0, primitives.length - 1), 1)[0]!
-      .id;
+    return primitives.splice(random.between(0, primitives.length - 1), 1)[0]!.id;
   },
 
   "delete-service"({ program, random }: Editor): string | undefined {
     const spare = program.services.length - fewestServices;
     if (spare < 1) return undefined;
-    const deleted = random
-      .shuffle(program.services)
-      .slice(0, Math.min(spare, random.pick([1, 1, 2])));
+    const deleted = random.shuffle(program.services).slice(0, Math.min(spare, random.pick([1, 1, 2])));
     program.services = program.services.filter((one) => !deleted.includes(one));
     program.constraints = program.constraints.filter(({ services }) =>
       deleted.every(({ name }) => !services.includes(name)),

@@ -6,16 +6,9 @@ export const ticketNames = ["east", "west"] as const;
 
 /** The lab's names for so many nodes. */
 export const nodeNames = (count: number): string[] =>
-  Array.from(
-    { length: count },
-    (_, index) => `node-${String(index + 1).padStart(2, "0")}`,
-  );
+  Array.from({ length: count }, (_, index) => `node-${String(index + 1).padStart(2, "0")}`);
 
-export function randomPrimitive(
-  name: string,
-  type: "Dummy" | "Stateful",
-  random: Random,
-): Primitive {
+export function randomPrimitive(name: string, type: "Dummy" | "Stateful", random: Random): Primitive {
   const provider = random.pick(["pacemaker", "pacemaker", "heartbeat"]);
   return { name, id: name, agent: `ocf:${provider}:${type}` };
 }
@@ -25,10 +18,7 @@ export function randomService(name: string, random: Random): Service {
     ...["primitive", "primitive", "primitive", "primitive", "primitive"],
     ...["group", "group", "clone", "promotable", "promotable", "group clone"],
   ]);
-  const wrapper = (suffix: string) => ({
-    name: `${name}_${suffix}`,
-    id: `${name}_${suffix}`,
-  });
+  const wrapper = (suffix: string) => ({ name: `${name}_${suffix}`, id: `${name}_${suffix}` });
   const promotable = shape === "promotable";
   const isGroup = shape.startsWith("group");
   return {
@@ -37,9 +27,7 @@ export function randomService(name: string, random: Random): Service {
       randomPrimitive(one, promotable ? "Stateful" : "Dummy", random),
     ),
     ...(isGroup && { group: wrapper("group") }),
-    ...((promotable || shape.endsWith("clone")) && {
-      clone: { ...wrapper("clone"), promotable },
-    }),
+    ...((promotable || shape.endsWith("clone")) && { clone: { ...wrapper("clone"), promotable } }),
     stickiness: random.pick([0, 1, 1]),
   };
 }
@@ -71,9 +59,7 @@ export function randomConstraint(
 }
 
 const promotedRole = (service: Service, random: Random, chance: number) =>
-  service.clone?.promotable && random.chance(chance)
-    ? ("Promoted" as const)
-    : undefined;
+  service.clone?.promotable && random.chance(chance) ? ("Promoted" as const) : undefined;
 
 /** Up to `count` of the earlier services, and then the service itself. */
 function chain({ service, earlier, random }: Draft, count: number): Service[] {
@@ -81,18 +67,12 @@ function chain({ service, earlier, random }: Draft, count: number): Service[] {
   return [...earlier.filter((one) => chosen.includes(one)), service];
 }
 
-const namesOf = (services: readonly Service[]): string[] =>
-  services.map(({ name }) => name);
+const namesOf = (services: readonly Service[]): string[] => services.map(({ name }) => name);
 
 function location({ name, service, nodes, random }: Draft): Constraint {
   const node = random.pick(nodes);
   const role = promotedRole(service, random, 0.5);
-  const common = {
-    kind: "location" as const,
-    name,
-    services: [service.name],
-    ...(role && { role }),
-  };
+  const common = { kind: "location" as const, name, services: [service.name], ...(role && { role }) };
   if (random.chance(0.65))
     return {
       ...common,
@@ -127,10 +107,7 @@ function colocation(draft: Draft): Constraint | undefined {
     ...common,
     form: role || random.chance(0.4) ? "class" : "input",
     services: namesOf(pair),
-    score: random.pick([
-      ...["INFINITY", "INFINITY", "INFINITY", "INFINITY"],
-      ...["-INFINITY", "-INFINITY", "100"],
-    ]),
+    score: random.pick([...["INFINITY", "INFINITY", "INFINITY", "INFINITY"], ...["-INFINITY", "-INFINITY", "100"]]),
     ...(role && { role }),
     ...(withRole && { withRole }),
   };
@@ -163,20 +140,10 @@ function order(draft: Draft): Constraint | undefined {
 
 function ticket(draft: Draft): Constraint {
   const { name, service, random } = draft;
-  const common = {
-    kind: "ticket" as const,
-    name,
-    ticket: random.pick(ticketNames),
-  };
-  if (random.chance(0.2))
-    return { ...common, form: "sets", services: namesOf(chain(draft, 1)) };
+  const common = { kind: "ticket" as const, name, ticket: random.pick(ticketNames) };
+  if (random.chance(0.2)) return { ...common, form: "sets", services: namesOf(chain(draft, 1)) };
   const role = promotedRole(service, random, 0.6);
-  return {
-    ...common,
-    form: "class",
-    services: [service.name],
-    ...(role && { role }),
-  };
+  return { ...common, form: "class", services: [service.name], ...(role && { role }) };
 }
 
 const makers = { location, colocation, order, ticket };

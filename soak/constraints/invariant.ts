@@ -4,14 +4,7 @@
  */
 import { objections, type Instance } from "./allowed";
 import type { History, LoggedAction, LoggedChange } from "./log";
-import {
-  constraintId,
-  generatedId,
-  outermost,
-  primitivesOf,
-  serviceWith,
-  type Program,
-} from "./program";
+import { constraintId, generatedId, outermost, primitivesOf, serviceWith, type Program } from "./program";
 
 export interface Run {
   readonly old: Program;
@@ -64,12 +57,7 @@ function judge(
   }));
   if (forbidden.every(({ reasons }) => reasons.length > 0))
     return {
-      reason: forbidden
-        .map(
-          (one) =>
-            `the ${one.name} program forbids it: ${one.reasons.join(", ")}`,
-        )
-        .join("; "),
+      reason: forbidden.map((one) => `the ${one.name} program forbids it: ${one.reasons.join(", ")}`).join("; "),
     };
   if (owners.includes("next")) return undefined;
   const reason = "it is being deleted";
@@ -77,28 +65,17 @@ function judge(
   if (change) return { reason, change };
   // Until its delete begins, the old program still governs it: it may fail over, or follow another resource. But deletes
   // alone must not bring up what was down.
-  const wasUp = run.runningBefore.some(
-    (one) => one.id === id && (one.isPromoted || task === "start"),
-  );
+  const wasUp = run.runningBefore.some((one) => one.id === id && (one.isPromoted || task === "start"));
   return run.onlyDeletes && !run.hasFault && !wasUp ? { reason } : undefined;
 }
 
 /** The programs that declare the primitive which has the id at this moment. With another agent it is another primitive. */
-function ownersOf(
-  run: Run,
-  id: string,
-  changes: readonly LoggedChange[],
-): ("old" | "next")[] {
+function ownersOf(run: Run, id: string, changes: readonly LoggedChange[]): ("old" | "next")[] {
   const [oldAgent, nextAgent] = [run.old, run.next].map(
     (program) => primitivesOf(program).find((one) => one.id === id)?.agent,
   );
   if (oldAgent === nextAgent) return ["old", "next"];
-  const isReplaced = changes.some(
-    (one) =>
-      one.what === "primitive added" &&
-      one.id === id &&
-      one.agent === nextAgent,
-  );
+  const isReplaced = changes.some((one) => one.what === "primitive added" && one.id === id && one.agent === nextAgent);
   return oldAgent === undefined || isReplaced ? ["next"] : ["old"];
 }
 
@@ -113,10 +90,7 @@ function beginningOfDelete(
   changes: readonly LoggedChange[],
 ): LoggedChange | undefined {
   const service = serviceWith(old, id)!;
-  const staying = next.services.flatMap(({ group, clone }) => [
-    group?.id,
-    clone?.id,
-  ]);
+  const staying = next.services.flatMap(({ group, clone }) => [group?.id, clone?.id]);
   const deleted = [id, service.group?.id, service.clone?.id].filter(
     (one) => one !== undefined && !staying.includes(one),
   );

@@ -77,16 +77,12 @@ function actionsIn(lines: readonly string[]): LoggedAction[] {
     if (graph !== undefined) current = calculated.get(graph);
     // A transition that was calculated before the first line belongs to whatever came before.
     if (!current) continue;
-    const confirmed =
-      /\((\S+)_(start|promote)_0 on (\S+)\) confirmed: ok/i.exec(line);
+    const confirmed = /\((\S+)_(start|promote)_0 on (\S+)\) confirmed: ok/i.exec(line);
     if (confirmed) {
       const { id, node, task } = actionOf(confirmed);
       current.running.push({ id, node, isPromoted: task === "promote" });
     }
-    const initiated =
-      /Initiating \w+ operation (\S+)_(start|promote)_0 (?:locally )?on (\S+)/.exec(
-        line,
-      );
+    const initiated = /Initiating \w+ operation (\S+)_(start|promote)_0 (?:locally )?on (\S+)/.exec(line);
     if (!initiated) continue;
     const { placed, running, tickets } = current;
     actions.push({
@@ -115,16 +111,11 @@ function transitionOf(lines: string[]): Transition {
   for (const line of lines) {
     const [, ticket] = /We have ticket '([^']+)'/.exec(line) ?? [];
     if (ticket !== undefined) found.tickets.push(ticket);
-    const [, verb = "", name, details = ""] =
-      /(?:Actions|info): +([A-Z][\w-]+)\s+(\S+)\s+\(([^)]*)\)/.exec(line) ?? [];
+    const [, verb = "", name, details = ""] = /(?:Actions|info): +([A-Z][\w-]+)\s+(\S+)\s+\(([^)]*)\)/.exec(line) ?? [];
     if (name === undefined || verb === "Stop") continue;
-    const [from = [], to = from] = details
-      .split("->")
-      .map((side) => side.trim().split(/\s+/));
+    const [from = [], to = from] = details.split("->").map((side) => side.trim().split(/\s+/));
     // The role may stand before or after the node.
-    const node = to
-      .filter((word) => !/^(Promoted|Unpromoted)$/.test(word))
-      .at(-1)!;
+    const node = to.filter((word) => !/^(Promoted|Unpromoted)$/.test(word)).at(-1)!;
     if (to.includes("Stopped")) continue;
     const instance = {
       id: withoutInstance(name),
@@ -145,31 +136,23 @@ function changesIn(lines: readonly string[]): LoggedChange[] {
   const changes: LoggedChange[] = [];
   let resource = "";
   for (const line of lines) {
-    const [, sign, text = ""] =
-      /pacemaker-based.*?info: (\+\+?|--) +(.*)/.exec(line) ?? [];
+    const [, sign, text = ""] = /pacemaker-based.*?info: (\+\+?|--) +(.*)/.exec(line) ?? [];
     if (sign === undefined) continue;
     const add = (change: Omit<LoggedChange, "at" | "line">): void =>
       void changes.push({ ...change, at: timeOf(line), line });
     if (sign === "--") {
-      const [, id] =
-        /\/constraints\/rsc_\w+\[@id='([^']+)'\]$/.exec(text) ?? [];
+      const [, id] = /\/constraints\/rsc_\w+\[@id='([^']+)'\]$/.exec(text) ?? [];
       if (id !== undefined) add({ what: "constraint removed", id });
       continue;
     }
-    const attribute = (name: string): string | undefined =>
-      new RegExp(`<[^>]* ${name}="([^"]*)"`).exec(text)?.[1];
-    const path = [
-      ...text.matchAll(/\/(?:primitive|group|clone)\[@id='([^']+)'/g),
-    ];
-    resource = /<(primitive|group|clone) /.test(text)
-      ? (attribute("id") ?? "")
-      : (path.at(-1)?.[1] ?? resource);
+    const attribute = (name: string): string | undefined => new RegExp(`<[^>]* ${name}="([^"]*)"`).exec(text)?.[1];
+    const path = [...text.matchAll(/\/(?:primitive|group|clone)\[@id='([^']+)'/g)];
+    resource = /<(primitive|group|clone) /.test(text) ? (attribute("id") ?? "") : (path.at(-1)?.[1] ?? resource);
     if (text.includes("<primitive ")) {
       const agent = ["class", "provider", "type"].map(attribute).join(":");
       add({ what: "primitive added", id: resource, agent });
     }
-    if (/target-role/.test(text) && /value="?Stopped/.test(text))
-      add({ what: "disabled", id: resource });
+    if (/target-role/.test(text) && /value="?Stopped/.test(text)) add({ what: "disabled", id: resource });
   }
   return changes;
 }

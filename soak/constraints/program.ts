@@ -85,9 +85,7 @@ export function serviceNamed(program: Program, name: string): Service {
 
 /** The service that has a primitive with this id. */
 export function serviceWith(program: Program, id: string): Service | undefined {
-  return program.services.find(({ primitives }) =>
-    primitives.some((primitive) => primitive.id === id),
-  );
+  return program.services.find(({ primitives }) => primitives.some((primitive) => primitive.id === id));
 }
 
 /** The object of a service that constraints name. */
@@ -100,27 +98,19 @@ export function primitivesOf({ services }: Program): Primitive[] {
 }
 
 /** The names of the services that a service depends on through a colocation or an order. */
-export function dependenciesIn(
-  constraint: Colocation | Order,
-  service: string,
-): string[] {
+export function dependenciesIn(constraint: Colocation | Order, service: string): string[] {
   const { services } = constraint;
   const index = services.indexOf(service);
   if (index < 1) return [];
-  if (constraint.kind === "colocation" || constraint.waitsFor === undefined)
-    return [services[index - 1]!];
+  if (constraint.kind === "colocation" || constraint.waitsFor === undefined) return [services[index - 1]!];
   return index === services.length - 1 ? services.slice(0, -1) : [];
 }
 
 /** The id in the CIB. The constraint of an input has the id that pcs would give it. */
 export function constraintId(program: Program, constraint: Constraint): string {
-  if (constraint.form !== "input" || constraint.kind === "ticket")
-    return constraint.name;
-  const [first, second] = constraint.services.map(
-    (name) => outermost(serviceNamed(program, name)).id,
-  );
-  if (constraint.kind === "location")
-    return `location-${first}-${constraint.nodes[0]}-${constraint.score}`;
+  if (constraint.form !== "input" || constraint.kind === "ticket") return constraint.name;
+  const [first, second] = constraint.services.map((name) => outermost(serviceNamed(program, name)).id);
+  if (constraint.kind === "location") return `location-${first}-${constraint.nodes[0]}-${constraint.score}`;
   return constraint.kind === "colocation"
     ? `colocation-${second}-${first}-${constraint.score}`
     : `order-${first}-${second}-${constraint.isOptional ? "Optional" : "mandatory"}`;

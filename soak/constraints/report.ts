@@ -3,21 +3,15 @@ import type { Violation } from "./invariant";
 import type { Program } from "./program";
 import { sourceOf } from "./source";
 
-const indented = (lines: readonly string[]): string[] =>
-  lines.map((line) => `    ${line}`);
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `    ${line}`);
 
 export function describeViolation(violation: Violation): string {
   const { action, reason, lines } = violation;
   return [`${action}: ${reason}`, ...indented(lines)].join("\n");
 }
 
-export function describePrograms(
-  old: Program,
-  next: Program,
-  tickets: readonly string[],
-): string {
-  const source = (program: Program): string[] =>
-    indented((sourceOf(program).trimEnd() || "(empty)").split("\n"));
+export function describePrograms(old: Program, next: Program, tickets: readonly string[]): string {
+  const source = (program: Program): string[] => indented((sourceOf(program).trimEnd() || "(empty)").split("\n"));
   return [
     ...["the old program:", ...source(old)],
     ...["the new program:", ...source(next)],

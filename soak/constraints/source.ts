@@ -1,12 +1,5 @@
 /** The JavaScript source of a program with constraints. */
-import {
-  outermost,
-  serviceNamed,
-  type Constraint,
-  type Order,
-  type Program,
-  type Service,
-} from "./program";
+import { outermost, serviceNamed, type Constraint, type Order, type Program, type Service } from "./program";
 
 type Inputs = Record<string, unknown>;
 
@@ -16,13 +9,7 @@ export function sourceOf(program: Program): string {
     ...program.services.flatMap((service) => declarations(program, service)),
     ...program.constraints
       .filter(({ form }) => form !== "input")
-      .map((constraint) =>
-        statement(
-          classes[constraint.kind],
-          constraint.name,
-          constraintInputs(program, constraint),
-        ),
-      ),
+      .map((constraint) => statement(classes[constraint.kind], constraint.name, constraintInputs(program, constraint))),
   ].join("");
 }
 
@@ -48,11 +35,7 @@ const referenceTo = (program: Program, service: string): string =>
 
 function declarations(program: Program, service: Service): string[] {
   const { primitives, group, clone, stickiness } = service;
-  const declare = (
-    type: string,
-    { name, id }: { name: string; id: string },
-    inputs: Inputs,
-  ): string =>
+  const declare = (type: string, { name, id }: { name: string; id: string }, inputs: Inputs): string =>
     statement(type, name, {
       ...(id === name ? {} : { resourceId: id }),
       ...inputs,
@@ -62,16 +45,11 @@ function declarations(program: Program, service: Service): string[] {
       }),
     });
   const statements = primitives.map((primitive) =>
-    declare("Primitive", primitive, {
-      agent: primitive.agent,
-      group: group?.id,
-    }),
+    declare("Primitive", primitive, { agent: primitive.agent, group: group?.id }),
   );
   if (group)
     statements.push(
-      declare("ResourceGroup", group, {
-        members: primitives.map(({ name }) => expression(`${name}.resourceId`)),
-      }),
+      declare("ResourceGroup", group, { members: primitives.map(({ name }) => expression(`${name}.resourceId`)) }),
     );
   if (clone)
     statements.push(
@@ -86,18 +64,13 @@ function declarations(program: Program, service: Service): string[] {
 /** The inputs `prefers`, `avoids`, `with` and `after` of a service. */
 function placementInputs(program: Program, service: Service): Inputs {
   const inputs: Record<string, Inputs[]> = {};
-  const add = (input: string, value: Inputs): void =>
-    void (inputs[input] ??= []).push(value);
+  const add = (input: string, value: Inputs): void => void (inputs[input] ??= []).push(value);
   for (const one of program.constraints) {
     if (one.form !== "input" || one.services.at(-1) !== service.name) continue;
     const resource = referenceTo(program, one.services[0]!);
     if (one.kind === "location")
-      add(one.score.startsWith("-") ? "avoids" : "prefers", {
-        node: one.nodes[0],
-        score: one.score.replace("-", ""),
-      });
-    else if (one.kind === "colocation")
-      add("with", { resource, score: one.score, role: one.withRole });
+      add(one.score.startsWith("-") ? "avoids" : "prefers", { node: one.nodes[0], score: one.score.replace("-", "") });
+    else if (one.kind === "colocation") add("with", { resource, score: one.score, role: one.withRole });
     else if (one.kind === "order")
       add("after", {
         resource,
@@ -116,9 +89,7 @@ function constraintInputs(program: Program, one: Constraint): Inputs {
     case "location":
       return {
         resource: first,
-        ...(one.rule === undefined
-          ? { node: one.nodes[0] }
-          : { rule: one.rule }),
+        ...(one.rule === undefined ? { node: one.nodes[0] } : { rule: one.rule }),
         score: one.score,
         role: one.role,
       };
@@ -132,10 +103,7 @@ function constraintInputs(program: Program, one: Constraint): Inputs {
     case "order":
       return orderInputs(one, resources);
     case "ticket":
-      return {
-        ticket: one.ticket,
-        ...(sets || { resource: first, role: one.role }),
-      };
+      return { ticket: one.ticket, ...(sets || { resource: first, role: one.role }) };
   }
 }
 
@@ -147,10 +115,6 @@ function orderInputs(order: Order, resources: readonly string[]): Inputs {
     return { first, then, firstAction, thenAction: "start", kind };
   }
   if (waitsFor === undefined) return { sets: [{ resources }], kind };
-  const firstSet = {
-    resources: resources.slice(0, -1),
-    sequential: false,
-    requireAll: waitsFor === "all",
-  };
+  const firstSet = { resources: resources.slice(0, -1), sequential: false, requireAll: waitsFor === "all" };
   return { sets: [firstSet, { resources: resources.slice(-1) }], kind };
 }

@@ -35,12 +35,10 @@ export async function takeCensus(lab: Lab, resource: string): Promise<Place[]> {
   );
   const printed = await onEveryNode(lab, script);
   return Object.entries(printed).flatMap(([node, text]) =>
-    [...text.matchAll(/^(queue|mailbox) (\S+) +(<\S+>)$/gm)].map(
-      ([, where, queueId, messageId]) => ({
-        ...{ node, queueId: queueId!, messageId: messageId! },
-        where: where as Place["where"],
-      }),
-    ),
+    [...text.matchAll(/^(queue|mailbox) (\S+) +(<\S+>)$/gm)].map(([, where, queueId, messageId]) => ({
+      ...{ node, queueId: queueId!, messageId: messageId! },
+      where: where as Place["where"],
+    })),
   );
 }
 

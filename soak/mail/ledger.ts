@@ -51,27 +51,19 @@ export function outcomeOf(transcript: string): AttemptOutcome {
  * only once for each such session. Copies with the same queue id on one node count as one: Postfix delivers a message before it
  * deletes the queue file, and may be stopped in between.
  */
-export function judge(
-  messages: readonly SentMessage[],
-  places: readonly Place[],
-): Verdict {
+export function judge(messages: readonly SentMessage[], places: readonly Place[]): Verdict {
   const ids = new Set(messages.map(({ messageId }) => messageId));
   const ours = places.filter(({ messageId }) => ids.has(messageId));
   const found = new Map<string, Place[]>();
-  for (const place of ours)
-    found.set(place.messageId, [...(found.get(place.messageId) ?? []), place]);
+  for (const place of ours) found.set(place.messageId, [...(found.get(place.messageId) ?? []), place]);
   const wrong: string[] = [];
   let twice = 0;
   for (const { messageId, attempts } of messages) {
     const copies = found.get(messageId) ?? [];
     const unanswered = count(attempts, "unanswered");
-    const queueFiles = new Set(
-      copies.map(({ node, queueId }) => `${node} ${queueId}`),
-    );
-    if (!attempts.includes("accepted"))
-      wrong.push(`${messageId} was never accepted: ${attempts.join(", ")}`);
-    else if (copies.length === 0)
-      wrong.push(`${messageId} was accepted, and is nowhere`);
+    const queueFiles = new Set(copies.map(({ node, queueId }) => `${node} ${queueId}`));
+    if (!attempts.includes("accepted")) wrong.push(`${messageId} was never accepted: ${attempts.join(", ")}`);
+    else if (copies.length === 0) wrong.push(`${messageId} was accepted, and is nowhere`);
     else if (queueFiles.size > 1 + unanswered)
       wrong.push(
         `${messageId} is there ${copies.length} times (${copies.map(({ node, where }) => `${where} of ${node}`).join(", ")}), ` +
@@ -82,8 +74,7 @@ export function judge(
   const attempts = messages.flatMap((message) => message.attempts);
   return {
     sent: messages.length,
-    accepted: messages.filter((one) => one.attempts.includes("accepted"))
-      .length,
+    accepted: messages.filter((one) => one.attempts.includes("accepted")).length,
     again: attempts.length - messages.length,
     unanswered: count(attempts, "unanswered"),
     delivered: byNode(ours, "mailbox"),
@@ -96,10 +87,7 @@ function count<Item>(items: readonly Item[], wanted: Item): number {
   return items.filter((item) => item === wanted).length;
 }
 
-function byNode(
-  places: readonly Place[],
-  where: Place["where"],
-): Record<string, number> {
+function byNode(places: readonly Place[], where: Place["where"]): Record<string, number> {
   const nodes = places.filter((one) => one.where === where);
   return Object.fromEntries(
     [...new Set(nodes.map(({ node }) => node))]

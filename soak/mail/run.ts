@@ -2,11 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "../../lab";
-import {
-  eventually,
-  makeProject,
-  succeeded,
-} from "../../tests/cluster/harness";
+import { eventually, makeProject, succeeded } from "../../tests/cluster/harness";
 import { ours } from "../../tests/cluster/postfix/command";
 import { Cleanup } from "../chaos/run";
 import { emptyMailboxes, takeCensus } from "./census";
@@ -67,18 +63,13 @@ export async function mailThroughFailovers(
     succeeded(await project.up());
     const sender = startSender(lab, `${standby}-${Date.now().toString(36)}`);
     const enough = (count: number) =>
-      eventually(
-        `${count} messages to be accepted`,
-        () => (sender.accepted() >= count ? true : undefined),
-        600,
-      );
+      eventually(`${count} messages to be accepted`, () => (sender.accepted() >= count ? true : undefined), 600);
     const outages: number[] = [];
     for (const [index, fault] of faults.entries()) {
       await enough((messages / (faults.length + 1)) * (index + 1));
       const before = sender.accepted();
       const run = await ours(lab, ["drill", "--json", "--kind", fault]);
-      if (run.code !== 0)
-        throw new Error(`the drill "${fault}" failed: ${run.stderr}`);
+      if (run.code !== 0) throw new Error(`the drill "${fault}" failed: ${run.stderr}`);
       const { outageMs } = JSON.parse(run.stdout) as { outageMs: number };
       outages.push(outageMs);
       say(
@@ -97,10 +88,7 @@ export async function mailThroughFailovers(
 /** A key and a certificate, made for tests. */
 function certificate(): { key: string; cert: string } {
   const text = (what: string): string =>
-    readFileSync(
-      join(__dirname, "../../tests/outcome/fixtures", `mail.${what}.pem`),
-      "utf8",
-    );
+    readFileSync(join(__dirname, "../../tests/outcome/fixtures", `mail.${what}.pem`), "utf8");
   return { key: text("key"), cert: text("cert") };
 }
 

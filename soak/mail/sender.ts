@@ -39,8 +39,7 @@ export function startSender(lab: Lab, run: string): Sender {
   };
   const working = Array.from({ length: workers }, work);
   return {
-    accepted: () =>
-      messages.filter(({ attempts }) => attempts.includes("accepted")).length,
+    accepted: () => messages.filter(({ attempts }) => attempts.includes("accepted")).length,
     async finish() {
       end = Date.now() + patience;
       await Promise.all(working);
@@ -60,11 +59,7 @@ async function swaks(lab: Lab, messageId: string): Promise<string> {
     ...["--helo", "client.lab.example", "--from", "<>", "--to", recipient],
     ...["--header", `Message-Id: ${messageId}`, "--timeout", "5s"],
   ]);
-  const child = spawn(program, argv, {
-    stdio: ["ignore", "pipe", "pipe"],
-    timeout: attemptMs,
-    killSignal: "SIGKILL",
-  });
+  const child = spawn(program, argv, { stdio: ["ignore", "pipe", "pipe"], timeout: attemptMs, killSignal: "SIGKILL" });
   let printed = "";
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding("utf8").on("data", (text: string) => (printed += text));

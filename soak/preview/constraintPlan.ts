@@ -1,11 +1,5 @@
 /** The rounds of the preview soak that change a program with constraints. They follow from the seed alone. */
-import {
-  evolve,
-  randomDeployment,
-  someTickets,
-  type Change,
-  type Deployment,
-} from "../constraints/evolve";
+import { evolve, randomDeployment, someTickets, type Change, type Deployment } from "../constraints/evolve";
 import { nodeNames } from "../constraints/generate";
 import { emptyProgram } from "../constraints/program";
 import { Random } from "../random";
@@ -20,11 +14,7 @@ export interface ConstraintRound extends Change {
 export const hasConstraints = (number: number): boolean => number % 4 !== 0;
 
 /** The rounds with constraints, from the first round to the round `last`. */
-export function constraintRounds(
-  seed: number,
-  last: number,
-  nodeCount: number,
-): ConstraintRound[] {
+export function constraintRounds(seed: number, last: number, nodeCount: number): ConstraintRound[] {
   const nodes = nodeNames(nodeCount);
   const rounds: ConstraintRound[] = [];
   let before = randomDeployment(nodes, new Random(seed, "constraints"));
@@ -48,11 +38,7 @@ function planChange(
     return { verb: "up", deployment, operations: ["create-all"] };
   }
   if (random.chance(0.17)) {
-    const deployment = {
-      ...before,
-      program: emptyProgram(),
-      tickets: someTickets(random),
-    };
+    const deployment = { ...before, program: emptyProgram(), tickets: someTickets(random) };
     return { verb: "destroy", deployment, operations: ["destroy"] };
   }
   return { verb: "up", ...evolve(before, nodes, random) };

@@ -1,12 +1,7 @@
 /** One round of the preview soak on a program with constraints. */
 import type { Lab } from "../../lab";
 import type { Project } from "../../tests/cluster/harness/project";
-import {
-  differencesFrom,
-  runningInstances,
-  setTickets,
-  watchLogs,
-} from "../constraints/cluster";
+import { differencesFrom, runningInstances, setTickets, watchLogs } from "../constraints/cluster";
 import { onlyDeletes } from "../constraints/evolve";
 import { violations } from "../constraints/invariant";
 import { readLogs } from "../constraints/log";
@@ -19,11 +14,7 @@ import { judge } from "./judge";
 import type { PreviewReport } from "./run";
 import { preview, warningsIn } from "./scene";
 
-export async function playWithConstraints(
-  lab: Lab,
-  project: Project,
-  round: ConstraintRound,
-): Promise<PreviewReport> {
+export async function playWithConstraints(lab: Lab, project: Project, round: ConstraintRound): Promise<PreviewReport> {
   const { number, operations, before, deployment } = round;
   const { program, tickets } = deployment;
   if (tickets.join() !== before.tickets.join()) {
@@ -53,11 +44,7 @@ export async function playWithConstraints(
   const wrong = [...violations(run, history).map(describeViolation), ...broken];
   const told = {
     foreseen: foreseenByInstance(printed),
-    happened: happenedByInstance(
-      runningBefore,
-      await runningInstances(lab),
-      history.actions,
-    ),
+    happened: happenedByInstance(runningBefore, await runningInstances(lab), history.actions),
     warned: warningsIn(printed),
   };
   // The preview cannot know the promotion scores that an agent sets when it starts: see "Blind spots" in docs/preview.md.
@@ -65,9 +52,7 @@ export async function playWithConstraints(
     !failed &&
     history.actions.some(({ task }) => task === "promote") &&
     [...before.program.constraints, ...program.constraints].some((one) =>
-      one.kind === "order"
-        ? one.firstAction === "promote"
-        : one.kind === "colocation" && one.withRole === "Promoted",
+      one.kind === "order" ? one.firstAction === "promote" : one.kind === "colocation" && one.withRole === "Promoted",
     );
   const verdict = judge({ ...told, failed });
   return {

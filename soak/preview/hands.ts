@@ -14,17 +14,13 @@ const defaults = (name: string, value: string | number): Work => ({
   undoes: `pcs resource defaults update ${name}=`,
 });
 
-const prefers =
-  (id: string, score: string) => (resource: string, node: string) => ({
-    does: `pcs constraint location add ${id} ${resource} ${node} ${score}`,
-    undoes: `pcs constraint delete ${id} || true`,
-  });
+const prefers = (id: string, score: string) => (resource: string, node: string) => ({
+  does: `pcs constraint location add ${id} ${resource} ${node} ${score}`,
+  undoes: `pcs constraint delete ${id} || true`,
+});
 
 const works: Record<HandKind, (resource: string, node: string) => Work> = {
-  standby: (_, node) => ({
-    does: `pcs node standby ${node}`,
-    undoes: `pcs node unstandby ${node}`,
-  }),
+  standby: (_, node) => ({ does: `pcs node standby ${node}`, undoes: `pcs node unstandby ${node}` }),
   avoids: prefers("hand-avoids", "-INFINITY"),
   prefers: prefers("hand-prefers", "500"),
   stickiness: () => defaults("resource-stickiness", 100),
@@ -67,8 +63,7 @@ const works: Record<HandKind, (resource: string, node: string) => Work> = {
 
 async function doAll(lab: Lab, scripts: readonly string[]): Promise<void> {
   const node = lab.nodes[0]!.name;
-  for (const script of scripts)
-    await onNode(lab, node, "/bin/sh", "-ec", script);
+  for (const script of scripts) await onNode(lab, node, "/bin/sh", "-ec", script);
   await settled(lab);
 }
 
@@ -86,9 +81,7 @@ export async function settled(lab: Lab): Promise<void> {
 }
 
 const worksOf = (lab: Lab, hands: readonly Hand[]): Work[] =>
-  hands.map(({ kind, resource, node }) =>
-    works[kind](resource, lab.nodes[node]!.name),
-  );
+  hands.map(({ kind, resource, node }) => works[kind](resource, lab.nodes[node]!.name));
 
 export function byHand(lab: Lab, hands: readonly Hand[]): Promise<void> {
   return doAll(

@@ -8,9 +8,7 @@ export function foreseenByInstance({ effects }: Effects): string[][] {
     .filter(({ what }) => what !== "is promoted" && what !== "is demoted")
     .flatMap((effect) => {
       const nodes = effect.what === "starts" ? effect.to : effect.from;
-      return nodes.length > 1
-        ? nodes.map((node) => ({ ...effect, from: [node], to: [node] }))
-        : [effect];
+      return nodes.length > 1 ? nodes.map((node) => ({ ...effect, from: [node], to: [node] })) : [effect];
     });
   return choices({ effects: single });
 }
@@ -26,14 +24,11 @@ export function happenedByInstance(
       const nodesIn = (instances: readonly Instance[]): string[] =>
         instances.filter((one) => one.id === id).map(({ node }) => node);
       const [from, to] = [nodesIn(before), nodesIn(after)];
-      if (from.length === 1 && to.length === 1 && from[0] !== to[0])
-        return [`${id} moves from ${from[0]} to ${to[0]}`];
+      if (from.length === 1 && to.length === 1 && from[0] !== to[0]) return [`${id} moves from ${from[0]} to ${to[0]}`];
       return [...new Set([...from, ...to])].flatMap((node) => {
         if (!to.includes(node)) return [`${id} stops on ${node}`];
         if (!from.includes(node)) return [`${id} starts on ${node}`];
-        const isRestarted = actions.some(
-          (one) => one.task === "start" && one.id === id && one.node === node,
-        );
+        const isRestarted = actions.some((one) => one.task === "start" && one.id === id && one.node === node);
         return isRestarted ? [`${id} restarts on ${node}`] : [];
       });
     })

@@ -21,19 +21,14 @@ export function judge({ foreseen, happened, warned, failed }: Told): Verdict {
   const isBlocked = foreseen.flat().some((line) => line.includes("is blocked"));
   if (failed) return warned.length > 0 || isBlocked ? "agrees" : "differs";
   const isRight =
-    foreseen.every((lines) =>
-      lines.some((line) => line === "" || happened.includes(line)),
-    ) &&
+    foreseen.every((lines) => lines.some((line) => line === "" || happened.includes(line))) &&
     happened.every((line) => foreseen.some((lines) => lines.includes(line)));
   return isRight ? "agrees" : "differs";
 }
 
 interface Judged {
   readonly verdict: Verdict;
-  readonly round: {
-    readonly operations: readonly string[];
-    readonly hands: readonly { readonly kind: string }[];
-  };
+  readonly round: { readonly operations: readonly string[]; readonly hands: readonly { readonly kind: string }[] };
 }
 
 /** By kind of change, and by what had been done by hand: how many there were, and how many were right. */

@@ -40,22 +40,13 @@ export function topsOf(state: StackState): string[] {
   return [...Object.keys(state.groups), ...alone].sort();
 }
 
-export function planRound(
-  seed: number,
-  number: number,
-  before: StackState,
-  nodes: number,
-): PreviewRound {
+export function planRound(seed: number, number: number, before: StackState, nodes: number): PreviewRound {
   const random = new Random(seed, number, "preview");
   const count = random.pick([0, 1, 1, 2]);
   const hands = random
     .shuffle(handKinds)
     .slice(0, count)
-    .map((kind) => ({
-      kind,
-      node: random.between(0, nodes - 1),
-      resource: random.pick(topsOf(before)),
-    }));
+    .map((kind) => ({ kind, node: random.between(0, nodes - 1), resource: random.pick(topsOf(before)) }));
   const groups = Object.keys(before.groups);
   if (groups.length > 0 && random.chance(0.1)) {
     const group = random.pick(groups);
@@ -65,25 +56,20 @@ export function planRound(
   }
   // Chance may find nothing to change, and then there is nothing to foresee.
   let evolution = evolve("a", before, random);
-  while (evolution.operations.length === 0)
-    evolution = evolve("a", before, random);
+  while (evolution.operations.length === 0) evolution = evolve("a", before, random);
   return { number, hands, ...evolution };
 }
 
 /** The members stand alone afterwards. */
 function dissolved(before: StackState, group: string): StackState {
   const state = structuredClone(before);
-  for (const name of state.groups[group] ?? [])
-    delete state.resources[name]!.group;
+  for (const name of state.groups[group] ?? []) delete state.resources[name]!.group;
   delete state.groups[group];
   return state;
 }
 
 /** In a line. */
 export function describe({ hands, operations }: PreviewRound): string {
-  const by = hands.map(
-    ({ kind, node, resource }) =>
-      `${kind} (${resource}, node ${String(node + 1)})`,
-  );
+  const by = hands.map(({ kind, node, resource }) => `${kind} (${resource}, node ${String(node + 1)})`);
   return `${operations.join(", ")}${by.length > 0 ? `; by hand: ${by.join(", ")}` : ""}`;
 }

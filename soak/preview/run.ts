@@ -1,11 +1,7 @@
 /** Random programs and changes: what the preview foresees, held against what Pacemaker then does. */
 import { labReset, type Lab } from "../../lab";
 import type { Project } from "../../tests/cluster/harness/project";
-import {
-  choices,
-  happenedSince,
-  momentOf,
-} from "../../tests/cluster/life/happened";
+import { choices, happenedSince, momentOf } from "../../tests/cluster/life/happened";
 import { makeUnit } from "../../tests/cluster/life/programs";
 import { makeResources } from "../chaos/handmade";
 import { Cleanup } from "../chaos/run";
@@ -45,8 +41,7 @@ export interface PreviewReport {
   readonly output?: string;
 }
 
-export const holds = ({ verdict, wrong }: PreviewReport): boolean =>
-  verdict !== "differs" && wrong.length === 0;
+export const holds = ({ verdict, wrong }: PreviewReport): boolean => verdict !== "differs" && wrong.length === 0;
 
 interface PlannedRound {
   readonly number: number;
@@ -85,8 +80,7 @@ function withOperator(lab: Lab, seed: number, last: number): PlannedRound[] {
       number,
       description: describe(round),
       async setUp(cleanup) {
-        for (const unit of allUnits())
-          await makeUnit(cleanup.context, lab, unit);
+        for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
         return deploy(lab, cleanup, source);
       },
       play: (project) => play(lab, project, round),
@@ -95,19 +89,14 @@ function withOperator(lab: Lab, seed: number, last: number): PlannedRound[] {
   return rounds;
 }
 
-async function play(
-  lab: Lab,
-  project: Project,
-  round: PreviewRound,
-): Promise<PreviewReport> {
+async function play(lab: Lab, project: Project, round: PreviewRound): Promise<PreviewReport> {
   await makeResources(lab, round.handmade);
   await byHand(lab, round.hands);
   project.writeProgram(programFor(round.state));
   const before = await momentOf(lab);
   const printed = await preview(project);
   const touched = await happenedSince(lab, before);
-  if (touched.length > 0)
-    throw new Error(`the preview changed the cluster: ${touched.join("; ")}`);
+  if (touched.length > 0) throw new Error(`the preview changed the cluster: ${touched.join("; ")}`);
   const { code, output } = await project.up();
   await settled(lab);
   const happened = await happenedSince(lab, before);

@@ -5,13 +5,7 @@ import { dateRule } from "./shapes";
 import { differenceOf, marksIn, restOf, statesOf } from "./rest";
 import type { Call, SimulatedCluster } from "./simulated";
 
-export const changes = [
-  "options",
-  "meta",
-  "operations",
-  "reorder",
-  "leave and join",
-] as const;
+export const changes = ["options", "meta", "operations", "reorder", "leave and join"] as const;
 export type Change = (typeof changes)[number];
 
 export interface Life {
@@ -22,10 +16,8 @@ export interface Life {
   readonly isGrouped: boolean;
 }
 
-const ip = (
-  inside: string,
-  attributes = `class="ocf" provider="heartbeat" type="IPaddr2"`,
-): string => `<primitive id="own_ip" ${attributes}>${inside}</primitive>`;
+const ip = (inside: string, attributes = `class="ocf" provider="heartbeat" type="IPaddr2"`): string =>
+  `<primitive id="own_ip" ${attributes}>${inside}</primitive>`;
 const options = (mask: string): string =>
   `<instance_attributes id="own_ip-options"><nvpair id="own_ip-options-ip" name="ip" value="192.0.2.31"/>` +
   `<nvpair id="own_ip-options-mask" name="cidr_netmask" value="${mask}"/></instance_attributes>`;
@@ -39,11 +31,7 @@ export const foundAs = {
   "rule first": {
     resources: ip(
       options("24") +
-        meta(
-          "own_ip-ruled",
-          "migration-threshold",
-          dateRule("own_ip-rule", false),
-        ) +
+        meta("own_ip-ruled", "migration-threshold", dateRule("own_ip-rule", false)) +
         meta("own_ip-meta", "x-kept") +
         monitor,
     ),
@@ -52,11 +40,7 @@ export const foundAs = {
     resources: ip(
       options("24") +
         meta("own_ip-meta", "x-kept") +
-        meta(
-          "own_ip-ruled",
-          "migration-threshold",
-          dateRule("own_ip-rule", true),
-        ) +
+        meta("own_ip-ruled", "migration-threshold", dateRule("own_ip-rule", true)) +
         monitor,
     ),
   },
@@ -78,16 +62,10 @@ export const foundAs = {
   "somebody's group": {
     resources: `<group id="theirs"><primitive id="theirs-first" class="ocf" provider="pacemaker" type="Dummy"/>${ip(options("24") + monitor)}</group>`,
   },
-  clone: {
-    resources: `<clone id="cloned">${ip(options("24") + monitor)}</clone>`,
-  },
-  "cloned group": {
-    resources: `<clone id="cloned"><group id="theirs">${ip(options("24") + monitor)}</group></clone>`,
-  },
+  clone: { resources: `<clone id="cloned">${ip(options("24") + monitor)}</clone>` },
+  "cloned group": { resources: `<clone id="cloned"><group id="theirs">${ip(options("24") + monitor)}</group></clone>` },
   "named by others": {
-    resources:
-      ip(options("24") + monitor) +
-      `<primitive id="namer" class="ocf" provider="pacemaker" type="Dummy"/>`,
+    resources: ip(options("24") + monitor) + `<primitive id="namer" class="ocf" provider="pacemaker" type="Dummy"/>`,
     constraints:
       `<rsc_colocation id="named-beside" rsc="own_ip" with-rsc="namer" score="10"/>` +
       `<rsc_order id="named-after" first="namer" then="own_ip" kind="Optional"/>` +
@@ -99,10 +77,7 @@ export const foundAs = {
 } satisfies Record<string, Piece>;
 
 export const lives: fc.Arbitrary<Life> = fc.record({
-  found: fc.option(
-    fc.constantFrom(...(Object.keys(foundAs) as (keyof typeof foundAs)[])),
-    { nil: undefined },
-  ),
+  found: fc.option(fc.constantFrom(...(Object.keys(foundAs) as (keyof typeof foundAs)[])), { nil: undefined }),
   adopt: fc.boolean(),
   changes: fc.shuffledSubarray([...changes], { maxLength: 3 }),
   isGrouped: fc.boolean(),
@@ -121,10 +96,7 @@ export async function live(
   const states = statesOf(await cluster.status());
   const connection = cluster.connection();
   const adopt = life.adopt ? { adopt: "update" } : {};
-  const made = new Map<
-    string,
-    { kind: Call["kind"]; state: Record<string, unknown> }
-  >();
+  const made = new Map<string, { kind: Call["kind"]; state: Record<string, unknown> }>();
 
   const step = async (
     what: string,
@@ -151,24 +123,16 @@ export async function live(
           failures: { reason: string }[];
         };
         checked = good;
-        if (failures.length > 0)
-          error = failures.map(({ reason }) => reason).join("; ");
+        if (failures.length > 0) error = failures.map(({ reason }) => reason).join("; ");
       }
     }
     if (error === undefined) {
-      const answer = await cluster.call({
-        kind,
-        verb,
-        inputs: checked,
-        ...(state ? { state } : {}),
-      });
+      const answer = await cluster.call({ kind, verb, inputs: checked, ...(state ? { state } : {}) });
       if ("error" in answer) error = answer.error;
       else if (verb === "delete") made.delete(id);
       else made.set(id, { kind, state: answer.value });
     }
-    steps.push(
-      `${what}${error === undefined ? "" : `: ${error.split("\n")[0]}`}`,
-    );
+    steps.push(`${what}${error === undefined ? "" : `: ${error.split("\n")[0]}`}`);
     const now = await cluster.text();
     if (error !== undefined) {
       refused.push(`${what}: ${error}`);
@@ -176,18 +140,10 @@ export async function live(
       if (configurationOf(now) !== configurationOf(before))
         wrong.push(`${what} was refused, and has changed the configuration`);
     }
-    const [restNow, statesNow] = [
-      restOf(now),
-      statesOf(await cluster.status()),
-    ];
-    if (restNow !== rest)
-      wrong.push(
-        `${what}: the rest has changed:\n${differenceOf(rest, restNow)}`,
-      );
+    const [restNow, statesNow] = [restOf(now), statesOf(await cluster.status())];
+    if (restNow !== rest) wrong.push(`${what}: the rest has changed:\n${differenceOf(rest, restNow)}`);
     if (statesNow !== states)
-      wrong.push(
-        `${what}: the state of others has changed:\n${differenceOf(states, statesNow)}`,
-      );
+      wrong.push(`${what}: the state of others has changed:\n${differenceOf(states, statesNow)}`);
     return error === undefined;
   };
 
@@ -205,23 +161,13 @@ export async function live(
   const isMade =
     (await step("create own_ip", "floatingIp", "create", address)) &&
     (await step("create own_service", "systemdResource", "create", service)) &&
-    (!life.isGrouped ||
-      (await step("create own-group", "resourceGroup", "create", inGroup())));
+    (!life.isGrouped || (await step("create own-group", "resourceGroup", "create", inGroup())));
   for (const change of isMade ? life.changes : []) {
     if (change === "options") address = { ...address, ip: "192.0.2.32" };
-    if (change === "meta")
-      address = {
-        ...address,
-        meta: { "migration-threshold": "5", "x-ours": "a b" },
-      };
+    if (change === "meta") address = { ...address, meta: { "migration-threshold": "5", "x-ours": "a b" } };
     if (change === "operations")
-      address = {
-        ...address,
-        monitorInterval: "20s",
-        timeouts: { start: "33s", monitor: "44s" },
-      };
-    if (["options", "meta", "operations"].includes(change))
-      await step(change, "floatingIp", "update", address);
+      address = { ...address, monitorInterval: "20s", timeouts: { start: "33s", monitor: "44s" } };
+    if (["options", "meta", "operations"].includes(change)) await step(change, "floatingIp", "update", address);
     else if (life.isGrouped && change === "reorder") {
       members = [...members].reverse();
       await step(change, "resourceGroup", "update", inGroup());
@@ -239,15 +185,12 @@ export async function live(
   }
   if (isMade && marksIn(await cluster.text()).length > 0)
     wrong.push(`marks are left: ${marksIn(await cluster.text()).join(", ")}`);
-  for (const [id, { kind }] of [...made].reverse())
-    await step(`delete ${id}`, kind, "delete", { resourceId: id });
+  for (const [id, { kind }] of [...made].reverse()) await step(`delete ${id}`, kind, "delete", { resourceId: id });
   const last = await cluster.text();
   const verdict = await cluster.verify();
   if (verdict.trim() !== "") wrong.push(`crm_verify: ${verdict}`);
-  if (made.size === 0 && marksIn(last).length > 0)
-    wrong.push(`marks are left at the end: ${marksIn(last).join(", ")}`);
+  if (made.size === 0 && marksIn(last).length > 0) wrong.push(`marks are left at the end: ${marksIn(last).join(", ")}`);
   return { wrong, refused, steps };
 }
 
-const configurationOf = (cib: string): string =>
-  /<configuration>[^]*<\/configuration>/.exec(cib)?.[0] ?? "";
+const configurationOf = (cib: string): string => /<configuration>[^]*<\/configuration>/.exec(cib)?.[0] ?? "";

@@ -1,10 +1,5 @@
 /** The rest of a configuration: all but what is ours, in one spelling. */
-import {
-  parseXml,
-  one,
-  all,
-  type Element,
-} from "../../tests/cluster/harness/xml";
+import { parseXml, one, all, type Element } from "../../tests/cluster/harness/xml";
 
 const isOwn = (id: string | undefined): boolean => /^own[_-]/.test(id ?? "");
 
@@ -13,11 +8,7 @@ const references = ["rsc", "with-rsc", "first", "then"];
 /** Constraints that name ours go with it. */
 const namesOwn = ({ attributes, children }: Element): boolean =>
   references.some((name) => isOwn(attributes[name])) ||
-  children.some(
-    (child) =>
-      namesOwn(child) ||
-      (child.name === "resource_ref" && isOwn(child.attributes.id)),
-  );
+  children.some((child) => namesOwn(child) || (child.name === "resource_ref" && isOwn(child.attributes.id)));
 
 const unordered = [
   ...["instance_attributes", "meta_attributes", "utilization"],
@@ -36,8 +27,7 @@ function render(element: Element, margin: string): string {
   if (["primitive", "group"].includes(element.name) && isOwn(id)) return "";
   if (/^rsc_/.test(element.name) && namesOwn(element)) return "";
   if (element.name === "obj_ref" && isOwn(id)) return "";
-  if (element.name === "acl_permission" && isOwn(element.attributes.reference))
-    return "";
+  if (element.name === "acl_permission" && isOwn(element.attributes.reference)) return "";
   if (name === "last-lrm-refresh") return "";
   const children = element.children
     .map((child) => ({ child, text: render(child, `${margin}  `) }))
@@ -45,22 +35,14 @@ function render(element: Element, margin: string): string {
   // crm_diff moves what has no id.
   const texts = [
     ...children.filter(({ child }) => child.attributes.id !== undefined),
-    ...children
-      .filter(({ child }) => child.attributes.id === undefined)
-      .sort((a, b) => (a.text < b.text ? -1 : 1)),
+    ...children.filter(({ child }) => child.attributes.id === undefined).sort((a, b) => (a.text < b.text ? -1 : 1)),
   ].map(({ text }) => text);
   if (unordered.includes(element.name)) texts.sort();
-  if (
-    texts.length === 0 &&
-    (optional.includes(element.name) || element.name === "tag")
-  )
-    return "";
+  if (texts.length === 0 && (optional.includes(element.name) || element.name === "tag")) return "";
   const attributes = Object.entries(element.attributes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => ` ${key}="${value}"`);
-  return [`${margin}<${element.name}${attributes.join("")}>`, ...texts].join(
-    "\n",
-  );
+  return [`${margin}<${element.name}${attributes.join("")}>`, ...texts].join("\n");
 }
 
 export function marksIn(cib: string): string[] {
@@ -73,9 +55,7 @@ export function statesOf(status: string): string {
     .filter(({ attributes }) => !isOwn(attributes.id))
     .map((resource) => {
       const { id, role, managed, failed } = resource.attributes;
-      const nodes = all(resource, "node").map(
-        ({ attributes }) => attributes.name,
-      );
+      const nodes = all(resource, "node").map(({ attributes }) => attributes.name);
       return [id, role, managed, failed, ...nodes.sort()].join(" ");
     })
     .sort()
@@ -87,9 +67,7 @@ export function differenceOf(before: string, now: string): string {
   return [
     ...old.filter((line) => !young.includes(line)).map((line) => `- ${line}`),
     ...young.filter((line) => !old.includes(line)).map((line) => `+ ${line}`),
-    ...(old.length === young.length &&
-    before !== now &&
-    [...old].sort().join() === [...young].sort().join()
+    ...(old.length === young.length && before !== now && [...old].sort().join() === [...young].sort().join()
       ? ["the order has changed"]
       : []),
   ].join("\n");

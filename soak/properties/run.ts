@@ -18,13 +18,7 @@ export interface PropertyOptions {
 const cases = fc.record({
   pieces: fc
     .subarray(Object.entries(shapes), { minLength: 1, maxLength: 7 })
-    .chain((chosen) =>
-      fc.tuple(
-        ...chosen.map(([name, shape]) =>
-          shape.map((piece) => ({ name, piece })),
-        ),
-      ),
-    ),
+    .chain((chosen) => fc.tuple(...chosen.map(([name, shape]) => shape.map((piece) => ({ name, piece }))))),
   life: lives,
 });
 
@@ -44,10 +38,7 @@ export async function properties(
   { seed, rounds, path, enough }: PropertyOptions,
   report: (report: CaseReport) => void,
 ): Promise<void> {
-  await onEveryNode(
-    lab,
-    `printf '[Service]\\nExecStart=/bin/sleep infinity\\n' >${unit}; systemctl daemon-reload`,
-  );
+  await onEveryNode(lab, `printf '[Service]\\nExecStart=/bin/sleep infinity\\n' >${unit}; systemctl daemon-reload`);
   const empty = (await cibText(lab))
     .replace(/<status>[^]*<\/status>/, "<status/>")
     .replace(/ dc-uuid="[^"]*"/, ' dc-uuid="1"');
@@ -64,11 +55,7 @@ export async function properties(
       const outcome =
         verdict.trim() === ""
           ? await live(cluster, life)
-          : {
-              wrong: [`the configuration is not legal: ${verdict}`],
-              refused: [],
-              steps: [],
-            };
+          : { wrong: [`the configuration is not legal: ${verdict}`], refused: [], steps: [] };
       report({ pieces: pieces.map(({ name }) => name), life, ...outcome });
       if (outcome.wrong.length > 0) throw new Error(outcome.wrong.join("\n"));
     });
@@ -78,9 +65,7 @@ export async function properties(
       ...(path === undefined ? {} : { path }),
       // Each case takes seconds: the first that fails is told, not a smaller one.
       endOnFailure: true,
-      ...(enough === undefined
-        ? {}
-        : { interruptAfterTimeLimit: enough * 1000 }),
+      ...(enough === undefined ? {} : { interruptAfterTimeLimit: enough * 1000 }),
     });
   } finally {
     await cluster.stop();
@@ -92,8 +77,5 @@ export async function properties(
 async function onlineStatus(lab: Lab): Promise<string> {
   const text = await cibText(lab);
   const status = /<status>[^]*<\/status>/.exec(text)?.[0] ?? "<status/>";
-  return status.replace(
-    /<lrm_resources>[^]*?<\/lrm_resources>/g,
-    "<lrm_resources/>",
-  );
+  return status.replace(/<lrm_resources>[^]*?<\/lrm_resources>/g, "<lrm_resources/>");
 }

@@ -21,10 +21,7 @@ type Shape = fc.Arbitrary<Piece>;
 
 const nv = (id: string, values: Readonly<Record<string, string>>): string =>
   Object.entries(values)
-    .map(
-      ([name, value]) =>
-        `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
-    )
+    .map(([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`)
     .join("");
 
 const set = (
@@ -33,8 +30,7 @@ const set = (
   values: Readonly<Record<string, string>>,
   more = "",
   score?: number,
-): string =>
-  `<${kind} id="${id}"${score === undefined ? "" : ` score="${score}"`}>${more}${nv(id, values)}</${kind}>`;
+): string => `<${kind} id="${id}"${score === undefined ? "" : ` score="${score}"`}>${more}${nv(id, values)}</${kind}>`;
 
 /** A rule that is never true, or always, as one likes: on the date, in the past or in the future. */
 export const dateRule = (id: string, isTrue: boolean): string =>
@@ -44,29 +40,12 @@ export const dateRule = (id: string, isTrue: boolean): string =>
 const dummy = (id: string, inside = "", agent = "Dummy"): string =>
   `<primitive id="${id}" class="ocf" provider="pacemaker" type="${agent}">${inside}</primitive>`;
 
-const duration = fc.constantFrom(
-  "30s",
-  "30",
-  "PT30S",
-  "PT1M",
-  "1min",
-  "45000ms",
-  "2m",
-  "1h",
-);
+const duration = fc.constantFrom("30s", "30", "PT30S", "PT1M", "1min", "45000ms", "2m", "1h");
 const monitor = (id: string, interval: string, timeout: string): string =>
   `<operations><op id="${id}-monitor" name="monitor" interval="${interval}" timeout="${timeout}"/></operations>`;
 const node = fc.constantFrom("node-01", "node-02", "node-03");
 const score = fc.constantFrom("1", "10", "-5", "100", "-INFINITY");
-const word = fc.constantFrom(
-  "plain",
-  "two words",
-  "a&amp;b",
-  "&lt;x&gt;",
-  "it's",
-  "Grüße",
-  "&quot;q&quot;",
-);
+const word = fc.constantFrom("plain", "two words", "a&amp;b", "&lt;x&gt;", "it's", "Grüße", "&quot;q&quot;");
 
 /** Several sets with a score and rules, before and after plain ones. */
 const sets: Shape = fc
@@ -85,10 +64,7 @@ const sets: Shape = fc
       { "target-role": "Stopped", "x-ruled": value },
       dateRule("sets-rule", isTrue),
     );
-    const plain = set("meta_attributes", "sets-plain", {
-      "x-plain": value,
-      "resource-stickiness": "5",
-    });
+    const plain = set("meta_attributes", "sets-plain", { "x-plain": value, "resource-stickiness": "5" });
     const more = [
       set("instance_attributes", "sets-low", { fake: "low" }, "", 1),
       set("instance_attributes", "sets-high", { fake: value }, "", high),
@@ -96,11 +72,7 @@ const sets: Shape = fc
     return {
       resources: dummy(
         "sets",
-        [
-          ...more,
-          ...(first ? [ruled, plain] : [plain, ruled]),
-          monitor("sets", interval, timeout),
-        ].join(""),
+        [...more, ...(first ? [ruled, plain] : [plain, ruled]), monitor("sets", interval, timeout)].join(""),
       ),
     };
   });
@@ -128,10 +100,7 @@ const shared: Shape = fc
       dummy(
         "shared-one",
         set("instance_attributes", "shared-options", { fake: value }) +
-          set("meta_attributes", "shared-meta", {
-            "x-shared": value,
-            "migration-threshold": "3",
-          }) +
+          set("meta_attributes", "shared-meta", { "x-shared": value, "migration-threshold": "3" }) +
           `<operations id="shared-operations"><op id="shared-monitor" name="monitor" interval="${interval}"/></operations>`,
       ) +
       dummy(
@@ -141,18 +110,10 @@ const shared: Shape = fc
   }));
 
 const groups: Shape = fc
-  .record({
-    count: fc.integer({ min: 1, max: 3 }),
-    isCloned: fc.boolean(),
-    interleave: fc.boolean(),
-    word,
-  })
+  .record({ count: fc.integer({ min: 1, max: 3 }), isCloned: fc.boolean(), interleave: fc.boolean(), word })
   .map(({ count, isCloned, interleave, word: value }) => {
     const members = Array.from({ length: count }, (_, index) =>
-      dummy(
-        `groups-${index}`,
-        monitor(`groups-${index}`, `${10 + index}s`, "20s"),
-      ),
+      dummy(`groups-${index}`, monitor(`groups-${index}`, `${10 + index}s`, "20s")),
     ).join("");
     const group = `<group id="groups-group">${isCloned ? "" : set("meta_attributes", "groups-meta", { "x-group": value })}${members}</group>`;
     return {
@@ -163,11 +124,7 @@ const groups: Shape = fc
   });
 
 const clones: Shape = fc
-  .record({
-    isPromotable: fc.boolean(),
-    max: fc.integer({ min: 1, max: 3 }),
-    node,
-  })
+  .record({ isPromotable: fc.boolean(), max: fc.integer({ min: 1, max: 3 }), node })
   .map(({ isPromotable, max, node: where }) => ({
     resources:
       `<clone id="clones">${set("meta_attributes", "clones-meta", { "clone-max": String(max), promotable: String(isPromotable) })}` +
@@ -188,13 +145,7 @@ const bundles: Shape = fc
   }));
 
 const locations: Shape = fc
-  .record({
-    score,
-    node,
-    isPattern: fc.boolean(),
-    kind: fc.constantFrom("#kind", "#uname", "site"),
-    word,
-  })
+  .record({ score, node, isPattern: fc.boolean(), kind: fc.constantFrom("#kind", "#uname", "site"), word })
   .map(({ score: value, node: where, isPattern, kind }) => ({
     resources: dummy("located-one") + dummy("located-two"),
     constraints:
@@ -215,9 +166,7 @@ const constraintSets: Shape = fc
     hasRef: fc.boolean(),
   })
   .map(({ sequential, kind, hasRef }) => ({
-    resources: ["one", "two", "three"]
-      .map((name) => dummy(`chain-${name}`))
-      .join(""),
+    resources: ["one", "two", "three"].map((name) => dummy(`chain-${name}`)).join(""),
     constraints:
       `<rsc_colocation id="chain-together" score="50"><resource_set id="chain-set" sequential="${sequential}">` +
       `<resource_ref id="chain-one"/><resource_ref id="chain-two"/></resource_set></rsc_colocation>` +
@@ -232,10 +181,7 @@ const constraintSets: Shape = fc
   }));
 
 const tickets: Shape = fc
-  .record({
-    policy: fc.constantFrom("stop", "demote", "freeze"),
-    isSet: fc.boolean(),
-  })
+  .record({ policy: fc.constantFrom("stop", "demote", "freeze"), isSet: fc.boolean() })
   .map(({ policy, isSet }) => ({
     resources: dummy("ticketed"),
     constraints: isSet
@@ -264,11 +210,7 @@ const acls: Shape = fc
 
 const fencing: Shape = fc
   .record({
-    how: fc.constantFrom(
-      `target="node-01"`,
-      `target-pattern="node-.*"`,
-      `target-attribute="rack" target-value="1"`,
-    ),
+    how: fc.constantFrom(`target="node-01"`, `target-pattern="node-.*"`, `target-attribute="rack" target-value="1"`),
   })
   .map(({ how }) => ({
     resources: ["one", "two"]
@@ -309,15 +251,9 @@ const defaults: Shape = fc
   }));
 
 const utilization: Shape = fc
-  .record({
-    memory: fc.integer({ min: 1, max: 64 }),
-    strategy: fc.constantFrom("default", "minimal"),
-  })
+  .record({ memory: fc.integer({ min: 1, max: 64 }), strategy: fc.constantFrom("default", "minimal") })
   .map(({ memory, strategy }) => ({
-    resources: dummy(
-      "heavy",
-      set("utilization", "heavy-use", { memory: String(memory) }),
-    ),
+    resources: dummy("heavy", set("utilization", "heavy-use", { memory: String(memory) })),
     properties: nv("cib-bootstrap-options", { "placement-strategy": strategy }),
   }));
 
@@ -352,31 +288,16 @@ const operations: Shape = fc
   }));
 
 export const shapes = {
-  ...{
-    sets,
-    template,
-    shared,
-    groups,
-    clones,
-    bundles,
-    locations,
-    constraintSets,
-    tickets,
-    tags,
-  },
+  ...{ sets, template, shared, groups, clones, bundles, locations, constraintSets, tickets, tags },
   ...{ acls, fencing, alerts, defaults, utilization, spellings, operations },
 };
 
 /** Puts pieces into a configuration that has neither resources nor constraints. */
 export function furnished(empty: string, pieces: readonly Piece[]): string {
-  const all = (name: keyof Piece): string =>
-    pieces.map((piece) => piece[name] ?? "").join("");
-  const section = (name: string, inside: string): string =>
-    inside === "" ? "" : `<${name}>${inside}</${name}>`;
+  const all = (name: keyof Piece): string => pieces.map((piece) => piece[name] ?? "").join("");
+  const section = (name: string, inside: string): string => (inside === "" ? "" : `<${name}>${inside}</${name}>`);
   // What runs shall stay where it is, whatever else is started and stopped.
-  const stay = set("meta_attributes", "stay", {
-    "resource-stickiness": "1000",
-  });
+  const stay = set("meta_attributes", "stay", { "resource-stickiness": "1000" });
   const sections =
     `<resources>${all("resources")}</resources><constraints>${all("constraints")}</constraints>` +
     section("fencing-topology", all("fencing")) +
@@ -389,8 +310,5 @@ export function furnished(empty: string, pieces: readonly Piece[]): string {
     .replace(/<rsc_defaults>[^]*<\/rsc_defaults>/, "")
     .replace("<constraints/>", "")
     .replace("<resources/>", sections)
-    .replace(
-      "</cluster_property_set>",
-      `${all("properties")}</cluster_property_set>`,
-    );
+    .replace("</cluster_property_set>", `${all("properties")}</cluster_property_set>`);
 }

@@ -15,8 +15,7 @@ export interface Call {
   readonly state?: Record<string, unknown>;
 }
 
-export type Answer =
-  { readonly value: Record<string, unknown> } | { readonly error: string };
+export type Answer = { readonly value: Record<string, unknown> } | { readonly error: string };
 
 export class SimulatedCluster {
   private cases = 0;
@@ -33,8 +32,7 @@ export class SimulatedCluster {
       this.waiting.delete(id);
     });
     worker.on("close", () => {
-      for (const answer of this.waiting.values())
-        answer({ error: "the worker has ended" });
+      for (const answer of this.waiting.values()) answer({ error: "the worker has ended" });
     });
   }
 

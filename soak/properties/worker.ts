@@ -4,8 +4,7 @@ import * as provider from "../../provider/src/provider";
 import type { Handlers } from "../../provider/src/lifecycle/handlers";
 import type { Answer, Call } from "./simulated";
 
-const handlersOf = (kind: Call["kind"]): Handlers =>
-  (provider as unknown as Record<string, Handlers>)[kind]!;
+const handlersOf = (kind: Call["kind"]): Handlers => (provider as unknown as Record<string, Handlers>)[kind]!;
 
 async function make({ kind, verb, inputs, state = {} }: Call): Promise<Answer> {
   const handlers = handlersOf(kind);
@@ -30,8 +29,6 @@ async function make({ kind, verb, inputs, state = {} }: Call): Promise<Answer> {
 createInterface({ input: process.stdin })
   .on("line", (line) => {
     const { id, call } = JSON.parse(line) as { id: number; call: Call };
-    void make(call).then((answer) =>
-      process.stdout.write(`${JSON.stringify({ id, ...answer })}\n`),
-    );
+    void make(call).then((answer) => process.stdout.write(`${JSON.stringify({ id, ...answer })}\n`));
   })
   .on("close", () => process.exit(0));

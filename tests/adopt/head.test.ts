@@ -1,21 +1,11 @@
 /** Runs the commands in the header of the generated program with a real shell. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import {
-  chmodSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { after, before, test } from "node:test";
-import {
-  programHeader,
-  type HeaderOptions,
-} from "../../provider/src/adopt/header";
+import { programHeader, type HeaderOptions } from "../../provider/src/adopt/header";
 import type { Connection } from "../../provider/src/common/connection";
 
 const secret = { key: "key", id: "power", name: "passwd", isOption: true };
@@ -41,10 +31,7 @@ function run(connection: Connection, ssh: string, told?: HeaderOptions) {
   const set = join(folder, "set");
   const given = join(folder, "given");
   for (const file of [set, given]) rmSync(file, { force: true });
-  const programs = {
-    ssh: `printf '%s\\n' "$@" >'${given}'\n${ssh}`,
-    pulumi: `cat >'${set}'`,
-  };
+  const programs = { ssh: `printf '%s\\n' "$@" >'${given}'\n${ssh}`, pulumi: `cat >'${set}'` };
   for (const [name, text] of Object.entries(programs)) {
     writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`);
     chmodSync(join(folder, name), 0o755);
@@ -65,10 +52,7 @@ function run(connection: Connection, ssh: string, told?: HeaderOptions) {
   };
 }
 
-const asked = [
-  ...["/usr/sbin/crm_resource", "--resource", "power"],
-  ...["--get-parameter", "passwd"],
-];
+const asked = [...["/usr/sbin/crm_resource", "--resource", "power"], ...["--get-parameter", "passwd"]];
 
 test("reads the secret from a node, and sets no secret if that fails", () => {
   const connection = { hosts: ["192.0.2.11"] };
@@ -79,18 +63,12 @@ test("reads the secret from a node, and sets no secret if that fails", () => {
     secret: said,
   });
   const { hasFailed, secret } = run(connection, "exit 255");
-  assert.deepEqual(
-    { hasFailed, secret },
-    { hasFailed: true, secret: undefined },
-  );
+  assert.deepEqual({ hasFailed, secret }, { hasFailed: true, secret: undefined });
 });
 
 test("reads the secret through each jump host, and as root if necessary", () => {
   const hosts = ["2001:db8::11"];
-  const proxy = {
-    ...{ hosts: ["2001:db8::1"], user: "jump", port: 2222 },
-    proxy: { hosts: ["outer.example.org"] },
-  };
+  const proxy = { ...{ hosts: ["2001:db8::1"], user: "jump", port: 2222 }, proxy: { hosts: ["outer.example.org"] } };
   const words = (connection: Connection) => run(connection, "echo x").words;
   assert.deepEqual(words({ hosts, user: "pulumi", sudo: true, proxy }), [
     "-J",
@@ -102,32 +80,22 @@ test("reads the secret through each jump host, and as root if necessary", () => 
     "pulumi@2001:db8::11",
     `${asked.join(" ")} 2>/dev/null || sudo -n ${asked.join(" ")}`,
   ]);
-  assert.deepEqual(words({ hosts, user: "pulumi", sudo: false }), [
-    "pulumi@2001:db8::11",
-    ...asked,
-  ]);
+  assert.deepEqual(words({ hosts, user: "pulumi", sudo: false }), ["pulumi@2001:db8::11", ...asked]);
 });
 
 test("reads the secret with the identity and known_hosts files that adopt was given", () => {
   const connection = { hosts: ["192.0.2.11"] };
   const words = (told: HeaderOptions) => run(connection, "echo x", told).words;
-  assert.deepEqual(
-    words({ identity: "~/my keys/one", knownHosts: "~/.ssh/lab" }),
-    [
-      ...["-i", "/home/me/my keys/one"],
-      ...["-o", "UserKnownHostsFile=~/.ssh/lab"],
-      ...["root@192.0.2.11", ...asked],
-    ],
-  );
-  assert.deepEqual(words({ knownHosts: "/my keys/hosts" }).slice(0, 2), [
-    "-o",
-    'UserKnownHostsFile="/my keys/hosts"',
+  assert.deepEqual(words({ identity: "~/my keys/one", knownHosts: "~/.ssh/lab" }), [
+    ...["-i", "/home/me/my keys/one"],
+    ...["-o", "UserKnownHostsFile=~/.ssh/lab"],
+    ...["root@192.0.2.11", ...asked],
   ]);
+  assert.deepEqual(words({ knownHosts: "/my keys/hosts" }).slice(0, 2), ["-o", 'UserKnownHostsFile="/my keys/hosts"']);
 });
 
 test("promises that nothing changes only if adopt has verified it", () => {
-  const head = (told?: HeaderOptions) =>
-    programHeader({ hosts: ["192.0.2.11"] }, [], () => ({}), told);
+  const head = (told?: HeaderOptions) => programHeader({ hosts: ["192.0.2.11"] }, [], () => ({}), told);
   assert.match(head(), /adopts everything declared here, and changes nothing/);
   const warned = head({ hasChanges: true });
   assert.doesNotMatch(warned, /changes nothing/);
@@ -157,16 +125,13 @@ shift 2; echo "$@" >>'${folder}/all'
     input: [...pasted, "one", "two", "three", ""].join("\n"),
     env: { PATH: folder + delimiter + process.env.PATH },
   });
-  assert.deepEqual(
-    readFileSync(join(folder, "all"), "utf8").trimEnd().split("\n"),
-    [
-      "--path pacemaker:connection.hosts[0] 192.0.2.11",
-      "--path pacemaker:connection.proxy.hosts[0] 192.0.2.1",
-      "--path pacemaker:connection.proxy.user jump",
-      "--path --secret pacemaker:connection.password one",
-      "--path --secret pacemaker:connection.proxy.privateKeyPassword two",
-      "--secret pager three",
-      "--secret key four",
-    ],
-  );
+  assert.deepEqual(readFileSync(join(folder, "all"), "utf8").trimEnd().split("\n"), [
+    "--path pacemaker:connection.hosts[0] 192.0.2.11",
+    "--path pacemaker:connection.proxy.hosts[0] 192.0.2.1",
+    "--path pacemaker:connection.proxy.user jump",
+    "--path --secret pacemaker:connection.password one",
+    "--path --secret pacemaker:connection.proxy.privateKeyPassword two",
+    "--secret pager three",
+    "--secret key four",
+  ]);
 });

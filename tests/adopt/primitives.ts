@@ -2,10 +2,7 @@
 
 const pairs = (id: string, name: string, values: Record<string, string>) =>
   `<${name} id="${id}-${name}">${Object.entries(values)
-    .map(
-      ([key, value]) =>
-        `<nvpair id="${id}-${name}-${key}" name="${key}" value="${value}"/>`,
-    )
+    .map(([key, value]) => `<nvpair id="${id}-${name}-${key}" name="${key}" value="${value}"/>`)
     .join("")}</${name}>`;
 
 interface Parts {
@@ -15,11 +12,7 @@ interface Parts {
 }
 
 /** @param agent "ocf:heartbeat:Dummy" */
-export function primitive(
-  id: string,
-  agent: string,
-  { options = {}, meta = {}, monitor }: Parts = {},
-): string {
+export function primitive(id: string, agent: string, { options = {}, meta = {}, monitor }: Parts = {}): string {
   const [standard, ...rest] = agent.split(":");
   const type = rest.pop();
   const provider = rest.length > 0 ? ` provider="${rest.join()}"` : "";
@@ -34,5 +27,4 @@ export function primitive(
   );
 }
 
-export const dummy = (id: string, parts?: Parts) =>
-  primitive(id, "ocf:pacemaker:Dummy", parts);
+export const dummy = (id: string, parts?: Parts) => primitive(id, "ocf:pacemaker:Dummy", parts);

@@ -16,8 +16,7 @@ function programOf(text: string, ids: readonly string[] = []): string {
   const cib = parseCib(text);
   const all = adoptCib(cib, noAgents);
   assert.deepEqual(findUnknownIds(all, ids), []);
-  const { sections, undeclared } =
-    ids.length > 0 ? selectObjects(cib, all, ids) : all;
+  const { sections, undeclared } = ids.length > 0 ? selectObjects(cib, all, ids) : all;
   const whole = printProgram(sections, undeclared, () => "head");
   return whole
     .split("\n\n")
@@ -261,14 +260,11 @@ new pacemaker.Primitive("spool", {
       <rsc_colocation id="inner" rsc="g" with-rsc="c" score="5"/>
       <rsc_colocation id="outer" rsc="g" with-rsc="d" score="5"/>`;
     const all = cibWith(
-      `<clone id="many"><group id="g">${dummy("a")}${dummy("b")}</group></clone>` +
-        [dummy("c"), dummy("d")].join(""),
+      `<clone id="many"><group id="g">${dummy("a")}${dummy("b")}</group></clone>` + [dummy("c"), dummy("d")].join(""),
       { constraints },
     );
     const named = (ids: string[]) =>
-      [...programOf(all, ids).matchAll(/new pacemaker\.\w+\("([^"]+)"/g)].map(
-        ([, name]) => name,
-      );
+      [...programOf(all, ids).matchAll(/new pacemaker\.\w+\("([^"]+)"/g)].map(([, name]) => name);
     assert.deepEqual(named(["a"]), ["a", "b", "g", "many"]);
     assert.deepEqual(named(["g", "c"]), ["a", "b", "g", "many", "c", "inner"]);
     assert.deepEqual(named(["outer"]), ["outer"]);
@@ -281,9 +277,7 @@ new pacemaker.Primitive("spool", {
       <rsc_location id="unlike-a" rsc-pattern="!^a" node="node-01" score="5"/>
       <rsc_location id="both" node="node-01" score="5"><resource_set id="s"><resource_ref id="a"/><resource_ref id="b"/></resource_set></rsc_location>
       <rsc_location id="like-b" rsc-pattern="^b" node="node-01" score="5"/>`;
-    const text = programOf(cibWith(dummy("a") + dummy("b"), { constraints }), [
-      "a",
-    ]);
+    const text = programOf(cibWith(dummy("a") + dummy("b"), { constraints }), ["a"]);
     assert.deepEqual(
       [...text.matchAll(/^\/\/ - (\S+)/gm)].map(([, id]) => id),
       ["cli-ban-a-on-node-01", "like-a", "both"],
@@ -296,13 +290,9 @@ new pacemaker.Primitive("spool", {
       cibWith(
         [
           dummy("a"),
-          dummy(long, {
-            meta: { description: `'${long}' &quot;${long}&quot;` },
-          }),
+          dummy(long, { meta: { description: `'${long}' &quot;${long}&quot;` } }),
           dummy(`${long}-${long}`),
-          dummy("b", {
-            options: { fake: `${long} ${long}`, state: `'${long}` },
-          }),
+          dummy("b", { options: { fake: `${long} ${long}`, state: `'${long}` } }),
         ].join(""),
         {
           constraints: `<rsc_order id="sets"><resource_set id="s1" sequential="false"><resource_ref id="a"/><resource_ref id="b"/></resource_set>

@@ -7,14 +7,10 @@ import { parseCib } from "../../provider/src/model/cib";
 import { parseAgentActions } from "../../provider/src/model/metadata";
 import { parseXml, renderXml } from "../../provider/src/model/xml";
 
-const read = (name: string) =>
-  readFileSync(join(__dirname, "fixtures", name), "utf8");
+const read = (name: string) => readFileSync(join(__dirname, "fixtures", name), "utf8");
 
 const agents = new Map(
-  parseXml(read("whole/agents.xml")).children.map((one) => [
-    one.attributes.name!,
-    parseAgentActions(renderXml(one)),
-  ]),
+  parseXml(read("whole/agents.xml")).children.map((one) => [one.attributes.name!, parseAgentActions(renderXml(one))]),
 );
 
 const cib = read("promotable/cib.xml");
@@ -22,24 +18,19 @@ const cib = read("promotable/cib.xml");
 function inputsOf(id: string, text = cib) {
   const { sections, undeclared } = adoptCib(parseCib(text), agents);
   assert.deepEqual(undeclared, []);
-  const found = sections
-    .flatMap(({ declarations }) => declarations)
-    .find((one) => one.id === id)!;
+  const found = sections.flatMap(({ declarations }) => declarations).find((one) => one.id === id)!;
   assert.deepEqual(found.left, []);
   return found.inputs;
 }
 
 test("adopt declares the monitor of each role", () => {
-  assert.deepEqual(
-    inputsOf("db", cib.replace(`role="Promoted"`, `role="Master"`)).operations,
-    {
-      monitor: [
-        { role: "Promoted", interval: "15s", timeout: "10s" },
-        { role: "Unpromoted", interval: "16s", timeout: "10s" },
-      ],
-      promote: { timeout: "120s", "on-fail": "demote" },
-    },
-  );
+  assert.deepEqual(inputsOf("db", cib.replace(`role="Promoted"`, `role="Master"`)).operations, {
+    monitor: [
+      { role: "Promoted", interval: "15s", timeout: "10s" },
+      { role: "Unpromoted", interval: "16s", timeout: "10s" },
+    ],
+    promote: { timeout: "120s", "on-fail": "demote" },
+  });
 });
 
 test("adopt declares a monitor with the agent's default values only if the resource's monitors differ from the agent's defaults", () => {
@@ -49,11 +40,7 @@ test("adopt declares a monitor with the agent's default values only if the resou
   });
   const alone = cib.replace(/<op id="tuned-monitor-interval-31s".*/, "");
   assert.deepEqual(inputsOf("tuned", alone).operations, { monitor: advised });
-  assert.equal(
-    inputsOf("tuned", cib.replace(`interval="31s"`, `interval="11s"`))
-      .operations,
-    undefined,
-  );
+  assert.equal(inputsOf("tuned", cib.replace(`interval="31s"`, `interval="11s"`)).operations, undefined);
 });
 
 test("adopt declares a rule with a score attribute", () => {
@@ -73,8 +60,5 @@ test("adopt declares an address's monitor timeout of 20 s if the cluster has ano
   const defaults = `<op_defaults><meta_attributes id="d"><nvpair id="t" name="timeout" value="240s"/></meta_attributes></op_defaults>`;
   const text = cib.replace("<resources>", `$&${address}`);
   assert.equal(inputsOf("vip", text).timeouts, undefined);
-  assert.deepEqual(
-    inputsOf("vip", text.replace("</constraints>", `$&${defaults}`)).timeouts,
-    { monitor: "20s" },
-  );
+  assert.deepEqual(inputsOf("vip", text.replace("</constraints>", `$&${defaults}`)).timeouts, { monitor: "20s" });
 });

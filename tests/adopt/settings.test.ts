@@ -2,25 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { adoptCib } from "../../provider/src/adopt";
-import {
-  isDeclaration,
-  type ConvertedObject,
-} from "../../provider/src/adopt/declaration";
-import {
-  existsInCluster,
-  selectObjects,
-  findUnknownIds,
-} from "../../provider/src/adopt/select";
+import { isDeclaration, type ConvertedObject } from "../../provider/src/adopt/declaration";
+import { existsInCluster, selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { primitive } from "./primitives";
 
 const pairs = (id: string, values: Record<string, string>) =>
   Object.entries(values)
-    .map(
-      ([name, value], index) =>
-        `<nvpair id="${id}-${index}" name="${name}" value="${value}"/>`,
-    )
+    .map(([name, value], index) => `<nvpair id="${id}-${index}" name="${name}" value="${value}"/>`)
     .join("");
 
 interface Parts {
@@ -35,14 +25,7 @@ interface Parts {
   more?: string;
 }
 
-function cibOf({
-  resources = "",
-  nodes = {},
-  utilization = {},
-  properties = {},
-  ruled = {},
-  more = "",
-}: Parts) {
+function cibOf({ resources = "", nodes = {}, utilization = {}, properties = {}, ruled = {}, more = "" }: Parts) {
   const rule = `<rule id="night-rule" score="0"><date_expression id="night-date" operation="lt" end="2199-01-01"/></rule>`;
   const night =
     Object.keys(ruled).length === 0
@@ -70,9 +53,7 @@ function foundIn(parts: Parts): unknown[] {
   const { sections, undeclared } = adoptCib(cibOf(parts), new Map());
   const declared = sections.flatMap(({ declarations }) => declarations);
   return [...declared, ...undeclared].map((one: ConvertedObject) =>
-    isDeclaration(one)
-      ? [one.id, one.inputs, ...one.left]
-      : `${one.id} ${one.why}`,
+    isDeclaration(one) ? [one.id, one.inputs, ...one.left] : `${one.id} ${one.why}`,
   );
 }
 
@@ -92,11 +73,7 @@ test("does not declare values that resource agents set", () => {
         },
         "node-02": { "pgsql-data-status": "STREAMING|SYNC", standby: "on" },
       },
-      properties: {
-        "maintenance-mode": "false",
-        redis_REPL_INFO: "node-01",
-        hana_ha1_site_srHook_one: "PRIM",
-      },
+      properties: { "maintenance-mode": "false", redis_REPL_INFO: "node-01", hana_ha1_site_srHook_one: "PRIM" },
     }),
     [
       [
@@ -113,23 +90,14 @@ test("does not declare values that resource agents set", () => {
 test("omits only the properties that a rule also sets", () => {
   const properties = { "no-quorum-policy": "stop", "batch-limit": "4" };
   assert.deepEqual(foundIn({ properties, ruled: { "batch-limit": "9" } }), [
-    [
-      "properties",
-      { properties: { "no-quorum-policy": "stop" } },
-      "batch-limit, which a rule sets too",
-    ],
+    ["properties", { properties: { "no-quorum-policy": "stop" } }, "batch-limit, which a rule sets too"],
     "night applies only while its rule matches",
   ]);
 });
 
 test("omits node utilization that an agent measures", () => {
-  const parts = {
-    nodes: { "node-01": {} },
-    utilization: { cpu: "4", disks: "2" },
-  };
-  assert.deepEqual(foundIn(parts), [
-    ["node-01", { node: "node-01", utilization: { cpu: 4, disks: 2 } }],
-  ]);
+  const parts = { nodes: { "node-01": {} }, utilization: { cpu: "4", disks: "2" } };
+  assert.deepEqual(foundIn(parts), [["node-01", { node: "node-01", utilization: { cpu: 4, disks: 2 } }]]);
   const resources = primitive("measure", "ocf:heartbeat:NodeUtilization");
   const [declared] = foundIn({ ...parts, resources });
   assert.deepEqual(declared, [
@@ -149,12 +117,11 @@ test("omits the utilization of a virtual machine if its agent measures it", () =
     ["Dummy", {}, { cpu: 4, disks: 2 }],
   ] as const) {
     const use = `<utilization id="use">${pairs("use", { cpu: "4", disks: "2" })}</utilization>`;
-    const resources = primitive("vm", `ocf:heartbeat:${agent}`, {
-      options,
-    }).replace("</primitive>", `${use}</primitive>`);
-    const [[, inputs, ...parts]] = foundIn({ resources }) as [
-      [string, { utilization: unknown }, ...string[]],
-    ];
+    const resources = primitive("vm", `ocf:heartbeat:${agent}`, { options }).replace(
+      "</primitive>",
+      `${use}</primitive>`,
+    );
+    const [[, inputs, ...parts]] = foundIn({ resources }) as [[string, { utilization: unknown }, ...string[]]];
     assert.deepEqual([inputs.utilization, ...parts], [declared, ...left]);
   }
 });
@@ -165,9 +132,7 @@ test("declares a node whose name begins with a digit", () => {
   const cib = cibOf({ nodes });
   const all = adoptCib(cib, new Map());
   const named = ({ sections }: typeof all) =>
-    sections.flatMap(({ declarations }) =>
-      declarations.map(({ id, inputs }) => [id, inputs.node]),
-    );
+    sections.flatMap(({ declarations }) => declarations.map(({ id, inputs }) => [id, inputs.node]));
   assert.deepEqual(all.undeclared, []);
   assert.deepEqual(named(all), [
     ["node-2nd-", "2nd"],
@@ -176,9 +141,7 @@ test("declares a node whose name begins with a digit", () => {
   ]);
   // A person knows it by its own name.
   assert.deepEqual(findUnknownIds(all, ["2nd"]), []);
-  assert.deepEqual(named(selectObjects(cib, all, ["2nd"])), [
-    ["node-2nd-", "2nd"],
-  ]);
+  assert.deepEqual(named(selectObjects(cib, all, ["2nd"])), [["node-2nd-", "2nd"]]);
 });
 
 test("recognizes a node without attributes, but declares nothing for it", () => {
@@ -199,10 +162,7 @@ test("lists the settings of an alert that cannot be declared", () => {
   assert.deepEqual(foundIn({ more }), [
     [
       "pager",
-      {
-        path: "/bin/true",
-        recipients: [{ value: "on-call", options: { tone: "a" } }],
-      },
+      { path: "/bin/true", recipients: [{ value: "on-call", options: { tone: "a" } }] },
       "level=2, which applies only while the rule of by-day matches",
       "volume=9 of the recipient on-call",
     ],
@@ -222,8 +182,7 @@ test("reports defaults that are shared through an id-ref", () => {
 
 test("refers to a secret recipient by its id", () => {
   const sets = ["a", "b"].map(
-    (name) =>
-      `<instance_attributes id="${name}">${pairs(name, { [name]: "x" })}</instance_attributes>`,
+    (name) => `<instance_attributes id="${name}">${pairs(name, { [name]: "x" })}</instance_attributes>`,
   );
   const more =
     `<alerts><alert id="p" path="/bin/true"><recipient id="p-one" value="https://hooks.example.com/canary">` +

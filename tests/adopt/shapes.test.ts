@@ -12,10 +12,7 @@ import { readFencingLevels } from "../../provider/src/plan/stonithLevel";
 import { furnished, shapes, type Piece } from "../../soak/properties/shapes";
 import { fixture } from "../model/fixtures";
 
-const empty = fixture("bookworm", "cib-smtp.xml").replace(
-  /<resources>[^]*<\/resources>/,
-  "<resources/>",
-);
+const empty = fixture("bookworm", "cib-smtp.xml").replace(/<resources>[^]*<\/resources>/, "<resources/>");
 
 /** The ids of the CIB objects that adopt must either declare or list as undeclared. */
 function idsIn(cib: Cib): string[] {
@@ -28,9 +25,7 @@ function idsIn(cib: Cib): string[] {
     ...cib.groups.keys(),
     ...cib.clones.keys(),
     ...cib.constraints.map(({ id }) => id),
-    ...[...cib.ids]
-      .filter(([, name]) => known.includes(name))
-      .map(([id]) => id),
+    ...[...cib.ids].filter(([, name]) => known.includes(name)).map(([id]) => id),
   ];
 }
 
@@ -64,9 +59,7 @@ test("adopt declares each CIB object or lists it as undeclared, exactly once, an
         ruledIn(cib).filter((id) => !text.includes(` ${id} `)),
         [],
       );
-      const { diagnostics } = ts.transpileModule(text, {
-        reportDiagnostics: true,
-      });
+      const { diagnostics } = ts.transpileModule(text, { reportDiagnostics: true });
       assert.deepEqual(
         diagnostics?.map(({ messageText }) => messageText),
         [],

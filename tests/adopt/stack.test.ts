@@ -13,16 +13,11 @@ import { dummy, primitive } from "./primitives";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const address = (id: string, ip: string, monitor = "30s") =>
-  primitive(id, "ocf:heartbeat:IPaddr2", {
-    options: { ip, cidr_netmask: "24" },
-    monitor,
-  });
+  primitive(id, "ocf:heartbeat:IPaddr2", { options: { ip, cidr_netmask: "24" }, monitor });
 
 const ip = address("smtp_ip", "192.0.2.25");
-const service = (agent: string, monitor = "30s", meta = {}) =>
-  primitive("smtp_service", agent, { monitor, meta });
-const group = (...members: string[]) =>
-  `<group id="smtp-stack">${members.join("")}</group>`;
+const service = (agent: string, monitor = "30s", meta = {}) => primitive("smtp_service", agent, { monitor, meta });
+const group = (...members: string[]) => `<group id="smtp-stack">${members.join("")}</group>`;
 
 /** As an SmtpStack makes it with `standby: "hot"`. */
 const hot = {
@@ -50,9 +45,7 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
           `<op name="${name}" interval="${interval}" timeout="${timeout}" id="${id}-${name}-interval-${interval}"/>`,
       )
       .join("");
-  const vip = primitive("vip", "ocf:heartbeat:IPaddr2", {
-    options: { cidr_netmask: "24", ip: "192.0.2.25" },
-  }).replace(
+  const vip = primitive("vip", "ocf:heartbeat:IPaddr2", { options: { cidr_netmask: "24", ip: "192.0.2.25" } }).replace(
     "</primitive>",
     `<operations>${operations("vip", [
       ["monitor", "10s", "20s"],
@@ -72,11 +65,7 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
 }
 
 /** The objects of `healthCheck`. @param monitor its interval and its timeout */
-function check({
-  id = "smtp_check",
-  options = {},
-  monitor = ["5s", "143s"],
-} = {}) {
+function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {}) {
   const operations = `<operations>
     <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="restart"/>
     <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="restart"/>
@@ -94,10 +83,7 @@ function check({
   };
 }
 
-const cold = {
-  resources: group(ip, service("systemd:postfix")),
-  constraints: "",
-};
+const cold = { resources: group(ip, service("systemd:postfix")), constraints: "" };
 
 const joined = (...parts: (typeof cold)[]) => ({
   resources: parts.map(({ resources }) => resources).join(""),
@@ -115,30 +101,17 @@ const cases: Record<
     args: Partial<SmtpStackArgs> | undefined;
   }
 > = {
-  "a default stack": {
-    resources: group(ip, service("systemd:postfix")),
-    args: {},
-  },
+  "a default stack": { resources: group(ip, service("systemd:postfix")), args: {} },
   "a stack with a shorter monitor interval and the instance's unit name": {
-    resources: group(
-      address("smtp_ip", "192.0.2.25", "10s"),
-      service("systemd:postfix@-.service", "10s"),
-    ),
+    resources: group(address("smtp_ip", "192.0.2.25", "10s"), service("systemd:postfix@-.service", "10s")),
     args: { monitorInterval: "10s" },
   },
   "a stack with additional members": {
-    resources: group(
-      ip,
-      address("second", "192.0.2.26"),
-      service("systemd:postfix"),
-      dummy("after"),
-    ),
+    resources: group(ip, address("second", "192.0.2.26"), service("systemd:postfix"), dummy("after")),
     args: { members: [{ id: "second", place: "before" }, "after"] },
   },
   "a stack for one of several Postfix instances": {
-    resources:
-      group(ip, service("systemd:postfix@mx")) +
-      primitive("other", "systemd:postfix@-", { monitor: "30s" }),
+    resources: group(ip, service("systemd:postfix@mx")) + primitive("other", "systemd:postfix@-", { monitor: "30s" }),
     args: { unit: "postfix@mx" },
   },
   "a hot standby": { ...hot, args: { standby: "hot" } },
@@ -147,10 +120,7 @@ const cases: Record<
     resources: hot.resources.replace('value="true"', 'value="false"'),
     args: undefined,
   },
-  "a hot standby without its constraints": {
-    resources: hot.resources,
-    args: undefined,
-  },
+  "a hot standby without its constraints": { resources: hot.resources, args: undefined },
   "a stack whose members have different monitor intervals": {
     resources: group(ip, service("systemd:postfix", "10s")),
     args: { monitorInterval: "10s", ipMonitorInterval: "30s" },
@@ -180,18 +150,11 @@ const cases: Record<
     resources: `<group id="smtp-stack">${ip}${primitive("postfix", "systemd:postfix", { monitor: "30s" })}</group>`,
     args: { ids: { service: "postfix" } },
   },
-  "with a health check": {
-    ...joined(check(), cold),
-    args: { healthCheck: {} },
-  },
+  "with a health check": { ...joined(check(), cold), args: { healthCheck: {} } },
   "a hot standby whose health check has custom values and a custom id": {
     ...joined(
       hot,
-      check({
-        id: "probe",
-        options: { port: "587", timeout: "1", failures: "2" },
-        monitor: ["1s", "102s"],
-      }),
+      check({ id: "probe", options: { port: "587", timeout: "1", failures: "2" }, monitor: ["1s", "102s"] }),
     ),
     args: {
       standby: "hot",
@@ -207,14 +170,8 @@ const cases: Record<
     ...joined(cold, { ...check(), constraints: "" }),
     args: undefined,
   },
-  "with Postfix before the address": {
-    resources: group(service("systemd:postfix"), ip),
-    args: undefined,
-  },
-  "of another service": {
-    resources: group(ip, service("systemd:exim4")),
-    args: undefined,
-  },
+  "with Postfix before the address": { resources: group(service("systemd:postfix"), ip), args: undefined },
+  "of another service": { resources: group(ip, service("systemd:exim4")), args: undefined },
 };
 
 /** By resourceId, as the last program has registered them. */
@@ -233,21 +190,11 @@ before(() =>
 
 for (const [what, { resources, constraints, args }] of Object.entries(cases))
   test(what, async () => {
-    const cib = parseCib(
-      cibWith(resources, { constraints: constraints ?? "" }),
-    );
-    const declarations = adoptCib(cib, new Map()).sections.flatMap(
-      (section) => section.declarations,
-    );
-    const stack = buildStatements(declarations).find(
-      ({ className }) => className === "SmtpStack",
-    );
+    const cib = parseCib(cibWith(resources, { constraints: constraints ?? "" }));
+    const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
+    const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
     if (args === undefined) return assert.equal(stack, undefined);
-    assert.deepEqual(stack?.inputs, {
-      ip: "192.0.2.25",
-      cidrNetmask: 24,
-      ...args,
-    });
+    assert.deepEqual(stack?.inputs, { ip: "192.0.2.25", cidrNetmask: 24, ...args });
 
     const made = new SmtpStack(stack.name, {
       connection: { hosts: ["192.0.2.11"] },
@@ -259,49 +206,32 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
         ([name]) => name !== "connection" && !name.startsWith("__"),
       );
       const { normalize } = resourceTypes.get(kind)!;
-      assert.deepEqual(
-        normalize(Object.fromEntries(given)),
-        normalize({ ...inputs, resourceId: id }),
-      );
+      assert.deepEqual(normalize(Object.fromEntries(given)), normalize({ ...inputs, resourceId: id }));
     }
   });
 
 test("keeps an empty listeningPorts in the inputs of a stack", () => {
-  const all = adoptCib(
-    parseCib(cibWith(group(ip, service("systemd:postfix")))),
-    new Map(),
-  );
+  const all = adoptCib(parseCib(cibWith(group(ip, service("systemd:postfix")))), new Map());
   const silent = mapDeclarations(all, (one) =>
-    one.kind === "resourceGroup"
-      ? { ...one, inputs: { ...one.inputs, listeningPorts: [] } }
-      : one,
+    one.kind === "resourceGroup" ? { ...one, inputs: { ...one.inputs, listeningPorts: [] } } : one,
   );
-  const stack = buildStatements(
-    silent.sections.flatMap((one) => one.declarations),
-  ).find(({ className }) => className === "SmtpStack");
+  const stack = buildStatements(silent.sections.flatMap((one) => one.declarations)).find(
+    ({ className }) => className === "SmtpStack",
+  );
   assert.deepEqual(stack?.inputs.listeningPorts, []);
 });
 
 test("gives two stacks different names, regardless of their group ids", () => {
   const stack = (group: string, last: number, unit: string) =>
     `<group id="${group}">${address(`${group}_a`, `192.0.2.${last}`)}${primitive(`${group}_p`, `systemd:${unit}`, { monitor: "30s" })}</group>`;
-  const cib = parseCib(
-    cibWith(
-      stack("mail", 25, "postfix@-") + stack("mail-stack", 26, "postfix@mx"),
-    ),
-  );
+  const cib = parseCib(cibWith(stack("mail", 25, "postfix@-") + stack("mail-stack", 26, "postfix@mx")));
   const { sections } = adoptCib(cib, new Map());
   const all = buildStatements(sections.flatMap((one) => one.declarations));
   assert.deepEqual(
-    all
-      .filter(({ className }) => className === "SmtpStack")
-      .map(({ name, inputs }) => [name, inputs.ids]),
+    all.filter(({ className }) => className === "SmtpStack").map(({ name, inputs }) => [name, inputs.ids]),
     [
       ["mail", { ip: "mail_a", service: "mail_p", group: "mail" }],
-      [
-        "mail-stack",
-        { ip: "mail-stack_a", service: "mail-stack_p", group: "mail-stack" },
-      ],
+      ["mail-stack", { ip: "mail-stack_a", service: "mail-stack_p", group: "mail-stack" }],
     ],
   );
 });
@@ -316,17 +246,10 @@ const hotCib = (more = "") =>
 test("selects a whole hot standby by the id of any part, including the clone", () => {
   const cib = hotCib();
   const all = adoptCib(cib, new Map());
-  for (const id of [
-    "smtp_ip",
-    "smtp_service",
-    "smtp_service-clone",
-    "smtp-stack",
-  ]) {
+  for (const id of ["smtp_ip", "smtp_service", "smtp_service-clone", "smtp-stack"]) {
     assert.deepEqual(findUnknownIds(all, [id]), []);
     const { sections } = selectObjects(cib, all, [id]);
-    const [first] = buildStatements(
-      sections.flatMap((one) => one.declarations),
-    );
+    const [first] = buildStatements(sections.flatMap((one) => one.declarations));
     assert.equal(first?.className, "SmtpStack", id);
   }
 });
@@ -347,17 +270,9 @@ function written({ resources, constraints }: typeof cold, ids: string[] = []) {
 
 test("a stack and its health check are chosen together, by the id of either", () => {
   for (const stack of [cold, hot])
-    for (const id of [
-      "smtp-stack",
-      "smtp_ip",
-      "smtp_check",
-      "smtp_check-clone",
-    ])
+    for (const id of ["smtp-stack", "smtp_ip", "smtp_check", "smtp_check-clone"])
       assert.deepEqual(
-        written(joined(stack, check()), [id]).map(({ className, inputs }) => [
-          className,
-          inputs.healthCheck,
-        ]),
+        written(joined(stack, check()), [id]).map(({ className, inputs }) => [className, inputs.healthCheck]),
         [["SmtpStack", {}]],
       );
   assert.deepEqual(
@@ -372,14 +287,7 @@ test("the health check of a group that is no SmtpStack is declared by its object
   const all = written(joined({ ...cold, resources }, check()), ["smtp-stack"]);
   assert.deepEqual(
     all.map(({ className }) => className),
-    [
-      "FloatingIp",
-      "SystemdResource",
-      "ResourceGroup",
-      "Primitive",
-      "Clone",
-      "LocationConstraint",
-    ],
+    ["FloatingIp", "SystemdResource", "ResourceGroup", "Primitive", "Clone", "LocationConstraint"],
   );
   assert.equal(all[1]!.inputs.reportCrashes, true);
   assert.match(all[3]!.left.join(), /^its agent's files on the nodes/);

@@ -30,8 +30,7 @@ describe("the program that adopt generates for a whole cluster", () => {
   let all: AdoptedProgram;
   before(() => {
     const agents = parseXml(read("agents.xml")).children.map(
-      (one) =>
-        [one.attributes.name!, parseAgentActions(renderXml(one))] as const,
+      (one) => [one.attributes.name!, parseAgentActions(renderXml(one))] as const,
     );
     all = adoptCib(parseCib(read("cib.xml")), new Map(agents));
   });
@@ -50,12 +49,7 @@ describe("the program that adopt generates for a whole cluster", () => {
 
   test("compiles, as does a program with agent options that have no TypeScript type", () => {
     const options = {
-      ...{
-        strict: true,
-        noEmit: true,
-        skipLibCheck: true,
-        noUnusedLocals: true,
-      },
+      ...{ strict: true, noEmit: true, skipLibCheck: true, noUnusedLocals: true },
       target: ts.ScriptTarget.ES2021,
       module: ts.ModuleKind.Node16,
       moduleResolution: ts.ModuleResolutionKind.Node16,
@@ -74,41 +68,25 @@ describe("the program that adopt generates for a whole cluster", () => {
     const untyped = join(folder, "untyped.ts");
     const host = ts.createCompilerHost(options);
     const readFile = host.readFile.bind(host);
-    host.readFile = (name) =>
-      name === untyped
-        ? printProgram(sections, undeclared, () => "")
-        : readFile(name);
-    const program = ts.createProgram(
-      [join(folder, "index.ts"), untyped],
-      options,
-      host,
-    );
+    host.readFile = (name) => (name === untyped ? printProgram(sections, undeclared, () => "") : readFile(name));
+    const program = ts.createProgram([join(folder, "index.ts"), untyped], options, host);
     assert.ok(program.getSourceFile(untyped));
     const mistakes = ts
       .getPreEmitDiagnostics(program)
-      .map(({ messageText }) =>
-        ts.flattenDiagnosticMessageText(messageText, "\n"),
-      );
+      .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, "\n"));
     assert.deepEqual(mistakes, []);
   });
 
   test("registers exactly the adopted resources, with their inputs, when it runs", async () => {
-    const { registered } = await runExample(
-      "../tests/adopt/fixtures/whole",
-      "whole",
-      { "whole:powerPassword": "canary-of-a-device" },
-    );
-    const found = [...registered.values()].map((one) => [
-      one.type.split(":").at(-1),
-      plain(ownInputs(one)),
-    ]);
+    const { registered } = await runExample("../tests/adopt/fixtures/whole", "whole", {
+      "whole:powerPassword": "canary-of-a-device",
+    });
+    const found = [...registered.values()].map((one) => [one.type.split(":").at(-1), plain(ownInputs(one))]);
     const wanted = all.sections
       .flatMap(({ declarations }) => declarations)
       .map(({ kind, id, inputs }) => [
         kind.charAt(0).toUpperCase() + kind.slice(1),
-        plain(
-          resourceTypes.get(kind)!.normalize({ ...inputs, resourceId: id }),
-        ),
+        plain(resourceTypes.get(kind)!.normalize({ ...inputs, resourceId: id })),
       ]);
     assert.ok(found.length >= 40);
     assert.deepEqual(sorted(found), sorted(wanted));
@@ -119,9 +97,6 @@ describe("the program that adopt generates for a whole cluster", () => {
 const plain = (value: object) => JSON.parse(JSON.stringify(value)) as object;
 
 const sorted = (all: unknown[][]) =>
-  all.sort(([, one], [, other]) =>
-    idOf(one) < idOf(other) ? -1 : idOf(one) > idOf(other) ? 1 : 0,
-  );
+  all.sort(([, one], [, other]) => (idOf(one) < idOf(other) ? -1 : idOf(one) > idOf(other) ? 1 : 0));
 
-const idOf = (inputs: unknown): string =>
-  (inputs as { resourceId: string }).resourceId;
+const idOf = (inputs: unknown): string => (inputs as { resourceId: string }).resourceId;

@@ -13,15 +13,9 @@ import { suites } from "../../lab";
 
 const page = readFileSync(pageFile, "utf8");
 
-function measure(
-  figures: Figures,
-  part: string,
-  values: Record<string, number[]>,
-  cpus = 2,
-) {
+function measure(figures: Figures, part: string, values: Record<string, number[]>, cpus = 2) {
   figures.begin(part);
-  for (const [name, rounds] of Object.entries(values))
-    for (const value of rounds) figures.add(name, value);
+  for (const [name, rounds] of Object.entries(values)) for (const value of rounds) figures.add(name, value);
   figures.end({
     date: "2030-01-02T03:04:05.000Z",
     rounds: 3,
@@ -50,16 +44,10 @@ test("measuring a part again replaces its figures and keeps the other parts", as
   t.after(() => rmSync(folder, { recursive: true }));
   const first = measure(readResults(folder), "smtp", { script: [4, 5, 6] });
   await publish(folder, measure(first, "failover", { old: [9], cold: [9] }));
-  await publish(
-    folder,
-    measure(readResults(folder), "failover", { cold: [3] }, 8),
-  );
+  await publish(folder, measure(readResults(folder), "failover", { cold: [3] }, 8));
 
   const stored = readResults(folder);
-  assert.deepEqual(Object.fromEntries(stored.values), {
-    script: [4, 5, 6],
-    cold: [3],
-  });
+  assert.deepEqual(Object.fromEntries(stored.values), { script: [4, 5, 6], cold: [3] });
   assert.equal(stored.parts.get("smtp")?.machine.cpus, 2);
   assert.equal(stored.parts.get("failover")?.machine.cpus, 8);
   assert.equal(readFileSync(pageFile, "utf8"), page);
@@ -93,8 +81,7 @@ describe("the outages", () => {
     "outage: hot with healthCheck, standby": [0.5, 0.5, 0.5],
     "outage: hot with healthCheck, kill": [3.1, 3.2, 1],
   });
-  const filled = async (trixie = new Figures()) =>
-    (await fillPage(page, { bookworm, trixie })).replace(/ +/g, " ");
+  const filled = async (trixie = new Figures()) => (await fillPage(page, { bookworm, trixie })).replace(/ +/g, " ");
 
   test("have one table, in which a hang that nothing noticed is no figure", async () => {
     const text = await filled();
@@ -104,19 +91,12 @@ describe("the outages", () => {
       "| `hang`, with the shortest settings | - | - | - | 4.50 |",
     ])
       assert.ok(text.includes(row), `${row} is missing in:\n${text}`);
-    assert.match(
-      tables(bookworm),
-      /^`hang`: .* no failover in 40 s +35.50 +no failover in 40 s +12.50$/m,
-    );
+    assert.match(tables(bookworm), /^`hang`: .* no failover in 40 s +35.50 +no failover in 40 s +12.50$/m);
   });
 
   test("of Debian 13 are shown only if that release was measured with these stacks", async () => {
-    const withFigure = (name: string) =>
-      filled(measure(new Figures(), "drill", { [name]: [77.25] }));
-    assert.doesNotMatch(
-      await withFigure("drill: cold, kill"),
-      /77\.25|greeting, Debian 13/,
-    );
+    const withFigure = (name: string) => filled(measure(new Figures(), "drill", { [name]: [77.25] }));
+    assert.doesNotMatch(await withFigure("drill: cold, kill"), /77\.25|greeting, Debian 13/);
     assert.match(
       await withFigure("outage: cold, kill"),
       /greeting, Debian 13 .*\n.*\n\| `kill`: .* \| 77.25 \| - \| - \| - \|\n/,
@@ -158,9 +138,7 @@ test("the preview's goal is the median ratio to the baseline of the same round",
       "preview of 300, no cluster contacted": [10, 20, 40],
       "preview of 300": seconds,
     });
-    const { goals } = JSON.parse(formatResults(figures)) as {
-      goals: { measured: number; holds: boolean }[];
-    };
+    const { goals } = JSON.parse(formatResults(figures)) as { goals: { measured: number; holds: boolean }[] };
     return goals.map(({ measured, holds }) => [measured, holds]);
   };
   assert.deepEqual(goalsWith([11, 30, 48]), [[1.2, true]]);

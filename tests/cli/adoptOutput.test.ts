@@ -7,10 +7,7 @@ import { createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { runInNewContext } from "node:vm";
-import {
-  checkOutFile,
-  writeOutFile,
-} from "../../provider/src/commands/outFile";
+import { checkOutFile, writeOutFile } from "../../provider/src/commands/outFile";
 import { run } from "../../provider/src/commands/run";
 import { quoteArgv } from "../../provider/src/ssh/quote";
 import { makeKey, scratch } from "../ssh/keys";
@@ -118,9 +115,7 @@ describe("adopt --out", () => {
 describe("a failed adopt prints a program that throws", () => {
   test("after invalid arguments, without including them in the program", async () => {
     const text = '"); secret(); /* `${1}`\n';
-    const { code, stdout, stderr } = await start([
-      ...["--host", "127.0.0.1", "adopt", "--identity", text],
-    ]).ended;
+    const { code, stdout, stderr } = await start([...["--host", "127.0.0.1", "adopt", "--identity", text]]).ended;
     assert.equal(code, 2);
     assert.match(stderr, /secret/);
     assert.doesNotMatch(stdout, /secret/);
@@ -144,8 +139,7 @@ describe("a failed adopt prints a program that throws", () => {
         return real.call(this, id);
       };`,
     );
-    const { code, stdout, stderr } = await start(["adopt"], ["-r", preload])
-      .ended;
+    const { code, stdout, stderr } = await start(["adopt"], ["-r", preload]).ended;
     assert.equal(code, 1);
     assert.match(stderr, /ssh2 is broken/);
     assertThrows(stdout, "exit code 1");
@@ -172,11 +166,7 @@ describe("a failed adopt prints a program that throws", () => {
 
   test("but not on a terminal", () => {
     const command = quoteArgv([...commandArgv, "adopt", "--force"]);
-    const { status, stdout } = spawnSync(
-      "script",
-      ["-qec", command, "/dev/null"],
-      { encoding: "utf8" },
-    );
+    const { status, stdout } = spawnSync("script", ["-qec", command, "/dev/null"], { encoding: "utf8" });
     assert.equal(status, 2);
     assert.match(stdout, /--force needs --out/);
     assert.doesNotMatch(stdout, /throw/);

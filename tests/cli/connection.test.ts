@@ -19,14 +19,10 @@ const connection = { hosts: ["192.0.2.11"], user: "pulumi" };
 function pulumiSays(t: TestContext, answers: Record<string, unknown>): void {
   const dir = mkdtempSync(join(tmpdir(), "pacemaker-cli-"));
   const cases = Object.entries(answers).map(
-    ([words, answer]) =>
-      `"${words}"*) cat <<'END'\n${JSON.stringify(answer)}\nEND\n;;`,
+    ([words, answer]) => `"${words}"*) cat <<'END'\n${JSON.stringify(answer)}\nEND\n;;`,
   );
   const file = join(dir, "pulumi");
-  writeFileSync(
-    file,
-    ["#!/bin/sh", 'case "$*" in', ...cases, "*) exit 1;;", "esac"].join("\n"),
-  );
+  writeFileSync(file, ["#!/bin/sh", 'case "$*" in', ...cases, "*) exit 1;;", "esac"].join("\n"));
   chmodSync(file, 0o755);
   const { PATH } = process.env;
   process.env.PATH = [dir, PATH].join(delimiter);
@@ -37,40 +33,22 @@ function pulumiSays(t: TestContext, answers: Record<string, unknown>): void {
 }
 
 test("reads a connection that is configured as a single string, such as a secret", async (t) => {
-  pulumiSays(t, {
-    "config get pacemaker:connection": {
-      value: JSON.stringify(connection),
-      secret: true,
-    },
-  });
+  pulumiSays(t, { "config get pacemaker:connection": { value: JSON.stringify(connection), secret: true } });
   assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
 test("reads pacemaker:ignore when it is configured as a single string", async (t) => {
-  pulumiSays(t, {
-    "config get pacemaker:ignore": { value: `["sticky"]`, secret: false },
-  });
+  pulumiSays(t, { "config get pacemaker:ignore": { value: `["sticky"]`, secret: false } });
   let said = "";
-  const output = {
-    out: () => undefined,
-    err: (text: string) => (said += text),
-  };
+  const output = { out: () => undefined, err: (text: string) => (said += text) };
   assert.equal(await run(["lint"], output), 2);
-  assert.match(
-    said,
-    /^pulumi-pacemaker: pacemaker:ignore sticky: there is no /,
-  );
+  assert.match(said, /^pulumi-pacemaker: pacemaker:ignore sticky: there is no /);
 });
 
 test("reads and validates pacemaker:longestOutage", async (t) => {
-  pulumiSays(t, {
-    "config get pacemaker:longestOutage": { value: "soon", secret: false },
-  });
+  pulumiSays(t, { "config get pacemaker:longestOutage": { value: "soon", secret: false } });
   let said = "";
-  const output = {
-    out: () => undefined,
-    err: (text: string) => (said += text),
-  };
+  const output = { out: () => undefined, err: (text: string) => (said += text) };
   assert.equal(await run(["lint"], output), 2);
   assert.match(said, /^pulumi-pacemaker: pacemaker:longestOutage soon: must /);
 });
@@ -84,9 +62,7 @@ test("options take precedence over the connection from a stack or a file", async
     hostKeys: { "192.0.2.11": `SHA256:${"A".repeat(43)}` },
     sudo: true,
   };
-  pulumiSays(t, {
-    "config get pacemaker:connection": { value: JSON.stringify(whole) },
-  });
+  pulumiSays(t, { "config get pacemaker:connection": { value: JSON.stringify(whole) } });
   const dir = mkdtempSync(join(tmpdir(), "pacemaker-cli-"));
   t.after(() => rmSync(dir, { recursive: true }));
   const file = (name: string, text: string) => {
@@ -97,23 +73,11 @@ test("options take precedence over the connection from a stack or a file", async
   const knownHosts = file("known_hosts", "# mine");
   const saved = file("connection.json", JSON.stringify(whole));
   for (const from of [{}, { connection: saved }]) {
-    assert.deepEqual(
-      await findConnection(createCli(), { ...from, user: "me" }),
-      {
-        ...whole,
-        user: "me",
-      },
-    );
+    assert.deepEqual(await findConnection(createCli(), { ...from, user: "me" }), { ...whole, user: "me" });
     // The passphrase is the other key's, and pinned keys would count before known_hosts.
     assert.deepEqual(
-      await findConnection(createCli(), {
-        ...from,
-        ...{ port: "22", identity, "known-hosts": knownHosts },
-      }),
-      {
-        ...connection,
-        ...{ port: 22, privateKey: "mine", knownHosts: "# mine", sudo: true },
-      },
+      await findConnection(createCli(), { ...from, ...{ port: "22", identity, "known-hosts": knownHosts } }),
+      { ...connection, ...{ port: 22, privateKey: "mine", knownHosts: "# mine", sudo: true } },
     );
   }
   await assert.rejects(
@@ -126,16 +90,9 @@ test("options take precedence over the connection from a stack or a file", async
   );
 });
 
-const resource = (type: string, inputs: object) => ({
-  urn: `urn:pulumi:test::project::${type}::a`,
-  type,
-  inputs,
-});
+const resource = (type: string, inputs: object) => ({ urn: `urn:pulumi:test::project::${type}::a`, type, inputs });
 
-for (const type of [
-  "pulumi-nodejs:dynamic/pacemaker:Tag",
-  "pacemaker:index:Tag",
-])
+for (const type of ["pulumi-nodejs:dynamic/pacemaker:Tag", "pacemaker:index:Tag"])
   test(`finds the connection in the state of a ${type}, among other resources`, async (t) => {
     const deployment = {
       resources: [
@@ -148,9 +105,7 @@ for (const type of [
     pulumiSays(t, { "stack export": { deployment } });
     assert.deepEqual(await findConnection(createCli(), {}), connection);
     assert.deepEqual(
-      parseClusterResources(JSON.stringify({ deployment }), connection).map(
-        ({ kind, name }) => [kind, name],
-      ),
+      parseClusterResources(JSON.stringify({ deployment }), connection).map(({ kind, name }) => [kind, name]),
       [["tag", "a"]],
     );
   });
@@ -166,24 +121,17 @@ test("reports an invalid connection with this package's messages instead of zod'
 
 test("reports a missing folder once, and not as a missing program", async (t) => {
   pulumiSays(t, {});
-  await assert.rejects(
-    findConnection(createCli(), { cwd: "/no/such" }),
-    ({ message }) => {
-      assert.equal(message.split("there is no folder /no/such").length, 2);
-      assert.doesNotMatch(message, /ENOENT/);
-      return true;
-    },
-  );
+  await assert.rejects(findConnection(createCli(), { cwd: "/no/such" }), ({ message }) => {
+    assert.equal(message.split("there is no folder /no/such").length, 2);
+    assert.doesNotMatch(message, /ENOENT/);
+    return true;
+  });
 });
 
 test("refuses to choose a connection if the stack has resources in two clusters", async (t) => {
   const other = { hosts: ["192.0.2.21", "192.0.2.22"] };
   const stack = (...connections: object[]) => ({
-    deployment: {
-      resources: connections.map((one) =>
-        resource("pacemaker:index:Tag", { connection: one }),
-      ),
-    },
+    deployment: { resources: connections.map((one) => resource("pacemaker:index:Tag", { connection: one })) },
   });
   const further = { hosts: ["192.0.2.12", ...connection.hosts] };
   pulumiSays(t, { "stack export": stack(connection, other, further) });
@@ -200,13 +148,8 @@ test("refuses to choose a connection if the stack has resources in two clusters"
 test("treats the same private addresses behind another jump host as another cluster", () => {
   const behind = (...hosts: string[]) => ({ ...connection, proxy: { hosts } });
   const state = (found: object) =>
-    JSON.stringify({
-      deployment: {
-        resources: [resource("pacemaker:index:Tag", { connection: found })],
-      },
-    });
-  const count = (found: object, asked: Connection) =>
-    parseClusterResources(state(found), asked).length;
+    JSON.stringify({ deployment: { resources: [resource("pacemaker:index:Tag", { connection: found })] } });
+  const count = (found: object, asked: Connection) => parseClusterResources(state(found), asked).length;
   assert.equal(count(behind("a", "b"), behind("b")), 1);
   assert.equal(count(behind("a"), behind("b")), 0);
   assert.equal(count(connection, behind("b")), 1);
@@ -218,9 +161,7 @@ test("treats the same private addresses behind another jump host as another clus
 test("status --watch compares with the current state of the stack", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   const fake = new FakeCluster();
-  const stack = (...resources: object[]) => ({
-    "stack export": { deployment: { resources } },
-  });
+  const stack = (...resources: object[]) => ({ "stack export": { deployment: { resources } } });
   const gone = { connection: fake.connection, resourceId: "gone" };
   pulumiSays(t, stack(resource("pacemaker:index:Tag", gone)));
   const look = createStatusReader(sessionFor(fake.connection, fake.open), {});
@@ -239,9 +180,6 @@ test("a failed preview reports its error in the requested format", async (t) => 
     return text;
   };
   assert.equal(await printed(), "");
-  assert.match(
-    await printed("--markdown"),
-    /^### The preview failed\n\n {4}\S/,
-  );
+  assert.match(await printed("--markdown"), /^### The preview failed\n\n {4}\S/);
   assert.match(await printed("--json"), /^\{\n {2}"errors": \[\n {4}"\w/);
 });

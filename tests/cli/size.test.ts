@@ -10,28 +10,14 @@ import { createPool } from "../../provider/src/ssh/pool";
 /** Patches array methods such as `filter` and `map` to count the calls of their callbacks. */
 function countVisits(t: TestContext): () => number {
   let visits = 0;
-  const methods = [
-    "filter",
-    "find",
-    "findIndex",
-    "findLast",
-    "some",
-    "flatMap",
-    "map",
-  ] as const;
+  const methods = ["filter", "find", "findIndex", "findLast", "some", "flatMap", "map"] as const;
   for (const name of methods) {
     const original = Array.prototype[name] as (visit: unknown) => unknown;
-    const counting = function (
-      this: unknown[],
-      visit: (...all: unknown[]) => unknown,
-    ) {
-      return original.call(
-        this,
-        (item: unknown, index: number, all: unknown) => {
-          visits += 1;
-          return visit(item, index, all);
-        },
-      );
+    const counting = function (this: unknown[], visit: (...all: unknown[]) => unknown) {
+      return original.call(this, (item: unknown, index: number, all: unknown) => {
+        visits += 1;
+        return visit(item, index, all);
+      });
     };
     Object.assign(Array.prototype, { [name]: counting });
     t.after(() => void Object.assign(Array.prototype, { [name]: original }));
@@ -39,26 +25,14 @@ function countVisits(t: TestContext): () => number {
   return () => visits;
 }
 
-for (const [position, command] of [
-  "lint",
-  "status",
-  "graph",
-  "adopt",
-].entries())
+for (const [position, command] of ["lint", "status", "graph", "adopt"].entries())
   test(`${command} visits fewer than four times as many array elements for three times as many primitives`, async (t) => {
     const visits = countVisits(t);
     const visitsFor = async (size: number) => {
       const before = visits();
-      const { stdout, stderr } = await runOnGenerated(
-        [command],
-        size,
-        size + position,
-      );
+      const { stdout, stderr } = await runOnGenerated([command], size, size + position);
       assert.ok(stdout.includes(`cache${size / 20 - 1}`), stderr);
-      assert.doesNotMatch(
-        stderr,
-        /would be|would not be reached|not be checked|not simulated/,
-      );
+      assert.doesNotMatch(stderr, /would be|would not be reached|not be checked|not simulated/);
       return visits() - before;
     };
     const [small, large] = [await visitsFor(100), await visitsFor(300)];
@@ -76,18 +50,14 @@ test("adopt simulates the cleanup of failed resources with the same number of sc
       return {
         ...host,
         exec(argv, options) {
-          if (options?.stdin?.includes("crm_simulate --xml-file"))
-            scripts.push(options.stdin);
+          if (options?.stdin?.includes("crm_simulate --xml-file")) scripts.push(options.stdin);
           return host.exec(argv, options);
         },
       };
     };
     await run(
       ["adopt", ...hosts.flatMap((host) => ["--host", host])],
-      {
-        out: () => undefined,
-        err: () => undefined,
-      },
+      { out: () => undefined, err: () => undefined },
       { ...createPool(), openHost },
     );
     assert.match(scripts[0]!, /name="fail-count-broken/);
@@ -106,20 +76,10 @@ test("each command refuses a CIB that is nested 5000 deep, and names the element
     `<rsc_location id="deep" rsc="dns0">${rule}</rsc_location></constraints>`,
   );
   const host = "deep.invalid";
-  const pool = {
-    ...createPool(),
-    openHost: generatedNodes({ ...cluster, cib }, [host]),
-  };
+  const pool = { ...createPool(), openHost: generatedNodes({ ...cluster, cib }, [host]) };
   for (const command of ["lint", "status", "explain", "graph", "adopt"]) {
     let errors = "";
-    const code = await run(
-      [command, "--host", host],
-      {
-        out: () => undefined,
-        err: (text) => (errors += text),
-      },
-      pool,
-    );
+    const code = await run([command, "--host", host], { out: () => undefined, err: (text) => (errors += text) }, pool);
     assert.notEqual(code, 0);
     assert.match(
       errors,

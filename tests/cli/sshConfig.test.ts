@@ -8,11 +8,7 @@ import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
 import { programHeader } from "../../provider/src/adopt/header";
 import { defineCommand } from "../../provider/src/commands/command";
-import {
-  connectionOptions,
-  findConnection,
-  findConnectionWithOrigin,
-} from "../../provider/src/commands/connection";
+import { connectionOptions, findConnection, findConnectionWithOrigin } from "../../provider/src/commands/connection";
 import { commandName, run } from "../../provider/src/commands/run";
 import { sshConfigFile } from "../../provider/src/commands/sshConfig/option";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
@@ -56,14 +52,7 @@ const config = (text: string): string =>
 
 async function cli(...args: string[]) {
   let [stdout, stderr] = ["", ""];
-  const code = await run(
-    args,
-    {
-      out: (text) => (stdout += text),
-      err: (text) => (stderr += text),
-    },
-    pool,
-  );
+  const code = await run(args, { out: (text) => (stdout += text), err: (text) => (stderr += text) }, pool);
   return { code, stdout, stderr };
 }
 
@@ -116,9 +105,7 @@ describe("the optional FILE argument of --ssh-config", () => {
 
   test("must be an existing file", async () => {
     for (const path of ["./missing", folder.path, ""])
-      await assert.rejects(parsed(true, "--ssh-config", path), {
-        message: `--ssh-config: there is no file "${path}"`,
-      });
+      await assert.rejects(parsed(true, "--ssh-config", path), { message: `--ssh-config: there is no file "${path}"` });
     await assert.rejects(parsed(false, "--ssh-config", "missing"), /no file/);
   });
 });
@@ -146,10 +133,7 @@ describe("resolving hosts with --ssh-config", () => {
         ...{ ...values, user: "me", port: "23", identity: wrongKeyFile },
         "known-hosts": file("mine", "# mine"),
       }),
-      {
-        ...{ hosts, user: "me", port: 23 },
-        ...{ privateKey: wrongKey.private, knownHosts: "# mine" },
-      },
+      { ...{ hosts, user: "me", port: 23 }, ...{ privateKey: wrongKey.private, knownHosts: "# mine" } },
     );
   });
 
@@ -184,14 +168,8 @@ describe("resolving hosts with --ssh-config", () => {
       ${nodes}`);
     const hops = [];
     let { jump } = await resolveHost("a", { file: path, port: "99" });
-    for (; jump; jump = jump.jump)
-      hops.push(`${jump.user} ${jump.host} ${jump.port}`);
-    assert.deepEqual(hops, [
-      "admin 127.0.0.3 25",
-      "u ::1 24",
-      "o 127.0.0.4 22",
-      "g 127.0.0.5 22",
-    ]);
+    for (; jump; jump = jump.jump) hops.push(`${jump.user} ${jump.host} ${jump.port}`);
+    assert.deepEqual(hops, ["admin 127.0.0.3 25", "u ::1 24", "o 127.0.0.4 22", "g 127.0.0.5 22"]);
   });
 
   for (const [lines, message] of [
@@ -202,17 +180,12 @@ describe("resolving hosts with --ssh-config", () => {
     ["RevokedHostKeys /dev/null", /b has RevokedHostKeys/],
     ["CertificateFile /dev/null", /b has CertificateFile/],
     ["HostName 127.0.0.1", /b resolves to "127\.0\.0\.1": .* listed twice/],
-    [
-      "ProxyJump c\nHost c\nProxyJump b",
-      /jump hosts of b form a loop \(b, c\)/,
-    ],
+    ["ProxyJump c\nHost c\nProxyJump b", /jump hosts of b form a loop \(b, c\)/],
     ["NoSuchKeyword 1", /"ssh -G [ab]" failed: .*Bad configuration option/],
   ] as const)
     test(`refuses ${JSON.stringify(lines)} for one of the nodes`, async () => {
       const path = config(`Host b\n${lines}\n${nodes}`);
-      const { code, stderr } = await cli(
-        ...["status", "--host", "a", "--host", "b", "--ssh-config", path],
-      );
+      const { code, stderr } = await cli(...["status", "--host", "a", "--host", "b", "--ssh-config", path]);
       assert.match(stderr, message);
       assert.equal(code, 2);
     });
@@ -226,24 +199,14 @@ describe("resolving hosts with --ssh-config", () => {
       const path = config(
         `Host a\nHostName 127.0.0.1\nIdentityFile ${a}\nHost b\nHostName 127.0.0.2\nIdentityFile ${b}`,
       );
-      await assert.rejects(
-        findConnection(createCli(pool), {
-          host: ["a", "b"],
-          "ssh-config": path,
-        }),
-        message,
-      );
+      await assert.rejects(findConnection(createCli(pool), { host: ["a", "b"], "ssh-config": path }), message);
     }
   });
 
   test("refuses a host name that ssh would parse as an option", async () => {
-    await assert.rejects(
-      findConnection(createCli(pool), {
-        host: ["-V"],
-        "ssh-config": config(""),
-      }),
-      { message: '--ssh-config: "-V" is not a host name' },
-    );
+    await assert.rejects(findConnection(createCli(pool), { host: ["-V"], "ssh-config": config("") }), {
+      message: '--ssh-config: "-V" is not a host name',
+    });
   });
 
   test("fails if ssh is not on the PATH", async (t) => {
@@ -251,18 +214,13 @@ describe("resolving hosts with --ssh-config", () => {
     t.after(() => (process.env.PATH = PATH));
     process.env.PATH = folder.path;
     await assert.rejects(
-      findConnection(createCli(pool), {
-        host: ["a"],
-        "ssh-config": config(nodes),
-      }),
+      findConnection(createCli(pool), { host: ["a"], "ssh-config": config(nodes) }),
       /needs the OpenSSH client, but there is no "ssh" on the PATH/,
     );
   });
 
   test("requires --host in each command", async () => {
-    for (const name of "status explain graph preview lint adopt queues drill".split(
-      " ",
-    )) {
+    for (const name of "status explain graph preview lint adopt queues drill".split(" ")) {
       const { code, stderr } = await cli(name, "--ssh-config");
       assert.match(stderr, /--ssh-config resolves the names of --host/, name);
       assert.equal(code, 2);
@@ -276,10 +234,7 @@ describe("connecting with --ssh-config", () => {
   before(async () => {
     node = await startSshd({ authorized: [key.public, lockedKey.public] });
     bastion = await startSshd({ authorized: [jumpKey.public] });
-    file(
-      "known_hosts",
-      `mail-node ${node.hostKey.public}\n[127.0.0.1]:${bastion.port} ${bastion.hostKey.public}\n`,
-    );
+    file("known_hosts", `mail-node ${node.hostKey.public}\n[127.0.0.1]:${bastion.port} ${bastion.hostKey.public}\n`);
   });
   after(async () => {
     await pool.closeAll();
@@ -315,19 +270,14 @@ describe("connecting with --ssh-config", () => {
     });
     await once(agent.stdout, "data");
     for (const input of keys)
-      execFileSync("ssh-add", ["-q", "-"], {
-        input,
-        env: { ...process.env, SSH_AUTH_SOCK: socket },
-      });
+      execFileSync("ssh-add", ["-q", "-"], { input, env: { ...process.env, SSH_AUTH_SOCK: socket } });
     return socket;
   }
 
   test("uses the identity file that the node accepts", async () => {
     const connection = await findConnection(
       createCli(pool),
-      valuesFor(
-        `IdentityFile ${wrongKeyFile}\nIdentityFile ${keyFile}\nIdentityFile "${jumpKeyFile}"`,
-      ),
+      valuesFor(`IdentityFile ${wrongKeyFile}\nIdentityFile ${keyFile}\nIdentityFile "${jumpKeyFile}"`),
     );
     assert.equal(connection.privateKey, key.private);
     await assertLogsIn(connection);
@@ -335,25 +285,11 @@ describe("connecting with --ssh-config", () => {
 
   test("uses the ssh agent's copy of an identity file that has a passphrase", async (t) => {
     const opened = file("opened", lockedKey.private);
-    execFileSync("ssh-keygen", [
-      "-p",
-      "-P",
-      "passphrase",
-      "-N",
-      "",
-      "-f",
-      opened,
-    ]);
-    const socket = await agentWith(
-      t,
-      wrongKey.private,
-      readFileSync(opened, "utf8"),
-    );
+    execFileSync("ssh-keygen", ["-p", "-P", "passphrase", "-N", "", "-f", opened]);
+    const socket = await agentWith(t, wrongKey.private, readFileSync(opened, "utf8"));
     const { connection, sshConfig } = await findConnectionWithOrigin(
       createCli(pool),
-      valuesFor(
-        `IdentityFile ${lockedKeyFile}\nIdentitiesOnly yes\nIdentityAgent ${socket}`,
-      ),
+      valuesFor(`IdentityFile ${lockedKeyFile}\nIdentitiesOnly yes\nIdentityAgent ${socket}`),
     );
     await assertLogsIn(connection);
     const head = programHeader(connection, [], trustedHostKeys, { sshConfig });
@@ -389,16 +325,11 @@ describe("connecting with --ssh-config", () => {
 
   test("goes through a jump host with its own key, and adopt stores the resolved values", async () => {
     const values = valuesFor(`IdentityFile ${keyFile}\nProxyJump bastion`);
-    const { connection, sshConfig } = await findConnectionWithOrigin(
-      createCli(pool),
-      values,
-    );
+    const { connection, sshConfig } = await findConnectionWithOrigin(createCli(pool), values);
     await assertLogsIn(connection);
     assert.match(bastion.log(), /Accepted publickey/);
     const secret = { key: "key", id: "power", name: "passwd", isOption: true };
-    const head = programHeader(connection, [secret], trustedHostKeys, {
-      sshConfig,
-    });
+    const head = programHeader(connection, [secret], trustedHostKeys, { sshConfig });
     const stored = [...head.matchAll(/pacemaker:connection\.(.*)/g)];
     assert.deepEqual(
       stored.map(([, rest]) => rest!.replaceAll("'", "")),
@@ -419,12 +350,7 @@ describe("connecting with --ssh-config", () => {
     const logins = () => bastion.log().split("Accepted publickey").length;
     const before = logins();
     const path = valuesFor("ProxyJump bastion")["ssh-config"];
-    const { code, stdout } = await start([
-      "host-keys",
-      "--ssh-config",
-      path,
-      "mail",
-    ]).ended;
+    const { code, stdout } = await start(["host-keys", "--ssh-config", path, "mail"]).ended;
     assert.equal(code, 0);
     assert.ok(stdout.includes(`"127.0.0.1": "${node.hostKey.public}"`));
     assert.equal(logins(), before + 1);

@@ -19,8 +19,7 @@ test("preview parses Pulumi's output when streaming JSON is enabled, and rejects
     PATH: pathWith(bin, process.env.PATH ?? ""),
     PULUMI_ENABLE_STREAMING_JSON_PREVIEW: "true",
   };
-  const run = ([program = "", ...args]: readonly string[]) =>
-    spawnSync(program, args, { cwd, env, encoding: "utf8" });
+  const run = ([program = "", ...args]: readonly string[]) => spawnSync(program, args, { cwd, env, encoding: "utf8" });
   // The project has no program, so its preview fails, and the command ends before it contacts a node.
   writeFileSync(join(cwd, "Pulumi.yaml"), "name: empty\nruntime: nodejs\n");
   assert.equal(run(["pulumi", "stack", "init", "test"]).status, 0);
@@ -29,8 +28,5 @@ test("preview parses Pulumi's output when streaming JSON is enabled, and rejects
   assert.match(stderr, /^Pulumi's own preview failed:/);
 
   const { stdout } = run(["pulumi", "preview", "--json"]);
-  assert.throws(
-    () => parsePulumiPreview(stdout),
-    /it is a stream of engine events/,
-  );
+  assert.throws(() => parsePulumiPreview(stdout), /it is a stream of engine events/);
 });

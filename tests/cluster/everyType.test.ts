@@ -2,16 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectations, type Expectation } from "./everyType/expectations";
-import {
-  everyTypeProgram,
-  prepareLab,
-  type Revision,
-} from "./everyType/program";
-import {
-  effectiveConfiguration,
-  takeSnapshot,
-  type Snapshot,
-} from "./everyType/snapshot";
+import { everyTypeProgram, prepareLab, type Revision } from "./everyType/program";
+import { effectiveConfiguration, takeSnapshot, type Snapshot } from "./everyType/snapshot";
 import {
   epoch,
   freshLab,
@@ -53,9 +45,7 @@ const operationsOn = ({ steps }: Outcome, name: string) =>
     .map(([operation]) => operation);
 
 function assertOperation(outcome: Outcome, operation: string): void {
-  checkEveryType(({ name }) =>
-    assert.deepEqual(operationsOn(outcome, name), [operation]),
-  );
+  checkEveryType(({ name }) => assert.deepEqual(operationsOn(outcome, name), [operation]));
 }
 
 async function outputsByName(project: Project) {
@@ -69,9 +59,7 @@ for (const suite of suitesOr("trixie"))
     await prepareLab(t, lab);
     const original = await effectiveConfiguration(lab);
     const originalNodes = (await takeSnapshot(lab)).nodes;
-    const project = await makeProject(t, lab, {
-      program: everyTypeProgram("created"),
-    });
+    const project = await makeProject(t, lab, { program: everyTypeProgram("created") });
 
     // Each phase needs the one before it, so none runs after a failure.
     let failed = false;
@@ -108,9 +96,7 @@ for (const suite of suitesOr("trixie"))
       const snapshot = await takeSnapshot(lab);
       for (const { drift } of expectations) await drift(lab, snapshot);
       const drifted = await takeSnapshot(lab);
-      checkEveryType(({ read, updated }) =>
-        assert.notDeepEqual(read(drifted), updated),
-      );
+      checkEveryType(({ read, updated }) => assert.notDeepEqual(read(drifted), updated));
 
       const version = await epoch(lab);
       succeeded(await project.refresh());
@@ -131,8 +117,7 @@ for (const suite of suitesOr("trixie"))
     await phase("another agent or id replaces a resource", async () => {
       project.writeProgram(everyTypeProgram("replaced"));
       const { steps } = succeeded(await project.up());
-      for (const name of ["worker", "pager"])
-        assert.ok(steps.includes(`replace ${name}`), steps.join("\n"));
+      for (const name of ["worker", "pager"]) assert.ok(steps.includes(`replace ${name}`), steps.join("\n"));
       // The constraints and the tag that name the primitive have to be there again, too.
       assertCluster(await takeSnapshot(lab), "replaced");
     });

@@ -47,25 +47,13 @@ const mail: Omit<Example, "folder" | "config"> = {
   count: 9,
   // Nothing declares it: README has ResourceDefaults for that.
   remarks: ["no-fencing cluster", "no-stickiness smtp-stack"],
-  outputs: (activeNode) => ({
-    activeNode,
-    address: "192.0.2.25/24",
-    endpoint: "192.0.2.25:25",
-  }),
+  outputs: (activeNode) => ({ activeNode, address: "192.0.2.25/24", endpoint: "192.0.2.25:25" }),
 };
 
 const examples: Example[] = [
   // cidrNetmask is the project's default; what is optional is given once.
-  {
-    ...mail,
-    folder: ".",
-    config: { ip: "192.0.2.25", nic: "eth0", monitorInterval: "15s" },
-  },
-  {
-    ...mail,
-    folder: "examples/smtp-stack",
-    config: { ip: "192.0.2.25", cidrNetmask: "24" },
-  },
+  { ...mail, folder: ".", config: { ip: "192.0.2.25", nic: "eth0", monitorInterval: "15s" } },
+  { ...mail, folder: "examples/smtp-stack", config: { ip: "192.0.2.25", cidrNetmask: "24" } },
   {
     folder: "examples/parts",
     config: { ip: "192.0.2.80" },

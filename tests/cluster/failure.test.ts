@@ -1,15 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  failedWith,
-  makeProject,
-  onEveryNode,
-  onLab,
-  Sampler,
-  smtpStack,
-  succeeded,
-} from "./harness";
+import { configuration, failedWith, makeProject, onEveryNode, onLab, Sampler, smtpStack, succeeded } from "./harness";
 import { noWaitTimedOut } from "./life/waits";
 
 interface Failure {
@@ -25,9 +16,7 @@ const failures: Record<string, Failure> = {
     file: "main.cf",
     break: "postconf -e inet_interfaces=203.0.113.1",
     says: [
-      ...["node-01", "node-02", "node-03"].map(
-        (node) => `smtp_service failed to start on ${node}`,
-      ),
+      ...["node-01", "node-02", "node-03"].map((node) => `smtp_service failed to start on ${node}`),
       "journalctl -u postfix@-",
       "but the cluster has stopped trying",
     ],
@@ -47,21 +36,16 @@ onLab("bookworm", "a failure after creation", (lab) => {
   for (const [what, failure] of Object.entries(failures))
     test(`${what}: the failure is reported, recorded in the state, and repaired by the next up`, async (t) => {
       const before = await configuration(lab());
-      const inPostfix = (script: string) =>
-        onEveryNode(lab(), `cd /etc/postfix; ${script}`);
+      const inPostfix = (script: string) => onEveryNode(lab(), `cd /etc/postfix; ${script}`);
       await inPostfix(`cp -a ${failure.file} kept; ${failure.break}`);
-      const project = await makeProject(t, lab(), {
-        program: smtpStack.program,
-      });
+      const project = await makeProject(t, lab(), { program: smtpStack.program });
       const sampler = await Sampler.start(lab());
       t.after(() => sampler.stop());
 
       const failed = failedWith(await project.up(), ...failure.says);
       t.diagnostic(`the failure took ${failed.seconds.toFixed(1)} s`);
       noWaitTimedOut(failed);
-      const partly = (await project.resources()).filter(
-        ({ initErrors }) => (initErrors ?? []).length > 0,
-      );
+      const partly = (await project.resources()).filter(({ initErrors }) => (initErrors ?? []).length > 0);
       assert.deepEqual(
         partly.map(({ id }) => id),
         ["smtp-stack"],
@@ -72,14 +56,9 @@ onLab("bookworm", "a failure after creation", (lab) => {
 
       // No hand on the cluster: no "pcs resource cleanup".
       await inPostfix(`mv kept ${failure.file}; postfix check`);
-      await inPostfix(
-        "if systemctl is-active -q postfix@-; then systemctl reload postfix@-; fi",
-      );
+      await inPostfix("if systemctl is-active -q postfix@-; then systemctl reload postfix@-; fi");
       const mended = succeeded(await project.up());
-      assert.ok(
-        mended.steps.includes("update smtp-stack"),
-        mended.steps.join(", "),
-      );
+      assert.ok(mended.steps.includes("update smtp-stack"), mended.steps.join(", "));
       t.diagnostic(`the next up took ${mended.seconds.toFixed(1)} s`);
       const node = await smtpStack.serves(lab());
       await smtpStack.unitsAreOff(lab(), [node]);

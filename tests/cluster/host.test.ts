@@ -30,9 +30,7 @@ lab down
 [ ! -e "$PACEMAKER_LAB_STATE/pulumi-pacemaker-lab" ]
 `;
 
-const lives = suites.map((suite) =>
-  labLife(suite, suite === "bookworm" ? "postfix@-" : "postfix"),
-);
+const lives = suites.map((suite) => labLife(suite, suite === "bookworm" ? "postfix@-" : "postfix"));
 
 const script = `set -eux -o pipefail
 lab() { npm run --silent lab -- "$@" --name inner; }
@@ -82,11 +80,7 @@ async function bootOver(name: string): Promise<{ code: number; said: string }> {
       ...["--console=read-only", "systemd.unit=trial.service"],
     ]),
     {
-      env: {
-        ...process.env,
-        SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1",
-        SYSTEMD_NSPAWN_TMPFS_TMP: "0",
-      },
+      env: { ...process.env, SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1", SYSTEMD_NSPAWN_TMPFS_TMP: "0" },
       timeoutMs: 6 * 60_000,
     },
   );
@@ -104,19 +98,15 @@ function keepTemporaryFiles(root: string): void {
   writeFileSync(join(folder, "tmp.conf"), "");
 }
 
-test(
-  "the lab lives on a machine with systemd and unified cgroups only",
-  { timeout: 12 * 60_000 },
-  async () => {
-    await installTools(say);
-    for (const suite of suites) await ensureBase(suite, say);
-    const name = testLabName("host");
+test("the lab lives on a machine with systemd and unified cgroups only", { timeout: 12 * 60_000 }, async () => {
+  await installTools(say);
+  for (const suite of suites) await ensureBase(suite, say);
+  const name = testLabName("host");
+  await labDown(name);
+  try {
+    const { code, said } = await bootOver(name);
+    assert.equal(code, 0, said);
+  } finally {
     await labDown(name);
-    try {
-      const { code, said } = await bootOver(name);
-      assert.equal(code, 0, said);
-    } finally {
-      await labDown(name);
-    }
-  },
-);
+  }
+});

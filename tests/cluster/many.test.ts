@@ -18,8 +18,7 @@ import { membersOf } from "./life/observe";
 import { group, programOf, type Declaration } from "./life/programs";
 
 const groups = ["many-1", "many-2", "many-3", "many-4", "many-5"];
-const membersIn = (name: string) =>
-  ["a", "b", "c"].map((letter) => `${name}_${letter}`);
+const membersIn = (name: string) => ["a", "b", "c"].map((letter) => `${name}_${letter}`);
 const members = groups.flatMap(membersIn);
 
 /** Members of a group that another program will make: they are registered, and wait for it. */
@@ -28,10 +27,7 @@ const waiting = Array.from({ length: 80 }, (_, index) => `waiting-${index}`);
 const address = (id: string, last: number, inGroup: string): Declaration => [
   "FloatingIp",
   id,
-  {
-    ...{ ip: `198.51.100.${last}`, cidrNetmask: 32, nic: "eth0" },
-    group: inGroup,
-  },
+  { ...{ ip: `198.51.100.${last}`, cidrNetmask: 32, nic: "eth0" }, group: inGroup },
 ];
 
 const program = programOf(
@@ -46,22 +42,15 @@ const atOnce = ["--parallel=200"];
 onLab("bookworm", "a hundred resources at once", (lab) => {
   test("one connection a node, four channels at a time, and nothing left", async (t) => {
     const before = await configuration(lab());
-    for (const [node, settings] of Object.entries(
-      await onEveryNode(lab(), "/usr/sbin/sshd -T"),
-    )) {
+    for (const [node, settings] of Object.entries(await onEveryNode(lab(), "/usr/sbin/sshd -T"))) {
       assert.match(settings, /^maxsessions 10$/m, node);
       assert.match(settings, /^maxstartups 10:30:100$/m, node);
     }
-    const project = await makeProject(t, lab(), {
-      program,
-      env: { PACEMAKER_DEBUG: "1" },
-    });
+    const project = await makeProject(t, lab(), { program, env: { PACEMAKER_DEBUG: "1" } });
     const sessions = await watchSessions(t, lab());
     const up = succeeded(await project.up(atOnce));
     assert.deepEqual(up.changes, { create: 101 });
-    t.diagnostic(
-      `up: ${up.seconds.toFixed(1)} s, ${remoteCommands(up).length} remote commands`,
-    );
+    t.diagnostic(`up: ${up.seconds.toFixed(1)} s, ${remoteCommands(up).length} remote commands`);
     for (const name of groups) {
       assert.deepEqual(await membersOf(lab(), name), membersIn(name));
       await whereAre(lab(), membersIn(name));
@@ -74,9 +63,7 @@ onLab("bookworm", "a hundred resources at once", (lab) => {
 
     const version = await epoch(lab());
     nothingChanged(await project.up(["--expect-no-changes", ...atOnce]));
-    const refresh = nothingChanged(
-      await project.refresh(["--expect-no-changes", ...atOnce]),
-    );
+    const refresh = nothingChanged(await project.refresh(["--expect-no-changes", ...atOnce]));
     const asked = remoteCommands(refresh);
     t.diagnostic(`refresh: ${asked.join("; ")}`);
     // Two looks at the cluster, and on each node a login, its name, and whether what was proved there still holds.
@@ -85,13 +72,9 @@ onLab("bookworm", "a hundred resources at once", (lab) => {
     assert.equal(await epoch(lab()), version);
 
     const gone = succeeded(await project.destroy(atOnce));
-    t.diagnostic(
-      `destroy: ${gone.seconds.toFixed(1)} s, ${remoteCommands(gone).length} remote commands`,
-    );
+    t.diagnostic(`destroy: ${gone.seconds.toFixed(1)} s, ${remoteCommands(gone).length} remote commands`);
     assert.equal(await configuration(lab()), before);
-    for (const [node, text] of Object.entries(
-      await onEveryNode(lab(), "ip -o address show"),
-    ))
+    for (const [node, text] of Object.entries(await onEveryNode(lab(), "ip -o address show")))
       assert.doesNotMatch(text, /198\.51\.100\./, node);
 
     const served = await sessions.stop();
@@ -116,37 +99,20 @@ const primitives = isWhole ? 100 : 60;
 
 /** Resources that wait for a group, and so many constraints of them, of the four kinds. */
 const constrained = (constraints: number): Declaration[] => {
-  const ids = Array.from(
-    { length: primitives },
-    (_, index) => `dummy-${index}`,
-  );
+  const ids = Array.from({ length: primitives }, (_, index) => `dummy-${index}`);
   const agent = "ocf:pacemaker:Dummy";
   const kinds = (index: number): Declaration => {
-    const [one, two] = [ids[index], ids[index + primitives / 2]] as [
-      string,
-      string,
-    ];
+    const [one, two] = [ids[index], ids[index + primitives / 2]] as [string, string];
     const name = `constraint-${index}`;
     return [
-      [
-        "LocationConstraint",
-        name,
-        { resource: one, node: "node-01", score: 5 },
-      ],
-      [
-        "ColocationConstraint",
-        name,
-        { resource: one, withResource: two, score: 5 },
-      ],
+      ["LocationConstraint", name, { resource: one, node: "node-01", score: 5 }],
+      ["ColocationConstraint", name, { resource: one, withResource: two, score: 5 }],
       ["OrderConstraint", name, { first: one, then: two }],
       ["TicketConstraint", name, { ticket: "t", resource: one }],
     ][index % 4] as unknown as Declaration;
   };
   return [
-    ...ids.map(
-      (id) =>
-        ["Primitive", id, { agent, group: "later" }] as unknown as Declaration,
-    ),
+    ...ids.map((id) => ["Primitive", id, { agent, group: "later" }] as unknown as Declaration),
     ...Array.from({ length: constraints }, (_, index) => kinds(index)),
   ];
 };
@@ -161,24 +127,18 @@ onLab("bookworm", "constraints", (lab) => {
       });
       const up = succeeded(await project.up(atOnce));
       const asked = remoteCommands(up);
-      t.diagnostic(
-        `${constraints} constraints: ${up.seconds.toFixed(1)} s, ${asked.length} remote commands`,
-      );
+      t.diagnostic(`${constraints} constraints: ${up.seconds.toFixed(1)} s, ${asked.length} remote commands`);
       commands.push(
         // While the cluster probes what is new, its status moves, and the difference is offered until it is still: as often as
         // the machine is slow.
         asked.filter((command) => !/--patch|--no-children/.test(command)),
       );
-      const { length } =
-        (await configuration(lab())).match(/<rsc_(?!def)/g) ?? [];
+      const { length } = (await configuration(lab())).match(/<rsc_(?!def)/g) ?? [];
       assert.equal(length ?? 0, constraints);
       succeeded(await project.destroy(atOnce));
     }
     const [without, beside] = commands as [string[], string[]];
-    assert.ok(
-      beside.length <= without.length,
-      `with:\n${beside.join("\n")}\nwithout:\n${without.join("\n")}`,
-    );
+    assert.ok(beside.length <= without.length, `with:\n${beside.join("\n")}\nwithout:\n${without.join("\n")}`);
   });
 });
 
@@ -231,13 +191,9 @@ async function watchSessions(test: TestContext, lab: Lab) {
   const running = lab.nodes.map(async ({ name }) => {
     const argv = ["/usr/bin/python3", "-c", script];
     const result = await execOnNode(lab, name, argv, { timeoutMs: 600_000 });
-    const log = await onEveryNode(
-      lab,
-      `journalctl -u ssh --since "@${since[name]!.trim()}" --output cat`,
-    );
+    const log = await onEveryNode(lab, `journalctl -u ssh --since "@${since[name]!.trim()}" --output cat`);
     const lines = log[name]!.split("\n");
-    const matching = (pattern: RegExp) =>
-      lines.filter((line) => pattern.test(line));
+    const matching = (pattern: RegExp) => lines.filter((line) => pattern.test(line));
     return [
       name,
       {

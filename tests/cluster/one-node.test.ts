@@ -24,9 +24,7 @@ interface Link {
 async function addresses6(lab: Lab, node: string): Promise<string[]> {
   const argv = ["ip", "-6", "-json", "address", "show", "dev", "eth0"];
   const links = JSON.parse(await onNode(lab, node, ...argv)) as Link[];
-  return links
-    .flatMap(({ addr_info }) => addr_info ?? [])
-    .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
+  return links.flatMap(({ addr_info }) => addr_info ?? []).map(({ local, prefixlen }) => `${local}/${prefixlen}`);
 }
 
 describe(`a cluster of one node (${suite})`, { concurrency: false }, () => {

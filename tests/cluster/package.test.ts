@@ -5,24 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import manifest from "../../package.json";
-import {
-  fingerprints,
-  gitUrl,
-  install,
-  run,
-  tarball,
-} from "../package/install";
-import {
-  configuration,
-  makeProject,
-  onLab,
-  smtpStack,
-  succeeded,
-} from "./harness";
+import { fingerprints, gitUrl, install, run, tarball } from "../package/install";
+import { configuration, makeProject, onLab, smtpStack, succeeded } from "./harness";
 
-const root = realpathSync(
-  mkdtempSync(join(tmpdir(), "pacemaker-test-install-")),
-);
+const root = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-test-install-")));
 after(() => rmSync(root, { recursive: true, force: true }));
 
 const installs = [
@@ -30,18 +16,14 @@ const installs = [
   { kind: "the tarball", source: tarball, folder: join(root, "tarball") },
 ] as const;
 
-const packageIn = (folder: string) =>
-  join(folder, "node_modules/pulumi-pacemaker");
+const packageIn = (folder: string) => join(folder, "node_modules/pulumi-pacemaker");
 
 before(async () => {
   // Both must have ended before a failure removes their folders.
   const results = await Promise.allSettled(
-    installs.map(async ({ source, folder }) =>
-      install(folder, await source(root)),
-    ),
+    installs.map(async ({ source, folder }) => install(folder, await source(root))),
   );
-  for (const result of results)
-    if (result.status === "rejected") throw result.reason;
+  for (const result of results) if (result.status === "rejected") throw result.reason;
 });
 
 test("a git URL and the tarball install the same files with the same modes", () => {
@@ -63,16 +45,9 @@ for (const { kind, folder } of installs)
         typeof require("pulumi-pacemaker/provider").floatingIp.create,
       ])`,
     );
-    assert.deepEqual(JSON.parse(loaded), [
-      join(packageIn(folder), "dist/index.js"),
-      "function",
-      "function",
-    ]);
+    assert.deepEqual(JSON.parse(loaded), [join(packageIn(folder), "dist/index.js"), "function", "function"]);
     const command = join(folder, "node_modules/.bin/pulumi-pacemaker");
-    assert.match(
-      await run(folder, command, "--help"),
-      /^Usage: pulumi-pacemaker /m,
-    );
+    assert.match(await run(folder, command, "--help"), /^Usage: pulumi-pacemaker /m);
   });
 
 onLab("trixie", "the installed package", (lab) => {
@@ -85,13 +60,8 @@ onLab("trixie", "the installed package", (lab) => {
       });
 
       const plugin = join(packageIn(folder), "pulumi-resource-pacemaker");
-      const { stdout } = succeeded(
-        await project.pulumi(["package", "get-schema", plugin]),
-      );
-      const schema = JSON.parse(stdout) as {
-        version: string;
-        resources: object;
-      };
+      const { stdout } = succeeded(await project.pulumi(["package", "get-schema", plugin]));
+      const schema = JSON.parse(stdout) as { version: string; resources: object };
       assert.equal(schema.version, manifest.version);
       assert.ok("pacemaker:index:SmtpStack" in schema.resources);
 

@@ -14,9 +14,7 @@ onLab("trixie", "a program in the checkout", (lab) => {
       const { plain, secret } = configuredConnection(lab());
       await project.configure({ ip: lab().floatingAddress, ...plain }, secret);
       const config = join(project.dir, "Pulumi.test.yaml");
-      const preview = succeeded(
-        await project.preview(["--cwd", folder, "--config-file", config]),
-      );
+      const preview = succeeded(await project.preview(["--cwd", folder, "--config-file", config]));
       assert.ok(preview.steps.includes("create smtp_ip"), preview.output);
     });
 });

@@ -59,25 +59,13 @@ new Mail("smtp", { connection, ip, cidrNetmask });
 const inlineProgram = mailPackage["index.js"]
   .replace('"use strict";\n', "")
   .replace(/^const (pulumi|pacemaker) .*\n/gm, "")
-  .concat(
-    `new exports.Mail("smtp", { connection, ip, cidrNetmask });\ndelete exports.Mail;\n`,
-  );
+  .concat(`new exports.Mail("smtp", { connection, ip, cidrNetmask });\ndelete exports.Mail;\n`);
 
 function npm(folder: string, ...args: string[]): string {
-  return execFileSync(
-    "npm",
-    [
-      ...args,
-      "--offline",
-      "--no-audit",
-      "--ignore-scripts",
-      "--loglevel=error",
-    ],
-    {
-      cwd: folder,
-      encoding: "utf8",
-    },
-  ).trim();
+  return execFileSync("npm", [...args, "--offline", "--no-audit", "--ignore-scripts", "--loglevel=error"], {
+    cwd: folder,
+    encoding: "utf8",
+  }).trim();
 }
 
 /**
@@ -88,8 +76,7 @@ function installPackages(root: string): string {
   const mail = join(root, "mail");
   const user = join(root, "user");
   for (const folder of [tarballs, mail, user]) mkdirSync(folder);
-  for (const [file, text] of Object.entries(mailPackage))
-    writeFileSync(join(mail, file), text);
+  for (const [file, text] of Object.entries(mailPackage)) writeFileSync(join(mail, file), text);
   const pack = ["pack", "--pack-destination", tarballs];
   npm(REPO, ...pack);
   npm(mail, ...pack);
@@ -100,19 +87,13 @@ function installPackages(root: string): string {
       `file:${realpathSync(join(workspaceModules, name))}`,
     ]),
   );
-  writeFileSync(
-    join(user, "package.json"),
-    JSON.stringify({ name: "user", private: true, dependencies }),
-  );
+  writeFileSync(join(user, "package.json"), JSON.stringify({ name: "user", private: true, dependencies }));
   const files = readdirSync(tarballs).map((file) => join(tarballs, file));
   assert.equal(files.length, 2);
   npm(user, "install", "--install-links=false", ...files);
   const modules = join(user, "node_modules");
   for (const name of ["pulumi-pacemaker", "@example/mail"])
-    assert.ok(
-      lstatSync(join(modules, name)).isDirectory(),
-      `${name} is a link`,
-    );
+    assert.ok(lstatSync(join(modules, name)).isDirectory(), `${name} is a link`);
   return modules;
 }
 
@@ -147,10 +128,7 @@ for (const suite of suitesOr("trixie"))
 
     test("installed, then linked, then edited: one state, one text of the provider", async (t) => {
       const clean = await configuration(lab());
-      const project = await makeProject(t, lab(), {
-        program,
-        nodeModules: installed,
-      });
+      const project = await makeProject(t, lab(), { program, nodeModules: installed });
       succeeded(await project.up());
       const texts = await providerTexts(project);
 
@@ -162,12 +140,8 @@ for (const suite of suitesOr("trixie"))
       const edited = copyModules(mkdtempSync(join(root, "edited-")));
       const dist = join(edited, "dist");
       for (const file of readdirSync(dist, { recursive: true }) as string[])
-        if (file.endsWith(".js"))
-          appendFileSync(join(dist, file), "\n// a later release\n");
-      appendFileSync(
-        join(dist, "provider.js"),
-        `process.stderr.write("the later release runs\\n");\n`,
-      );
+        if (file.endsWith(".js")) appendFileSync(join(dist, file), "\n// a later release\n");
+      appendFileSync(join(dist, "provider.js"), `process.stderr.write("the later release runs\\n");\n`);
       project.useModules(join(edited, ".."));
       const up = nothingChanged(await project.up(["--expect-no-changes"]));
       assert.match(up.output, /the later release runs/);

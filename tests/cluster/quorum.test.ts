@@ -1,29 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode, stopNode, waitMissed } from "../../lab";
-import {
-  eventually,
-  failedWith,
-  makeProject,
-  onLab,
-  onNode,
-  smtpStack,
-  statuses,
-  succeeded,
-} from "./harness";
+import { eventually, failedWith, makeProject, onLab, onNode, smtpStack, statuses, succeeded } from "./harness";
 import { remoteCommands } from "./life/commands";
 import { noWaitTimedOut, recordConnectionAttempts } from "./life/waits";
 
 onLab("bookworm", "a cluster with nodes down", (lab) => {
   test("up succeeds with the first host down, and refresh, destroy and up fail without quorum", async (t) => {
-    const [first = "", second = "", third = ""] = lab().nodes.map(
-      ({ name }) => name,
-    );
+    const [first = "", second = "", third = ""] = lab().nodes.map(({ name }) => name);
     await stopNode(lab(), first);
     await waitMissed(lab(), first);
-    const project = await makeProject(t, lab(), {
-      program: smtpStack.program,
-    });
+    const project = await makeProject(t, lab(), { program: smtpStack.program });
     const attemptsTo = recordConnectionAttempts(project);
     const up = succeeded(await project.up());
     t.diagnostic(`up with the first host down: ${up.seconds.toFixed(1)} s`);
@@ -33,10 +20,7 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
     const allowed = 1 + Math.floor(up.seconds / 60);
     assert.ok(attempts >= 1 && attempts <= allowed, `${attempts} attempts`);
     await smtpStack.serves(lab(), third);
-    assert.match(
-      up.output,
-      new RegExp(`smtp_service: .*disabled on ${first}: offline`),
-    );
+    assert.match(up.output, new RegExp(`smtp_service: .*disabled on ${first}: offline`));
 
     await stopNode(lab(), second);
     await eventually("the loss of quorum", async () => {
@@ -48,12 +32,7 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
       () => project.refresh(),
       () => project.destroy(),
       () => {
-        project.writeProgram(
-          smtpStack.program.replace(
-            "cidrNetmask }",
-            'cidrNetmask, monitorInterval: "20s" }',
-          ),
-        );
+        project.writeProgram(smtpStack.program.replace("cidrNetmask }", 'cidrNetmask, monitorInterval: "20s" }'));
         return project.up();
       },
     ]) {
@@ -65,9 +44,7 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
       );
       t.diagnostic(`${outcome.command}: ${outcome.seconds.toFixed(1)} s`);
       // Each handler reads the status a few times. Waiting for quorum would read it every 100 ms for 30 s.
-      const reads = remoteCommands(outcome).filter((command) =>
-        command.includes("crm_mon"),
-      );
+      const reads = remoteCommands(outcome).filter((command) => command.includes("crm_mon"));
       assert.ok(reads.length >= 1 && reads.length <= 30, outcome.output);
     }
     delete project.env.PACEMAKER_DEBUG;
@@ -77,11 +54,7 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
       ["freeze", ". See "],
       ["stop", ". See "],
     ] as const) {
-      await onNode(
-        lab(),
-        third,
-        ...["crm_attribute", "--name", "no-quorum-policy", "--update", policy],
-      );
+      await onNode(lab(), third, ...["crm_attribute", "--name", "no-quorum-policy", "--update", policy]);
       failedWith(await project.refresh(), `its partition has no quorum${more}`);
     }
     const names = (await project.resources()).map(({ type }) => type);

@@ -14,9 +14,7 @@ onLab("bookworm", "the sampler", (lab) => {
     const seen = (active: boolean, holds: boolean) => {
       const now = Date.now() / 1000;
       return eventually(`active=${active}, holds=${holds}`, () =>
-        sampler
-          .samples(node)
-          .find((s) => s.t > now && s.active === active && s.holds === holds),
+        sampler.samples(node).find((s) => s.t > now && s.active === active && s.holds === holds),
       );
     };
 
@@ -69,14 +67,8 @@ onLab("bookworm", "the sampler", (lab) => {
   });
 
   const signals = {
-    killed: {
-      signals: ["KILL"],
-      said: /^the sampler on node-02 ended by itself: SIGKILL$/m,
-    },
-    "held up": {
-      signals: ["STOP", "CONT"],
-      said: /^the sampler on node-02 did not look for [4-9]\.\d s$/,
-    },
+    killed: { signals: ["KILL"], said: /^the sampler on node-02 ended by itself: SIGKILL$/m },
+    "held up": { signals: ["STOP", "CONT"], said: /^the sampler on node-02 did not look for [4-9]\.\d s$/ },
     "held up to the end": {
       signals: ["STOP"],
       said: /^the sampler on node-02 did not end within 5 s\nthe sampler on node-02 did not look for [4-9]\.\d s$/,
@@ -87,8 +79,7 @@ onLab("bookworm", "the sampler", (lab) => {
       const node = "node-02";
       const sampler = await Sampler.start(lab());
       const { inside, outside } = sampler.processes(node);
-      const signal = (name: string) =>
-        onNode(lab(), node, "kill", `-${name}`, String(inside));
+      const signal = (name: string) => onNode(lab(), node, "kill", `-${name}`, String(inside));
       t.after(async () => {
         if (sent.at(-1) === "STOP") await signal("CONT");
         await sampler.stop();

@@ -4,13 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  labConnection,
-  makeProject,
-  onLab,
-  smtpStack,
-  succeeded,
-} from "./harness";
+import { labConnection, makeProject, onLab, smtpStack, succeeded } from "./harness";
 
 onLab("bookworm", "secrets of the connection", (lab) => {
   test("from the stack's configuration, they stand in no plain text anywhere", async (t) => {
@@ -22,11 +16,7 @@ onLab("bookworm", "secrets of the connection", (lab) => {
     copyFileSync(lab().privateKeyPath, file);
     execFileSync("ssh-keygen", ["-q", "-p", "-N", passphrase, "-f", file]);
     const privateKey = readFileSync(file, "utf8");
-    const canaries = [
-      passphrase,
-      password,
-      ...privateKey.split("\n").slice(1, -2),
-    ];
+    const canaries = [passphrase, password, ...privateKey.split("\n").slice(1, -2)];
     assert.ok(canaries.length > 5);
 
     const { hosts, user, hostKeys } = labConnection(lab());
@@ -46,11 +36,7 @@ onLab("bookworm", "secrets of the connection", (lab) => {
           ]),
         ),
       },
-      {
-        [path("privateKey")]: privateKey,
-        [path("privateKeyPassword")]: passphrase,
-        [path("password")]: password,
-      },
+      { [path("privateKey")]: privateKey, [path("privateKeyPassword")]: passphrase, [path("password")]: password },
     );
 
     const preview = succeeded(await project.preview(["--diff"]));
@@ -70,13 +56,8 @@ onLab("bookworm", "secrets of the connection", (lab) => {
       "pulumi refresh": refresh.output,
       "pulumi destroy": destroy.output,
     };
-    assert.match(
-      up.output,
-      /192\.0\.2\.1\d:22 \d+\.\d{3} s, exit 0: /,
-      "debug output is there",
-    );
+    assert.match(up.output, /192\.0\.2\.1\d:22 \d+\.\d{3} s, exit 0: /, "debug output is there");
     for (const [where, text] of Object.entries(texts))
-      for (const canary of canaries)
-        assert.ok(!text.includes(canary), `${where} holds ${canary}`);
+      for (const canary of canaries) assert.ok(!text.includes(canary), `${where} holds ${canary}`);
   });
 });

@@ -1,14 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash, generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
-import {
-  failedWith,
-  labConnection,
-  makeProject,
-  nameOf,
-  onEveryNode,
-  onLab,
-} from "./harness";
+import { failedWith, labConnection, makeProject, nameOf, onEveryNode, onLab } from "./harness";
 import { recordConnectionAttempts } from "./life/waits";
 
 const closedPort = 2021;
@@ -56,10 +49,7 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
       changed: { ...one, hostKeys: { [host]: usual.hostKeys[otherHost]! } },
       wrong: { ...one, privateKey: strange },
     };
-    const project = await makeProject(t, lab(), {
-      program,
-      connection: connections as never,
-    });
+    const project = await makeProject(t, lab(), { program, connection: connections as never });
 
     const attemptsTo = recordConnectionAttempts(project);
     const outcome = await project.up(["--continue-on-error"]);
@@ -72,10 +62,7 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
         [silentPort, 4],
       ] as const) {
         const attempts = attemptsTo(address, port);
-        assert.ok(
-          attempts >= 1 && attempts <= allowed,
-          `${attempts} attempts to ${address}:${port}`,
-        );
+        assert.ok(attempts >= 1 && attempts <= allowed, `${attempts} attempts to ${address}:${port}`);
       }
 
     const said = (name: string): string =>
@@ -86,10 +73,7 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
         .map(({ message }) => message)
         .join("\n");
     for (const address of usual.hosts) {
-      assert.match(
-        said("closed"),
-        new RegExp(`${address}:${closedPort}: .*refused`),
-      );
+      assert.match(said("closed"), new RegExp(`${address}:${closedPort}: .*refused`));
       const silence = new RegExp(`${address}:${silentPort}: no answer.*5 s`);
       assert.match(said("silent_ip"), silence);
       assert.match(said("silent_service"), silence);
@@ -102,9 +86,7 @@ onLab("bookworm", "a cluster that cannot be used", (lab) => {
     assert.ok(said("changed").includes(print(hostKey)), said("changed"));
     assert.match(said("wrong"), /192\.0\.2\.11:22: login as "root" refused/);
 
-    const made = (await project.resources()).filter(({ type }) =>
-      type.startsWith("pulumi-nodejs:"),
-    );
+    const made = (await project.resources()).filter(({ type }) => type.startsWith("pulumi-nodejs:"));
     assert.deepEqual(made, []);
     for (const key of [usual.privateKey, strange]) {
       const secret = key.split("\n")[2]!;

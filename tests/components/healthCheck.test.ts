@@ -26,8 +26,7 @@ for (const [healthCheck, message] of cases)
           ...{ connection, ip: "192.0.2.25", cidrNetmask: 24 },
           healthCheck: healthCheck as HealthCheckArgs,
         }),
-      (error) =>
-        error instanceof pulumi.RunError && message.test(error.message),
+      (error) => error instanceof pulumi.RunError && message.test(error.message),
     );
     assert.deepEqual(registered, []);
   });

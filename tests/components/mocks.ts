@@ -42,35 +42,21 @@ function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value !== "object" || value === null) return value;
   if (signature in value) return plain((value as { value?: unknown }).value);
-  return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [key, plain(one)]),
-  );
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, plain(one)]));
 }
 
 let count = 0;
 
 /** Starts a program anew. Its resources are found in the result, in the order in which they were registered. */
-export function startProgram({
-  preview = false,
-  config = {} as Record<string, unknown>,
-} = {}) {
+export function startProgram({ preview = false, config = {} as Record<string, unknown> } = {}) {
   const cluster = new FakeCluster();
   startRun((connection, address) => cluster.open(connection, address));
   count += 1;
   for (const node of cluster.nodes)
-    for (const unit of ["postfix", "exim4"])
-      node.units.set(unit, {
-        UnitFileState: "enabled",
-        ActiveState: "active",
-      });
+    for (const unit of ["postfix", "exim4"]) node.units.set(unit, { UnitFileState: "enabled", ActiveState: "active" });
   const registered: Registered[] = [];
   pulumi.runtime.setAllConfig(
-    Object.fromEntries(
-      Object.entries(config).map(([key, value]) => [
-        key,
-        JSON.stringify(value),
-      ]),
-    ),
+    Object.fromEntries(Object.entries(config).map(([key, value]) => [key, JSON.stringify(value)])),
   );
   // Nothing of it is left to wait for when it returns.
   void pulumi.runtime.setMocks(
@@ -82,10 +68,7 @@ export function startProgram({
           name,
           inputs: given,
           secret: Object.keys(inputs).filter(
-            (key) =>
-              typeof inputs[key] === "object" &&
-              inputs[key] !== null &&
-              signature in inputs[key],
+            (key) => typeof inputs[key] === "object" && inputs[key] !== null && signature in inputs[key],
           ),
           state: {},
         };
@@ -93,10 +76,7 @@ export function startProgram({
         if (typeof given.__provider !== "string") return { id: "", state: {} };
         const provider = handlersIn(given.__provider);
         const checked = await provider.check({}, given);
-        if (checked.failures.length > 0)
-          throw new Error(
-            checked.failures.map(({ reason }) => reason).join("\n"),
-          );
+        if (checked.failures.length > 0) throw new Error(checked.failures.map(({ reason }) => reason).join("\n"));
         if (preview) return { id: undefined, state: checked.inputs };
         const { id, outs } = await provider.create(checked.inputs);
         resource.state = outs;

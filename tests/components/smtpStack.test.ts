@@ -11,16 +11,9 @@ const secrets = ["privateKey", "privateKeyPassword", "password"] as const;
 afterEach(endProgram);
 
 /** The stack, when all of it is registered and made. */
-async function make(
-  args: Partial<SmtpStackArgs>,
-  options?: pulumi.ComponentResourceOptions,
-): Promise<SmtpStack> {
+async function make(args: Partial<SmtpStackArgs>, options?: pulumi.ComponentResourceOptions): Promise<SmtpStack> {
   const stack = new SmtpStack("smtp", { ...address, ...args }, options);
-  await Promise.all(
-    [stack.floatingIp, stack.service, stack.group].map((one) =>
-      valueOf(one.resourceId),
-    ),
-  );
+  await Promise.all([stack.floatingIp, stack.service, stack.group].map((one) => valueOf(one.resourceId)));
   return stack;
 }
 
@@ -58,24 +51,16 @@ test("declares an address, a service and their group", async () => {
       ["pulumi-nodejs:dynamic/pacemaker:ResourceGroup", "smtp-stack"],
     ],
   );
-  const [ip, service, group] = ["smtp_ip", "smtp_service", "smtp-stack"].map(
-    (name) => {
-      const { __provider: text, ...inputs } = named(name).inputs;
-      // What check takes away.
-      delete inputs.__manifest;
-      delete inputs.__resource;
-      delete inputs.__kept;
-      assert.equal(typeof text, "string");
-      return inputs;
-    },
-  );
-  assert.deepEqual(ip, {
-    connection,
-    resourceId: "smtp_ip",
-    ip: "192.0.2.25",
-    cidrNetmask: 24,
-    group: "smtp-stack",
+  const [ip, service, group] = ["smtp_ip", "smtp_service", "smtp-stack"].map((name) => {
+    const { __provider: text, ...inputs } = named(name).inputs;
+    // What check takes away.
+    delete inputs.__manifest;
+    delete inputs.__resource;
+    delete inputs.__kept;
+    assert.equal(typeof text, "string");
+    return inputs;
   });
+  assert.deepEqual(ip, { connection, resourceId: "smtp_ip", ip: "192.0.2.25", cidrNetmask: 24, group: "smtp-stack" });
   assert.deepEqual(service, {
     connection,
     resourceId: "smtp_service",
@@ -102,10 +87,7 @@ test("the three resources are children of the stack", async () => {
   const parent = "urn:pulumi:stack::project::pacemaker:index:SmtpStack";
   assert.equal(await valueOf(stack.urn), `${parent}::smtp`);
   for (const child of [stack.floatingIp, stack.service, stack.group])
-    assert.ok(
-      (await valueOf(child.urn)).startsWith(`${parent}$pulumi-nodejs:dynamic/`),
-      await valueOf(child.urn),
-    );
+    assert.ok((await valueOf(child.urn)).startsWith(`${parent}$pulumi-nodejs:dynamic/`), await valueOf(child.urn));
 });
 
 test("passes each argument to the right resource", async () => {
@@ -122,10 +104,7 @@ test("passes each argument to the right resource", async () => {
   await endProgram();
   assert.equal(named("mail-stack").inputs.survives, 1);
   // In preview each is told how many there are.
-  assert.match(
-    String(resourceInfoOf(named("mail_ip").inputs).resourceCount),
-    /^\d+$/,
-  );
+  assert.match(String(resourceInfoOf(named("mail_ip").inputs).resourceCount), /^\d+$/);
   assert.equal(named("mail_ip").inputs.nic, "eth1");
   assert.equal(named("mail_ip").inputs.ip, "2001:db8::25");
   assert.equal(named("mail_ip").inputs.cidrNetmask, 64);
@@ -162,10 +141,7 @@ describe("the connection is secret in each of the three", () => {
       await make({ connection: { ...connection, [field]: "SECRET" } });
       for (const name of children) {
         assert.ok(named(name).secret.includes("connection"), name);
-        assert.deepEqual(named(name).inputs.connection, {
-          ...connection,
-          [field]: "SECRET",
-        });
+        assert.deepEqual(named(name).inputs.connection, { ...connection, [field]: "SECRET" });
       }
     });
 
@@ -174,8 +150,7 @@ describe("the connection is secret in each of the three", () => {
       const { connection, named } = startProgram({ preview: true });
       const proxy = { hosts: ["jump"], [field]: "SECRET" };
       await make({ connection: { ...connection, proxy } });
-      for (const name of children)
-        assert.ok(named(name).secret.includes("connection"), name);
+      for (const name of children) assert.ok(named(name).secret.includes("connection"), name);
     });
 
   test("given as an Output, or as a Promise", async () => {
@@ -185,30 +160,18 @@ describe("the connection is secret in each of the three", () => {
     ]) {
       await endProgram();
       const { connection, named } = startProgram({ preview: true });
-      await make({
-        connection: wrap({ ...connection, password: "SECRET" }) as never,
-      });
+      await make({ connection: wrap({ ...connection, password: "SECRET" }) as never });
       for (const name of children) {
         assert.ok(named(name).secret.includes("connection"), name);
-        assert.deepEqual(named(name).inputs.connection, {
-          ...connection,
-          password: "SECRET",
-        });
+        assert.deepEqual(named(name).inputs.connection, { ...connection, password: "SECRET" });
       }
     }
   });
 
   test("from the stack's configuration", async () => {
     const { cluster } = startProgram({ preview: true });
-    const connection = {
-      ...cluster.connection,
-      user: "from-config",
-      password: "SECRET",
-    };
-    const { named } = startProgram({
-      preview: true,
-      config: { "pacemaker:connection": connection },
-    });
+    const connection = { ...cluster.connection, user: "from-config", password: "SECRET" };
+    const { named } = startProgram({ preview: true, config: { "pacemaker:connection": connection } });
     await make({});
     for (const name of children) {
       assert.ok(named(name).secret.includes("connection"), name);
@@ -246,11 +209,7 @@ test("refuses a stack without a connection", () => {
 
 test("accepts a custom id", async () => {
   const { connection, named } = startProgram();
-  const ip = new FloatingIp("web", {
-    connection,
-    ip: "192.0.2.80",
-    resourceId: "vip",
-  });
+  const ip = new FloatingIp("web", { connection, ip: "192.0.2.80", resourceId: "vip" });
   assert.equal(await valueOf(ip.resourceId), "vip");
   assert.equal(await valueOf(ip.activeNode), "node-01");
   assert.equal(named("web").inputs.resourceId, "vip");
@@ -272,20 +231,9 @@ test("in preview nothing is changed in the cluster, and activeNode is not known 
 test("additional members start before or after Postfix", async () => {
   const { connection, named, cluster } = startProgram();
   const further = (name: string, last: number) =>
-    new FloatingIp(name, {
-      connection,
-      ip: `192.0.2.${last}`,
-      group: "smtp-stack",
-    });
+    new FloatingIp(name, { connection, ip: `192.0.2.${last}`, group: "smtp-stack" });
   const [a, b, c] = [further("a", 31), further("b", 32), further("c", 33)];
-  await make({
-    connection,
-    members: [
-      a!.resourceId,
-      { id: b!.resourceId, place: "before" },
-      { id: c!.resourceId },
-    ],
-  });
+  await make({ connection, members: [a!.resourceId, { id: b!.resourceId, place: "before" }, { id: c!.resourceId }] });
   const order = ["smtp_ip", "b", "smtp_service", "a", "c"];
   assert.deepEqual(named("smtp-stack").inputs.members, order);
   assert.deepEqual(
@@ -296,11 +244,7 @@ test("additional members start before or after Postfix", async () => {
 
 test("idPrefix keeps the ids of a renamed stack", async () => {
   const { connection, registered, cluster } = startProgram();
-  const stack = new SmtpStack("mail", {
-    ...address,
-    connection,
-    idPrefix: "smtp",
-  });
+  const stack = new SmtpStack("mail", { ...address, connection, idPrefix: "smtp" });
   await valueOf(stack.group.resourceId);
   assert.deepEqual(
     registered.map(({ name, inputs }) => [name, inputs.resourceId]),
@@ -326,20 +270,12 @@ test("individual ids can be overridden, and the address can have its own monitor
     ipMonitorInterval: "10s",
     postfix: {},
   });
-  const inputsOf = (name: string, ...inputs: string[]) =>
-    inputs.map((input) => named(name).inputs[input]);
+  const inputsOf = (name: string, ...inputs: string[]) => inputs.map((input) => named(name).inputs[input]);
   const ofMember = ["resourceId", "group", "monitorInterval"];
   assert.deepEqual(inputsOf("smtp_ip", ...ofMember), ["vip", "mail", "10s"]);
-  assert.deepEqual(inputsOf("smtp_service", ...ofMember), [
-    ...["smtp_service", "mail", "60s"],
-  ]);
-  assert.deepEqual(inputsOf("smtp-stack", "resourceId", "members"), [
-    "mail",
-    ["vip", "smtp_service"],
-  ]);
-  assert.deepEqual(inputsOf("smtp_postfix", "service", "address"), [
-    ...["smtp_service", "vip"],
-  ]);
+  assert.deepEqual(inputsOf("smtp_service", ...ofMember), [...["smtp_service", "mail", "60s"]]);
+  assert.deepEqual(inputsOf("smtp-stack", "resourceId", "members"), ["mail", ["vip", "smtp_service"]]);
+  assert.deepEqual(inputsOf("smtp_postfix", "service", "address"), [...["smtp_service", "vip"]]);
 });
 
 test("hot standby puts Postfix in a clone and configures the members for it", async () => {
@@ -347,16 +283,11 @@ test("hot standby puts Postfix in a clone and configures the members for it", as
   await make({ connection, standby: "hot", timeouts: { stop: "20s" } });
   const { standby, meta, addresses, timeouts } = named("smtp_service").inputs;
   assert.equal(standby, "hot");
-  assert.deepEqual(meta, {
-    "migration-threshold": 1,
-    "failure-timeout": "60s",
-  });
+  assert.deepEqual(meta, { "migration-threshold": 1, "failure-timeout": "60s" });
   assert.deepEqual(addresses, ["192.0.2.25"]);
   assert.deepEqual(timeouts, { stop: "20s" });
   assert.equal(named("smtp-stack").inputs.standby, "hot");
-  assert.deepEqual(cluster.primitive("smtp_service")?.clone, {
-    interleave: "true",
-  });
+  assert.deepEqual(cluster.primitive("smtp_service")?.clone, { interleave: "true" });
   assert.equal(cluster.group("smtp-stack"), undefined);
 });
 

@@ -25,8 +25,7 @@ function tableRows(text: string): string[][] {
     );
 }
 
-const spans = (text = ""): string[] =>
-  [...text.matchAll(/`([^`]+)`/g)].map(([, span]) => span!);
+const spans = (text = ""): string[] => [...text.matchAll(/`([^`]+)`/g)].map(([, span]) => span!);
 
 /** Wraps the command builders to record which of them tests/pcs/said.ts calls. */
 const load = createRequire(__filename);
@@ -55,9 +54,7 @@ const { asked, notSaid, recorded } = load("../pcs/versions") as {
 };
 
 describe("docs/commands.md", () => {
-  const rows = new Map(
-    tableRows(rowsText).map(([what = "", ...cells]) => [what, cells]),
-  );
+  const rows = new Map(tableRows(rowsText).map(([what = "", ...cells]) => [what, cells]));
 
   test("has a row for each change in tests/pcs/said.ts, and no other rows", () => {
     assert.deepEqual([...rows.keys()].sort(), Object.keys(said).sort());
@@ -78,10 +75,7 @@ describe("docs/commands.md", () => {
     // Only a Cluster uses this one. It has no recording of older versions, and the page says so.
     others.push("createPropertySet");
     const missing = makers.filter(
-      ([name, value]) =>
-        typeof value === "function" &&
-        !used.has(name) &&
-        !others.includes(name),
+      ([name, value]) => typeof value === "function" && !used.has(name) && !others.includes(name),
     );
     assert.deepEqual(
       missing.map(([name]) => name),
@@ -93,13 +87,9 @@ describe("docs/commands.md", () => {
 
 describe("the recorded results of each pcs version", () => {
   const { versions, rows } = recorded();
-  const all = Object.keys(versions).sort((one, other) =>
-    one.localeCompare(other, "en", { numeric: true }),
-  );
+  const all = Object.keys(versions).sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
   const heardIn = (row: string): (Heard & { command: string })[] =>
-    rows[row]!.flatMap(({ command, heard }) =>
-      heard.map((one) => ({ ...one, command })),
-    );
+    rows[row]!.flatMap(({ command, heard }) => heard.map((one) => ({ ...one, command })));
 
   /** cibadmin does not depend on pcs, so one recording for each Pacemaker version is enough for its commands. */
   const heardByAll = (command: string, by: readonly string[]): boolean => {
@@ -132,22 +122,18 @@ describe("the recorded results of each pcs version", () => {
 
   test("show that each row's commands change the configuration on every version", () => {
     for (const what of Object.keys(said)) {
-      const heard = all.filter((version) =>
-        heardIn(what).some(({ by }) => by.includes(version)),
-      );
+      const heard = all.filter((version) => heardIn(what).some(({ by }) => by.includes(version)));
       const changes = heard.map((version) =>
         heardIn(what)
           .filter(({ by }) => by.includes(version))
           .flatMap((one) => one.changes),
       );
       // start.xml has none of the marks that this row removes.
-      if (!["our marks go"].includes(what))
-        for (const one of changes) assert.notDeepEqual(one, [], what);
+      if (!["our marks go"].includes(what)) for (const one of changes) assert.notDeepEqual(one, [], what);
     }
   });
 
-  const section = (head: string): string[][] =>
-    tableRows(versionsText.split(head)[1]?.split("\n### ")[0] ?? "");
+  const section = (head: string): string[][] => tableRows(versionsText.split(head)[1]?.split("\n### ")[0] ?? "");
 
   test("match the versions that docs/commands.md lists", () => {
     assert.deepEqual(
@@ -180,10 +166,7 @@ describe("the recorded results of each pcs version", () => {
         .sort((one, other) => all.indexOf(one) - all.indexOf(other))
         .join(", ");
     assert.deepEqual(
-      section("### What is not said").map(([words, refused]) => [
-        ...spans(words),
-        refused,
-      ]),
+      section("### What is not said").map(([words, refused]) => [...spans(words), refused]),
       Object.keys(notSaid).map((what) => [`pcs ${what}`, by(what, false)]),
     );
   });

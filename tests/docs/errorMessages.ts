@@ -19,11 +19,9 @@ interface Maker {
 
 type Makers = ReadonlyMap<string | undefined, Maker>;
 
-const inputs =
-  /\/connectionSchema\.ts|lifecycle\/schema\.ts|\/resourceGroup\.ts/;
+const inputs = /\/connectionSchema\.ts|lifecycle\/schema\.ts|\/resourceGroup\.ts/;
 
-const schemas =
-  /(lifecycle|files)\/schema\.ts|constraints\/(lifecycle|location|colocation|order|ticket)\.ts/;
+const schemas = /(lifecycle|files)\/schema\.ts|constraints\/(lifecycle|location|colocation|order|ticket)\.ts/;
 
 const errorMakers: Makers = new Map<string, Maker>(
   Object.entries({
@@ -37,21 +35,9 @@ const errorMakers: Makers = new Map<string, Maker>(
     fail: { files: /ssh\/(identity|wire)/, position: -1 },
     partialError: { files: /lifecycle/, position: 2, line: 1 },
     errorWithoutStack: { files: /lifecycle/, position: 0, line: 1 },
-    wrong: {
-      files: schemas,
-      position: 1,
-      before: "must be ",
-    },
-    wrongKind: {
-      files: /lifecycle\/schema\.ts/,
-      position: 1,
-      before: "must be ",
-    },
-    text: {
-      files: schemas,
-      position: 0,
-      before: "must be ",
-    },
+    wrong: { files: schemas, position: 1, before: "must be " },
+    wrongKind: { files: /lifecycle\/schema\.ts/, position: 1, before: "must be " },
+    text: { files: schemas, position: 0, before: "must be " },
     say: { files: /constraints\/lifecycle\.ts/, position: 1 },
     int: { files: inputs, position: -1 },
     max: { files: inputs, position: -1 },
@@ -63,8 +49,7 @@ const errorMakers: Makers = new Map<string, Maker>(
 /** The object properties in which our own input checks report a problem. */
 const complaints = {
   names: ["error", "message", "problem", "reason"],
-  files:
-    /\/connectionSchema\.ts|ssh\/hostKey\.ts|src\/(resources|lifecycle|manifest|plan)\//,
+  files: /\/connectionSchema\.ts|ssh\/hostKey\.ts|src\/(resources|lifecycle|manifest|plan)\//,
 };
 
 /** Properties whose value, or whose function's result, is a message that other code turns into an error. */
@@ -103,12 +88,7 @@ function messagesOf(makers: Makers, withComplaints: boolean): string[] {
     }
   };
   for (const path of typescriptFiles(sources)) {
-    const file = ts.createSourceFile(
-      path,
-      readFileSync(path, "utf8"),
-      ts.ScriptTarget.Latest,
-      true,
-    );
+    const file = ts.createSourceFile(path, readFileSync(path, "utf8"), ts.ScriptTarget.Latest, true);
     visit(file, (node) => {
       if (withComplaints && ts.isObjectLiteralElement(node)) {
         const { names, files } = complaints;
@@ -116,18 +96,13 @@ function messagesOf(makers: Makers, withComplaints: boolean): string[] {
         const isCounted = value && makers.has(calledName(value));
         if (names.includes(node.name?.getText() ?? "") && files.test(path))
           if (value && !isCounted) add(spellings(value, file));
-        const property = messageProperties.find(
-          ({ name, files }) =>
-            name === node.name?.getText() && files.test(path),
-        );
+        const property = messageProperties.find(({ name, files }) => name === node.name?.getText() && files.test(path));
         const result = value && ts.isArrowFunction(value) ? value.body : value;
-        if (property && result && !ts.isBlock(result))
-          add(spellings(result, file), property);
+        if (property && result && !ts.isBlock(result)) add(spellings(result, file), property);
       }
       if (!ts.isNewExpression(node) && !ts.isCallExpression(node)) return;
       // An error stored in a variable is a sentinel for comparisons, and is never shown.
-      if (ts.isNewExpression(node) && ts.isVariableDeclaration(node.parent))
-        return;
+      if (ts.isNewExpression(node) && ts.isVariableDeclaration(node.parent)) return;
       const maker = makers.get(calledName(node));
       if (!maker?.files.test(path)) return;
       const argument = node.arguments?.at(maker.position);
@@ -172,43 +147,26 @@ function visit(node: ts.Node, look: (node: ts.Node) => void): void {
 /** Returns every string that an expression can evaluate to, using only this file's declarations. */
 function spellings(node: ts.Expression, file: ts.SourceFile): string[] {
   if (ts.isStringLiteralLike(node)) return [node.text];
-  if (ts.isParenthesizedExpression(node))
-    return spellings(node.expression, file);
-  if (ts.isConditionalExpression(node))
-    return [
-      ...spellings(node.whenTrue, file),
-      ...spellings(node.whenFalse, file),
-    ];
+  if (ts.isParenthesizedExpression(node)) return spellings(node.expression, file);
+  if (ts.isConditionalExpression(node)) return [...spellings(node.whenTrue, file), ...spellings(node.whenFalse, file)];
   if (ts.isTemplateExpression(node))
     return node.templateSpans.reduce(
-      (starts, span) =>
-        joined(starts, nested(span.expression, file)).map(
-          (start) => start + span.literal.text,
-        ),
+      (starts, span) => joined(starts, nested(span.expression, file)).map((start) => start + span.literal.text),
       [node.head.text],
     );
-  if (
-    ts.isBinaryExpression(node) &&
-    node.operatorToken.kind === ts.SyntaxKind.PlusToken
-  )
+  if (ts.isBinaryExpression(node) && node.operatorToken.kind === ts.SyntaxKind.PlusToken)
     return joined(spellings(node.left, file), spellings(node.right, file));
   if (ts.isIdentifier(node)) {
     const found = declared(node, file);
-    return found.length > 0
-      ? found.flatMap((one) => spellings(one, file))
-      : [gap];
+    return found.length > 0 ? found.flatMap((one) => spellings(one, file)) : [gap];
   }
   if (ts.isElementAccessExpression(node)) {
     const entries = entriesOf(node, file);
-    return entries.length > 0
-      ? entries.flatMap((one) => spellings(one, file))
-      : [gap];
+    return entries.length > 0 ? entries.flatMap((one) => spellings(one, file)) : [gap];
   }
   if (ts.isCallExpression(node)) {
     const returned = returnsOf(node.expression.getText(), file);
-    return returned.length > 0
-      ? returned.flatMap((one) => spellings(one, file))
-      : [gap];
+    return returned.length > 0 ? returned.flatMap((one) => spellings(one, file)) : [gap];
   }
   return [gap];
 }
@@ -217,13 +175,10 @@ function spellings(node: ts.Expression, file: ts.SourceFile): string[] {
 function nested(node: ts.Expression, file: ts.SourceFile): string[] {
   if (ts.isIdentifier(node)) {
     const found = declared(node, file);
-    const isText =
-      found.length > 1 || (found[0] && ts.isStringLiteralLike(found[0]));
+    const isText = found.length > 1 || (found[0] && ts.isStringLiteralLike(found[0]));
     return isText ? found.flatMap((one) => spellings(one, file)) : [gap];
   }
-  return ts.isElementAccessExpression(node) || ts.isCallExpression(node)
-    ? spellings(node, file)
-    : [gap];
+  return ts.isElementAccessExpression(node) || ts.isCallExpression(node) ? spellings(node, file) : [gap];
 }
 
 function returnsOf(name: string, file: ts.SourceFile): ts.Expression[] {
@@ -231,8 +186,7 @@ function returnsOf(name: string, file: ts.SourceFile): ts.Expression[] {
   visit(file, (node) => {
     if (ts.isFunctionDeclaration(node) && node.name?.text === name)
       visit(node, (inner) => {
-        if (ts.isReturnStatement(inner) && inner.expression)
-          found.push(inner.expression);
+        if (ts.isReturnStatement(inner) && inner.expression) found.push(inner.expression);
       });
   });
   return found;
@@ -253,14 +207,9 @@ function declared(name: ts.Identifier, file: ts.SourceFile): ts.Expression[] {
         if (node.name.text === name.text) found = [node.initializer];
       } else if (ts.isArrayBindingPattern(node.name)) {
         const index = node.name.elements.findIndex(
-          (element) =>
-            ts.isBindingElement(element) &&
-            element.name.getText() === name.text,
+          (element) => ts.isBindingElement(element) && element.name.getText() === name.text,
         );
-        if (index >= 0)
-          found = listsIn(node.initializer, file).flatMap(
-            (list) => list.elements[index] ?? [],
-          );
+        if (index >= 0) found = listsIn(node.initializer, file).flatMap((list) => list.elements[index] ?? []);
       }
     });
     if (found) return found;
@@ -269,30 +218,20 @@ function declared(name: ts.Identifier, file: ts.SourceFile): ts.Expression[] {
 }
 
 /** Returns the array literals that an expression can evaluate to. */
-function listsIn(
-  node: ts.Expression,
-  file: ts.SourceFile,
-): ts.ArrayLiteralExpression[] {
+function listsIn(node: ts.Expression, file: ts.SourceFile): ts.ArrayLiteralExpression[] {
   if (ts.isArrayLiteralExpression(node)) return [node];
   if (ts.isParenthesizedExpression(node)) return listsIn(node.expression, file);
-  if (ts.isBinaryExpression(node))
-    return [...listsIn(node.left, file), ...listsIn(node.right, file)];
-  if (ts.isElementAccessExpression(node))
-    return entriesOf(node, file).flatMap((entry) => listsIn(entry, file));
+  if (ts.isBinaryExpression(node)) return [...listsIn(node.left, file), ...listsIn(node.right, file)];
+  if (ts.isElementAccessExpression(node)) return entriesOf(node, file).flatMap((entry) => listsIn(entry, file));
   return [];
 }
 
 /** Returns the values of the object literal that an element access reads from. */
-function entriesOf(
-  { expression }: ts.ElementAccessExpression,
-  file: ts.SourceFile,
-): ts.Expression[] {
+function entriesOf({ expression }: ts.ElementAccessExpression, file: ts.SourceFile): ts.Expression[] {
   if (!ts.isIdentifier(expression)) return [];
   return declared(expression, file)
     .filter(ts.isObjectLiteralExpression)
     .flatMap((table) =>
-      table.properties.flatMap((property) =>
-        ts.isPropertyAssignment(property) ? [property.initializer] : [],
-      ),
+      table.properties.flatMap((property) => (ts.isPropertyAssignment(property) ? [property.initializer] : [])),
     );
 }

@@ -9,9 +9,7 @@ const [errors = "", ...rest] = page.split("\n## Warnings\n");
 
 /** Returns the messages in the first column of the tables, without their backticks. */
 function listed(text: string): string[] {
-  return [...text.matchAll(/^\| *(`+)(.+?)\1 *\|/gm)].map(([, , code = ""]) =>
-    code.trim(),
-  );
+  return [...text.matchAll(/^\| *(`+)(.+?)\1 *\|/gm)].map(([, , code = ""]) => code.trim());
 }
 
 function assertSame(code: readonly string[], rows: readonly string[]): void {
@@ -41,7 +39,6 @@ describe("docs/errors.md", () => {
 
   test("gives a cause and what to do for each message", () => {
     const rows = page.split("\n").filter((line) => line.startsWith("| `"));
-    for (const row of rows)
-      assert.match(row, /^\|[^|]+\|[^|]*[a-z][^|]*\|[^|]*[a-z][^|]*\|$/, row);
+    for (const row of rows) assert.match(row, /^\|[^|]+\|[^|]*[a-z][^|]*\|[^|]*[a-z][^|]*\|$/, row);
   });
 });

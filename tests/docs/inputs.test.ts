@@ -14,14 +14,10 @@ const reference = new Map(
     .slice(1)
     .map((section) => {
       const [name = "", ...lines] = section.split("\n");
-      const own = lines.flatMap(
-        (line) => /^- \*\*`(\w+)`/.exec(line)?.[1] ?? [],
-      );
+      const own = lines.flatMap((line) => /^- \*\*`(\w+)`/.exec(line)?.[1] ?? []);
       const further = lines
         .filter((line) => line.startsWith("Further inputs: "))
-        .flatMap((line) =>
-          [...line.matchAll(/`(\w+)`/g)].map(([, one]) => one!),
-        );
+        .flatMap((line) => [...line.matchAll(/`(\w+)`/g)].map(([, one]) => one!));
       return [name, [...own, ...further]] as const;
     }),
 );
@@ -30,9 +26,11 @@ test("each input that a page names as `Resource.input` is one", () => {
   const named = readdirSync(folder)
     .filter((name) => name.endsWith(".md"))
     .flatMap((name) =>
-      [...read(name).matchAll(/`([A-Z][a-z]\w+)\.(?!yaml\b)(\w+)`/g)].map(
-        ([, kind, input]) => ({ name, kind: kind!, input: input! }),
-      ),
+      [...read(name).matchAll(/`([A-Z][a-z]\w+)\.(?!yaml\b)(\w+)`/g)].map(([, kind, input]) => ({
+        name,
+        kind: kind!,
+        input: input!,
+      })),
     );
   assert.ok(named.some(({ name }) => name === "migration.md"));
   assert.deepEqual(

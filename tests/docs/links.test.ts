@@ -12,8 +12,7 @@ const packed = [
   /^bench\/(.+\.svg|(.+\/)?results\.json)$/,
 ];
 
-const withoutCode = (text: string): string =>
-  text.replace(/^( *)```[^]*?^\1```$/gm, "").replace(/`[^`\n]+`/g, "");
+const withoutCode = (text: string): string => text.replace(/^( *)```[^]*?^\1```$/gm, "").replace(/`[^`\n]+`/g, "");
 
 /** The links of a page to files here: the path, and the heading there. */
 function linksOf(page: string): { path: string; heading: string }[] {
@@ -23,10 +22,7 @@ function linksOf(page: string): { path: string; heading: string }[] {
     .filter((target) => !/^[a-z]+:/.test(target))
     .map((target) => {
       const [path = "", heading = ""] = target.split("#");
-      return {
-        path: path === "" ? page : join(dirname(page), path),
-        heading,
-      };
+      return { path: path === "" ? page : join(dirname(page), path), heading };
     });
 }
 
@@ -50,8 +46,7 @@ describe("the documentation", () => {
       const broken = linksOf(page)
         .filter(
           ({ path, heading }) =>
-            !existsSync(join(REPO, path)) ||
-            (heading !== "" && !anchorsOf(path).includes(heading)),
+            !existsSync(join(REPO, path)) || (heading !== "" && !anchorsOf(path).includes(heading)),
         )
         .map(({ path, heading }) => `${path}#${heading}`);
       assert.deepEqual(broken, []);

@@ -3,8 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { REPO } from "../../scripts/cli/places";
 
-export const read = (path: string): string =>
-  readFileSync(join(REPO, path), "utf8");
+export const read = (path: string): string => readFileSync(join(REPO, path), "utf8");
 
 const pagesIn = (folder: string): string[] =>
   readdirSync(join(REPO, folder))
@@ -13,9 +12,7 @@ const pagesIn = (folder: string): string[] =>
 
 export const docs = pagesIn("docs");
 
-export const examples = readdirSync(join(REPO, "examples")).map(
-  (name) => `examples/${name}`,
-);
+export const examples = readdirSync(join(REPO, "examples")).map((name) => `examples/${name}`);
 
 export const pages = [
   ...["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "lab/README.md"],

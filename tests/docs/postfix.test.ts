@@ -8,25 +8,16 @@ const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const page = read("docs/postfix.md");
 
 /** Matches the command lines that an operator would run. */
-const programs =
-  /^(npx|npm|pulumi|pcs|crm_\w+|nft|systemctl|postsuper|postqueue|postmap|postconf|postfix) /;
+const programs = /^(npx|npm|pulumi|pcs|crm_\w+|nft|systemctl|postsuper|postqueue|postmap|postconf|postfix) /;
 
 /** Returns the commands in the page's code blocks and inline code. */
 function commands(): string[] {
   const text = page.replace(/^```[^]*?^```$/gm, "");
   const blocks = [...text.matchAll(/^ {4}(\S.*)$/gm)].map(([, line]) => line!);
   const spans = [...text.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span!);
-  const fenced = [
-    ...page.matchAll(/npx pulumi-pacemaker [\w-]+(?: --[\w-]+)?/g),
-  ].map(([command]) => command);
+  const fenced = [...page.matchAll(/npx pulumi-pacemaker [\w-]+(?: --[\w-]+)?/g)].map(([command]) => command);
   return [
-    ...new Set(
-      [
-        ...blocks,
-        ...spans.filter((span) => programs.test(span)),
-        ...fenced,
-      ].map((command) => command.trim()),
-    ),
+    ...new Set([...blocks, ...spans.filter((span) => programs.test(span)), ...fenced].map((command) => command.trim())),
   ].sort();
 }
 
@@ -50,66 +41,46 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "npx pulumi-pacemaker status": [onCall, `oursIn(project, ["status"])`],
   "pcs node standby NODE": [operator, "pcs node standby ${node}"],
   "pcs node unstandby NODE": [operator, "pcs node unstandby ${node}"],
-  "pcs resource disable smtp-stack": [
-    ...([operator, "pcs resource disable ${disabled}"] as const),
-  ],
-  "pcs resource enable smtp-stack": [
-    ...([operator, "pcs resource enable ${disabled}"] as const),
-  ],
+  "pcs resource disable smtp-stack": [...([operator, "pcs resource disable ${disabled}"] as const)],
+  "pcs resource enable smtp-stack": [...([operator, "pcs resource enable ${disabled}"] as const)],
   "pcs resource cleanup smtp_service": [
-    ...([
-      "tests/cluster/life/delete.test.ts",
-      "pcs resource cleanup web_service",
-    ] as const),
+    ...(["tests/cluster/life/delete.test.ts", "pcs resource cleanup web_service"] as const),
   ],
   "npx pulumi-pacemaker queues": [queues, `oursIn(project, ["queues"])`],
-  "npx pulumi-pacemaker queues --drain": [
-    queues,
-    `"queues", "--drain", passive`,
+  "npx pulumi-pacemaker queues --drain": [queues, `"queues", "--drain", passive`],
+  "npx pulumi-pacemaker queues --drain NODE": [...([queues, `ours(lab(), ["queues", "--drain", passive])`] as const)],
+  "npx pulumi-pacemaker queues --drain NODE --host 192.0.2.11 --host 192.0.2.12 --host 192.0.2.13": [
+    "tests/cluster/postfix/command.ts",
+    `["--host", host]`,
   ],
-  "npx pulumi-pacemaker queues --drain NODE": [
-    ...([queues, `ours(lab(), ["queues", "--drain", passive])`] as const),
-  ],
-  "npx pulumi-pacemaker queues --drain NODE --host 192.0.2.11 --host 192.0.2.12 --host 192.0.2.13":
-    ["tests/cluster/postfix/command.ts", `["--host", host]`],
   "npx pulumi-pacemaker drill --kind": [drill, `"--kind", kind`],
   "npx pulumi-pacemaker drill --kind kill": [drill, `"--kind", kind`],
   "npx pulumi-pacemaker drill --kind standby": [drill, `"--kind", kind`],
-  'new pacemaker.SmtpStack("smtp", { ip, cidrNetmask, strandedMail: "leave" });':
-    [queues, `strandedMail: "leave"`],
-  "npx pulumi-pacemaker queues --instance": [
-    ...([instances, `"queues", "--json", "--instance", instance`] as const),
-  ],
-  "npx pulumi-pacemaker queues --instance mx": [
-    ...([instances, `shown(lab(), "mx")`] as const),
-  ],
+  'new pacemaker.SmtpStack("smtp", { ip, cidrNetmask, strandedMail: "leave" });': [queues, `strandedMail: "leave"`],
+  "npx pulumi-pacemaker queues --instance": [...([instances, `"queues", "--json", "--instance", instance`] as const)],
+  "npx pulumi-pacemaker queues --instance mx": [...([instances, `shown(lab(), "mx")`] as const)],
   "postmulti -e init": [instances, toMakeOne],
   "postmulti -I postfix-mx -e create": [instances, toMakeOne],
   "postmulti -i postfix-mx -e enable": [instances, toMakeOne],
   "systemctl enable postfix@-.service": [instances, asThePageHasIt],
   "systemctl disable postfix.service": [instances, asThePageHasIt],
-  "sed '/^PartOf=/d' /usr/lib/systemd/system/postfix@.service >/etc/systemd/system/postfix@.service":
-    [instances, asThePageHasIt],
+  "sed '/^PartOf=/d' /usr/lib/systemd/system/postfix@.service >/etc/systemd/system/postfix@.service": [
+    instances,
+    asThePageHasIt,
+  ],
   "postqueue -f": [queues, `"postqueue -f"`],
   "postsuper -H ALL": [queues, `"postsuper -H ALL"`],
-  "systemctl stop pulumi-pacemaker-drain": [
-    ...([queues, `"systemctl stop pulumi-pacemaker-drain"`] as const),
-  ],
+  "systemctl stop pulumi-pacemaker-drain": [...([queues, `"systemctl stop pulumi-pacemaker-drain"`] as const)],
   "pulumi preview": [queues, "project.preview()"],
   "pulumi refresh": [queues, "project.refresh()"],
   "pulumi up": [queues, "project.up()"],
   "pulumi up --refresh": ["tests/cluster/life/hot.test.ts", `up(["--refresh"`],
   "pulumi destroy": [queues, "project.destroy()"],
   "pulumi stack output queues": [queues, `"stack", "output", "queues"`],
-  "pulumi config get pacemaker:connection": [
-    ...([queues, `"config", "get", "pacemaker:connection"`] as const),
-  ],
+  "pulumi config get pacemaker:connection": [...([queues, `"config", "get", "pacemaker:connection"`] as const)],
   "pulumi stack export": [queues, "project.exportText()"],
   "crm_attribute --node NODE --name standby --lifetime reboot --delete": [
-    ...([
-      drill,
-      "crm_attribute --node ${other} --name standby --lifetime reboot --delete",
-    ] as const),
+    ...([drill, "crm_attribute --node ${other} --name standby --lifetime reboot --delete"] as const),
   ],
   "nft delete table inet pulumi_pacemaker_drill": [
     ...([drill, `"nft delete table inet pulumi_pacemaker_drill"`] as const),
@@ -128,9 +99,7 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   ],
   "pcs cluster start": [drill, `"pcs cluster start"`],
   "pcs cluster stop": [drill, `"pcs cluster stop"`],
-  "pcs cluster config update totem token=MS": [
-    ...([drill, "pcs cluster config update totem token=${value}"] as const),
-  ],
+  "pcs cluster config update totem token=MS": [...([drill, "pcs cluster config update totem token=${value}"] as const)],
   "pcs resource disable": [hot, `pcs("pcs resource disable `],
   "pcs status": [drill, `"pcs", "status"`],
   "postconf -Mx": [configuration, `byHand("postconf -Mx")`],
@@ -152,7 +121,6 @@ describe("docs/postfix.md", () => {
   for (const [command, [file, ...words]] of Object.entries(runs))
     test(`${command} is covered by ${file}`, () => {
       const text = read(file);
-      for (const word of words)
-        assert.ok(text.includes(word), `${file} does not hold ${word}`);
+      for (const word of words) assert.ok(text.includes(word), `${file} does not hold ${word}`);
     });
 });

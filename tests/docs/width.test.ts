@@ -12,28 +12,20 @@ interface MarkdownNode {
 }
 
 const paragraphsOf = (node: MarkdownNode): MarkdownNode[] =>
-  node.type === "paragraph"
-    ? [node]
-    : (node.children ?? []).flatMap(paragraphsOf);
+  node.type === "paragraph" ? [node] : (node.children ?? []).flatMap(paragraphsOf);
 
 /** The numbers of the prose lines that are too long. Tables and code blocks are not prose. */
 async function longLines(text: string): Promise<number[]> {
-  const root = (await parsers.markdown.parse(
-    text,
-    {} as never,
-  )) as MarkdownNode;
+  const root = (await parsers.markdown.parse(text, {} as never)) as MarkdownNode;
   const lines = text.split("\n");
   return paragraphsOf(root).flatMap(({ position: { start, end } }) =>
     lines
       .slice(start.line - 1, end.line)
-      .flatMap((line, index) =>
-        [...line].length > WIDTH ? [start.line + index] : [],
-      ),
+      .flatMap((line, index) => ([...line].length > WIDTH ? [start.line + index] : [])),
   );
 }
 
-const isGenerated = (page: string): boolean =>
-  read(page).startsWith("<!-- Written by ");
+const isGenerated = (page: string): boolean => read(page).startsWith("<!-- Written by ");
 
 describe(`prose has at most ${WIDTH} columns`, () => {
   test("the check covers paragraphs and lists, but not tables or code", async () => {

@@ -25,10 +25,7 @@ async function send(t: test.TestContext, verdict: string) {
   const { port } = server.address() as AddressInfo;
   const address = "root@mail.example.org";
   const mail = { to: address, from: address, count: 1, every: 1 };
-  const client = startDrillClient(
-    { ip: "127.0.0.1", port, greets: true, mail },
-    "run",
-  );
+  const client = startDrillClient({ ip: "127.0.0.1", port, greets: true, mail }, "run");
   await client.stop();
   return client.mails;
 }
@@ -38,9 +35,7 @@ test("the outcome of a drill message comes from the reply to its data, not from 
   assert.deepEqual(await send(t, "250 2.0.0 Ok: queued as 4XyZ"), [
     { messageId, outcome: "accepted", queueId: "4XyZ" },
   ]);
-  assert.deepEqual(await send(t, "451 4.3.0 queue file write error"), [
-    { messageId, outcome: "refused" },
-  ]);
+  assert.deepEqual(await send(t, "451 4.3.0 queue file write error"), [{ messageId, outcome: "refused" }]);
 });
 
 test("when the service hangs, probes and the held session fail, and the client closes its earlier connections", async (t) => {
@@ -54,10 +49,7 @@ test("when the service hangs, probes and the held session fail, and the client c
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
-  const client = startDrillClient(
-    { ip: "127.0.0.1", port, greets: true },
-    "run",
-  );
+  const client = startDrillClient({ ip: "127.0.0.1", port, greets: true }, "run");
   t.after(async () => {
     await client.stop();
     for (const socket of sockets) socket.destroy();

@@ -1,20 +1,9 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCorosyncTimeouts } from "../../provider/src/commands/drill/target";
-import {
-  findLongestOutage,
-  findServedIntervals,
-  type ClientProbe,
-} from "../../provider/src/commands/drill/outage";
-import {
-  parseFailoverLog,
-  computeFailoverPhases,
-} from "../../provider/src/commands/drill/phases";
-import {
-  drillReportToJson,
-  formatDrillReport,
-  type DrillReport,
-} from "../../provider/src/commands/drill/report";
+import { findLongestOutage, findServedIntervals, type ClientProbe } from "../../provider/src/commands/drill/outage";
+import { parseFailoverLog, computeFailoverPhases } from "../../provider/src/commands/drill/phases";
+import { drillReportToJson, formatDrillReport, type DrillReport } from "../../provider/src/commands/drill/report";
 import { formatDrillSvg } from "../../provider/src/commands/drill/svg";
 import { parseSimulatedOutcome } from "../../provider/src/model/simulatedStatus";
 
@@ -39,10 +28,7 @@ const failover = {
 };
 
 const rounded = (phases: ReturnType<typeof computeFailoverPhases>) =>
-  phases.map(
-    ({ name, from, to }) =>
-      [name, Math.round((to - from) * 100) / 100] as const,
-  );
+  phases.map(({ name, from, to }) => [name, Math.round((to - from) * 100) / 100] as const);
 
 describe("the phases of a failover", () => {
   test("come from Pacemaker's log, and the last ones from Postfix and the client", () => {
@@ -67,14 +53,9 @@ describe("the phases of a failover", () => {
   });
 
   test("omit actions that did not happen and those of other resources", () => {
-    const operations = failover.history.operations.filter(
-      ({ resource }) => resource !== "smtp_ip",
-    );
+    const operations = failover.history.operations.filter(({ resource }) => resource !== "smtp_ip");
     const daemons: never[] = [];
-    const alone = computeFailoverPhases({
-      ...failover,
-      history: { operations, daemons },
-    });
+    const alone = computeFailoverPhases({ ...failover, history: { operations, daemons } });
     assert.deepEqual(
       alone.map(({ name }) => name),
       ["detect", "stop", "banner"],
@@ -95,11 +76,7 @@ describe("the phases of a failover", () => {
   });
 });
 
-const probe = (ended: number, ok = true): ClientProbe => ({
-  began: ended - 5,
-  ended,
-  ok,
-});
+const probe = (ended: number, ok = true): ClientProbe => ({ began: ended - 5, ended, ok });
 const probes = [
   ...[probe(100), probe(120), probe(140), probe(160, false)],
   ...[probe(180, false), probe(1200), probe(1220)],
@@ -107,10 +84,7 @@ const probes = [
 
 test("an outage is the longest gap between two responses, regardless of when the attempts ended", () => {
   assert.deepEqual(findLongestOutage(probes, 130), { from: 140, to: 1200 });
-  assert.deepEqual(findLongestOutage([...probes].reverse(), 130), {
-    from: 140,
-    to: 1200,
-  });
+  assert.deepEqual(findLongestOutage([...probes].reverse(), 130), { from: 140, to: 1200 });
   assert.equal(findLongestOutage([probe(1), probe(2, false)], 0), undefined);
   assert.deepEqual(findServedIntervals(probes, 250), [
     { from: 100, to: 140 },
@@ -126,14 +100,7 @@ const report: DrillReport = {
   phases: computeFailoverPhases(failover),
   ...{ probes: 400, failedProbes: 200, sessionsReset: 1 },
   mail: {
-    ...{
-      sent: 20,
-      accepted: 9,
-      refused: 1,
-      unanswered: 10,
-      delivered: 7,
-      unread: [],
-    },
+    ...{ sent: 20, accepted: 9, refused: 1, unanswered: 10, delivered: 7, unread: [] },
     queued: { "node-01": 2 },
   },
   bounds: { monitorIntervalMs: 30_000, tokenMs: 3650, consensusMs: 4380 },
@@ -160,9 +127,7 @@ detected                          at once: the cluster is notified directly
   const json = drillReportToJson(report) as Record<string, unknown>;
   assert.equal(json.outageMs, 5400);
   assert.equal(json.outageBeganMs, 400);
-  assert.deepEqual(json.phases, {
-    ...{ detect: 286, stop: 2488, address: 270, start: 2559, banner: 198 },
-  });
+  assert.deepEqual(json.phases, { ...{ detect: 286, stop: 2488, address: 270, start: 2559, banner: 198 } });
   assert.match(
     formatDrillReport({ ...report, kind: "cut" }),
     /detected within +8.03 s: corosync's token and consensus/,
@@ -180,11 +145,7 @@ detected                          at once: the cluster is notified directly
 
 test("a report names what limits the detection of a hang, and of a crash that systemd reports", () => {
   const lastLine = (kind: DrillReport["kind"], bounds: object) =>
-    formatDrillReport({
-      ...report,
-      kind,
-      bounds: { ...report.bounds, ...bounds },
-    })
+    formatDrillReport({ ...report, kind, bounds: { ...report.bounds, ...bounds } })
       .trimEnd()
       .split("\n")
       .at(-1)!
@@ -196,10 +157,7 @@ test("a report names what limits the detection of a hang, and of a crash that sy
   );
   const seldom = { ...healthCheck, intervalMs: 30_000 };
   assert.match(lastLine("hang", { healthCheck: seldom }), /within 39.00 s/);
-  assert.match(
-    lastLine("hang", { healthCheck: { ...seldom, isHot: true } }),
-    /within 63.00 s/,
-  );
+  assert.match(lastLine("hang", { healthCheck: { ...seldom, isHot: true } }), /within 63.00 s/);
   assert.equal(
     lastLine("hang", {}),
     "detected not by Pacemaker: systemd counts a hung service as active, and no health check runs (healthCheck)",
@@ -211,10 +169,7 @@ test("a report names what limits the detection of a hang, and of a crash that sy
 });
 
 test("reports a hang without recovery as no failover in each format", () => {
-  const hung: DrillReport = {
-    ...{ ...report, kind: "hang", to: "node-01", phases: [] },
-    noFailoverWithinMs: 40_000,
-  };
+  const hung: DrillReport = { ...{ ...report, kind: "hang", to: "node-01", phases: [] }, noFailoverWithinMs: 40_000 };
   assert.equal(
     formatDrillReport(hung).split("\n")[0],
     "hang: smtp-stack (192.0.2.25:25) on node-01: no failover within 40 s",
@@ -225,10 +180,7 @@ test("reports a hang without recovery as no failover in each format", () => {
 });
 
 test("the SVG shows a bar for each phase and the client's view on one timeline", () => {
-  const seen = [
-    ...[115_000, 115_200, 115_500].map((one) => probe(1795713e6 + one)),
-    probe(1795713120900),
-  ];
+  const seen = [...[115_000, 115_200, 115_500].map((one) => probe(1795713e6 + one)), probe(1795713120900)];
   const svg = formatDrillSvg({ ...report, target: 'a<b&"c' }, seen);
   for (const name of ["detect", "stop", "address", "start", "banner"])
     assert.match(svg, new RegExp(`<title>${name}: \\d\\.\\d\\d s</title>`));
@@ -257,9 +209,7 @@ test("the SVG labels a long outage, keeps a short one visible, and truncates lon
     );
   assert.match(ending(1_500_000), />600 s</);
   assert.equal(ending(160).match(/<title>served</g)?.length, 2);
-  const [, x, title] = /<text x="(\d+)" y="16"[^>]*>([^<]*)</.exec(
-    ending(160),
-  )!;
+  const [, x, title] = /<text x="(\d+)" y="16"[^>]*>([^<]*)</.exec(ending(160))!;
   assert.match(title!, /…, 0.16 s without an answer$/);
   assert.ok(Number(x) + title!.length * 7 < 900);
 });
@@ -278,8 +228,6 @@ test("reads only the final placement from a simulation", () => {
   const resource = (node: string) =>
     `<resources><group id="g"><resource id="smtp_ip" role="Started"><node name="${node}"/></resource></group></resources>`;
   const text = `<pacemaker-result><cluster_status>${resource("node-01")}</cluster_status><actions/><revised_cluster_status>${resource("node-02")}</revised_cluster_status></pacemaker-result>`;
-  assert.deepEqual(parseSimulatedOutcome(text).get("smtp_ip"), [
-    { role: "Started", nodes: ["node-02"] },
-  ]);
+  assert.deepEqual(parseSimulatedOutcome(text).get("smtp_ip"), [{ role: "Started", nodes: ["node-02"] }]);
   assert.throws(() => parseSimulatedOutcome("<pacemaker-result/>"), /outcome/);
 });

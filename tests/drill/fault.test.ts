@@ -4,17 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import {
-  endFaultScript,
-  injectFaultScript,
-  revertFaultCommand,
-} from "../../provider/src/commands/drill/fault";
+import { endFaultScript, injectFaultScript, revertFaultCommand } from "../../provider/src/commands/drill/fault";
 
 /** Creates a directory of shell scripts that stand in for a node's tools. */
-function newTools(
-  t: test.TestContext,
-  tools: Readonly<Record<string, string>>,
-): string {
+function newTools(t: test.TestContext, tools: Readonly<Record<string, string>>): string {
   const bin = mkdtempSync(join(tmpdir(), "pacemaker-fault-"));
   t.after(() => rmSync(bin, { recursive: true, force: true }));
   for (const [name, text] of Object.entries(tools))
@@ -24,10 +17,7 @@ function newTools(
 
 /** Returns the systemctl calls that revert stop-node when corosync-cmapctl prints `settings`. */
 function started(t: test.TestContext, settings: string): string[] {
-  const bin = newTools(t, {
-    systemctl: `echo "$*"`,
-    "corosync-cmapctl": `echo '${settings}'`,
-  });
+  const bin = newTools(t, { systemctl: `echo "$*"`, "corosync-cmapctl": `echo '${settings}'` });
   const text = revertFaultCommand("stop-node", { node: "node-01" });
   const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], {
     env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
@@ -43,20 +33,13 @@ test("reverting stop-node starts corosync-qdevice only if a quorum device is con
     "start corosync-qdevice.service",
     "start pacemaker.service",
   ];
-  assert.deepEqual(started(t, "quorum.device.model (str) = net"), [
-    ...[corosync, device, pacemaker],
-  ]);
-  assert.deepEqual(started(t, "quorum.provider (str) = corosync_votequorum"), [
-    ...[corosync, pacemaker],
-  ]);
+  assert.deepEqual(started(t, "quorum.device.model (str) = net"), [...[corosync, device, pacemaker]]);
+  assert.deepEqual(started(t, "quorum.provider (str) = corosync_votequorum"), [...[corosync, pacemaker]]);
 });
 
 test("reverting a kill cleans up a group member with --force, so that the other members keep their failures", () => {
   const place = { node: "node-01", service: "web", isMember: true };
-  assert.equal(
-    revertFaultCommand("kill", place),
-    "crm_resource --cleanup --resource web --node node-01 --force",
-  );
+  assert.equal(revertFaultCommand("kill", place), "crm_resource --cleanup --resource web --node node-01 --force");
 });
 
 test("reverting a hang sends SIGCONT, and clears the ban and the failure even if the unit has been stopped", (t) => {
@@ -68,10 +51,7 @@ test("reverting a hang sends SIGCONT, and clears the ban and the failure even if
   const commands = (more: object): string[] => {
     const place = { node: "node-01", unit: "postfix@-", service: "smtp" };
     const text = revertFaultCommand("hang", { ...place, ...more });
-    const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], {
-      env: { PATH: bin },
-      encoding: "utf8",
-    });
+    const { stdout, status } = spawnSync("/bin/sh", ["-ec", text], { env: { PATH: bin }, encoding: "utf8" });
     assert.equal(status, 0);
     return stdout.trim().split("\n");
   };
@@ -81,9 +61,7 @@ test("reverting a hang sends SIGCONT, and clears the ban and the failure even if
     "crm_resource --cleanup --resource smtp --node node-01",
   ];
   assert.deepEqual(commands({}), [resume, cleanUp]);
-  assert.deepEqual(commands({ healthCheck: { id: "check" } }), [
-    ...[resume, lift, cleanUp],
-  ]);
+  assert.deepEqual(commands({ healthCheck: { id: "check" } }), [...[resume, lift, cleanUp]]);
 });
 
 test("no fault outlives its drill, even if the inject script runs during or after the end script", (t) => {
@@ -100,18 +78,14 @@ test("no fault outlives its drill, even if the inject script runs during or afte
     next: injectFaultScript("standby", place, "drill-2", 60),
   };
   for (const [name, text] of Object.entries(scripts))
-    writeFileSync(
-      join(bin, name),
-      text.replaceAll("/run/", `${bin}/`).replaceAll("/usr/sbin", bin),
-    );
+    writeFileSync(join(bin, name), text.replaceAll("/run/", `${bin}/`).replaceAll("/usr/sbin", bin));
   /** Runs the shell code, and returns all changes to the node's standby attribute so far. */
   const after = (text: string): string[] => {
     spawnSync("/bin/sh", ["-c", text], { cwd: bin, timeout: 20_000 });
     const lines = readFileSync(join(bin, "log"), "utf8").trim().split("\n");
     return lines.map((line) => (line.includes("--update") ? "on" : "off"));
   };
-  const together =
-    "sh ./make & until [ -e watched ]; do sleep 0.01; done; sh ./end; wait";
+  const together = "sh ./make & until [ -e watched ]; do sleep 0.01; done; sh ./end; wait";
   assert.deepEqual(after(together), ["off", "on", "off"]);
   assert.deepEqual(after("sh ./make"), ["off", "on", "off"]);
   assert.deepEqual(after("sh ./next"), ["off", "on", "off", "off", "on"]);

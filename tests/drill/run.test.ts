@@ -59,14 +59,11 @@ async function setting(
   );
   for (const edit of edits) cluster.edit(edit);
   if (fenced !== undefined) cluster.edit(fenced);
-  if (besides !== undefined)
-    cluster.edit(`resource create ${besides} systemd:cron`);
+  if (besides !== undefined) cluster.edit(`resource create ${besides} systemd:cron`);
   const elsewhere = ["smtp_ip", "smtp_service"].map(
-    (id) =>
-      `<resource id="${id}" role="Started"><node name="node-02"/></resource>`,
+    (id) => `<resource id="${id}" role="Started"><node name="node-02"/></resource>`,
   );
-  if (besides !== undefined)
-    elsewhere.push(`<resource id="${besides}" role="Stopped"/>`);
+  if (besides !== undefined) elsewhere.push(`<resource id="${besides}" role="Stopped"/>`);
   const votes = names.map((name, index) => ` ${index + 1}   1 ${name}\n`);
   const answers: Record<string, string> = {
     "/bin/sh": `<pacemaker-result><revised_cluster_status><resources>${elsewhere.join("")}</resources></revised_cluster_status></pacemaker-result>`,
@@ -92,10 +89,8 @@ async function setting(
           .replace('"false"', fenced === undefined ? '"false"' : '"true"');
         return { code: 0, stdout: text, stderr: "" };
       }
-      if (options.stdin?.includes("RemainAfterExit") && isWrapped)
-        return { code: 0, stdout: wrapper, stderr: "" };
-      if (options.stdin?.includes("DropInPaths"))
-        return { code: 0, stdout: dropIns, stderr: "" };
+      if (options.stdin?.includes("RemainAfterExit") && isWrapped) return { code: 0, stdout: wrapper, stderr: "" };
+      if (options.stdin?.includes("DropInPaths")) return { code: 0, stdout: dropIns, stderr: "" };
       const stdout = answers[program];
       return stdout === undefined ? undefined : { code: 0, stdout, stderr: "" };
     };
@@ -116,11 +111,7 @@ test("injects no fault if the drill is interrupted first", async (t) => {
 });
 
 test("refuses to cut off a node that would keep running the stack while isolated", async (t) => {
-  for (const quorum of [
-    { nodes: 2 },
-    { nodes: 3, policy: "ignore" },
-    { nodes: 3, policy: "freeze" },
-  ]) {
+  for (const quorum of [{ nodes: 2 }, { nodes: 3, policy: "ignore" }, { nodes: 3, policy: "freeze" }]) {
     const { run } = await setting(t, quorum);
     await assert.rejects(
       run("cut"),
@@ -155,10 +146,7 @@ test("refuses to kill a service whose failure no monitor would detect in time", 
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=10min",
   });
-  await assert.rejects(
-    seldom.run("kill"),
-    /runs every 600 s: set --seconds to more/,
-  );
+  await assert.rejects(seldom.run("kill"), /runs every 600 s: set --seconds to more/);
   const never = await setting(t, {
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=0s",
@@ -179,10 +167,7 @@ test("refuses a hang without a health check unless --seconds is given", async (t
       'smtp-stack: cannot run the drill "hang": smtp_service has no health check, so nothing would fail over, and clients would get no ' +
       "answer for 10 s. Set healthCheck on the SmtpStack. To run the drill anyway, set the duration of the hang with --seconds. Nothing was done.",
   });
-  await assert.rejects(
-    run("hang", { allowsUncheckedHang: true }),
-    /the drill was interrupted/,
-  );
+  await assert.rejects(run("hang", { allowsUncheckedHang: true }), /the drill was interrupted/);
   const disabled = await setting(t, {
     nodes: 3,
     edits: [...healthCheck, "resource meta check-clone target-role=Stopped"],
@@ -211,8 +196,7 @@ test("where systemd reports crashes, a kill does not depend on the monitor's int
   const { run } = await setting(t, {
     nodes: 3,
     edits: ["resource update smtp_service op monitor interval=10min"],
-    dropIns:
-      "/etc/systemd/system/postfix.service.d/pulumi-pacemaker-smtp_service.conf\n",
+    dropIns: "/etc/systemd/system/postfix.service.d/pulumi-pacemaker-smtp_service.conf\n",
   });
   await assert.rejects(run("kill"), /the drill was interrupted/);
 });
@@ -234,22 +218,14 @@ test("refuses a kill if on-fail=fence is an operation default, and stop-node if 
     fenced: "resource update smtp_service op monitor interval=5s",
   });
   await assert.rejects(fatal.run("kill"), /on-fail=fence: that would power/);
-  const locked = await setting(t, {
-    ...all,
-    fenced: "property set shutdown-lock=true",
-  });
+  const locked = await setting(t, { ...all, fenced: "property set shutdown-lock=true" });
   await assert.rejects(locked.run("stop-node"), /shutdown-lock is true/);
 });
 
 test("refuses to evacuate a node that runs another resource which cannot run elsewhere", async (t) => {
-  const { run } = await setting(t, {
-    ...{ nodes: 3, policy: "stop", besides: "db" },
-  });
+  const { run } = await setting(t, { ...{ nodes: 3, policy: "stop", besides: "db" } });
   for (const kind of ["standby", "stop-node", "cut"] as const)
-    await assert.rejects(
-      run(kind),
-      /db runs on node-01 too, .* would not run without that node/,
-    );
+    await assert.rejects(run(kind), /db runs on node-01 too, .* would not run without that node/);
   await assert.rejects(run("kill"), /the drill was interrupted/);
 });
 

@@ -8,11 +8,7 @@ describe("examples/active-active", () => {
 
   before(async () => {
     example = await runExample("active-active", "web", {
-      "web:addresses": JSON.stringify({
-        www1: "192.0.2.81",
-        www2: "192.0.2.82",
-        www3: "192.0.2.83",
-      }),
+      "web:addresses": JSON.stringify({ www1: "192.0.2.81", www2: "192.0.2.82", www3: "192.0.2.83" }),
       "web:cidrNetmask": "24",
     });
   });
@@ -24,10 +20,7 @@ describe("examples/active-active", () => {
       [
         ...["nginx", "web"],
         ...addresses,
-        ...addresses.flatMap((name) => [
-          `${name}-with-web`,
-          `web-then-${name}`,
-        ]),
+        ...addresses.flatMap((name) => [`${name}-with-web`, `web-then-${name}`]),
         ...["www2-apart-from-www1", "www3-apart-from-www1"],
         "www3-apart-from-www2",
       ].sort(),
@@ -38,11 +31,7 @@ describe("examples/active-active", () => {
       withResource: "web",
       score: "INFINITY",
     });
-    assert.deepEqual(inputs("web-then-www2"), {
-      resourceId: "web-then-www2",
-      first: "web",
-      then: "www2",
-    });
+    assert.deepEqual(inputs("web-then-www2"), { resourceId: "web-then-www2", first: "web", then: "www2" });
     assert.deepEqual(inputs("www3-apart-from-www2"), {
       resourceId: "www3-apart-from-www2",
       resource: "www3",
@@ -52,13 +41,10 @@ describe("examples/active-active", () => {
   });
 
   test("an address comes after the clone, and so goes before it", () => {
-    for (const name of ["www1", "www2", "www3"])
-      assert.ok(example.registered.get(name)!.after.includes("web"), name);
+    for (const name of ["www1", "www2", "www3"]) assert.ok(example.registered.get(name)!.after.includes("web"), name);
   });
 
   test("exports the addresses' URLs", () => {
-    assert.deepEqual(example.outputs, {
-      urls: [81, 82, 83].map((last) => `http://192.0.2.${last}/`),
-    });
+    assert.deepEqual(example.outputs, { urls: [81, 82, 83].map((last) => `http://192.0.2.${last}/`) });
   });
 });

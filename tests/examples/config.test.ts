@@ -6,8 +6,7 @@ import test, { describe } from "node:test";
 import { REPO } from "../../scripts/cli/places";
 
 const folder = join(REPO, "examples");
-const read = (...path: string[]): string =>
-  readFileSync(join(folder, ...path), "utf8");
+const read = (...path: string[]): string => readFileSync(join(folder, ...path), "utf8");
 
 /** The keys that the project declares without a default. */
 function neededKeys(example: string): string[] {
@@ -20,17 +19,11 @@ function neededKeys(example: string): string[] {
 
 /** The keys that the commands of the README set, without the paths in them. */
 const setKeys = (example: string): string[] =>
-  [
-    ...read(example, "README.md").matchAll(
-      /^ {4}pulumi config set (?:--\w+ )*'?(\w+)/gm,
-    ),
-  ].map(([, key]) => key!);
+  [...read(example, "README.md").matchAll(/^ {4}pulumi config set (?:--\w+ )*'?(\w+)/gm)].map(([, key]) => key!);
 
 test("a command that asks for a secret stands last: a terminal would give it the next line as its answer", () => {
   for (const example of readdirSync(folder)) {
-    const commands = read(example, "README.md").matchAll(
-      /^ {4}.*--secret \S+\n(?= {4}(?!.*--secret \S+$)\S.*)/gm,
-    );
+    const commands = read(example, "README.md").matchAll(/^ {4}.*--secret \S+\n(?= {4}(?!.*--secret \S+$)\S.*)/gm);
     assert.deepEqual([...commands].map(String), [], example);
   }
 });

@@ -32,22 +32,15 @@ describe("examples/gateway", () => {
       "nginx-then-gateway",
     ]);
     assert.ok(after("nginx").includes("gateway_files"));
-    for (const address of ["gateway_ip", "gateway_ip6"])
-      assert.ok(after(address).includes("nginx-clone"));
+    for (const address of ["gateway_ip", "gateway_ip6"]) assert.ok(after(address).includes("nginx-clone"));
     assert.deepEqual(inputs("gateway").members, ["gateway_ip", "gateway_ip6"]);
   });
 
   test("the key is for root alone, and the backends stand in nginx.conf", () => {
-    const files = inputs("gateway_files").files as Record<
-      string,
-      { content: string; mode: string }
-    >;
+    const files = inputs("gateway_files").files as Record<string, { content: string; mode: string }>;
     const key = files["/etc/nginx/gateway.key"];
     assert.deepEqual([key?.content, key?.mode], ["the key", "0600"]);
-    assert.match(
-      files["/etc/nginx/nginx.conf"]!.content,
-      /server 192\.0\.2\.101:8080; server 192\.0\.2\.102:8080;/,
-    );
+    assert.match(files["/etc/nginx/nginx.conf"]!.content, /server 192\.0\.2\.101:8080; server 192\.0\.2\.102:8080;/);
   });
 
   test("exports where it answers", () => {

@@ -45,11 +45,7 @@ export interface Example {
  * Runs an example's program with Pulumi's mocks, each resource checked by the real provider. The mocks are the process's:
  * one example a test file.
  */
-export async function runExample(
-  folder: string,
-  project: string,
-  config: Record<string, string>,
-): Promise<Example> {
+export async function runExample(folder: string, project: string, config: Record<string, string>): Promise<Example> {
   const registered = new Map<string, Registered>();
   const created: string[] = [];
   const register = async (
@@ -79,11 +75,7 @@ export async function runExample(
         call: () => assert.fail("the examples call nothing"),
         // Pulumi would wait for ever for a resource whose mock throws.
         newResource: ({ type, name, inputs }) =>
-          register(
-            type,
-            name,
-            withoutSecrets(inputs) as Record<string, unknown>,
-          ).catch((error: unknown) => {
+          register(type, name, withoutSecrets(inputs) as Record<string, unknown>).catch((error: unknown) => {
             fail(error);
             throw error;
           }),
@@ -91,19 +83,13 @@ export async function runExample(
       project,
       "test",
     );
-    pulumi.runtime.setAllConfig({
-      ...config,
-      "pacemaker:connection": JSON.stringify(connection),
-    });
-    const program = (await import(
-      `../../examples/${folder}/index`
-    )) as unknown as Record<string, unknown>;
+    pulumi.runtime.setAllConfig({ ...config, "pacemaker:connection": JSON.stringify(connection) });
+    const program = (await import(`../../examples/${folder}/index`)) as unknown as Record<string, unknown>;
     await pulumi.runtime.disconnect();
     const outputs: Record<string, unknown> = {};
     for (const [name, output] of Object.entries(program))
       // What is loaded as CommonJS has its exports once more in one object.
-      if (name !== "default" && name !== "module.exports")
-        outputs[name] = await valueOf(output);
+      if (name !== "default" && name !== "module.exports") outputs[name] = await valueOf(output);
     return { registered, outputs };
   };
   return Promise.race([run(), failed]);
@@ -122,11 +108,8 @@ const secretSignature = "4dabf18193072939515e22adb298388d";
 function withoutSecrets(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutSecrets);
   if (typeof value !== "object" || value === null) return value;
-  if (secretSignature in value)
-    return withoutSecrets((value as unknown as { value: unknown }).value);
-  return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [key, withoutSecrets(one)]),
-  );
+  if (secretSignature in value) return withoutSecrets((value as unknown as { value: unknown }).value);
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, withoutSecrets(one)]));
 }
 
 /** The inputs that the example gives, without those that every resource has. */

@@ -41,9 +41,6 @@ describe("examples/nfs-mail-spool", () => {
   });
 
   test("exports where mail is taken, and the node that does", () => {
-    assert.deepEqual(example.outputs, {
-      activeNode: "node-02",
-      endpoint: "192.0.2.25:25",
-    });
+    assert.deepEqual(example.outputs, { activeNode: "node-02", endpoint: "192.0.2.25:25" });
   });
 });

@@ -10,14 +10,11 @@ describe("examples/parts", () => {
   });
 
   test("registers an address, a service and a group, and nothing else", () => {
-    assert.deepEqual(
-      [...example.registered].map(([name, { type }]) => [name, type]).sort(),
-      [
-        ["web", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
-        ["web_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
-        ["web_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
-      ],
-    );
+    assert.deepEqual([...example.registered].map(([name, { type }]) => [name, type]).sort(), [
+      ["web", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
+      ["web_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
+      ["web_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
+    ]);
   });
 
   test("the address and nginx are staged for the group", () => {
@@ -49,9 +46,6 @@ describe("examples/parts", () => {
   });
 
   test("exports the URL, and the node that serves it", () => {
-    assert.deepEqual(example.outputs, {
-      activeNode: "node-02",
-      url: "http://192.0.2.80/",
-    });
+    assert.deepEqual(example.outputs, { activeNode: "node-02", url: "http://192.0.2.80/" });
   });
 });

@@ -6,32 +6,20 @@ describe("examples/smtp-stack", () => {
   let example: Example;
 
   before(async () => {
-    example = await runExample("smtp-stack", "mail", {
-      "mail:ip": "192.0.2.25",
-      "mail:cidrNetmask": "24",
-    });
+    example = await runExample("smtp-stack", "mail", { "mail:ip": "192.0.2.25", "mail:cidrNetmask": "24" });
   });
 
   test("registers the component and its three resources and its health check, and nothing else", () => {
-    assert.deepEqual(
-      [...example.registered].map(([name, { type }]) => [name, type]).sort(),
-      [
-        ["smtp", "pacemaker:index:SmtpStack"],
-        ["smtp-smtp_check", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
-        [
-          "smtp-smtp_check-banned",
-          "pulumi-nodejs:dynamic/pacemaker:LocationConstraint",
-        ],
-        ["smtp-smtp_check-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
-        [
-          "smtp-smtp_check_agent",
-          "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles",
-        ],
-        ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
-        ["smtp_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
-        ["smtp_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
-      ],
-    );
+    assert.deepEqual([...example.registered].map(([name, { type }]) => [name, type]).sort(), [
+      ["smtp", "pacemaker:index:SmtpStack"],
+      ["smtp-smtp_check", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
+      ["smtp-smtp_check-banned", "pulumi-nodejs:dynamic/pacemaker:LocationConstraint"],
+      ["smtp-smtp_check-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
+      ["smtp-smtp_check_agent", "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles"],
+      ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
+      ["smtp_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
+      ["smtp_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
+    ]);
   });
 
   test("the address and Postfix are staged for the group", () => {
@@ -70,10 +58,6 @@ describe("examples/smtp-stack", () => {
   });
 
   test("exports where mail is taken, and the node that does", () => {
-    assert.deepEqual(example.outputs, {
-      activeNode: "node-02",
-      address: "192.0.2.25/24",
-      endpoint: "192.0.2.25:25",
-    });
+    assert.deepEqual(example.outputs, { activeNode: "node-02", address: "192.0.2.25/24", endpoint: "192.0.2.25:25" });
   });
 });

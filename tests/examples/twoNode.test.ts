@@ -29,10 +29,7 @@ describe("examples/two-node", () => {
     ] as const) {
       const own = inputs(`bmc-${node}`);
       assert.deepEqual(own.hosts, [node]);
-      assert.equal(
-        (own.options as Record<string, string>).ip,
-        `198.51.100.1${number}`,
-      );
+      assert.equal((own.options as Record<string, string>).ip, `198.51.100.1${number}`);
       for (const [level, device] of [
         [1, `bmc-${node}`],
         [2, "pdu"],
@@ -48,15 +45,11 @@ describe("examples/two-node", () => {
     const levels = ["node-01-1", "node-01-2", "node-02-1", "node-02-2"];
     for (const level of levels) assert.ok(after("fencing").includes(level));
     for (const member of ["web_ip", "web_service"])
-      for (const first of ["fencing", "stay"])
-        assert.ok(after(member).includes(first), member);
+      for (const first of ["fencing", "stay"]) assert.ok(after(member).includes(first), member);
     assert.deepEqual(inputs("web").members, ["web_ip", "web_service"]);
   });
 
   test("exports where it answers, and the node that does", () => {
-    assert.deepEqual(example.outputs, {
-      activeNode: "node-02",
-      url: "http://192.0.2.80/",
-    });
+    assert.deepEqual(example.outputs, { activeNode: "node-02", url: "http://192.0.2.80/" });
   });
 });

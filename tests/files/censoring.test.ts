@@ -13,13 +13,7 @@ test.after(() => rmSync(folder, { recursive: true }));
 
 function shown(content: string, check: string[]): string {
   const { uid, gid } = userInfo();
-  const file = {
-    path: join(folder, "map"),
-    content,
-    mode: "0600",
-    owner: `${uid}`,
-    group: `${gid}`,
-  };
+  const file = { path: join(folder, "map"), content, mode: "0600", owner: `${uid}`, group: `${gid}` };
   const { stdout } = spawnSync("/usr/bin/python3", ["-I", "-"], {
     encoding: "utf8",
     input: buildFileScript({
@@ -30,12 +24,7 @@ function shown(content: string, check: string[]): string {
   return JSON.parse(stdout).failed[0].words;
 }
 
-const printing = (text: string) => [
-  "/bin/sh",
-  "-c",
-  'printf %s "$0"; exit 1',
-  text,
-];
+const printing = (text: string) => ["/bin/sh", "-c", 'printf %s "$0"; exit 1', text];
 
 test("the provider's own message is not redacted, but the same text from a tool is", () => {
   const line = "write root admin@example.org\n";
@@ -48,19 +37,12 @@ test("the provider's own message is not redacted, but the same text from a tool 
 
 test("a secret is redacted even if its letter case differs or it is truncated", () => {
   assert.equal(
-    shown(
-      "Canary-Key secret\n",
-      printing('"canary-key" "Canary-K..." wait...'),
-    ),
+    shown("Canary-Key secret\n", printing('"canary-key" "Canary-K..." wait...')),
     '"[secret]" "[secret]..." wait...',
   );
 });
 
 test("the BEGIN and END lines of a PEM file are not secret, but the lines between them are", () => {
-  const pem =
-    "-----BEGIN PRIVATE KEY-----\nQ2FuYXJ5\n-----END PRIVATE KEY-----\n";
-  assert.equal(
-    shown(pem, printing("private/auth Q2FuYXJ5")),
-    "private/auth [secret]",
-  );
+  const pem = "-----BEGIN PRIVATE KEY-----\nQ2FuYXJ5\n-----END PRIVATE KEY-----\n";
+  assert.equal(shown(pem, printing("private/auth Q2FuYXJ5")), "private/auth [secret]");
 });

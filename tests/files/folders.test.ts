@@ -1,14 +1,7 @@
 /** Tests how the node script implements the `folders` and `removeOnDelete` inputs of SynchronizedFiles. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import {
-  mkdtempSync,
-  readdirSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdtempSync, readdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
@@ -60,7 +53,6 @@ test("a delete keeps unmanaged files and their folder, and runs the activate com
   const { root, run, listing } = setUp(t);
   for (const step of ["stage", "commit", "finish"]) run({ do: step });
   writeFileSync(join(root, "a/other"), "");
-  for (const mark of ["first", "second"])
-    run({ do: "delete", activate: [["touch", join(root, mark)]] });
+  for (const mark of ["first", "second"]) run({ do: "delete", activate: [["touch", join(root, mark)]] });
   assert.deepEqual(listing(), ["a", "a/other", "first"]);
 });

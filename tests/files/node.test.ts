@@ -17,11 +17,7 @@ import {
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { buildFileScript } from "../../provider/src/cluster/files/script";
-import {
-  fileDifferences,
-  contentDigest,
-  type ObservedFile,
-} from "../../provider/src/model/files";
+import { fileDifferences, contentDigest, type ObservedFile } from "../../provider/src/model/files";
 
 const owner = String(userInfo().uid);
 const group = String(userInfo().gid);
@@ -52,9 +48,7 @@ function newFolder(t: { after(done: () => void): void }): string {
   return folder;
 }
 
-const wanted = (path: string, content: string, mode = "0600") => ({
-  ...{ path, content, mode, owner, group },
-});
+const wanted = (path: string, content: string, mode = "0600") => ({ ...{ path, content, mode, owner, group } });
 
 test("stage writes a file next to the old one, commit replaces the old one, and finish removes temporary files", (t) => {
   const folder = newFolder(t);
@@ -68,16 +62,10 @@ test("stage writes a file next to the old one, commit replaces the old one, and 
   assert.equal(readFileSync(path, "utf8"), "old\n");
   assert.deepEqual(run({ do: "commit", paths: [path] }).failed, []);
   assert.equal(readFileSync(path, "utf8"), "new\n");
-  assert.equal(
-    run({ do: "look", paths: [path] }).files![path]!.isUnfinished,
-    true,
-  );
+  assert.equal(run({ do: "look", paths: [path] }).files![path]!.isUnfinished, true);
   run({ do: "finish", paths: [path] });
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
-  assert.equal(
-    run({ do: "look", paths: [path] }).files![path]!.isUnfinished,
-    false,
-  );
+  assert.equal(run({ do: "look", paths: [path] }).files![path]!.isUnfinished, false);
 });
 
 test("the temporary folder for a check has mode 0700 while files are copied into it", (t) => {
@@ -91,14 +79,7 @@ def seen(source, target, **more):
 shutil.copytree = seen
 `;
   const request = {
-    ...{
-      do: "stage",
-      id: "lab",
-      files: [],
-      paths: [],
-      builds: [],
-      reports: [],
-    },
+    ...{ do: "stage", id: "lab", files: [], paths: [], builds: [], reports: [] },
     ...{ checks: [["/bin/true", `{${folder}}`]], isTrial: true },
   };
   const { stderr } = spawnSync("/usr/bin/python3", ["-I", "-"], {
@@ -111,9 +92,7 @@ test("a replaced file keeps its SELinux label", (t) => {
   const path = join(newFolder(t), "aliases");
   writeFileSync(path, "old\n");
   const label = (words: string) =>
-    spawnSync("/usr/bin/python3", [
-      ...["-c", `import os, sys\n${words}`, path],
-    ]).stdout.toString();
+    spawnSync("/usr/bin/python3", [...["-c", `import os, sys\n${words}`, path]]).stdout.toString();
   const type = "system_u:object_r:etc_aliases_t:s0";
   const set = `os.setxattr(sys.argv[1], "security.selinux", b"${type}")`;
   const get = `print(os.getxattr(sys.argv[1], "security.selinux").decode(), end="")`;
@@ -131,11 +110,7 @@ test("revert restores the original file and removes a new one, even after an int
   writeFileSync(old, "first\n", { mode: 0o640 });
   const paths = [old, none];
   for (const content of ["second\n", "third\n"]) {
-    run({
-      do: "stage",
-      files: paths.map((path) => wanted(path, content)),
-      paths,
-    });
+    run({ do: "stage", files: paths.map((path) => wanted(path, content)), paths });
     // The finish step is omitted, so the next rollout starts from an interrupted one.
     run({ do: "commit", paths });
     assert.equal(readFileSync(none, "utf8"), content);
@@ -170,10 +145,7 @@ test("reports a symlink, a folder at the path, a missing parent folder and an un
   }
   const path = join(folder, "new");
   const nobody = { ...wanted(path, ""), owner: "no-such-user" };
-  assert.equal(
-    run({ do: "look", owners: [nobody] }).problems![0]?.kind,
-    "no-owner",
-  );
+  assert.equal(run({ do: "look", owners: [nobody] }).problems![0]?.kind, "no-owner");
   assert.equal(readFileSync(join(theirs, "file"), "utf8"), "theirs\n");
   assert.deepEqual(readdirSync(folder).sort(), ["link", "theirs", "way"]);
 });
@@ -185,9 +157,7 @@ test("a check sees the new file together with the rest of its folder, and secret
   const request = {
     ...{ do: "stage", paths: [path] },
     files: [wanted(path, "password = canary-1234\n")],
-    checks: [
-      ["/bin/sh", "-c", 'cat "$1"/*; ls -a "$1"; exit 3', "sh", `{${folder}}`],
-    ],
+    checks: [["/bin/sh", "-c", 'cat "$1"/*; ls -a "$1"; exit 3', "sh", `{${folder}}`]],
   };
   const { failed } = run(request);
   assert.equal(failed!.length, 1);
@@ -240,9 +210,7 @@ test("commit reports a file that changed after it was inspected, and revert leav
   const seen = { [one]: contentDigest("one\n"), [other]: null };
   run({ do: "stage", files, paths });
   writeFileSync(other, "theirs\n");
-  assert.deepEqual(run({ do: "commit", paths, seen }).problems, [
-    { kind: "changed", path: other, detail: "" },
-  ]);
+  assert.deepEqual(run({ do: "commit", paths, seen }).problems, [{ kind: "changed", path: other, detail: "" }]);
   run({ do: "revert", paths });
   assert.equal(readFileSync(one, "utf8"), "one\n");
   assert.equal(readFileSync(other, "utf8"), "theirs\n");
@@ -254,17 +222,13 @@ test("bytes that are not valid UTF-8 are preserved when a file is read, edited a
   const before = Buffer.from("# gr\xfc\xdfe \x85\nbiff = yes\n", "latin1");
   const euro = Buffer.from("# \u20ac \u{1f4e8}\n");
   writeFileSync(path, Buffer.concat([euro, before]));
-  const look = () =>
-    run({ do: "look", paths: [path], texts: [path] }).files![path]!;
+  const look = () => run({ do: "look", paths: [path], texts: [path] }).files![path]!;
   const { text = "", sha256 } = look();
   assert.equal(contentDigest(text), sha256);
   const file = wanted(path, text.replace("yes", "no"));
   run({ do: "stage", files: [file], paths: [path] });
   run({ do: "commit", paths: [path] });
-  assert.equal(
-    readFileSync(path, "latin1"),
-    Buffer.concat([euro, before]).toString("latin1").replace("yes", "no"),
-  );
+  assert.equal(readFileSync(path, "latin1"), Buffer.concat([euro, before]).toString("latin1").replace("yes", "no"));
   assert.equal(contentDigest(file.content), look().sha256);
 });
 

@@ -2,14 +2,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import {
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  realpathSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -33,13 +26,8 @@ const group = String(userInfo().gid);
 const execHere: Exec = async ([program, ...words], { stdin } = {}) => {
   const child = spawn(program!, words);
   child.stdin.end(stdin);
-  const ended = new Promise<number>((resolve) =>
-    child.on("close", (code) => resolve(code ?? -1)),
-  );
-  const [stdout, stderr] = await Promise.all([
-    text(child.stdout),
-    text(child.stderr),
-  ]);
+  const ended = new Promise<number>((resolve) => child.on("close", (code) => resolve(code ?? -1)));
+  const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
   return { code: await ended, stdout, stderr };
 };
 
@@ -73,10 +61,7 @@ function edited(
     look: { paths: [path], texts: [path], owners: [], reports: [] },
     wanted: ({ inspection: looked }) => {
       const content = edit(looked.files[path]!.text!);
-      return {
-        files: [{ path, content, owner, group, mode: "0600" }],
-        builds: [],
-      };
+      return { files: [{ path, content, owner, group, mode: "0600" }], builds: [] };
     },
     activation: () => ({ argv: activate }),
   };
@@ -92,8 +77,7 @@ const apply = (declared: DeclaredFiles) =>
 test("two resources that edit one file concurrently keep each other's lines", async (t) => {
   const { folder, path } = newFile(t, "");
   const cluster = newCluster({ "192.0.2.11": execHere });
-  const add = (name: string) =>
-    apply(edited(cluster, name, path, (text) => `${text}${name}\n`));
+  const add = (name: string) => apply(edited(cluster, name, path, (text) => `${text}${name}\n`));
   await Promise.all([add("one"), add("other")]);
   assert.equal(readFileSync(path, "utf8"), "one\nother\n");
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
@@ -107,8 +91,7 @@ test("keeps and reports a change that someone else makes during the rollout", as
     return `${text}ours\n`;
   });
   await assert.rejects(apply(declared), {
-    message:
-      /a\.conf on .*: it was modified during this operation: run this again/,
+    message: /a\.conf on .*: it was modified during this operation: run this again/,
   });
   assert.equal(readFileSync(path, "utf8"), "theirs\n");
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
@@ -122,10 +105,7 @@ test("the error of a failed activation command contains no secret from the new o
   const declared = edited(cluster, "web", path, edit, [reload]);
   const error = await apply(declared).then(() => assert.fail(), String);
   assert.match(error, /could not be activated on [^]*"the reload" failed with/);
-  assert.match(
-    error,
-    /The old files were restored on [^]*"the reload" failed with/,
-  );
+  assert.match(error, /The old files were restored on [^]*"the reload" failed with/);
   assert.doesNotMatch(error, /canary/);
   assert.equal(readFileSync(path, "utf8"), "password = canary-old\n");
 });
@@ -137,16 +117,11 @@ test("does not install files that would disrupt their service more than it allow
     ...edited(cluster, "web", path, () => "new\n", [["/bin/true"]]),
     permit: limitRolloutDisruption("web", "none", undefined),
   };
-  const refused = {
-    message: /of web \(maxDisruption "none"\):\n {4}web reloads/,
-  };
+  const refused = { message: /of web \(maxDisruption "none"\):\n {4}web reloads/ };
   await assert.rejects(apply(declared), refused);
   assert.equal(readFileSync(path, "utf8"), "old\n");
   assert.deepEqual(readdirSync(folder), ["a.conf"]);
-  await apply({
-    ...declared,
-    permit: limitRolloutDisruption("web", "reload", undefined),
-  });
+  await apply({ ...declared, permit: limitRolloutDisruption("web", "reload", undefined) });
   assert.equal(readFileSync(path, "utf8"), "new\n");
 });
 
@@ -155,21 +130,16 @@ test("does not disrupt a service on a node where it is not running", () => {
   const byCluster = () => Promise.resolve();
   const activation = { argv: [], byCluster };
   limitRolloutDisruption("web", "none", "service")(at, activation);
-  assert.throws(
-    () => limitRolloutDisruption("web", "reload", undefined)(at, activation),
-    {
-      message: /web restarts on node-01/,
-    },
-  );
+  assert.throws(() => limitRolloutDisruption("web", "reload", undefined)(at, activation), {
+    message: /web restarts on node-01/,
+  });
   limitRolloutDisruption("web", "none", undefined)(at, { argv: [] });
 });
 
 test("queries the other nodes even if a partitioned node responds first", async () => {
   const names = ["node-01", "node-02", "node-03"];
   const status = (quorum: boolean, online: string[]) => {
-    const nodes = names.map(
-      (name) => `<node name="${name}" online="${online.includes(name)}"/>`,
-    );
+    const nodes = names.map((name) => `<node name="${name}" online="${online.includes(name)}"/>`);
     return `<pacemaker-result><summary><current_dc with_quorum="${quorum}"/></summary><nodes>${nodes.join("")}</nodes></pacemaker-result>`;
   };
   const answers =
@@ -199,26 +169,20 @@ const withStatus = (
   nodes: Record<string, string>,
   seen: { node: string; hostName?: string; status?: string },
 ): Exec => {
-  const elements = Object.entries(nodes).map(
-    ([name, rest]) => `<node name="${name}" ${rest}/>`,
-  );
+  const elements = Object.entries(nodes).map(([name, rest]) => `<node name="${name}" ${rest}/>`);
   const status = `<pacemaker-result><summary><current_dc with_quorum="true"/></summary><nodes>${elements.join("")}</nodes></pacemaker-result>`;
   const looked = { files: {}, problems: [], reports: [] };
   const answer = { hostName: seen.node, status, ...seen, ...looked };
-  return () =>
-    Promise.resolve({ code: 0, stdout: JSON.stringify(answer), stderr: "" });
+  return () => Promise.resolve({ code: 0, stdout: JSON.stringify(answer), stderr: "" });
 };
 
-const away: Exec = () =>
-  Promise.reject(new PacemakerError("connect", "host unreachable"));
+const away: Exec = () => Promise.reject(new PacemakerError("connect", "host unreachable"));
 
 const nothing = { paths: [], texts: [], owners: [], reports: [] };
 
 test("identifies a node without Pacemaker by its host name, even a short one", async () => {
   const names = ["n1.example.org", "n2.example.org", "n3.example.org"];
-  const nodes = Object.fromEntries(
-    names.map((name, at) => [name, `online="${at < 2}"`]),
-  );
+  const nodes = Object.fromEntries(names.map((name, at) => [name, `online="${at < 2}"`]));
   const cluster = newCluster({
     "192.0.2.11": withStatus(nodes, { node: names[0]! }),
     "192.0.2.12": withStatus(nodes, { node: names[1]! }),
@@ -274,12 +238,8 @@ function asked(stdin: unknown): string {
 const inFolder =
   (own: string, called: string): Exec =>
   async (argv, options = {}) => {
-    const stdin = String(options.stdin).replace(
-      /(?<=b64decode\(")[^"]*/,
-      (text) =>
-        Buffer.from(
-          Buffer.from(text, "base64").toString().replaceAll(called, own),
-        ).toString("base64"),
+    const stdin = String(options.stdin).replace(/(?<=b64decode\(")[^"]*/, (text) =>
+      Buffer.from(Buffer.from(text, "base64").toString().replaceAll(called, own)).toString("base64"),
     );
     const result = await execHere(argv, { ...options, stdin });
     return { ...result, stdout: result.stdout.replaceAll(own, called) };
@@ -291,9 +251,7 @@ function losing(step: string, folder: string, other: string) {
   const cluster = newCluster({
     "192.0.2.11": execHere,
     "192.0.2.12": (argv, options = {}) =>
-      asked(options.stdin) === step && isLost
-        ? away(argv)
-        : inFolder(other, folder)(argv, options),
+      asked(options.stdin) === step && isLost ? away(argv) : inFolder(other, folder)(argv, options),
   });
   const comesBack = (): void => {
     isLost = false;
@@ -308,8 +266,7 @@ test("remembers that a service has not loaded its new file, even after another i
   const { cluster, comesBack } = losing("stage", folder, other.folder);
   const log = join(folder, "log");
   const reload = ["/bin/sh", "-c", 'echo reload >>"$1"', "reload", log];
-  const declared = (text: string) =>
-    edited(cluster, "web", path, () => text, [reload]);
+  const declared = (text: string) => edited(cluster, "web", path, () => text, [reload]);
   await assert.rejects(apply(declared("newer\n")), { message: /unreachable/ });
   comesBack();
   await apply(declared("new\n"));
@@ -319,8 +276,7 @@ test("remembers that a service has not loaded its new file, even after another i
 test("inspects a node again if it was lost before its rollout finished", async (t) => {
   const { path } = newFile(t, "old\n");
   const cluster = newCluster({
-    "192.0.2.11": (argv, options = {}) =>
-      asked(options.stdin) === "finish" ? away(argv) : execHere(argv, options),
+    "192.0.2.11": (argv, options = {}) => (asked(options.stdin) === "finish" ? away(argv) : execHere(argv, options)),
   });
   const declared = edited(cluster, "web", path, () => "new\n");
   const { outputs } = await apply(declared);
@@ -331,16 +287,10 @@ test("a failed rollout after an interrupted one restores the same files on every
   const { folder, path } = newFile(t, "first\n");
   const others = newFile(t, "second\n");
   writeFileSync(join(others.folder, ".a.conf.web.old"), "first\n");
-  const cluster = newCluster({
-    "192.0.2.11": execHere,
-    "192.0.2.12": inFolder(others.folder, folder),
-  });
-  const declared = edited(cluster, "web", path, () => "third\n", [
-    ["/bin/false"],
-  ]);
+  const cluster = newCluster({ "192.0.2.11": execHere, "192.0.2.12": inFolder(others.folder, folder) });
+  const declared = edited(cluster, "web", path, () => "third\n", [["/bin/false"]]);
   await assert.rejects(apply(declared), { message: /could not be activated/ });
-  for (const file of [path, others.path])
-    assert.equal(readFileSync(file, "utf8"), "first\n");
+  for (const file of [path, others.path]) assert.equal(readFileSync(file, "utf8"), "first\n");
 });
 
 test("a node that was lost in the last step is rolled back to the latest files, not to older ones", async (t) => {
@@ -350,11 +300,8 @@ test("a node that was lost in the last step is rolled back to the latest files, 
   await apply(edited(cluster, "web", path, () => "second\n"));
   comesBack();
   const reload = ["/bin/sh", "-c", '! grep -q third "$1"', "reload", path];
-  await assert.rejects(
-    apply(edited(cluster, "web", path, () => "third\n", [reload])),
-  );
-  for (const one of [path, others.path])
-    assert.equal(readFileSync(one, "utf8"), "second\n");
+  await assert.rejects(apply(edited(cluster, "web", path, () => "third\n", [reload])));
+  for (const one of [path, others.path]) assert.equal(readFileSync(one, "utf8"), "second\n");
 });
 
 test("does not roll back to older files if each node has its own lines in the file, as in Postfix's main.cf", async (t) => {
@@ -368,29 +315,14 @@ test("does not roll back to older files if each node has its own lines in the fi
     readonly last: string;
   }
   const life = filesLifecycle((_session, { last }: Given) =>
-    edited(
-      cluster,
-      "web",
-      path,
-      (text) => text.replace(/\w+\n$/, `${last}\n`),
-      [reload],
-    ),
+    edited(cluster, "web", path, (text) => text.replace(/\w+\n$/, `${last}\n`), [reload]),
   );
-  const given = (last: string): Given => ({
-    ...{ connection: cluster.connection, resourceId: "web" },
-    last,
-  });
-  const { outputs } = await life.apply({
-    session: cluster,
-    inputs: given("second"),
-    previous: undefined,
-  });
+  const given = (last: string): Given => ({ ...{ connection: cluster.connection, resourceId: "web" }, last });
+  const { outputs } = await life.apply({ session: cluster, inputs: given("second"), previous: undefined });
   assert.equal(outputs?.pendingNodes?.length, 1);
   comesBack();
   const previous = { ...given("second"), ...outputs };
-  await assert.rejects(
-    life.apply({ session: cluster, inputs: given("third"), previous }),
-  );
+  await assert.rejects(life.apply({ session: cluster, inputs: given("third"), previous }));
   assert.equal(readFileSync(path, "utf8"), "one\nsecond\n");
   assert.equal(readFileSync(others.path, "utf8"), "two\nsecond\n");
 });
@@ -401,21 +333,15 @@ test("does not roll back to older files if the same files are rolled out again a
   const { cluster, comesBack } = losing("finish", folder, others.folder);
   await apply(edited(cluster, "web", path, () => "second\n"));
   comesBack();
-  await assert.rejects(
-    apply(edited(cluster, "web", path, () => "second\n", [["/bin/false"]])),
-  );
-  for (const one of [path, others.path])
-    assert.equal(readFileSync(one, "utf8"), "second\n");
+  await assert.rejects(apply(edited(cluster, "web", path, () => "second\n", [["/bin/false"]])));
+  for (const one of [path, others.path]) assert.equal(readFileSync(one, "utf8"), "second\n");
 });
 
 test("the cluster restarts the service on a node that is rolled back to its files from before an interrupted rollout", async (t) => {
   const { folder, path } = newFile(t, "first\n");
   const others = newFile(t, "second\n");
   writeFileSync(join(others.folder, ".a.conf.web.old"), "first\n");
-  const cluster = newCluster({
-    "192.0.2.11": execHere,
-    "192.0.2.12": inFolder(others.folder, folder),
-  });
+  const cluster = newCluster({ "192.0.2.11": execHere, "192.0.2.12": inFolder(others.folder, folder) });
   let restarts = 0;
   const restart = () => {
     restarts += 1;
@@ -425,9 +351,7 @@ test("the cluster restarts the service on a node that is rolled back to its file
     apply({
       ...edited(cluster, "web", path, () => "third\n"),
       activation: ({ at }: NodeRollout) =>
-        at.inspection.files[path]?.isUnfinished
-          ? { argv: [], byCluster: restart }
-          : { argv: [["/bin/false"]] },
+        at.inspection.files[path]?.isUnfinished ? { argv: [], byCluster: restart } : { argv: [["/bin/false"]] },
     }),
   );
   assert.equal(readFileSync(others.path, "utf8"), "first\n");
@@ -438,8 +362,5 @@ test("reports the system's error message for a path that the system rejects", as
   const { folder } = newFile(t, "");
   const cluster = newCluster({ "192.0.2.11": execHere });
   const path = join(folder, "a".repeat(250));
-  await assert.rejects(
-    apply(edited(cluster, "web", path, () => "x")),
-    /File name too long/,
-  );
+  await assert.rejects(apply(edited(cluster, "web", path, () => "x")), /File name too long/);
 });

@@ -13,16 +13,11 @@ export const confOf = (...numbers: number[]): CorosyncConf =>
     .map(nodeOf)
     .reduce(
       (conf, { name, addresses }) => conf.withNode(name, addresses),
-      new CorosyncConf(
-        "totem {\ncluster_name: mail\n}\nquorum {\nprovider: corosync_votequorum\n}\n",
-      ),
+      new CorosyncConf("totem {\ncluster_name: mail\n}\nquorum {\nprovider: corosync_votequorum\n}\n"),
     );
 
 /** A machine without a cluster, unless `facts` says otherwise. */
-export const factsOf = (
-  number: number,
-  facts: Partial<MachineFacts> = {},
-): MachineFacts => ({
+export const factsOf = (number: number, facts: Partial<MachineFacts> = {}): MachineFacts => ({
   hostName: `n${number}`,
   clockOffset: [0, 0],
   addresses: ["127.0.0.1", `10.0.0.${number}`],

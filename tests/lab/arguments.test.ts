@@ -12,35 +12,15 @@ const understood: [string, unknown][] = [
   ["down --all", { verb: "down", all: true }],
   ["status", { verb: "status", json: false, name: undefined }],
   ["status --json", { verb: "status", json: true, name: undefined }],
-  [
-    "start node-02 --name mine",
-    { verb: "start", name: "mine", node: "node-02" },
-  ],
+  ["start node-02 --name mine", { verb: "start", name: "mine", node: "node-02" }],
   ["reset --name mine", { verb: "reset", name: "mine" }],
-  [
-    "run --suite trixie -- pulumi up --yes",
-    { verb: "run", name: "trixie", argv: ["pulumi", "up", "--yes"] },
-  ],
+  ["run --suite trixie -- pulumi up --yes", { verb: "run", name: "trixie", argv: ["pulumi", "up", "--yes"] }],
   [
     "exec node-02 -- pcs status --full",
-    {
-      verb: "exec",
-      name: "bookworm",
-      node: "node-02",
-      argv: ["pcs", "status", "--full"],
-    },
+    { verb: "exec", name: "bookworm", node: "node-02", argv: ["pcs", "status", "--full"] },
   ],
-  [
-    "ssh --name mine node-01",
-    { verb: "ssh", name: "mine", node: "node-01", argv: [] },
-  ],
-  [
-    "up --suite trixie --nodes 2",
-    {
-      verb: "up",
-      options: { suite: "trixie", name: undefined, nodes: 2 },
-    },
-  ],
+  ["ssh --name mine node-01", { verb: "ssh", name: "mine", node: "node-01", argv: [] }],
+  ["up --suite trixie --nodes 2", { verb: "up", options: { suite: "trixie", name: undefined, nodes: 2 } }],
 ];
 
 for (const [line, command] of understood) {
@@ -55,10 +35,7 @@ const refused: [string, string][] = [
   ["up --nodes many", '--nodes is a number, not "many".'],
   ["down --nodes 3", '"down" takes no --nodes.'],
   ["down --name mine --all", '"down --all" takes neither --name nor --suite.'],
-  [
-    "down --all --suite trixie",
-    '"down --all" takes neither --name nor --suite.',
-  ],
+  ["down --all --suite trixie", '"down --all" takes neither --name nor --suite.'],
   ["start", '"start" needs a node.'],
   ["start node-01 -- true", '"true" is one too many.'],
   ["up node-01", '"node-01" is one too many.'],

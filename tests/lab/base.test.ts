@@ -12,9 +12,7 @@ test("the base comes from the mirror of this machine, and from no installation m
     "Debian|Debian|main|http://other.example/debian",
     "",
   ];
-  assert.deepEqual(mirrorAmong(targets.join("\n")), [
-    "http://deb.example/debian",
-  ]);
+  assert.deepEqual(mirrorAmong(targets.join("\n")), ["http://deb.example/debian"]);
   assert.deepEqual(mirrorAmong(targets.slice(0, 3).join("\n")), []);
 });
 

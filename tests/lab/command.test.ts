@@ -6,28 +6,22 @@ import { enteringCgroups } from "../../lab/containers";
 import { withProgress } from "../../lab/progress";
 
 test("a program that takes too long is ended, and the error says so", async () => {
-  await assert.rejects(
-    run(["sh", "-c", "echo fetching >&2; exec sleep 30"], { timeoutMs: 1000 }),
-    {
-      message:
-        "sh -c echo fetching >&2; exec sleep 30 ... did not end within 1 s, and was ended: fetching\n\nended by SIGTERM",
-    },
-  );
+  await assert.rejects(run(["sh", "-c", "echo fetching >&2; exec sleep 30"], { timeoutMs: 1000 }), {
+    message:
+      "sh -c echo fetching >&2; exec sleep 30 ... did not end within 1 s, and was ended: fetching\n\nended by SIGTERM",
+  });
 });
 
 test("what a program has begun, and holds its streams, is not waited for", async () => {
-  const late = await capture(["sh", "-c", "sleep 60 & echo $!; wait"], {
-    timeoutMs: 500,
-  });
+  const late = await capture(["sh", "-c", "sleep 60 & echo $!; wait"], { timeoutMs: 500 });
   assert.equal(late.late, true);
   process.kill(Number(late.stdout));
 });
 
 test("a program that fails in time is not called late", async () => {
-  await assert.rejects(
-    run(["sh", "-c", "echo no >&2; exit 3"], { timeoutMs: 10_000 }),
-    { message: "sh -c echo no >&2; exit 3 ... ended with code 3: no" },
-  );
+  await assert.rejects(run(["sh", "-c", "echo no >&2; exit 3"], { timeoutMs: 10_000 }), {
+    message: "sh -c echo no >&2; exit 3 ... ended with code 3: no",
+  });
 });
 
 test("long work says how long it has been, and what it said last", async () => {
@@ -35,10 +29,7 @@ test("long work says how long it has been, and what it said last", async () => {
   await withProgress(
     "apt-get update",
     (line) => said.push(line),
-    (onLine) =>
-      run(["sh", "-c", "echo Get:1; echo 'Get:2 bookworm'; sleep 1"], {
-        onLine,
-      }),
+    (onLine) => run(["sh", "-c", "echo Get:1; echo 'Get:2 bookworm'; sleep 1"], { onLine }),
     300,
   );
   const before = said.length;

@@ -1,23 +1,10 @@
 import assert from "node:assert/strict";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, beforeEach, test } from "node:test";
 
-import {
-  labNames,
-  makeLabFolder,
-  refuseElsewhere,
-  refuseForeign,
-  removeLabFolder,
-} from "../../lab/folder";
+import { labNames, makeLabFolder, refuseElsewhere, refuseForeign, removeLabFolder } from "../../lab/folder";
 import { labDir, stateRoot } from "../../lab/paths";
 
 let given = "";

@@ -34,9 +34,7 @@ test("what apt can install is no obstacle", () => {
 });
 
 test("another system is told so, and nothing else", () => {
-  assert.deepEqual(labObstacles({ ...good, platform: "darwin", uid: 501 }), [
-    "it needs Linux, and this is darwin",
-  ]);
+  assert.deepEqual(labObstacles({ ...good, platform: "darwin", uid: 501 }), ["it needs Linux, and this is darwin"]);
 });
 
 test("one message lists everything that is missing", () => {
@@ -62,10 +60,7 @@ test("one message lists everything that is missing", () => {
 });
 
 test("a machine that is a container itself learns what to set", () => {
-  assert.match(
-    labObstacles({ ...good, stateOnOverlay: () => true }).join(),
-    /set PACEMAKER_LAB_STATE/,
-  );
+  assert.match(labObstacles({ ...good, stateOnOverlay: () => true }).join(), /set PACEMAKER_LAB_STATE/);
 });
 
 test("a container without rights is told so", () => {
@@ -78,8 +73,7 @@ test("a container without rights is told so", () => {
 test("package lists that somebody else is fetching are waited for", async () => {
   const locked = new Error("E: Could not get lock /var/lib/apt/lists/lock.");
   let tries = 0;
-  const work = () =>
-    ++tries < 3 ? Promise.reject(locked) : Promise.resolve(tries);
+  const work = () => (++tries < 3 ? Promise.reject(locked) : Promise.resolve(tries));
   const bounds = { longestMs: 60_000, pauseMs: 1 };
   assert.equal(await untilUnlocked(work, undefined, bounds), 3);
   const broken = () => Promise.reject(new Error("E: no such package"));

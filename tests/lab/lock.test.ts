@@ -1,12 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  mkdirSync,
-  mkdtempSync,
-  rmdirSync,
-  rmSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, rmdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -29,8 +22,7 @@ function ownState(t: TestContext): void {
 test("a process that ends keeps no command waiting that it waits for", async (t) => {
   ownState(t);
   void withLock("x", () => new Promise(() => undefined));
-  const enter = () =>
-    withLock("x", () => Promise.resolve("in"), { timeoutMs: 500 });
+  const enter = () => withLock("x", () => Promise.resolve("in"), { timeoutMs: 500 });
   await assert.rejects(enter(), /holds/);
   releaseLocks();
   assert.equal(await enter(), "in");
@@ -58,8 +50,7 @@ function withResolvers(): { promise: Promise<void>; resolve: () => void } {
 test("a lock without an owner, as a full disk leaves it, holds nobody up for ever", async (t) => {
   ownState(t);
   // One that was made just now may be about to get its owner.
-  const enter = () =>
-    withLock("x", () => Promise.resolve("in"), { timeoutMs: 1000 });
+  const enter = () => withLock("x", () => Promise.resolve("in"), { timeoutMs: 1000 });
   mkdirSync(stateRoot());
   const file = join(stateRoot(), ".x.lock");
   writeFileSync(file, "");

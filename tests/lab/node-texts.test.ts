@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import {
-  corosyncConf,
-  hostsFile,
-  initialCib,
-  pcsKnownHosts,
-} from "../../lab/node-texts";
+import { corosyncConf, hostsFile, initialCib, pcsKnownHosts } from "../../lab/node-texts";
 import { planLab } from "../../lab/plan";
 
 test("corosync.conf has one setting or brace a line", () => {
@@ -58,8 +53,7 @@ for (const nodes of [1, 3, 9]) {
 }
 
 test("the first CIB is the installed Pacemaker's own, with two properties", () => {
-  const empty =
-    '<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/></configuration></cib>';
+  const empty = '<cib validate-with="pacemaker-3.9"><configuration><crm_config/><nodes/></configuration></cib>';
   assert.equal(
     initialCib(empty),
     '<cib validate-with="pacemaker-3.9"><configuration>' +
@@ -83,18 +77,10 @@ test("every node knows every address, the client's too", () => {
 });
 
 test("pcs knows how to reach pcsd on every node", () => {
-  const text = pcsKnownHosts(
-    planLab({ nodes: 1 }),
-    new Map([["node-01", "secret"]]),
-  );
+  const text = pcsKnownHosts(planLab({ nodes: 1 }), new Map([["node-01", "secret"]]));
   assert.deepEqual(JSON.parse(text), {
     format_version: 1,
     data_version: 1,
-    known_hosts: {
-      "node-01": {
-        dest_list: [{ addr: "192.0.2.11", port: 2224 }],
-        token: "secret",
-      },
-    },
+    known_hosts: { "node-01": { dest_list: [{ addr: "192.0.2.11", port: 2224 }], token: "secret" } },
   });
 });

@@ -25,30 +25,21 @@ test("hybrid cgroups: one unified hierarchy beside the old ones", () => {
 });
 
 test("unified cgroups: the one hierarchy", () => {
-  assert.deepEqual(
-    parseHierarchies(
-      "30 24 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate",
-    ),
-    [{ mount: "/sys/fs/cgroup", unified: true, cpuset: false }],
-  );
+  assert.deepEqual(parseHierarchies("30 24 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate"), [
+    { mount: "/sys/fs/cgroup", unified: true, cpuset: false },
+  ]);
 });
 
 test("mounts below a folder come deepest first", () => {
   const line = (path: string) => `40 1 0:30 / ${path} rw - overlay overlay rw`;
   assert.deepEqual(
-    mountsBelow(
-      ["/lab/a/root", "/lab/a/root/proc", "/lab/ab/root", "/lab/a"]
-        .map(line)
-        .join("\n"),
-      "/lab/a",
-    ),
+    mountsBelow(["/lab/a/root", "/lab/a/root/proc", "/lab/ab/root", "/lab/a"].map(line).join("\n"), "/lab/a"),
     ["/lab/a/root/proc", "/lab/a/root"],
   );
 });
 
 test("ports that someone listens on, in both families", () => {
-  const head =
-    "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when";
+  const head = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when";
   const tcp = `${head}
    0: 00000000:0016 00000000:0000 0A 00000000:00000000 00:00000000 00000000
    1: 0B0200C0:8E5A 010200C0:0019 01 00000000:00000000 00:00000000 00000000`;
@@ -81,19 +72,13 @@ test("crm_mon: quorum, who is online, what is active or stuck", () => {
 });
 
 test("crm_mon: no coordinator yet", () => {
-  const view = parseCrmMon(
-    '<summary><current_dc present="false"/></summary><nodes/>',
-  );
+  const view = parseCrmMon('<summary><current_dc present="false"/></summary><nodes/>');
   assert.equal(view.quorum, false);
   assert.deepEqual(view.online, []);
 });
 
 test("a mount is found whose path has a blank", () => {
-  assert.deepEqual(
-    mountsBelow(
-      "1 2 0:3 / /mnt/my\\040disk/a/root rw - overlay overlay rw",
-      "/mnt/my disk/a",
-    ),
-    ["/mnt/my disk/a/root"],
-  );
+  assert.deepEqual(mountsBelow("1 2 0:3 / /mnt/my\\040disk/a/root rw - overlay overlay rw", "/mnt/my disk/a"), [
+    "/mnt/my disk/a/root",
+  ]);
 });

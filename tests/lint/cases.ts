@@ -1,29 +1,15 @@
 /** For each rule: clusters in which it finds something, with what that is about, and what ends it; and some that only look like it. */
-import {
-  address,
-  device,
-  meta,
-  postfix,
-  primitive,
-  unit,
-  type Given,
-} from "./given";
+import { address, device, meta, postfix, primitive, unit, type Given } from "./given";
 
 export interface Case {
-  readonly has: readonly (readonly [
-    object: string,
-    command: string | undefined,
-    given: Given,
-  ])[];
+  readonly has: readonly (readonly [object: string, command: string | undefined, given: Given])[];
   readonly hasNot: readonly Given[];
 }
 
-const web = (values?: Record<string, string>): string =>
-  primitive("web", "systemd:nginx", values ? { values } : {});
+const web = (values?: Record<string, string>): string => primitive("web", "systemd:nginx", values ? { values } : {});
 const clone = (id: string, content: string, values = {}): string =>
   `<clone id="${id}">${content}${meta(id, values)}</clone>`;
-const monitor = (more = ""): string =>
-  `<op id="m" name="monitor" interval="30s"${more}/>`;
+const monitor = (more = ""): string => `<op id="m" name="monitor" interval="30s"${more}/>`;
 const constraint = (kind: string, attributes: Record<string, string>) =>
   `<rsc_${kind} ${Object.entries(attributes)
     .map(([name, value]) => `${name}="${value}"`)
@@ -31,14 +17,9 @@ const constraint = (kind: string, attributes: Record<string, string>) =>
 const order = (first: string, then: string, more = {}): string =>
   constraint("order", { id: "o", first, then, ...more });
 const beside = (rsc: string, other: string, more = {}): string =>
-  constraint("colocation", {
-    ...{ id: "c", rsc, "with-rsc": other, score: "INFINITY" },
-    ...more,
-  });
+  constraint("colocation", { ...{ id: "c", rsc, "with-rsc": other, score: "INFINITY" }, ...more });
 const pair = web() + address("ip", "192.0.2.25");
-const own = (ip: string) => ({
-  addresses: [{ ip, prefix: 24, nic: "eth0" }],
-});
+const own = (ip: string) => ({ addresses: [{ ip, prefix: 24, nic: "eth0" }] });
 const floating = { ip: "192.0.2.25", prefix: 24, nic: "eth0" };
 const nginx = (state: string): string => `
   Id=nginx.service
@@ -53,31 +34,16 @@ const wrapper = (wants: string) =>
     RemainAfterExit=yes
     Wants=${wants}`);
 /** nginx as a resource, and another unit that one of its properties names. */
-const startedBy = (
-  property: string,
-  other: string,
-  otherState: string,
-  state = "disabled",
-): Given => ({
+const startedBy = (property: string, other: string, otherState: string, state = "disabled"): Given => ({
   resources: web(),
-  nodes: {
-    "node-02": {
-      units: [
-        unit(`${nginx(state)}\n${property}=${other}`),
-        unit(`Id=${other}\n${otherState}`),
-      ],
-    },
-  },
+  nodes: { "node-02": { units: [unit(`${nginx(state)}\n${property}=${other}`), unit(`Id=${other}\n${otherState}`)] } },
 });
 const mail = primitive("mail", "systemd:postfix@-");
 const oracle = primitive("db", "ocf:heartbeat:oracle");
 const stack = `<group id="stack">${address("ip", "192.0.2.25")}${mail}</group>`;
 
 /** A cold stack with a health check. `operations` are those of Postfix. */
-export function checkedStack({
-  operations = monitor(),
-  values = {},
-} = {}): Given {
+export function checkedStack({ operations = monitor(), values = {} } = {}): Given {
   const service = primitive("mail", "systemd:postfix@-", { operations });
   const ip = primitive("ip", "ocf:heartbeat:IPaddr2", {
     options: { ip: "192.0.2.25" },
@@ -106,40 +72,21 @@ export const cases: Readonly<Record<string, Case>> = {
       ["cluster", undefined, { resources: web() }],
       [
         ...["cluster", "pcs stonith enable power"],
-        {
-          resources: primitive("power", "stonith:fence_lab", {
-            values: { "target-role": "Stopped" },
-          }),
-        },
+        { resources: primitive("power", "stonith:fence_lab", { values: { "target-role": "Stopped" } }) },
       ] as const,
     ],
     hasNot: [
       {},
       { properties: { "stonith-enabled": "false" }, count: 1 },
-      {
-        resources: web(),
-        properties: {
-          "have-watchdog": "true",
-          "stonith-watchdog-timeout": "10",
-        },
-      },
+      { resources: web(), properties: { "have-watchdog": "true", "stonith-watchdog-timeout": "10" } },
     ],
   },
   "unfenced-node": {
-    has: [
-      [
-        ...["node-03", undefined],
-        { resources: device({ pcmk_host_list: "node-01,NODE-02" }) },
-      ] as const,
-    ],
+    has: [[...["node-03", undefined], { resources: device({ pcmk_host_list: "node-01,NODE-02" }) }] as const],
     hasNot: [
       { resources: device({ pcmk_host_map: "node-01:1;node-02:2;node-03:3" }) },
       { resources: device() },
-      {
-        resources: device({
-          ...{ pcmk_host_list: "node-01", pcmk_host_check: "none" },
-        }),
-      },
+      { resources: device({ ...{ pcmk_host_list: "node-01", pcmk_host_check: "none" } }) },
     ],
   },
   "quorum-ignored": {
@@ -161,9 +108,7 @@ export const cases: Readonly<Record<string, Case>> = {
     ],
   },
   "no-wait-for-all": {
-    has: [
-      ["cluster", undefined, { count: 2, quorumFlags: ["2Node", "Quorate"] }],
-    ],
+    has: [["cluster", undefined, { count: 2, quorumFlags: ["2Node", "Quorate"] }]],
     hasNot: [{ count: 2, quorumFlags: ["2Node", "Quorate", "WaitForAll"] }],
   },
   maintenance: {
@@ -172,10 +117,7 @@ export const cases: Readonly<Record<string, Case>> = {
         ...["cluster", "pcs property set maintenance-mode=false"],
         { properties: { "maintenance-mode": "true" } },
       ] as const,
-      [
-        ...["node-02", "pcs node unmaintenance node-02"],
-        { attributes: { "node-02": { maintenance: "on" } } },
-      ] as const,
+      [...["node-02", "pcs node unmaintenance node-02"], { attributes: { "node-02": { maintenance: "on" } } }] as const,
       [
         ...["web", "pcs resource meta web is-managed="],
         { resources: device() + web({ "is-managed": "false" }) },
@@ -184,12 +126,7 @@ export const cases: Readonly<Record<string, Case>> = {
     hasNot: [{ resources: device() + web({ "is-managed": "true" }) }],
   },
   standby: {
-    has: [
-      [
-        ...["node-03", "pcs node unstandby node-03"],
-        { attributes: { "node-03": { standby: "on" } } },
-      ] as const,
-    ],
+    has: [[...["node-03", "pcs node unstandby node-03"], { attributes: { "node-03": { standby: "on" } } }] as const],
     hasNot: [{ attributes: { "node-03": { standby: "off" } } }],
   },
   "all-stopped": {
@@ -204,17 +141,12 @@ export const cases: Readonly<Record<string, Case>> = {
 
   "no-stickiness": {
     has: [
-      [
-        ...["web", "pcs resource meta web resource-stickiness=100"],
-        { resources: web({}) },
-      ] as const,
+      [...["web", "pcs resource meta web resource-stickiness=100"], { resources: web({}) }] as const,
       // The one that the other follows is named.
       [
         ...["web", "pcs resource meta web resource-stickiness=100"],
         {
-          resources: primitive("ip", "ocf:heartbeat:IPaddr2", {
-            values: {},
-          }).concat(web({})),
+          resources: primitive("ip", "ocf:heartbeat:IPaddr2", { values: {} }).concat(web({})),
           constraints: beside("ip", "web"),
         },
       ] as const,
@@ -223,25 +155,17 @@ export const cases: Readonly<Record<string, Case>> = {
       { resources: web() },
       { resources: web({}), count: 1 },
       { resources: clone("all", web({})) },
-      {
-        resources: web({}),
-        more: `<rsc_defaults>${meta("d", { "resource-stickiness": "1" })}</rsc_defaults>`,
-      },
+      { resources: web({}), more: `<rsc_defaults>${meta("d", { "resource-stickiness": "1" })}</rsc_defaults>` },
       // By day it stays, and by night it is to go back.
       {
         resources: web({}),
         more: `<rsc_defaults><meta_attributes id="day" score="2"><rule id="r" boolean-op="and" score="0"><date_expression id="e" operation="date_spec"><date_spec id="s" hours="9-16"/></date_expression></rule><nvpair id="n" name="resource-stickiness" value="INFINITY"/></meta_attributes>${meta("night", { "resource-stickiness": "0" })}</rsc_defaults>`,
       },
-      {
-        resources: web({}) + address("ip", "192.0.2.25"),
-        constraints: beside("ip", "web"),
-      },
+      { resources: web({}) + address("ip", "192.0.2.25"), constraints: beside("ip", "web") },
       // Somebody wants it back there.
       {
         resources: web({}),
-        constraints: constraint("location", {
-          ...{ id: "l", rsc: "web", node: "node-01", score: "50" },
-        }),
+        constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "node-01", score: "50" } }),
       },
     ],
   },
@@ -254,35 +178,24 @@ export const cases: Readonly<Record<string, Case>> = {
       [
         "d-meta_attributes",
         "pcs resource defaults set update d-meta_attributes meta failure-timeout=10min",
-        {
-          resources: web() + mail,
-          more: `<rsc_defaults>${meta("d", { "migration-threshold": "3" })}</rsc_defaults>`,
-        },
+        { resources: web() + mail, more: `<rsc_defaults>${meta("d", { "migration-threshold": "3" })}</rsc_defaults>` },
       ],
     ],
     hasNot: [
       { resources: web() },
       { resources: web({ "migration-threshold": "INFINITY" }) },
-      {
-        resources: web({ "migration-threshold": "3", "failure-timeout": "1h" }),
-      },
+      { resources: web({ "migration-threshold": "3", "failure-timeout": "1h" }) },
     ],
   },
   "barred-node": {
     has: [
       [
         ...["web", "pcs resource cleanup web"],
-        {
-          resources: web(),
-          failures: { "node-02": { "fail-count-web#start_0": "INFINITY" } },
-        },
+        { resources: web(), failures: { "node-02": { "fail-count-web#start_0": "INFINITY" } } },
       ] as const,
     ],
     hasNot: [
-      {
-        resources: web(),
-        failures: { "node-02": { "fail-count-web#monitor_30000": "2" } },
-      },
+      { resources: web(), failures: { "node-02": { "fail-count-web#monitor_30000": "2" } } },
       {
         resources: web({ "failure-timeout": "10min" }),
         failures: { "node-02": { "fail-count-web#start_0": "INFINITY" } },
@@ -293,23 +206,14 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [
       [
         ...["web", "pcs resource op add web monitor interval=30s"],
-        {
-          resources: primitive("web", "systemd:nginx", { operations: "" }),
-        },
+        { resources: primitive("web", "systemd:nginx", { operations: "" }) },
       ] as const,
       [
         ...["web", "pcs resource update web op monitor interval=30s"],
-        {
-          resources: primitive("web", "systemd:nginx", {
-            operations: monitor(' enabled="false"'),
-          }),
-        },
+        { resources: primitive("web", "systemd:nginx", { operations: monitor(' enabled="false"') }) },
       ] as const,
       [
-        ...[
-          "web",
-          "pcs resource update web op monitor interval=30s timeout=9s",
-        ],
+        ...["web", "pcs resource update web op monitor interval=30s timeout=9s"],
         {
           resources: primitive("web", "systemd:nginx", {
             operations: `<op id="m" name="monitor" interval="0" timeout="9s"/>`,
@@ -319,11 +223,7 @@ export const cases: Readonly<Record<string, Case>> = {
       [
         "db",
         "pcs resource op add db monitor interval=29s role=Promoted",
-        {
-          resources: clone("all", primitive("db", "ocf:pacemaker:Stateful"), {
-            promotable: "true",
-          }),
-        },
+        { resources: clone("all", primitive("db", "ocf:pacemaker:Stateful"), { promotable: "true" }) },
       ],
     ],
     hasNot: [
@@ -332,9 +232,7 @@ export const cases: Readonly<Record<string, Case>> = {
         resources: clone(
           "all",
           primitive("db", "ocf:pacemaker:Stateful", {
-            operations:
-              monitor(' role="Unpromoted"') +
-              `<op id="p" name="monitor" interval="20s" role="Master"/>`,
+            operations: monitor(' role="Unpromoted"') + `<op id="p" name="monitor" interval="20s" role="Master"/>`,
           }),
           { promotable: "true" },
         ),
@@ -347,10 +245,7 @@ export const cases: Readonly<Record<string, Case>> = {
       [
         "mail",
         "pcs resource update mail op monitor interval=5s timeout=10s",
-        {
-          ...checkedStack({ values: { "target-role": "Stopped" } }),
-          longestOutage: 30_000,
-        },
+        { ...checkedStack({ values: { "target-role": "Stopped" } }), longestOutage: 30_000 },
       ],
       [
         "web",
@@ -371,10 +266,7 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       ],
       [
-        ...[
-          "web",
-          "pcs resource update web op monitor interval=10s timeout=20s",
-        ],
+        ...["web", "pcs resource update web op monitor interval=10s timeout=20s"],
         {
           longestOutage: 60_000,
           resources: primitive("web", "systemd:nginx", {
@@ -384,15 +276,10 @@ export const cases: Readonly<Record<string, Case>> = {
       ] as const,
       // The default of all operations is its timeout.
       [
-        ...[
-          "web",
-          "pcs resource update web op monitor interval=10s timeout=20s",
-        ],
+        ...["web", "pcs resource update web op monitor interval=10s timeout=20s"],
         {
           longestOutage: 60_000,
-          resources: primitive("web", "systemd:nginx", {
-            operations: monitor(),
-          }),
+          resources: primitive("web", "systemd:nginx", { operations: monitor() }),
           more: `<op_defaults><meta_attributes id="all"><nvpair id="all-1" name="timeout" value="600"/></meta_attributes></op_defaults>`,
         },
       ] as const,
@@ -406,10 +293,7 @@ export const cases: Readonly<Record<string, Case>> = {
       ] as const,
       // What takes no time need not be waited for.
       [
-        ...[
-          "web",
-          "pcs resource update web op monitor interval=10s timeout=60s on-fail=block",
-        ],
+        ...["web", "pcs resource update web op monitor interval=10s timeout=60s on-fail=block"],
         {
           resources: primitive("web", "systemd:nginx", {
             operations: `<op id="m" name="monitor" interval="10s" timeout="120s" on-fail="block"/>`,
@@ -422,9 +306,7 @@ export const cases: Readonly<Record<string, Case>> = {
         {
           longestOutage: 60_000,
           resources: primitive("db", "ocf:heartbeat:pgsql", {
-            operations:
-              monitor() +
-              `<op id="p" name="monitor" interval="50s" role="Promoted"/>`,
+            operations: monitor() + `<op id="p" name="monitor" interval="50s" role="Promoted"/>`,
           }),
         },
       ] as const,
@@ -444,8 +326,7 @@ export const cases: Readonly<Record<string, Case>> = {
       {
         longestOutage: 60_000,
         resources: primitive("db", "ocf:heartbeat:pgsql", {
-          operations:
-            monitor() + `<op id="d" name="monitor" interval="10min"/>`,
+          operations: monitor() + `<op id="d" name="monitor" interval="10min"/>`,
         }),
       },
       // Some databases are slow to tell how they are.
@@ -514,9 +395,7 @@ export const cases: Readonly<Record<string, Case>> = {
     hasNot: [
       {
         resources: web(),
-        constraints: constraint("location", {
-          ...{ id: "never", rsc: "web", node: "node-01", score: "-INFINITY" },
-        }),
+        constraints: constraint("location", { ...{ id: "never", rsc: "web", node: "node-01", score: "-INFINITY" } }),
       },
       {
         resources: web(),
@@ -532,24 +411,18 @@ export const cases: Readonly<Record<string, Case>> = {
         ...["l", "pcs constraint delete l"],
         {
           resources: web(),
-          constraints: constraint("location", {
-            ...{ id: "l", rsc: "web", node: "node-09", score: "5" },
-          }),
+          constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "node-09", score: "5" } }),
         },
       ] as const,
     ],
     hasNot: [
       {
         resources: web(),
-        constraints: constraint("location", {
-          ...{ id: "l", rsc: "web", node: "NODE-01", score: "5" },
-        }),
+        constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "NODE-01", score: "5" } }),
       },
       {
         resources: web() + primitive("far", "ocf:pacemaker:remote"),
-        constraints: constraint("location", {
-          ...{ id: "l", rsc: "web", node: "far", score: "5" },
-        }),
+        constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "far", score: "5" } }),
       },
     ],
   },
@@ -557,70 +430,40 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [
       [
         ...["b", "pcs resource meta b interleave=true"],
-        {
-          resources: clone("a", web()) + clone("b", mail),
-          constraints: order("a", "b"),
-        },
+        { resources: clone("a", web()) + clone("b", mail), constraints: order("a", "b") },
       ] as const,
     ],
     hasNot: [
-      {
-        resources: clone("a", web()) + clone("b", mail, { interleave: "true" }),
-        constraints: order("a", "b"),
-      },
-      {
-        resources: clone("a", web()) + address("ip", "192.0.2.25"),
-        constraints: order("a", "ip"),
-      },
+      { resources: clone("a", web()) + clone("b", mail, { interleave: "true" }), constraints: order("a", "b") },
+      { resources: clone("a", web()) + address("ip", "192.0.2.25"), constraints: order("a", "ip") },
       // It waits for nothing that does not start anyway.
-      {
-        resources: clone("a", web()) + clone("b", mail),
-        constraints: order("a", "b", { kind: "Optional" }),
-      },
+      { resources: clone("a", web()) + clone("b", mail), constraints: order("a", "b", { kind: "Optional" }) },
     ],
   },
   "no-order": {
     has: [
-      [
-        ...["c", "pcs constraint order ip then web"],
-        { resources: pair, constraints: beside("web", "ip") },
-      ] as const,
+      [...["c", "pcs constraint order ip then web"], { resources: pair, constraints: beside("web", "ip") }] as const,
       [
         ...["c", "pcs constraint order all then ip"],
-        {
-          resources: clone("all", web()) + address("ip", "192.0.2.25"),
-          constraints: beside("ip", "all"),
-        },
+        { resources: clone("all", web()) + address("ip", "192.0.2.25"), constraints: beside("ip", "all") },
       ] as const,
     ],
     hasNot: [
-      {
-        resources: pair,
-        constraints: beside("web", "ip") + order("ip", "web"),
-      },
+      { resources: pair, constraints: beside("web", "ip") + order("ip", "web") },
       {
         resources: pair,
         constraints: `${beside("web", "ip")}<rsc_order id="o"><resource_set id="s"><resource_ref id="ip"/><resource_ref id="web"/></resource_set></rsc_order>`,
       },
       { resources: pair, constraints: beside("web", "ip", { score: "-5" }) },
-      {
-        resources: address("a", "192.0.2.25") + address("b", "192.0.2.26"),
-        constraints: beside("a", "b"),
-      },
+      { resources: address("a", "192.0.2.25") + address("b", "192.0.2.26"), constraints: beside("a", "b") },
       // Ordered through another one: an order of these two would close a loop.
       {
         resources: pair + mail,
-        constraints:
-          beside("ip", "web") +
-          order("web", "mail") +
-          order("mail", "ip", { id: "o2" }),
+        constraints: beside("ip", "web") + order("web", "mail") + order("mail", "ip", { id: "o2" }),
       },
       {
         resources: pair + mail,
-        constraints:
-          beside("web", "ip") +
-          order("ip", "mail") +
-          order("mail", "web", { id: "o2" }),
+        constraints: beside("web", "ip") + order("ip", "mail") + order("mail", "web", { id: "o2" }),
       },
     ],
   },
@@ -632,29 +475,17 @@ export const cases: Readonly<Record<string, Case>> = {
       ] as const,
     ],
     hasNot: [
-      {
-        resources: pair,
-        constraints: order("ip", "web") + beside("web", "ip"),
-      },
+      { resources: pair, constraints: order("ip", "web") + beside("web", "ip") },
       // It connects to the address of another service.
-      {
-        resources: pair + mail,
-        constraints: order("ip", "web") + beside("ip", "mail"),
-      },
+      { resources: pair + mail, constraints: order("ip", "web") + beside("ip", "mail") },
       { resources: web() + stack, constraints: order("stack", "web") },
-      {
-        resources: pair + clone("all", mail),
-        constraints: order("ip", "web") + beside("ip", "all"),
-      },
+      { resources: pair + clone("all", mail), constraints: order("ip", "web") + beside("ip", "all") },
       {
         resources: pair + clone("all", mail),
         constraints: `${order("ip", "web")}<rsc_colocation id="c"><resource_set id="s"><resource_ref id="all"/><resource_ref id="ip"/></resource_set></rsc_colocation>`,
       },
       // What runs with that address is not known here, but it does.
-      {
-        resources: pair + oracle,
-        constraints: order("ip", "web") + beside("ip", "db"),
-      },
+      { resources: pair + oracle, constraints: order("ip", "web") + beside("ip", "db") },
       {
         resources: `${web()}<group id="ora">${address("ip", "192.0.2.25")}${oracle}</group>`,
         constraints: order("ora", "web"),
@@ -666,25 +497,13 @@ export const cases: Readonly<Record<string, Case>> = {
       [
         "o",
         `cibadmin --modify --xml-text '<rsc_order id="o" symmetrical="true"/>'`,
-        {
-          resources: pair,
-          constraints:
-            order("ip", "web", { symmetrical: "false" }) + beside("web", "ip"),
-        },
+        { resources: pair, constraints: order("ip", "web", { symmetrical: "false" }) + beside("web", "ip") },
       ],
     ],
     hasNot: [
-      {
-        resources: pair,
-        constraints: order("ip", "web") + beside("web", "ip"),
-      },
+      { resources: pair, constraints: order("ip", "web") + beside("web", "ip") },
       // As SAP's makers have it.
-      {
-        resources: web() + mail,
-        constraints:
-          order("web", "mail", { symmetrical: "false" }) +
-          beside("mail", "web"),
-      },
+      { resources: web() + mail, constraints: order("web", "mail", { symmetrical: "false" }) + beside("mail", "web") },
     ],
   },
 
@@ -692,118 +511,66 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [
       [
         ...["web", "systemctl disable nginx"],
-        {
-          resources: web(),
-          nodes: { "node-02": { units: [unit(nginx("enabled"))] } },
-        },
+        { resources: web(), nodes: { "node-02": { units: [unit(nginx("enabled"))] } } },
       ] as const,
       // On Debian 12, an empty wrapper starts Postfix.
       [
         ...["mail", "systemctl disable postfix"],
-        {
-          resources: mail,
-          nodes: {
-            "node-02": {
-              units: [wrapper("postfix@-.service")],
-            },
-          },
-        },
+        { resources: mail, nodes: { "node-02": { units: [wrapper("postfix@-.service")] } } },
       ] as const,
       // It starts another instance too, which is none of the cluster's.
       [
-        ...[
-          "mail",
-          "systemctl enable postfix@postfix-out && systemctl disable postfix",
-        ],
+        ...["mail", "systemctl enable postfix@postfix-out && systemctl disable postfix"],
         {
           resources: mail,
-          nodes: {
-            "node-02": {
-              units: [wrapper("postfix@-.service postfix@postfix-out.service")],
-            },
-          },
+          nodes: { "node-02": { units: [wrapper("postfix@-.service postfix@postfix-out.service")] } },
         },
       ] as const,
     ],
-    hasNot: [
-      {
-        resources: web(),
-        nodes: { "node-02": { units: [unit(nginx("disabled"))] } },
-      },
-    ],
+    hasNot: [{ resources: web(), nodes: { "node-02": { units: [unit(nginx("disabled"))] } } }],
   },
   "short-stop": {
     has: [
       [
         ...["web", "pcs resource update web op stop timeout=100s"],
         {
-          resources: primitive("web", "systemd:nginx", {
-            operations: monitor(),
-          }),
+          resources: primitive("web", "systemd:nginx", { operations: monitor() }),
           nodes: { "node-02": { units: [unit(nginx("disabled"))] } },
         },
       ] as const,
       [
-        ...[
-          "web",
-          "pcs resource update web op stop timeout=100s on-fail=block",
-        ],
+        ...["web", "pcs resource update web op stop timeout=100s on-fail=block"],
         {
           resources: primitive("web", "systemd:nginx", {
-            operations:
-              monitor() +
-              `<op id="s" name="stop" interval="0s" timeout="20s" on-fail="block"/>`,
+            operations: monitor() + `<op id="s" name="stop" interval="0s" timeout="20s" on-fail="block"/>`,
           }),
           nodes: { "node-02": { units: [unit(nginx("disabled"))] } },
         },
       ] as const,
     ],
     hasNot: [
-      {
-        resources: web(),
-        nodes: { "node-02": { units: [unit(nginx("disabled"))] } },
-      },
-      {
-        resources: web(),
-        nodes: { "node-02": { units: [unit(nginx("disabled"), Infinity)] } },
-      },
+      { resources: web(), nodes: { "node-02": { units: [unit(nginx("disabled"))] } } },
+      { resources: web(), nodes: { "node-02": { units: [unit(nginx("disabled"), Infinity)] } } },
     ],
   },
   "no-network": {
     has: [
       [
         ...["ip", undefined],
-        {
-          resources: address("ip", "198.51.100.25"),
-          nodes: { "node-01": own("192.0.2.11") },
-        },
+        { resources: address("ip", "198.51.100.25"), nodes: { "node-01": own("192.0.2.11") } },
       ] as const,
       // Its own network is there because it is there.
       [
         ...["ip", undefined],
-        {
-          resources: address("ip", "192.0.2.25"),
-          nodes: { "node-01": { addresses: [floating] } },
-        },
+        { resources: address("ip", "192.0.2.25"), nodes: { "node-01": { addresses: [floating] } } },
       ] as const,
     ],
     hasNot: [
-      {
-        resources: address("ip", "192.0.2.25"),
-        nodes: { "node-01": own("192.0.2.11") },
-      },
-      {
-        resources: address("ip", "198.51.100.25", { nic: "eth1" }),
-        nodes: { "node-01": own("192.0.2.11") },
-      },
+      { resources: address("ip", "192.0.2.25"), nodes: { "node-01": own("192.0.2.11") } },
+      { resources: address("ip", "198.51.100.25", { nic: "eth1" }), nodes: { "node-01": own("192.0.2.11") } },
       {
         resources: address("ip", "198.51.100.25"),
-        nodes: {
-          "node-01": {
-            ...own("192.0.2.11"),
-            routed: new Set(["198.51.100.25"]),
-          },
-        },
+        nodes: { "node-01": { ...own("192.0.2.11"), routed: new Set(["198.51.100.25"]) } },
       },
     ],
   },
@@ -829,17 +596,11 @@ export const cases: Readonly<Record<string, Case>> = {
     hasNot: [
       // A gateway's, in each of its networks.
       {
-        resources:
-          address("a", "fe80::1", { nic: "eth1" }) +
-          address("b", "fe80::1", { nic: "eth2" }),
+        resources: address("a", "fe80::1", { nic: "eth1" }) + address("b", "fe80::1", { nic: "eth2" }),
         active: { a: ["node-01"], b: ["node-02"] },
         nodes: {
-          "node-01": {
-            addresses: [{ ip: "fe80::1", prefix: 64, nic: "eth1" }],
-          },
-          "node-02": {
-            addresses: [{ ip: "fe80::1", prefix: 64, nic: "eth2" }],
-          },
+          "node-01": { addresses: [{ ip: "fe80::1", prefix: 64, nic: "eth1" }] },
+          "node-02": { addresses: [{ ip: "fe80::1", prefix: 64, nic: "eth2" }] },
         },
       },
       {
@@ -858,72 +619,39 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [
       [
         ...["b", "pcs resource delete b"],
-        {
-          resources:
-            address("a", "2001:db8::25") + address("b", "2001:DB8:0::25"),
-        },
+        { resources: address("a", "2001:db8::25") + address("b", "2001:DB8:0::25") },
       ] as const,
       // What serves is not to go.
       [
         ...["old", "pcs resource delete old"],
         {
-          resources:
-            address("old", "192.0.2.25") + address("mail_ip", "192.0.2.25"),
+          resources: address("old", "192.0.2.25") + address("mail_ip", "192.0.2.25"),
           active: { old: [], mail_ip: ["node-01"] },
         },
       ] as const,
       [
         ...["b", "pcs resource delete b"],
-        {
-          resources:
-            address("a", "fe80::1", { nic: "eth1" }) +
-            address("b", "fe80::1", { nic: "eth1" }),
-        },
+        { resources: address("a", "fe80::1", { nic: "eth1" }) + address("b", "fe80::1", { nic: "eth1" }) },
       ] as const,
     ],
     hasNot: [
       { resources: address("a", "192.0.2.25") + address("b", "192.0.2.26") },
       // A server behind a balancer.
-      {
-        resources:
-          address("vip", "192.0.2.25") +
-          address("real", "192.0.2.25", { nic: "lo" }),
-      },
+      { resources: address("vip", "192.0.2.25") + address("real", "192.0.2.25", { nic: "lo" }) },
       // A gateway's link-local address, in each of its networks.
-      {
-        resources:
-          address("a", "fe80::1", { nic: "eth1" }) +
-          address("b", "fe80::1", { nic: "eth2" }),
-      },
+      { resources: address("a", "fe80::1", { nic: "eth1" }) + address("b", "fe80::1", { nic: "eth2" }) },
     ],
   },
   "inet-interfaces": {
     has: [
       [
         ...["mail", "postconf -e inet_interfaces=all"],
-        {
-          resources: stack,
-          nodes: {
-            "node-01": {
-              postfix: postfix({ inet_interfaces: "loopback-only" }),
-            },
-          },
-        },
+        { resources: stack, nodes: { "node-01": { postfix: postfix({ inet_interfaces: "loopback-only" }) } } },
       ] as const,
     ],
     hasNot: [
-      {
-        resources: stack,
-        nodes: {
-          "node-01": { postfix: postfix({ inet_interfaces: "192.0.2.25" }) },
-        },
-      },
-      {
-        resources: mail,
-        nodes: {
-          "node-01": { postfix: postfix({ inet_interfaces: "loopback-only" }) },
-        },
-      },
+      { resources: stack, nodes: { "node-01": { postfix: postfix({ inet_interfaces: "192.0.2.25" }) } } },
+      { resources: mail, nodes: { "node-01": { postfix: postfix({ inet_interfaces: "loopback-only" }) } } },
     ],
   },
   "nodes-differ": {
@@ -956,47 +684,18 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       },
       // A node that could not say it.
-      {
-        nodes: {
-          "node-01": { versions: new Map([["pacemaker", "2.1.5"]]) },
-          "node-02": {},
-        },
-      },
+      { nodes: { "node-01": { versions: new Map([["pacemaker", "2.1.5"]]) }, "node-02": {} } },
     ],
   },
 
   "started-by-unit": {
     has: [
-      [
-        "web",
-        undefined,
-        startedBy("UpheldBy", "a.service", "ActiveState=active"),
-      ],
-      [
-        "web",
-        undefined,
-        startedBy("OnFailureOf", "a.service", "UnitFileState=enabled"),
-      ],
-      [
-        "web",
-        undefined,
-        startedBy("WantedBy", "a.target", "ActiveState=active"),
-      ],
-      [
-        "web",
-        "systemctl disable a.service",
-        startedBy("BoundBy", "a.service", "UnitFileState=enabled"),
-      ],
-      [
-        "web",
-        "systemctl disable --now a.socket",
-        startedBy("TriggeredBy", "a.socket", "ActiveState=active"),
-      ],
-      [
-        "web",
-        "systemctl disable 'a\\x2db.service'",
-        startedBy("WantedBy", "a\\x2db.service", "UnitFileState=enabled"),
-      ],
+      ["web", undefined, startedBy("UpheldBy", "a.service", "ActiveState=active")],
+      ["web", undefined, startedBy("OnFailureOf", "a.service", "UnitFileState=enabled")],
+      ["web", undefined, startedBy("WantedBy", "a.target", "ActiveState=active")],
+      ["web", "systemctl disable a.service", startedBy("BoundBy", "a.service", "UnitFileState=enabled")],
+      ["web", "systemctl disable --now a.socket", startedBy("TriggeredBy", "a.socket", "ActiveState=active")],
+      ["web", "systemctl disable 'a\\x2db.service'", startedBy("WantedBy", "a\\x2db.service", "UnitFileState=enabled")],
       // The wrapper is upheld, and starts the instance.
       [
         "mail",
@@ -1007,10 +706,7 @@ export const cases: Readonly<Record<string, Case>> = {
             "node-02": {
               units: [
                 unit("Id=postfix@-.service\nWantedBy=postfix.service"),
-                {
-                  ...wrapper("postfix@-.service"),
-                  startLinks: [{ by: "a.service", setting: "Upholds" }],
-                },
+                { ...wrapper("postfix@-.service"), startLinks: [{ by: "a.service", setting: "Upholds" }] },
                 unit("Id=a.service\nActiveState=active"),
               ],
             },
@@ -1025,12 +721,7 @@ export const cases: Readonly<Record<string, Case>> = {
       {
         resources: mail,
         nodes: {
-          "node-02": {
-            units: [
-              unit("Id=postfix@-.service\nWantedBy=postfix.service"),
-              wrapper("postfix@-.service"),
-            ],
-          },
+          "node-02": { units: [unit("Id=postfix@-.service\nWantedBy=postfix.service"), wrapper("postfix@-.service")] },
         },
       },
     ],
@@ -1041,22 +732,15 @@ export const cases: Readonly<Record<string, Case>> = {
       [
         "mail",
         undefined,
-        {
-          resources: address("ip", "192.0.2.25") + clone("mail-clone", mail),
-          constraints: beside("ip", "mail-clone"),
-        },
+        { resources: address("ip", "192.0.2.25") + clone("mail-clone", mail), constraints: beside("ip", "mail-clone") },
       ],
     ],
     hasNot: [
       checkedStack(),
       { resources: mail },
-      {
-        resources: `<group id="g">${address("ip", "192.0.2.25")}${web()}</group>`,
-      },
+      { resources: `<group id="g">${address("ip", "192.0.2.25")}${web()}</group>` },
       // An SmtpStack cannot declare a group that begins with something else.
-      {
-        resources: `<group id="g">${oracle}${address("ip", "192.0.2.25")}${mail}</group>`,
-      },
+      { resources: `<group id="g">${oracle}${address("ip", "192.0.2.25")}${mail}</group>` },
     ],
   },
 };

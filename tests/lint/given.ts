@@ -28,23 +28,13 @@ export interface Given {
   readonly count?: number;
 }
 
-const pairs = (
-  id: string,
-  values: Readonly<Record<string, string>> = {},
-): string =>
+const pairs = (id: string, values: Readonly<Record<string, string>> = {}): string =>
   Object.entries(values)
-    .map(
-      ([name, value]) =>
-        `<nvpair id="${id}-${name.replace("#", ".")}" name="${name}" value="${value}"/>`,
-    )
+    .map(([name, value]) => `<nvpair id="${id}-${name.replace("#", ".")}" name="${name}" value="${value}"/>`)
     .join("");
 
 /** A set of meta attributes, or of others. */
-export const meta = (
-  id: string,
-  values: Readonly<Record<string, string>>,
-  kind = "meta_attributes",
-): string =>
+export const meta = (id: string, values: Readonly<Record<string, string>>, kind = "meta_attributes"): string =>
   `<${kind} id="${id}-${kind}">${pairs(`${id}-${kind}`, values)}</${kind}>`;
 
 const stays = { "resource-stickiness": "100" };
@@ -68,11 +58,7 @@ export function primitive(
   )}<operations>${operations}</operations></primitive>`;
 }
 
-export const address = (
-  id: string,
-  ip: string,
-  options: Record<string, string> = {},
-): string =>
+export const address = (id: string, ip: string, options: Record<string, string> = {}): string =>
   primitive(id, "ocf:heartbeat:IPaddr2", { options: { ip, ...options } });
 
 /** A device that can fence any node. */
@@ -83,14 +69,10 @@ export function evidence(given: Given): LintEvidence {
   const { active = {}, nodes = {}, count = 3, quorumFlags } = given;
   const names = ["node-01", "node-02", "node-03"].slice(0, count);
   const properties = { "stonith-enabled": "true", ...given.properties };
-  const text = cibWith(given.resources ?? device(), {
-    constraints: given.constraints ?? "",
-    tags: given.more ?? "",
-  })
+  const text = cibWith(given.resources ?? device(), { constraints: given.constraints ?? "", tags: given.more ?? "" })
     .replace(
       /<cluster_property_set[^]*<\/cluster_property_set>/,
-      () =>
-        `<cluster_property_set id="cib-bootstrap-options">${pairs("option", properties)}</cluster_property_set>`,
+      () => `<cluster_property_set id="cib-bootstrap-options">${pairs("option", properties)}</cluster_property_set>`,
     )
     .replace(
       /<nodes>[^]*<\/nodes>/,
@@ -118,12 +100,7 @@ export function evidence(given: Given): LintEvidence {
     );
   return createLintEvidence(text, statusOf(active), {
     now: Date.parse("2026-06-01T00:00:00Z"),
-    nodes: new Map(
-      Object.entries(nodes).map(([name, look]) => [
-        name,
-        { ...silent, ...look },
-      ]),
-    ),
+    nodes: new Map(Object.entries(nodes).map(([name, look]) => [name, { ...silent, ...look }])),
     ...(quorumFlags && { quorumFlags }),
     longestOutage: given.longestOutage,
   });
@@ -153,31 +130,20 @@ const statusOf = (active: NonNullable<Given["active"]>): ClusterStatus => ({
 });
 
 /** What systemd says of a unit, in its own words. */
-export const unit = (
-  text: string,
-  stopMilliseconds = 90_000,
-): UnitSnapshot => ({
+export const unit = (text: string, stopMilliseconds = 90_000): UnitSnapshot => ({
   ...parseUnit("", text.trim().replace(/^\s+/gm, "")),
   stopTimeoutMs: stopMilliseconds,
 });
 
 /** A Postfix with these parameters. */
-export const postfix = (
-  parameters: Record<string, string>,
-): ReadonlyMap<string, PostfixSnapshot> =>
+export const postfix = (parameters: Record<string, string>): ReadonlyMap<string, PostfixSnapshot> =>
   new Map([
     [
       "-",
       {
         folder: "/etc/postfix",
-        settings: {
-          parameters: new Map(Object.entries(parameters)),
-          services: [],
-        },
-        setup: {
-          ...{ version: "3.7.11", names: [], master: {}, files: {} },
-          main: parameters,
-        },
+        settings: { parameters: new Map(Object.entries(parameters)), services: [] },
+        setup: { ...{ version: "3.7.11", names: [], master: {}, files: {} }, main: parameters },
       },
     ],
   ]);

@@ -9,9 +9,7 @@ import {
 import { fixture, unitFixture } from "../model/fixtures";
 import { address, device, evidence, primitive } from "./given";
 
-const said = (stdout: string, code = 0, stderr = "") => ({
-  ...{ code, stdout, stderr },
-});
+const said = (stdout: string, code = 0, stderr = "") => ({ ...{ code, stdout, stderr } });
 
 const subjects = findInspectionTargets(
   evidence({
@@ -36,11 +34,7 @@ describe("lint's inspection of the nodes", () => {
       stoppedAddresses: ["2001:db8::25"],
       agents: new Map([
         ...["IPaddr2", "postfix", "mysql"].map(
-          (name) =>
-            [
-              `ocf:heartbeat:${name}`,
-              `/usr/lib/ocf/resource.d/heartbeat/${name}`,
-            ] as const,
+          (name) => [`ocf:heartbeat:${name}`, `/usr/lib/ocf/resource.d/heartbeat/${name}`] as const,
         ),
         ["stonith:fence_lab", "/usr/sbin/fence_lab"],
       ]),
@@ -54,17 +48,12 @@ describe("lint's inspection of the nodes", () => {
       ...{ versions: new Map(), postfix: new Map() },
     });
     const refused = said("", 1, "Failed to connect to bus");
-    assert.deepEqual(
-      look({ "unit postfix.service": refused, agents: refused }).versions,
-      new Map(),
-    );
+    assert.deepEqual(look({ "unit postfix.service": refused, agents: refused }).versions, new Map());
   });
 
   test("reads units and their stop timeouts", () => {
     const [unit] = look({
-      units: said(
-        `${unitFixture("bookworm", "postfix").trim()}\nTimeoutStopUSec=1min 30s\n`,
-      ),
+      units: said(`${unitFixture("bookworm", "postfix").trim()}\nTimeoutStopUSec=1min 30s\n`),
     }).units;
     assert.equal(unit?.name, "postfix");
     assert.equal(unit?.stopTimeoutMs, 90_000);
@@ -90,9 +79,7 @@ describe("lint's inspection of the nodes", () => {
   test("counts a route from a router advertisement as a direct route", () => {
     const { routed } = look({
       "route 192.0.2.25": said("[]"),
-      "route 2001:db8::25": said(
-        `[{"dst":"2001:db8::/64","dev":"eth0","protocol":"kernel","expires":86000}]`,
-      ),
+      "route 2001:db8::25": said(`[{"dst":"2001:db8::/64","dev":"eth0","protocol":"kernel","expires":86000}]`),
     });
     assert.deepEqual([...routed], ["2001:db8::25"]);
   });
@@ -102,9 +89,7 @@ describe("lint's inspection of the nodes", () => {
       "route 192.0.2.25": said(
         `[{"dst":"default","protocol":"static","nexthops":[{"gateway":"192.0.2.1","dev":"eth0"},{"gateway":"192.0.2.2","dev":"eth0"}]}]`,
       ),
-      "route 2001:db8::25": said(
-        `[{"dst":"default","via":{"family":"inet","host":"192.0.2.1"},"dev":"eth0"}]`,
-      ),
+      "route 2001:db8::25": said(`[{"dst":"default","via":{"family":"inet","host":"192.0.2.1"},"dev":"eth0"}]`),
     });
     assert.deepEqual([...routed], []);
   });

@@ -2,11 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import {
-  runLintRules,
-  runRecommendationRules,
-  lintRules,
-} from "../../provider/src/lint";
+import { runLintRules, runRecommendationRules, lintRules } from "../../provider/src/lint";
 import { cases, checkedStack } from "./cases";
 import { evidence, type Given } from "./given";
 
@@ -31,9 +27,7 @@ describe("lint rules", () => {
           found.map((one) => [one.name, one.object, one.command]),
           [[name, object, command]],
         );
-        const [{ why, otherwise, command: ends }] = found as [
-          (typeof found)[number],
-        ];
+        const [{ why, otherwise, command: ends }] = found as [(typeof found)[number]];
         assert.match(why, /^\S.*\.$/s);
         assert.ok(ends !== undefined || otherwise !== undefined);
       }
@@ -49,14 +43,9 @@ describe("lint rules", () => {
   });
 
   test("a stack causes no findings, with or without a health check", () => {
-    const [[, , unchecked]] = cases["no-health-check"]!.has as [
-      [string, undefined, Given],
-    ];
+    const [[, , unchecked]] = cases["no-health-check"]!.has as [[string, undefined, Given]];
     assert.deepEqual(runLintRules(evidence(unchecked)), []);
-    assert.deepEqual(
-      runLintRules(evidence({ ...checkedStack(), longestOutage: 30_000 })),
-      [],
-    );
+    assert.deepEqual(runLintRules(evidence({ ...checkedStack(), longestOutage: 30_000 })), []);
   });
 });
 
@@ -69,7 +58,6 @@ describe("docs/lint.md", () => {
   });
 
   test("gives a description and a fix for each rule", () => {
-    for (const part of page.split(/^### /m).slice(1))
-      assert.match(part, /\n\n.+\n[^]*\*\*To end it:\*\* .+/, part);
+    for (const part of page.split(/^### /m).slice(1)) assert.match(part, /\n\n.+\n[^]*\*\*To end it:\*\* .+/, part);
   });
 });

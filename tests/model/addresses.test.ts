@@ -1,16 +1,12 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  isClusterManagedInterface,
-  assertAddressNotInUse,
-} from "../../provider/src/model/addresses";
+import { isClusterManagedInterface, assertAddressNotInUse } from "../../provider/src/model/addresses";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "./fixtures";
 
 const holder = (id: string, ip: string, type = "IPaddr2") =>
   `<primitive id="${id}" class="ocf" provider="heartbeat" type="${type}"><instance_attributes id="${id}-i"><nvpair id="${id}-ip" name="ip" value="${ip}"/></instance_attributes></primitive>`;
-const look = (resources: string, ip: string) => () =>
-  assertAddressNotInUse(parseCib(cibWith(resources)), "mine", ip);
+const look = (resources: string, ip: string) => () => assertAddressNotInUse(parseCib(cibWith(resources)), "mine", ip);
 
 describe("an address that another resource manages", () => {
   test("is refused with that resource's id and instructions to adopt it", () => {
@@ -32,18 +28,12 @@ describe("an address that another resource manages", () => {
   });
 
   test("is detected in any notation, with any agent, and in a group or a clone", () => {
-    assert.throws(
-      look(holder("a", "2001:DB8:0::25"), "2001:db8::25"),
-      /a already manages/,
-    );
+    assert.throws(look(holder("a", "2001:DB8:0::25"), "2001:db8::25"), /a already manages/);
     assert.throws(look(holder("a", "192.0.2.80", "IPaddr"), "192.0.2.80"));
     const grouped = `<group id="g">${holder("a", "192.0.2.80")}</group>`;
     assert.throws(look(grouped, "192.0.2.80"));
     const cloned = `<clone id="c">${holder("a", "192.0.2.80")}</clone>`;
-    assert.throws(
-      look(cloned, "192.0.2.80"),
-      /It is in the clone c: let that clone manage the address/,
-    );
+    assert.throws(look(cloned, "192.0.2.80"), /It is in the clone c: let that clone manage the address/);
   });
 
   test("is not reported for the resource's own address, a different address, or one that is only used", () => {
@@ -56,15 +46,9 @@ describe("an address that another resource manages", () => {
 test("a link-local address conflicts only on the same interface, and a loopback address never conflicts", () => {
   const held = (ip: string) =>
     parseCib(
-      cibWith(
-        holder("a", ip).replace(
-          "</instance_attributes>",
-          `<nvpair id="a-nic" name="nic" value="eth1"/>$&`,
-        ),
-      ),
+      cibWith(holder("a", ip).replace("</instance_attributes>", `<nvpair id="a-nic" name="nic" value="eth1"/>$&`)),
     );
-  const refused = (ip: string, nic: string) => () =>
-    assertAddressNotInUse(held(ip), "mine", ip, nic);
+  const refused = (ip: string, nic: string) => () => assertAddressNotInUse(held(ip), "mine", ip, nic);
   refused("fe80::1", "eth2")();
   assert.throws(refused("fe80::1", "eth1"), /a already manages/);
   assert.throws(refused("192.0.2.80", "eth2"), /a already manages/);

@@ -14,11 +14,7 @@ const printed = (code: number, reason: string, stderr: string): string =>
 </pacemaker-result>`;
 
 test("exit code 0 of the agent means that the options are valid", () => {
-  assert.deepEqual(parseAgentValidation(printed(0, "", "")), {
-    isValid: true,
-    reason: "",
-    isMissing: false,
-  });
+  assert.deepEqual(parseAgentValidation(printed(0, "", "")), { isValid: true, reason: "", isMissing: false });
 });
 
 test("the reason is the agent's error message, without the timestamp and IPaddr2's '[findif] failed'", () => {
@@ -40,10 +36,7 @@ test("a reason that appears both in the agent status and on stderr is reported o
     ' reason="Invalid OCF_RESKEY_arp_count [abc]"',
     "ocf-exit-reason:Invalid OCF_RESKEY_arp_count [abc]\n",
   );
-  assert.equal(
-    parseAgentValidation(text)?.reason,
-    "Invalid OCF_RESKEY_arp_count [abc]",
-  );
+  assert.equal(parseAgentValidation(text)?.reason, "Invalid OCF_RESKEY_arp_count [abc]");
 });
 
 test("an agent that is not installed, or lacks a required program, is reported as missing", () => {
@@ -58,9 +51,7 @@ test("output without a validation result is parsed as undefined", () => {
   assert.equal(parseAgentValidation(""), undefined);
   assert.equal(parseAgentValidation("crm_resource: unknown option"), undefined);
   assert.equal(
-    parseAgentValidation(
-      '<pacemaker-result><status code="102" message="Not connected"/></pacemaker-result>',
-    ),
+    parseAgentValidation('<pacemaker-result><status code="102" message="Not connected"/></pacemaker-result>'),
     undefined,
   );
 });

@@ -2,47 +2,25 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
 import { holdStoppedCommands } from "../../provider/src/model/staging";
-import {
-  canEditWithPcs,
-  setAttributes,
-} from "../../provider/src/model/cibEdits";
+import { canEditWithPcs, setAttributes } from "../../provider/src/model/cibEdits";
 import { cibWith } from "./fixtures";
 
 const dummy = `class="ocf" provider="pacemaker" type="Dummy"`;
-const set = (
-  id: string,
-  values: Record<string, string>,
-  more = "",
-  inner = "",
-) =>
+const set = (id: string, values: Record<string, string>, more = "", inner = "") =>
   `<meta_attributes id="${id}"${more}>${inner}${Object.entries(values)
-    .map(
-      ([name, value]) =>
-        `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
-    )
+    .map(([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`)
     .join("")}</meta_attributes>`;
 const night = `<rule id="night" score="INFINITY"><date_expression id="e" operation="gt" start="2026-01-01"/></rule>`;
 
 const cibOf = (resources: string): Cib => parseCib(cibWith(resources));
-const metaOf = (resources: string, id = "a") =>
-  cibOf(resources).primitives.get(id)!.meta;
+const metaOf = (resources: string, id = "a") => cibOf(resources).primitives.get(id)!.meta;
 
 describe("reading the effective configuration of a primitive", () => {
   test("the attribute set with the highest score wins, and the last one if scores are equal", () => {
-    const sets = [
-      set("one", { x: "1" }),
-      set("two", { x: "2" }),
-      set("three", { x: "3" }, ` score="-5"`),
-    ];
-    assert.deepEqual(
-      metaOf(`<primitive id="a" ${dummy}>${sets.join("")}</primitive>`),
-      { x: "2" },
-    );
+    const sets = [set("one", { x: "1" }), set("two", { x: "2" }), set("three", { x: "3" }, ` score="-5"`)];
+    assert.deepEqual(metaOf(`<primitive id="a" ${dummy}>${sets.join("")}</primitive>`), { x: "2" });
     const high = set("high", { x: "9" }, ` score="INFINITY"`);
-    assert.deepEqual(
-      metaOf(`<primitive id="a" ${dummy}>${high}${sets.join("")}</primitive>`),
-      { x: "9" },
-    );
+    assert.deepEqual(metaOf(`<primitive id="a" ${dummy}>${high}${sets.join("")}</primitive>`), { x: "9" });
   });
 
   test("a primitive inherits its template's agent, and overrides its meta attributes and operations", () => {
@@ -64,9 +42,7 @@ describe("reading the effective configuration of a primitive", () => {
   });
 
   test("a template is still resolved when a tag refers to its id", () => {
-    const named = cibWith(
-      `<template id="t" class="systemd" type="demo"/><primitive id="a" template="t"/>`,
-    ).replace(
+    const named = cibWith(`<template id="t" class="systemd" type="demo"/><primitive id="a" template="t"/>`).replace(
       "</configuration>",
       `<tags><tag id="x"><obj_ref id="t"/></tag></tags></configuration>`,
     );
@@ -93,9 +69,7 @@ describe("reading the effective configuration of a primitive", () => {
         `<primitive id="b" ${dummy}><operations id-ref="m-ops"/></primitive>`,
     );
     assert.deepEqual(cib.groups.get("g")!.source!.sharedParts, []);
-    assert.deepEqual(cib.primitives.get("m")!.source!.sharedParts, [
-      { part: "m-ops", by: ["b"] },
-    ]);
+    assert.deepEqual(cib.primitives.get("m")!.source!.sharedParts, [{ part: "m-ops", by: ["b"] }]);
   });
 
   test("id-ref is resolved for attribute sets, nvpairs and operations", () => {
@@ -119,10 +93,7 @@ describe("reading the effective configuration of a primitive", () => {
     const ruled = set("r", { "target-role": "Stopped" }, "", night);
     const plain = set("p", { x: "1" });
     for (const sets of [ruled + plain, plain + ruled])
-      assert.deepEqual(
-        metaOf(`<primitive id="a" ${dummy}>${sets}</primitive>`),
-        { x: "1" },
-      );
+      assert.deepEqual(metaOf(`<primitive id="a" ${dummy}>${sets}</primitive>`), { x: "1" });
   });
 
   test("a primitive's parent is the enclosing clone or bundle, even if the primitive is in a group", () => {
@@ -131,9 +102,7 @@ describe("reading the effective configuration of a primitive", () => {
       <clone id="c2"><group id="g"><primitive id="b" ${dummy}/></group></clone>
       <bundle id="bu"><podman image="i"/><primitive id="d" ${dummy}/></bundle>
       <primitive id="e" ${dummy}/>`);
-    const parents = ["a", "b", "d", "e"].map(
-      (id) => cib.primitives.get(id)!.parent,
-    );
+    const parents = ["a", "b", "d", "e"].map((id) => cib.primitives.get(id)!.parent);
     assert.deepEqual(parents, [
       { kind: "clone", id: "c1" },
       { kind: "clone", id: "c2" },
@@ -177,9 +146,7 @@ describe("writing attributes", () => {
 
   test("a value is written to the set with the highest precedence, or to a new set if that one is shared", () => {
     const write = (sets: string, more = "") => {
-      const cib = cibOf(
-        `<primitive id="a" ${dummy}>${sets}</primitive>${more}`,
-      );
+      const cib = cibOf(`<primitive id="a" ${dummy}>${sets}</primitive>${more}`);
       const found = cib.primitives.get("a")!;
       return setAttributes(cib, found, "meta_attributes", { x: "9" })
         .map((one) => one.at(-1))
@@ -202,16 +169,11 @@ describe("writing attributes", () => {
       into(`id="a-meta_attributes-own" score="3"`, "a-meta_attributes-own-x"),
     );
     const user = `<primitive id="b" ${dummy}><meta_attributes id-ref="one"/></primitive>`;
-    assert.equal(
-      write(one, user),
-      into(`id="a-meta_attributes-own"`, "a-meta_attributes-own-x"),
-    );
+    assert.equal(write(one, user), into(`id="a-meta_attributes-own"`, "a-meta_attributes-own-x"));
   });
 
   test("a primitive in the form that pcs creates can be edited with pcs", () => {
-    const cib = cibOf(
-      `<primitive id="a" ${dummy}>${set("a-meta_attributes", { x: "1" })}</primitive>`,
-    );
+    const cib = cibOf(`<primitive id="a" ${dummy}>${set("a-meta_attributes", { x: "1" })}</primitive>`);
     assert.ok(canEditWithPcs(cib.primitives.get("a")!, "meta_attributes"));
     assert.ok(canEditWithPcs(cib.primitives.get("a")!, "instance_attributes"));
   });

@@ -13,9 +13,7 @@ import { isDisabled, hasStagedMark } from "../../provider/src/model/staging";
 import { cibWith, fixture, suites } from "./fixtures";
 
 /** Asserts that the parsed resource has a `source` field, and returns the resource without it. */
-function withoutSource<Found extends { source?: unknown } | undefined>(
-  found: Found,
-) {
+function withoutSource<Found extends { source?: unknown } | undefined>(found: Found) {
   const { source, ...rest } = found ?? {};
   assert.ok(source);
   return rest;
@@ -37,9 +35,7 @@ for (const suite of suites)
     });
 
     test("keeps the XML text with an empty status section", () => {
-      const [configuration, status] = fixture(suite, "cib-smtp.xml").split(
-        "<status>",
-      );
+      const [configuration, status] = fixture(suite, "cib-smtp.xml").split("<status>");
       assert.match(status!, /<node_state /);
       assert.equal(cib.text, `${configuration}<status/>\n</cib>\n`);
     });
@@ -53,24 +49,9 @@ for (const suite of suites)
           options: { cidr_netmask: "24", ip: "192.0.2.25" },
           meta: {},
           operations: [
-            {
-              id: "smtp_ip-monitor-interval-30s",
-              name: "monitor",
-              interval: "30s",
-              attributes: {},
-            },
-            {
-              id: "smtp_ip-start-interval-0s",
-              name: "start",
-              interval: "0s",
-              attributes: { timeout: "20s" },
-            },
-            {
-              id: "smtp_ip-stop-interval-0s",
-              name: "stop",
-              interval: "0s",
-              attributes: { timeout: "20s" },
-            },
+            { id: "smtp_ip-monitor-interval-30s", name: "monitor", interval: "30s", attributes: {} },
+            { id: "smtp_ip-start-interval-0s", name: "start", interval: "0s", attributes: { timeout: "20s" } },
+            { id: "smtp_ip-stop-interval-0s", name: "stop", interval: "0s", attributes: { timeout: "20s" } },
           ],
           group: "smtp-stack",
           isAlone: false,
@@ -82,24 +63,9 @@ for (const suite of suites)
           options: {},
           meta: {},
           operations: [
-            {
-              id: "smtp_service-monitor-interval-30s",
-              name: "monitor",
-              interval: "30s",
-              attributes: {},
-            },
-            {
-              id: "smtp_service-start-interval-0s",
-              name: "start",
-              interval: "0s",
-              attributes: { timeout },
-            },
-            {
-              id: "smtp_service-stop-interval-0s",
-              name: "stop",
-              interval: "0s",
-              attributes: { timeout },
-            },
+            { id: "smtp_service-monitor-interval-30s", name: "monitor", interval: "30s", attributes: {} },
+            { id: "smtp_service-start-interval-0s", name: "start", interval: "0s", attributes: { timeout } },
+            { id: "smtp_service-stop-interval-0s", name: "stop", interval: "0s", attributes: { timeout } },
           ],
           group: "smtp-stack",
           isAlone: false,
@@ -109,22 +75,14 @@ for (const suite of suites)
 
     test("reads a group and its members", () => {
       assert.deepEqual([...cib.groups.values()].map(withoutSource), [
-        {
-          kind: "group",
-          id: "smtp-stack",
-          members: ["smtp_ip", "smtp_service"],
-          meta: {},
-        },
+        { kind: "group", id: "smtp-stack", members: ["smtp_ip", "smtp_service"], meta: {} },
       ]);
     });
 
     test("indexes the ids in the configuration, but not those in the status section", () => {
       assert.equal(cib.ids.get("smtp-stack"), "group");
       assert.equal(cib.ids.get("smtp_ip-instance_attributes-ip"), "nvpair");
-      assert.equal(
-        cib.ids.get("cib-bootstrap-options"),
-        "cluster_property_set",
-      );
+      assert.equal(cib.ids.get("cib-bootstrap-options"), "cluster_property_set");
       assert.equal(cib.ids.get("1"), "node");
       const tagged = parseCib(
         cib.text.replace(
@@ -137,13 +95,8 @@ for (const suite of suites)
     });
 
     test("reads a staged primitive as staged, not as disabled", () => {
-      const staged = parseCib(fixture(suite, "cib-staged.xml")).primitives.get(
-        "smtp_ip",
-      )!;
-      assert.deepEqual(staged.meta, {
-        "target-role": "Stopped",
-        "pulumi-staged": "smtp-stack",
-      });
+      const staged = parseCib(fixture(suite, "cib-staged.xml")).primitives.get("smtp_ip")!;
+      assert.deepEqual(staged.meta, { "target-role": "Stopped", "pulumi-staged": "smtp-stack" });
       assert.equal(staged.group, undefined);
       assert.equal("group" in staged, false);
       assert.equal(hasStagedMark(staged), true);
@@ -153,11 +106,7 @@ for (const suite of suites)
     test("does not treat a cloned primitive as a group member", () => {
       const { primitives, groups } = parseCib(fixture(suite, "cib-clone.xml"));
       assert.deepEqual(
-        [...primitives.values()].map(({ id, agent, group }) => [
-          id,
-          agent,
-          group,
-        ]),
+        [...primitives.values()].map(({ id, agent, group }) => [id, agent, group]),
         [
           ["chrony", "systemd:chrony", undefined],
           ["d", "ocf:heartbeat:Dummy", undefined],
@@ -185,9 +134,7 @@ test("isAlone is true only for a primitive outside any group or clone", () => {
 test("mayBeReferenced finds references in constraints, tags and ACLs", () => {
   const cib = parseCib(
     cibWith(
-      ["a", "ab", "b", "c", "d"]
-        .map((id) => `<primitive id="${id}" class="systemd" type="x"/>`)
-        .join(""),
+      ["a", "ab", "b", "c", "d"].map((id) => `<primitive id="${id}" class="systemd" type="x"/>`).join(""),
     ).replace(
       "</resources>",
       `</resources><constraints><rsc_location id="l" rsc="b" node="n" score="1"/></constraints>` +
@@ -203,9 +150,7 @@ test("mayBeReferenced finds references in constraints, tags and ACLs", () => {
 
 test("a cloned group keeps its members", () => {
   const { groups, primitives } = parseCib(
-    cibWith(
-      `<clone id="c"><group id="g"><primitive id="a" class="systemd" type="x"/></group></clone>`,
-    ),
+    cibWith(`<clone id="c"><group id="g"><primitive id="a" class="systemd" type="x"/></group></clone>`),
   );
   assert.deepEqual(groups.get("g")?.members, ["a"]);
   assert.equal(primitives.get("a")?.group, "g");
@@ -230,10 +175,7 @@ test("the last set that defines an attribute wins, and a set with a rule is igno
         <meta_attributes id="g-meta"><nvpair id="g-meta-s" name="resource-stickiness" value="100"/></meta_attributes>
       </group>`),
   );
-  assert.deepEqual(primitives.get("a")?.options, {
-    ip: "192.0.2.26",
-    nic: 'eth"0',
-  });
+  assert.deepEqual(primitives.get("a")?.options, { ip: "192.0.2.26", nic: 'eth"0' });
   assert.deepEqual(primitives.get("a")?.meta, { "is-managed": "" });
   assert.deepEqual(groups.get("g")?.meta, { "resource-stickiness": "100" });
 });
@@ -245,25 +187,19 @@ test("an operation without an interval has the interval 0", () => {
     ),
   );
   assert.deepEqual(primitives.get("a")?.operations, [
-    {
-      id: "o",
-      name: "start",
-      interval: "0",
-      attributes: { timeout: "90s", "on-fail": "block" },
-    },
+    { id: "o", name: "start", interval: "0", attributes: { timeout: "90s", "on-fail": "block" } },
   ]);
 });
 
 test("target-role=Stopped in any letter case means disabled, unless the pulumi-staged mark is set", () => {
-  const table: [Record<string, string>, disabled: boolean, staged: boolean][] =
-    [
-      [{}, false, false],
-      [{ "target-role": "Started" }, false, false],
-      [{ "target-role": "Stopped" }, true, false],
-      [{ "target-role": "stopped" }, true, false],
-      [{ "target-role": "Stopped", "pulumi-staged": "g" }, false, true],
-      [{ "pulumi-staged": "g" }, false, true],
-    ];
+  const table: [Record<string, string>, disabled: boolean, staged: boolean][] = [
+    [{}, false, false],
+    [{ "target-role": "Started" }, false, false],
+    [{ "target-role": "Stopped" }, true, false],
+    [{ "target-role": "stopped" }, true, false],
+    [{ "target-role": "Stopped", "pulumi-staged": "g" }, false, true],
+    [{ "pulumi-staged": "g" }, false, true],
+  ];
   for (const [meta, disabled, staged] of table) {
     assert.equal(isDisabled({ meta }), disabled, JSON.stringify(meta));
     assert.equal(hasStagedMark({ meta }), staged, JSON.stringify(meta));
@@ -272,10 +208,7 @@ test("target-role=Stopped in any letter case means disabled, unless the pulumi-s
 
 test("parseCibHeader reads the version and the quorum from the <cib> element alone", () => {
   const header = `<cib crm_feature_set="3.16.1" epoch="17" num_updates="3" admin_epoch="1" have-quorum="1" dc-uuid="3"/>\n`;
-  assert.deepEqual(parseCibHeader(header), {
-    version: { adminEpoch: 1, epoch: 17, numUpdates: 3 },
-    quorate: true,
-  });
+  assert.deepEqual(parseCibHeader(header), { version: { adminEpoch: 1, epoch: 17, numUpdates: 3 }, quorate: true });
   const lost = header.replace('have-quorum="1"', 'have-quorum="0"');
   assert.equal(parseCibHeader(lost).quorate, false);
   assert.throws(() => parseCibHeader("<other/>"), /expected a <cib>/);
@@ -288,24 +221,16 @@ test("a CIB that is truncated in its status section is refused", () => {
 
 test("XML that is not a complete CIB is refused", () => {
   assert.throws(() => parseCib("<pacemaker-result/>"), {
-    message:
-      "expected a <cib> with a <configuration>, found <pacemaker-result>",
+    message: "expected a <cib> with a <configuration>, found <pacemaker-result>",
   });
   assert.throws(() => parseCib("<cib epoch='1'/>"), {
     message: "expected a <cib> with a <configuration>, found <cib>",
   });
-  assert.throws(
-    () => parseCib(fixture("trixie", "cib-smtp.xml").slice(0, -8)),
-    Error,
-  );
+  assert.throws(() => parseCib(fixture("trixie", "cib-smtp.xml").slice(0, -8)), Error);
 });
 
 test("CIB versions are compared numerically by field, and formatted with dots", () => {
-  const version = (adminEpoch: number, epoch: number, numUpdates: number) => ({
-    adminEpoch,
-    epoch,
-    numUpdates,
-  });
+  const version = (adminEpoch: number, epoch: number, numUpdates: number) => ({ adminEpoch, epoch, numUpdates });
   assert.ok(compareVersions(version(0, 9, 9), version(0, 10, 0)) < 0);
   assert.ok(compareVersions(version(1, 0, 0), version(0, 99, 99)) > 0);
   assert.ok(compareVersions(version(0, 1, 2), version(0, 1, 10)) < 0);
@@ -316,12 +241,6 @@ test("CIB versions are compared numerically by field, and formatted with dots", 
 test("sectionsRelevantToDiff includes a section that the diff creates", () => {
   const diff = `<diff format="2"><change operation="create" path="/cib/configuration" position="4"><alerts><alert id="a" path="/a"/></alerts></change></diff>`;
   const about = (more: string) =>
-    sectionsRelevantToDiff(
-      { text: `<configuration><resources/>${more}</configuration>` } as Cib,
-      diff,
-    );
-  assert.notEqual(
-    about(""),
-    about(`<alerts><alert id="b" path="/b"/></alerts>`),
-  );
+    sectionsRelevantToDiff({ text: `<configuration><resources/>${more}</configuration>` } as Cib, diff);
+  assert.notEqual(about(""), about(`<alerts><alert id="b" path="/b"/></alerts>`));
 });

@@ -35,17 +35,10 @@ for (const [text, milliseconds] of table)
 test("a number of seconds has many spellings, all the same", () => {
   fc.assert(
     fc.property(fc.nat(1_000_000), fc.nat(1_000_000), (a, b) => {
-      const spellings = (n: number) => [
-        `${n}`,
-        `${n}s`,
-        `${n}sec`,
-        `${n * 1000}ms`,
-        ` ${n} s`,
-      ];
+      const spellings = (n: number) => [`${n}`, `${n}s`, `${n}sec`, `${n * 1000}ms`, ` ${n} s`];
       for (const one of spellings(a)) {
         for (const other of spellings(a)) assert.ok(sameDuration(one, other));
-        for (const other of spellings(b))
-          assert.equal(sameDuration(one, other), a === b);
+        for (const other of spellings(b)) assert.equal(sameDuration(one, other), a === b);
       }
     }),
     { numRuns: 50 },

@@ -37,24 +37,14 @@ export function cibWith(
   } = {},
 ): string {
   let text = fixture(suite, "cib-smtp.xml")
-    .replace(
-      /<resources>[^]*<\/resources>/,
-      () => `<resources>${resources}</resources>`,
-    )
-    .replace(
-      "<constraints/>",
-      () => `<constraints>${constraints}</constraints>${tags}`,
-    );
+    .replace(/<resources>[^]*<\/resources>/, () => `<resources>${resources}</resources>`)
+    .replace("<constraints/>", () => `<constraints>${constraints}</constraints>${tags}`);
   const attributes: [string, number | undefined][] = [
     ["epoch", version.epoch],
     ["num_updates", version.numUpdates],
     ["admin_epoch", version.adminEpoch],
   ];
   for (const [name, value] of attributes)
-    if (value !== undefined)
-      text = text.replace(
-        new RegExp(`\\b(?<!_)${name}="\\d+"`),
-        `${name}="${value}"`,
-      );
+    if (value !== undefined) text = text.replace(new RegExp(`\\b(?<!_)${name}="\\d+"`), `${name}="${value}"`);
   return text;
 }

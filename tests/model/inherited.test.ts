@@ -1,9 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  resolveMeta,
-  commandToRemoveMeta,
-} from "../../provider/src/model/inherited";
+import { resolveMeta, commandToRemoveMeta } from "../../provider/src/model/inherited";
 import { parseCib } from "../../provider/src/model/cib";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { cibWith } from "./fixtures";
@@ -14,30 +11,14 @@ const set = (id: string, role: string, more = "") =>
 describe("precedence of attribute sets", () => {
   const cases: [what: string, sets: string, role: string][] = [
     ["one set", set("a-1", "Stopped"), "Stopped"],
-    [
-      "of equal sets the last",
-      set("a-1", "Stopped") + set("a-2", "Started"),
-      "Started",
-    ],
-    [
-      "the set with the higher score",
-      set("a-1", "Stopped", ` score="3"`) + set("a-2", "Started"),
-      "Stopped",
-    ],
+    ["of equal sets the last", set("a-1", "Stopped") + set("a-2", "Started"), "Started"],
+    ["the set with the higher score", set("a-1", "Stopped", ` score="3"`) + set("a-2", "Started"), "Stopped"],
   ];
   for (const [what, sets, role] of cases)
     test(`resolveMeta and parseCib take target-role from the same set: ${what}`, () => {
-      const text = cibWith(
-        `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${sets}</primitive>`,
-      );
-      assert.equal(
-        resolveMeta(parsePlacement(text), "a", "target-role", 0)?.value,
-        role,
-      );
-      assert.equal(
-        parseCib(text).primitives.get("a")?.meta["target-role"],
-        role,
-      );
+      const text = cibWith(`<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${sets}</primitive>`);
+      assert.equal(resolveMeta(parsePlacement(text), "a", "target-role", 0)?.value, role);
+      assert.equal(parseCib(text).primitives.get("a")?.meta["target-role"], role);
     });
 
   test("an attribute outside the first set is removed with cibadmin, because pcs edits only the first set", () => {
@@ -45,10 +26,7 @@ describe("precedence of attribute sets", () => {
       `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${set("a-1", "Started") + set("a-2", "Stopped")}</primitive>`,
     );
     assert.equal(
-      commandToRemoveMeta(
-        resolveMeta(parsePlacement(text), "a", "target-role", 0)!,
-        "target-role",
-      ),
+      commandToRemoveMeta(resolveMeta(parsePlacement(text), "a", "target-role", 0)!, "target-role"),
       `cibadmin --delete --force --xpath "//meta_attributes[@id='a-2']/nvpair[@name='target-role']"`,
     );
   });
@@ -61,10 +39,7 @@ describe("precedence of attribute sets", () => {
     const text = cibWith(
       `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${set("a-1", "Started")}${ruled}</primitive>`,
     );
-    const found = resolveMeta(
-      parsePlacement(text),
-      ...(["a", "target-role", Date.now()] as const),
-    );
+    const found = resolveMeta(parsePlacement(text), ...(["a", "target-role", Date.now()] as const));
     assert.equal(
       commandToRemoveMeta(found!, "target-role"),
       `cibadmin --delete --force --xpath "//meta_attributes[@id='night']/nvpair[@name='target-role']"`,

@@ -15,9 +15,6 @@ test("a memo computes once for each function and source", () => {
   const length = (list: number[]) => (calls++, list.length);
   const first = (list: number[]) => list[0];
   const list = [7, 8];
-  assert.deepEqual(
-    [memo(length, list), memo(first, list), memo(length, list), calls],
-    [2, 7, 2, 1],
-  );
+  assert.deepEqual([memo(length, list), memo(first, list), memo(length, list), calls], [2, 7, 2, 1]);
   assert.equal(memo(length, [...list, 9]), 3);
 });

@@ -1,16 +1,12 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  managesAnyUnit,
-  listUnitManagers,
-} from "../../provider/src/model/managers";
+import { managesAnyUnit, listUnitManagers } from "../../provider/src/model/managers";
 import { cibWith } from "./fixtures";
 
 const primitive = (id: string, agent: string, options = ""): string => {
   const [standard, ...rest] = agent.split(":");
-  const [provider, type] =
-    standard === "ocf" ? rest : [undefined, rest.join(":")];
+  const [provider, type] = standard === "ocf" ? rest : [undefined, rest.join(":")];
   return (
     `<primitive id="${id}" class="${standard}" ${provider ? `provider="${provider}" ` : ""}type="${type}">` +
     `${options && `<instance_attributes id="${id}-o">${options}</instance_attributes>`}</primitive>`
@@ -39,13 +35,8 @@ for (const [agent, unit] of [
       (text: string) => `<clone id="c">${text}</clone>`,
       (text: string) => `<clone id="c"><group id="g">${text}</group></clone>`,
     ])
-      assert.deepEqual(managersOf(unit, wrap(primitive("other", agent))), [
-        "other unit",
-      ]);
-    assert.deepEqual(
-      managersOf("demos.service", primitive("other", agent)),
-      [],
-    );
+      assert.deepEqual(managersOf(unit, wrap(primitive("other", agent))), ["other unit"]);
+    assert.deepEqual(managersOf("demos.service", primitive("other", agent)), []);
     assert.deepEqual(managersOf(unit, primitive("own", agent)), []);
   });
 
@@ -65,26 +56,16 @@ test("an OCF agent that runs the same daemon as a unit is a certain or possible 
     ["ocf:heartbeat:dovecot", "dovecot.service", "perhaps"],
     ["ocf:percona:mysql", "mysql.service", "perhaps"],
   ] as const)
-    assert.deepEqual(managersOf(unit, primitive("other", agent)), [
-      `other ${kind}`,
-    ]);
+    assert.deepEqual(managersOf(unit, primitive("other", agent)), [`other ${kind}`]);
   for (const agent of ["ocf:heartbeat:IPaddr2", "ocf:heartbeat:Filesystem"])
     assert.deepEqual(managersOf("nginx.service", primitive("a", agent)), []);
 });
 
 test("the postfix agent with a non-default config_dir is only a possible manager of the default instance", () => {
   const other = (folder: string) =>
-    primitive(
-      "other",
-      "ocf:heartbeat:postfix",
-      `<nvpair id="n" name="config_dir" value="${folder}"/>`,
-    );
-  assert.deepEqual(managersOf("postfix.service", other("/etc/postfix")), [
-    "other daemon",
-  ]);
-  assert.deepEqual(managersOf("postfix@-.service", other("/etc/postfix-out")), [
-    "other perhaps",
-  ]);
+    primitive("other", "ocf:heartbeat:postfix", `<nvpair id="n" name="config_dir" value="${folder}"/>`);
+  assert.deepEqual(managersOf("postfix.service", other("/etc/postfix")), ["other daemon"]);
+  assert.deepEqual(managersOf("postfix@-.service", other("/etc/postfix-out")), ["other perhaps"]);
 });
 
 test("a primitive manages a unit through its template's agent, but not from inside a bundle", () => {

@@ -32,21 +32,12 @@ test("an agent's parameter metadata", () => {
     [...metadata].filter(([, one]) => one.isReloadable).map(([name]) => name),
     ["tries"],
   );
-  for (const text of ["", "no XML", "<other/>"])
-    assert.equal(parseAgentMetadata(text), undefined);
+  for (const text of ["", "no XML", "<other/>"]) assert.equal(parseAgentMetadata(text), undefined);
 });
 
 test("accepts valid options", () => {
-  const taken: Record<string, string>[] = [
-    {},
-    { tries: "-1", fast: "YES", kind: "b" },
-    { trace_ra: "1" },
-  ];
-  for (const more of taken)
-    assert.deepEqual(
-      validateAgentOptions(metadata, { device: "/dev/x", ...more }),
-      [],
-    );
+  const taken: Record<string, string>[] = [{}, { tries: "-1", fast: "YES", kind: "b" }, { trace_ra: "1" }];
+  for (const more of taken) assert.deepEqual(validateAgentOptions(metadata, { device: "/dev/x", ...more }), []);
 });
 
 test("ignores a parameter's type if the agent's own default does not match it", () => {
@@ -57,14 +48,11 @@ test("ignores a parameter's type if the agent's own default does not match it", 
 <parameter name="deep"><content type="boolean" default="false"/></parameter>
 </parameters></resource-agent>`,
   )!;
-  assert.deepEqual(
-    validateAgentOptions(ping, { dampen: "7s", force_unmount: "safe" }),
-    [],
-  );
-  assert.deepEqual(
-    validateAgentOptions(ping, { force_unmount: "perhaps", deep: "safe" }),
-    ["force_unmount must be true or false", "deep must be true or false"],
-  );
+  assert.deepEqual(validateAgentOptions(ping, { dampen: "7s", force_unmount: "safe" }), []);
+  assert.deepEqual(validateAgentOptions(ping, { force_unmount: "perhaps", deep: "safe" }), [
+    "force_unmount must be true or false",
+    "deep must be true or false",
+  ]);
 });
 
 test("reports invalid options without their values", () => {
@@ -92,24 +80,16 @@ test("accepts existing or already missing options of a resource, but validates c
     // pcs also accepts a new value for an option that is already set.
     [{ ...present, devise: "y" }, []],
     [{ ...present, tries: "more" }, ["tries must be a whole number"]],
-    [
-      { ...present, fats: "1" },
-      ["fats is not a parameter of the agent: check the spelling"],
-    ],
+    [{ ...present, fats: "1" }, ["fats is not a parameter of the agent: check the spelling"]],
   ] as const)
-    assert.deepEqual(
-      validateAgentOptions(metadata, options, false, present),
-      mistakes,
-    );
-  assert.deepEqual(
-    validateAgentOptions(metadata, {}, false, { device: "/dev/x" }),
-    ["device is missing: the agent requires it"],
-  );
+    assert.deepEqual(validateAgentOptions(metadata, options, false, present), mistakes);
+  assert.deepEqual(validateAgentOptions(metadata, {}, false, { device: "/dev/x" }), [
+    "device is missing: the agent requires it",
+  ]);
 });
 
 /** As fence agents say it: which old name a new one takes the place of stands with the new one, and both are required. */
-const ofFencing =
-  parseAgentMetadata(`<resource-agent name="fence_some"><parameters>
+const ofFencing = parseAgentMetadata(`<resource-agent name="fence_some"><parameters>
 <parameter name="ip" required="1" obsoletes="ipaddr"><content type="string"/></parameter>
 <parameter name="ipaddr" required="1" deprecated="1"><content type="string"/></parameter>
 <parameter name="password" required="0" obsoletes="passwd"><content type="string"/></parameter>
@@ -123,21 +103,14 @@ test("handles a deprecated name of a fence agent's option", () => {
     [
       old,
       undefined,
-      [
-        "ip is missing: the agent requires it",
-        "ipaddr is deprecated: use ip",
-        "passwd is deprecated: use password",
-      ],
+      ["ip is missing: the agent requires it", "ipaddr is deprecated: use ip", "passwd is deprecated: use password"],
     ],
     // The cluster has it already.
     [old, old, []],
     [old, { ipaddr: "192.0.2.8" }, ["passwd is deprecated: use password"]],
     [{ passwd: "SECRET" }, old, ["ip is missing: the agent requires it"]],
   ] as const)
-    assert.deepEqual(
-      validateAgentOptions(ofFencing, options, true, present),
-      mistakes,
-    );
+    assert.deepEqual(validateAgentOptions(ofFencing, options, true, present), mistakes);
 });
 
 test("reads Pacemaker's own options from one or several documents, and validates their values", () => {
@@ -154,10 +127,7 @@ test("reads Pacemaker's own options from one or several documents, and validates
     [...parseClusterOptionMetadata(one + daemons.join("")).keys()],
     ["batch-limit", "load-threshold", "schedulerd-delay", "controld-delay"],
   );
-  assert.equal(
-    parseClusterOptionMetadata("crm_attribute: unknown option").size,
-    0,
-  );
+  assert.equal(parseClusterOptionMetadata("crm_attribute: unknown option").size, 0);
   const verdict = (type: string, value: string, name = "an-option") =>
     expectedOptionValue(
       name,
@@ -179,21 +149,11 @@ test("reads Pacemaker's own options from one or several documents, and validates
     ["string", "anything"],
   ] as const)
     assert.equal(verdict(type, value), undefined, `${type} ${value}`);
-  assert.equal(
-    verdict("integer", "x"),
-    "a whole number, INFINITY or -INFINITY",
-  );
-  assert.equal(
-    verdict("nonnegative_integer", "-1"),
-    "a whole number that is not negative",
-  );
+  assert.equal(verdict("integer", "x"), "a whole number, INFINITY or -INFINITY");
+  assert.equal(verdict("nonnegative_integer", "-1"), "a whole number that is not negative");
   assert.equal(verdict("percentage", "80"), `a percentage, such as "80%"`);
   assert.equal(verdict("timeout", "-1", "stonith-watchdog-timeout"), undefined);
-  for (const value of ["soon", "-1"])
-    assert.equal(
-      verdict("timeout", value),
-      `a time with its unit, such as "30s"`,
-    );
+  for (const value of ["soon", "-1"]) assert.equal(verdict("timeout", value), `a time with its unit, such as "30s"`);
   assert.equal(verdict("boolean", "perhaps"), "true or false");
   assert.equal(verdict("select", "go"), "one of stop, freeze");
 });

@@ -2,13 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { sameOption } from "../../provider/src/model/options";
 
-const cases: [
-  agent: string,
-  name: string,
-  found: string,
-  declared: string,
-  isSame: boolean,
-][] = [
+const cases: [agent: string, name: string, found: string, declared: string, isSame: boolean][] = [
   ["stonith:fence_apc", "pcmk_reboot_timeout", "60", "1min", true],
   ["stonith:fence_apc", "pcmk_host_list", "b,a", "a b", true],
   ["stonith:fence_apc", "pcmk_off_action", "off", "no", false],

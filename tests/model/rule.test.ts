@@ -25,11 +25,7 @@ for (const [inner, verdict, text] of [
   [expression("rack", "lt", "1"), false, "rack lt 1"],
   [expression("rack", "not_defined"), true, "not_defined rack"],
   [expression("#is_dc", "eq", "true"), undefined, "#is_dc eq true"],
-  [
-    `<date_expression operation="lt" end="2026-01-01 00:00:00 +01:00"/>`,
-    false,
-    "date lt 2026-01-01T00:00:00+01:00",
-  ],
+  [`<date_expression operation="lt" end="2026-01-01 00:00:00 +01:00"/>`, false, "date lt 2026-01-01T00:00:00+01:00"],
   [
     `<date_expression operation="in_range" start="2026-01-01" end="2027-01-01"/>`,
     true,
@@ -49,10 +45,10 @@ for (const [inner, verdict, text] of [
 
 test("a date without a time zone gives an unknown result if the node's time zone could change the result", () => {
   const verdict = (end: string, at: string) =>
-    evaluateRule(
-      parseXml(`<rule><date_expression operation="lt" end="${end}"/></rule>`),
-      { node, now: Date.parse(at) },
-    );
+    evaluateRule(parseXml(`<rule><date_expression operation="lt" end="${end}"/></rule>`), {
+      node,
+      now: Date.parse(at),
+    });
   const soon = "2026-12-19T23:30:00Z";
   assert.equal(verdict("2026-12-19T23:00:00", soon), undefined);
   assert.equal(verdict("2026-12-19 23:00:00Z", soon), false);
@@ -61,21 +57,12 @@ test("a date without a time zone gives an unknown result if the node's time zone
 
 test("an and/or rule with an unknown expression is unknown only if the other expression does not decide it", () => {
   const isDc = expression("#is_dc", "eq", "true");
-  const [yes, no] = [
-    expression("#uname", "defined"),
-    expression("#uname", "not_defined"),
-  ];
+  const [yes, no] = [expression("#uname", "defined"), expression("#uname", "not_defined")];
   for (const [operator, inner, verdict] of [
     ["and", isDc + no, false],
     ["and", isDc + yes, undefined],
     ["or", isDc + yes, true],
     ["or", isDc + no, undefined],
   ] as const)
-    assert.equal(
-      evaluateRule(parseXml(`<rule boolean-op="${operator}">${inner}</rule>`), {
-        node,
-        now,
-      }),
-      verdict,
-    );
+    assert.equal(evaluateRule(parseXml(`<rule boolean-op="${operator}">${inner}</rule>`), { node, now }), verdict);
 });

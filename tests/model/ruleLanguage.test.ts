@@ -1,10 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  parseRule,
-  sameRule,
-  withRuleIds,
-} from "../../provider/src/model/ruleLanguage";
+import { parseRule, sameRule, withRuleIds } from "../../provider/src/model/ruleLanguage";
 import { formatRule } from "../../provider/src/model/ruleText";
 import { parseXml, renderXml } from "../../provider/src/model/xml";
 
@@ -51,17 +47,10 @@ describe("rules in pcs syntax", () => {
       used.add(id);
       return id;
     };
-    const rule = withRuleIds(
-      parseRule("defined x and defined y and (a eq 1 or b eq 1)"),
-      "l-rule",
-      free,
-    );
+    const rule = withRuleIds(parseRule("defined x and defined y and (a eq 1 or b eq 1)"), "l-rule", free);
     assert.deepEqual(
       [...renderXml(rule).matchAll(/ id="([^"]*)"/g)].map(([, id]) => id),
-      [
-        ...["l-rule", "l-rule-expr", "l-rule-expr-1"],
-        ...["l-rule-rule", "l-rule-rule-expr", "l-rule-rule-expr-1"],
-      ],
+      [...["l-rule", "l-rule-expr", "l-rule-expr-1"], ...["l-rule-rule", "l-rule-rule-expr", "l-rule-rule-expr-1"]],
     );
   });
 
@@ -76,8 +65,7 @@ describe("rules in pcs syntax", () => {
     "date-spec nine": `is not a valid pcs rule at "nine": expected NAME=VALUE, such as hours=9-16`,
     "defined and": `is not a valid pcs rule at "and": expected the name of a node attribute`,
     "a eq 1 and b eq 2 or c eq 3": `mixes "and" and "or": use parentheses to group the conditions, such as "a eq 1 and (b eq 2 or c eq 3)"`,
-    'a eq "b c"':
-      "contains a quotation mark: no version of pcs accepts one in a location rule",
+    'a eq "b c"': "contains a quotation mark: no version of pcs accepts one in a location rule",
   };
   for (const [text, message] of Object.entries(mistakes))
     test(`${JSON.stringify(text)} is rejected`, () => {

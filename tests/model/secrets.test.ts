@@ -1,11 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  containsSecret,
-  isSecretInput,
-  isSecretOption,
-  formatRedactedPairs,
-} from "../../provider/src/model/secrets";
+import { containsSecret, isSecretInput, isSecretOption, formatRedactedPairs } from "../../provider/src/model/secrets";
 
 test("isSecretOption recognizes secret options by name", () => {
   for (const name of [
@@ -13,13 +8,7 @@ test("isSecretOption recognizes secret options by name", () => {
     ...["auth_key", "api-key", "credentials"],
   ])
     assert.ok(isSecretOption(name), name);
-  for (const name of [
-    "ip",
-    "username",
-    "key_file",
-    "cipher",
-    "erlang_cookie_file",
-  ])
+  for (const name of ["ip", "username", "key_file", "cipher", "erlang_cookie_file"])
     assert.ok(!isSecretOption(name), name);
 });
 
@@ -80,11 +69,7 @@ test("containsSecret finds credentials embedded in a value, and ignores similar 
 
 test("formatRedactedPairs shows every option name and redacts secret values", () => {
   assert.equal(
-    formatRedactedPairs({
-      level: "20",
-      passwd: "canary",
-      url: "http://a:canary@b/",
-    }),
+    formatRedactedPairs({ level: "20", passwd: "canary", url: "http://a:canary@b/" }),
     "level=20 passwd=(a secret) url=(a secret)",
   );
 });
@@ -92,7 +77,5 @@ test("formatRedactedPairs shows every option name and redacts secret values", ()
 test("an alert path that contains 'webhook' is not a secret, but a webhook URL is", () => {
   const path = "/var/lib/pacemaker/alerts/webhook.sh";
   assert.ok(!isSecretInput("path", path, undefined));
-  assert.ok(
-    isSecretInput("value", "https://example.org/webhook/a1", undefined),
-  );
+  assert.ok(isSecretInput("value", "https://example.org/webhook/a1", undefined));
 });

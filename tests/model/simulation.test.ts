@@ -1,9 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  parseSchedulerSnapshot,
-  parseSimulatedActions,
-} from "../../provider/src/model/simulatedActions";
+import { parseSchedulerSnapshot, parseSimulatedActions } from "../../provider/src/model/simulatedActions";
 import { hasOperationInProgress } from "../../provider/src/model/status";
 import { fixture, suites } from "./fixtures";
 
@@ -11,30 +8,14 @@ for (const suite of suites)
   describe(`parsing crm_simulate output from ${suite}`, () => {
     test("reads start actions", () => {
       assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-start.xml")), [
-        {
-          resource: "smtp_ip",
-          action: "start",
-          node: "node-01",
-          blocked: false,
-        },
-        {
-          resource: "smtp_service",
-          action: "start",
-          node: "node-01",
-          blocked: false,
-        },
+        { resource: "smtp_ip", action: "start", node: "node-01", blocked: false },
+        { resource: "smtp_service", action: "start", node: "node-01", blocked: false },
       ]);
     });
 
     test("reads a stop action and its reason", () => {
       assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-stop.xml")), [
-        {
-          resource: "smtp_service",
-          action: "stop",
-          node: "node-01",
-          reason: "node availability",
-          blocked: false,
-        },
+        { resource: "smtp_service", action: "stop", node: "node-01", reason: "node availability", blocked: false },
       ]);
     });
 
@@ -42,17 +23,12 @@ for (const suite of suites)
       const actions = parseSimulatedActions(fixture(suite, "sim-forget.xml"));
       assert.deepEqual(
         actions.map(({ action, resource, node }) => [action, resource, node]),
-        ["node-03", "node-02", "node-01"].map((node) => [
-          ...["delete", "smtp_ip", node],
-        ]),
+        ["node-03", "node-02", "node-01"].map((node) => [...["delete", "smtp_ip", node]]),
       );
     });
 
     test("returns no actions for an empty transition", () => {
-      assert.deepEqual(
-        parseSimulatedActions(fixture(suite, "sim-nothing.xml")),
-        [],
-      );
+      assert.deepEqual(parseSimulatedActions(fixture(suite, "sim-nothing.xml")), []);
     });
   });
 
@@ -80,21 +56,12 @@ test("reads a move and a blocked action", () => {
       </actions></pacemaker-result>`,
     ),
     [
-      {
-        resource: "a",
-        action: "move",
-        source: "n1",
-        target: "n2",
-        blocked: false,
-      },
+      { resource: "a", action: "move", source: "n1", target: "n2", blocked: false },
       { resource: "b", action: "stop", node: "n1", blocked: true },
     ],
   );
 });
 
 test("output that is not XML is refused", () => {
-  assert.throws(
-    () => parseSimulatedActions("crm_simulate: could not connect"),
-    Error,
-  );
+  assert.throws(() => parseSimulatedActions("crm_simulate: could not connect"), Error);
 });

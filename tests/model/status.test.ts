@@ -6,12 +6,10 @@ import { fixture, suites } from "./fixtures";
 for (const suite of suites)
   describe(`crm_mon of ${suite}`, () => {
     const status = (name: string) => parseStatus(fixture(suite, name));
-    const resource = (name: string, id: string) =>
-      status(name).resources.get(id);
+    const resource = (name: string, id: string) => status(name).resources.get(id);
 
     test("a healthy cluster", () => {
-      const { dc, quorate, maintenance, stopAll, fencing, nodes, failures } =
-        status("mon-started.xml");
+      const { dc, quorate, maintenance, stopAll, fencing, nodes, failures } = status("mon-started.xml");
       assert.deepEqual(
         { dc, quorate, maintenance, stopAll, fencing, failures },
         {
@@ -47,10 +45,7 @@ for (const suite of suites)
         failed: false,
         nodes: ["node-01"],
       });
-      assert.deepEqual(
-        [...status("mon-started.xml").resources.keys()],
-        ["smtp_ip", "smtp_service"],
-      );
+      assert.deepEqual([...status("mon-started.xml").resources.keys()], ["smtp_ip", "smtp_service"]);
     });
 
     test("stopped", () => {
@@ -103,24 +98,15 @@ for (const suite of suites)
     });
 
     test("the newer word for it", () => {
-      const renamed = fixture(suite, "mon-orphan.xml").replace(
-        /\borphaned=/g,
-        "removed=",
-      );
-      assert.equal(
-        parseStatus(renamed).resources.get("smtp_ip")?.orphaned,
-        true,
-      );
+      const renamed = fixture(suite, "mon-orphan.xml").replace(/\borphaned=/g, "removed=");
+      assert.equal(parseStatus(renamed).resources.get("smtp_ip")?.orphaned, true);
     });
 
     test("a bundle's containers are no nodes; what is remote is one", () => {
       const guest = (name: string, resource: string) =>
         `<node name="${name}" id="${name}" online="false" pending="false" standby="false" maintenance="false" type="remote" id_as_resource="${resource}"/>`;
       const text = fixture(suite, "mon-started.xml")
-        .replace(
-          "</nodes>",
-          `${guest("box-0", "box-podman-0")}${guest("vm", "vm_domain")}</nodes>`,
-        )
+        .replace("</nodes>", `${guest("box-0", "box-podman-0")}${guest("vm", "vm_domain")}</nodes>`)
         .replace(
           "</resources>",
           `<bundle id="box" type="podman"><replica id="0"><resource id="box-podman-0" resource_agent="ocf:heartbeat:podman" role="Stopped" active="false"/></replica></bundle></resources>`,
@@ -136,10 +122,7 @@ for (const suite of suites)
     });
 
     test("without a designated controller", () => {
-      const none = fixture(suite, "mon-started.xml").replace(
-        /<current_dc [^>]*>/,
-        `<current_dc present="false"/>`,
-      );
+      const none = fixture(suite, "mon-started.xml").replace(/<current_dc [^>]*>/, `<current_dc present="false"/>`);
       const found = parseStatus(none);
       assert.equal("dc" in found, false);
       assert.equal(found.quorate, false);
@@ -201,22 +184,14 @@ test("a bundle's resources are found", () => {
 
 test("cluster options", () => {
   const found = parseStatus(
-    frame(
-      "",
-      `<cluster_options stonith-enabled="true" maintenance-mode="true" stop-all-resources="true"/>`,
-    ),
+    frame("", `<cluster_options stonith-enabled="true" maintenance-mode="true" stop-all-resources="true"/>`),
   );
-  assert.deepEqual(
-    [found.fencing, found.maintenance, found.stopAll],
-    [true, true, true],
-  );
+  assert.deepEqual([found.fencing, found.maintenance, found.stopAll], [true, true, true]);
 });
 
 test("older crm_mon names a failure's operation only in its key", () => {
   const { failures } = parseStatus(
-    frame(
-      `<failures><failure op_key="my_own_ip_monitor_10000" node="n" exitcode="7"/></failures>`,
-    ),
+    frame(`<failures><failure op_key="my_own_ip_monitor_10000" node="n" exitcode="7"/></failures>`),
   );
   assert.equal(failures[0]?.resource, "my_own_ip");
   assert.equal(failures[0]?.task, "monitor");
@@ -225,19 +200,9 @@ test("older crm_mon names a failure's operation only in its key", () => {
 
 test("a joining node is pending", () => {
   const { nodes } = parseStatus(
-    frame(
-      `<nodes><node name="n" online="true" pending="true" maintenance="true"/></nodes>`,
-    ),
+    frame(`<nodes><node name="n" online="true" pending="true" maintenance="true"/></nodes>`),
   );
-  assert.deepEqual(nodes, [
-    {
-      name: "n",
-      online: true,
-      pending: true,
-      standby: false,
-      maintenance: true,
-    },
-  ]);
+  assert.deepEqual(nodes, [{ name: "n", online: true, pending: true, standby: false, maintenance: true }]);
 });
 
 test("what is not crm_mon's is refused", () => {

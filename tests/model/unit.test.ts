@@ -14,10 +14,7 @@ import { suites, unitFixture } from "./fixtures";
 
 test("a quoted unit name with a backslash is unquoted when a list is parsed", () => {
   const text = String.raw`RequiredBy="srv-web\\x2ddata.mount" b.service`;
-  assert.deepEqual(parseUnit("x", text).stops, [
-    String.raw`srv-web\x2ddata.mount`,
-    "b.service",
-  ]);
+  assert.deepEqual(parseUnit("x", text).stops, [String.raw`srv-web\x2ddata.mount`, "b.service"]);
 });
 
 test("Debian 12's postfix is a wrapper around one instance", () => {
@@ -42,10 +39,7 @@ test("Debian 12's postfix is a wrapper around one instance", () => {
 });
 
 test("Debian 12's instance is not enabled on its own: its wrapper's generator pulls it in", () => {
-  const unit = parseUnit(
-    "postfix@-.service",
-    unitFixture("bookworm", "postfix@-"),
-  );
+  const unit = parseUnit("postfix@-.service", unitFixture("bookworm", "postfix@-"));
   assert.deepEqual(unit, {
     name: "postfix@-",
     names: ["postfix@-.service"],
@@ -110,23 +104,15 @@ for (const suite of suites)
 
     test("the recorded systemctl output has every requested property", () => {
       const text = unitFixture(suite, "ssh");
-      for (const property of unitProperties)
-        assert.match(text, new RegExp(`^${property}=`, "m"));
+      for (const property of unitProperties) assert.match(text, new RegExp(`^${property}=`, "m"));
     });
   });
 
 test("ActiveState determines isActive, and UnitFileState determines isEnabled", () => {
   const unit = (lines: string) => parseUnit("x", lines);
-  for (const state of [
-    "active",
-    "activating",
-    "deactivating",
-    "reloading",
-    "maintenance",
-  ])
+  for (const state of ["active", "activating", "deactivating", "reloading", "maintenance"])
     assert.equal(unit(`ActiveState=${state}`).isActive, true, state);
-  for (const state of ["inactive", "failed", ""])
-    assert.equal(unit(`ActiveState=${state}`).isActive, false, state);
+  for (const state of ["inactive", "failed", ""]) assert.equal(unit(`ActiveState=${state}`).isActive, false, state);
   for (const [state, enabled] of [
     ["enabled", true],
     ["enabled-runtime", false],
@@ -140,10 +126,7 @@ test("ActiveState determines isActive, and UnitFileState determines isEnabled", 
 });
 
 test("a generated unit is read as a SysV init script, and TriggeredBy as a list of units", () => {
-  const unit = parseUnit(
-    "x",
-    "UnitFileState=generated\nTriggeredBy=x.socket x.timer\n",
-  );
+  const unit = parseUnit("x", "UnitFileState=generated\nTriggeredBy=x.socket x.timer\n");
   assert.equal(unit.isScript, true);
   assert.deepEqual(unit.triggeredBy, ["x.socket", "x.timer"]);
 });
@@ -151,15 +134,11 @@ test("a generated unit is read as a SysV init script, and TriggeredBy as a list 
 test("hasUnitSuffix recognizes names that end in a unit type", () => {
   for (const name of ["a.service", "a.b.socket", "a@-.timer", "a-b.mount"])
     assert.equal(hasUnitSuffix(name), true, name);
-  for (const name of ["a", "a.b", "postfix@-", ".service"])
-    assert.equal(hasUnitSuffix(name), false, name);
+  for (const name of ["a", "a.b", "postfix@-", ".service"]) assert.equal(hasUnitSuffix(name), false, name);
 });
 
 test("a property value that contains = is read in full", () => {
-  assert.deepEqual(parseUnit("x", "Wants=a=b.service c.service\n").starts, [
-    "a=b.service",
-    "c.service",
-  ]);
+  assert.deepEqual(parseUnit("x", "Wants=a=b.service c.service\n").starts, ["a=b.service", "c.service"]);
 });
 
 test("parseActiveUnits returns the active and activating units", () => {
@@ -187,35 +166,21 @@ test("parseInstallSection reads Also, Alias and UpheldBy, and applies a reset in
         " Alias = z.service z@%i.service",
       ].join("\n"),
     ),
-    {
-      also: ["x.socket", "x-clean.timer"],
-      aliases: ["z.service"],
-      upheldBy: ["a.target"],
-    },
+    { also: ["x.socket", "x-clean.timer"], aliases: ["z.service"], upheldBy: ["a.target"] },
   );
 });
 
 test("wrappedInstances returns only the service instances of the wrapper's own template", () => {
   const wrapper = (wants: string) =>
-    wrappedInstances(
-      parseUnit("pg", `Type=oneshot\nRemainAfterExit=yes\nWants=${wants}\n`),
-    );
-  assert.deepEqual(wrapper("pg@15-main.service pg@16-main.service"), [
-    "pg@15-main",
-    "pg@16-main",
-  ]);
+    wrappedInstances(parseUnit("pg", `Type=oneshot\nRemainAfterExit=yes\nWants=${wants}\n`));
+  assert.deepEqual(wrapper("pg@15-main.service pg@16-main.service"), ["pg@15-main", "pg@16-main"]);
   assert.deepEqual(wrapper("other@-.service network.target"), []);
-  assert.deepEqual(wrapper("pg@15-main.service network.target"), [
-    "pg@15-main",
-  ]);
+  assert.deepEqual(wrapper("pg@15-main.service network.target"), ["pg@15-main"]);
   assert.deepEqual(wrapper("pg@15-main.socket"), []);
 });
 
 test("an alias is read as the unit that it names", () => {
-  const unit = parseUnit(
-    "mysqldemo",
-    "Id=maria.service\nNames=maria.service mysqldemo.service\nLoadState=loaded\n",
-  );
+  const unit = parseUnit("mysqldemo", "Id=maria.service\nNames=maria.service mysqldemo.service\nLoadState=loaded\n");
   assert.equal(unit.name, "maria");
   assert.deepEqual(unit.names, ["maria.service", "mysqldemo.service"]);
 });
@@ -223,19 +188,13 @@ test("an alias is read as the unit that it names", () => {
 test("stops lists the units from every property that propagates a stop, without duplicates", () => {
   const text =
     "RequiredBy=a.service b.service\nRequisiteOf=c.service\nBoundBy=d.service\nConsistsOf=a.service\nPropagatesStopTo=e.mount\n";
-  assert.deepEqual(parseUnit("x", text).stops, [
-    ...["a.service", "b.service", "c.service", "d.service", "e.mount"],
-  ]);
+  assert.deepEqual(parseUnit("x", text).stops, [...["a.service", "b.service", "c.service", "d.service", "e.mount"]]);
 });
 
 test("parseUnitIds returns each unit's primary name, or undefined if the unit is not found", () => {
   const text =
     "Id=maria.service\nLoadState=loaded\n\nId=nosuch.service\nLoadState=not-found\n\nLoadState=masked\nId=off.service\n";
-  assert.deepEqual(parseUnitIds(text), [
-    "maria.service",
-    undefined,
-    "off.service",
-  ]);
+  assert.deepEqual(parseUnitIds(text), ["maria.service", undefined, "off.service"]);
   assert.deepEqual(parseUnitIds(""), []);
 });
 

@@ -27,10 +27,7 @@ const three = said(3, 2, "Quorate", [
   "         2          1 node-02",
   "         3          1 node-03",
 ]);
-const two = said(2, 1, "2Node Quorate WaitForAll", [
-  "         1          1 one (local)",
-  "         2          1 two",
-]);
+const two = said(2, 1, "2Node Quorate WaitForAll", ["         1          1 one (local)", "         2          1 two"]);
 const withDevice = said(3, 2, "Quorate Qdevice", [
   "    Nodeid      Votes    Qdevice Name",
   "         1          1    A,V,NMW one (local)",
@@ -60,9 +57,7 @@ suite("votes", () => {
   });
 
   test("mentions the options that may keep quorum only if they apply", () => {
-    const four = parseVotes(
-      said(4, 3, "Quorate LastManStanding AutoTieBreaker", []),
-    );
+    const four = parseVotes(said(4, 3, "Quorate LastManStanding AutoTieBreaker", []));
     assert.equal(explainQuorumLoss(four, ["a"]), undefined);
     assert.equal(
       explainQuorumLoss(four, ["a", "b"]),
@@ -73,20 +68,13 @@ suite("votes", () => {
   });
 
   test("explains why the remaining nodes would lose quorum, if they would", () => {
-    const without = (text: string, ...lost: string[]) =>
-      explainQuorumLoss(parseVotes(text), lost);
+    const without = (text: string, ...lost: string[]) => explainQuorumLoss(parseVotes(text), lost);
     assert.equal(without(three, "node-02"), undefined);
-    assert.equal(
-      without(three, "node-01", "node-02"),
-      "quorum needs 2 of 3 votes, and 2 would be lost",
-    );
+    assert.equal(without(three, "node-01", "node-02"), "quorum needs 2 of 3 votes, and 2 would be lost");
     assert.equal(without(two, "one"), undefined);
     assert.equal(without(withDevice, "two"), undefined);
     const heavy = three.replace("2          1 node-02", "2          2 node-02");
-    assert.equal(
-      without(heavy, "node-02"),
-      "quorum needs 2 of 3 votes, and 2 would be lost",
-    );
+    assert.equal(without(heavy, "node-02"), "quorum needs 2 of 3 votes, and 2 would be lost");
     assert.equal(
       without(said(2, 2, "Quorate", []), "known by another name"),
       "quorum needs 2 of 2 votes, and one would be lost",

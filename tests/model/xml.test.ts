@@ -1,38 +1,24 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import {
-  child,
-  children,
-  descendants,
-  maxXmlDepth,
-  parseXml,
-  renderXml,
-} from "../../provider/src/model/xml";
+import { child, children, descendants, maxXmlDepth, parseXml, renderXml } from "../../provider/src/model/xml";
 import { fixture, suites } from "./fixtures";
 
 test("elements, attributes and their order", () => {
-  assert.deepEqual(
-    parseXml(
-      `<?xml version="1.0"?>\n<a x="1"><!-- a > b --><b y='2'/>text<c/><b/></a>\n`,
-    ),
-    {
-      name: "a",
-      attributes: { x: "1" },
-      text: "text",
-      children: [
-        { name: "b", attributes: { y: "2" }, children: [] },
-        { name: "c", attributes: {}, children: [] },
-        { name: "b", attributes: {}, children: [] },
-      ],
-    },
-  );
+  assert.deepEqual(parseXml(`<?xml version="1.0"?>\n<a x="1"><!-- a > b --><b y='2'/>text<c/><b/></a>\n`), {
+    name: "a",
+    attributes: { x: "1" },
+    text: "text",
+    children: [
+      { name: "b", attributes: { y: "2" }, children: [] },
+      { name: "c", attributes: {}, children: [] },
+      { name: "b", attributes: {}, children: [] },
+    ],
+  });
 });
 
 test("entities and characters of all kinds in attributes", () => {
-  const { attributes } = parseXml(
-    `<a b="&lt;&gt;&amp;&quot;&apos;&#10;&#xe4;ö&#x1F600;"/>`,
-  );
+  const { attributes } = parseXml(`<a b="&lt;&gt;&amp;&quot;&apos;&#10;&#xe4;ö&#x1F600;"/>`);
   assert.equal(attributes.b, `<>&"'\näö\u{1F600}`);
 });
 
@@ -67,12 +53,9 @@ test("a real document cut anywhere is refused", () => {
 });
 
 test("any attribute value comes back as it was escaped", () => {
-  const escape = (value: string): string =>
-    value.replace(/[&<>"'\t\n\r]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  const escape = (value: string): string => value.replace(/[&<>"'\t\n\r]/g, (sign) => `&#${sign.charCodeAt(0)};`);
   // XML has no other control characters, and no lone surrogates.
-  const value = fc
-    .string({ unit: "grapheme" })
-    .filter((text) => /^[\t\n\r\x20-\uD7FF\uE000-\uFFFD]*$/.test(text));
+  const value = fc.string({ unit: "grapheme" }).filter((text) => /^[\t\n\r\x20-\uD7FF\uE000-\uFFFD]*$/.test(text));
   fc.assert(
     fc.property(value, (text) => {
       assert.equal(parseXml(`<a b="${escape(text)}"/>`).attributes.b, text);
@@ -96,15 +79,12 @@ test("child, children and descendants", () => {
   );
   assert.deepEqual(children(undefined, "b"), []);
   assert.deepEqual(
-    [...descendants(root)].map(
-      (found) => found.name + (found.attributes.i ?? ""),
-    ),
+    [...descendants(root)].map((found) => found.name + (found.attributes.i ?? "")),
     ["b1", "c", "b2", "b3"],
   );
 });
 
-const nested = (depth: number): string =>
-  "<a>".repeat(depth) + "</a>".repeat(depth);
+const nested = (depth: number): string => "<a>".repeat(depth) + "</a>".repeat(depth);
 
 test("a document that is nested as deep as the limit can be walked and written", () => {
   const root = parseXml(nested(maxXmlDepth));

@@ -1,10 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import {
-  explainResources,
-  listExplainableIds,
-  type Answer,
-} from "../../provider/src/commands/explain/answer";
+import { explainResources, listExplainableIds, type Answer } from "../../provider/src/commands/explain/answer";
 import { formatExplanation } from "../../provider/src/commands/explain/text";
 import { explainAsJson, nightOn, suites } from "./situations";
 import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
@@ -30,9 +26,7 @@ for (const suite of suites)
         ],
       );
       const commandsFor = (asked: string) =>
-        answers
-          .find(({ id }) => id === asked)!
-          .causes.flatMap(({ commands }) => commands);
+        answers.find(({ id }) => id === asked)!.causes.flatMap(({ commands }) => commands);
       assert.deepEqual(commandsFor("off"), ["pcs resource enable off"]);
       assert.deepEqual(
         commandsFor("banned"),
@@ -40,10 +34,7 @@ for (const suite of suites)
       );
       assert.equal(commandsFor("broken").at(-1), "pcs resource cleanup broken");
       assert.deepEqual(remarks, [
-        {
-          why: "node-03 is in standby",
-          commands: ["pcs node unstandby node-03"],
-        },
+        { why: "node-03 is in standby", commands: ["pcs node unstandby node-03"] },
         {
           why:
             `at 03:21:34 mail_service failed to monitor on node-01: ${notRunning}, exit code 7; ` +
@@ -64,33 +55,19 @@ for (const suite of suites)
           ),
       );
       assert.deepEqual(explainAsJson(idle, ["mail"]).answers[0]!.causes, [
-        {
-          why: "in standby: node-01, node-02, node-03",
-          commands: ["pcs node unstandby node-01 node-02 node-03"],
-        },
+        { why: "in standby: node-01, node-02, node-03", commands: ["pcs node unstandby node-01 node-02 node-03"] },
       ]);
     });
 
     test("suggests crm_attribute for a transient standby", () => {
       const drilled = nightOn(suite, (cib) =>
         cib
-          .replace(
-            /<instance_attributes id="nodes-3">[^]*?<\/instance_attributes>/,
-            "",
-          )
-          .replace(
-            '<instance_attributes id="status-3">',
-            '$&<nvpair id="s3" name="standby" value="on"/>',
-          ),
+          .replace(/<instance_attributes id="nodes-3">[^]*?<\/instance_attributes>/, "")
+          .replace('<instance_attributes id="status-3">', '$&<nvpair id="s3" name="standby" value="on"/>'),
       );
-      assert.deepEqual(
-        explainAsJson(drilled).remarks.find(
-          ({ why }) => why === "node-03 is in standby",
-        )?.commands,
-        [
-          "crm_attribute --node node-03 --name standby --lifetime reboot --delete",
-        ],
-      );
+      assert.deepEqual(explainAsJson(drilled).remarks.find(({ why }) => why === "node-03 is in standby")?.commands, [
+        "crm_attribute --node node-03 --name standby --lifetime reboot --delete",
+      ]);
     });
 
     test("notes a leftover ban even if the resource is running", () => {
@@ -109,9 +86,7 @@ for (const suite of suites)
 
     test("explains why a running resource is not on the other nodes", () => {
       assert.equal(
-        formatExplanation(explainResources(night, ["mail"]), true).split(
-          "\n\n",
-        )[0],
+        formatExplanation(explainResources(night, ["mail"]), true).split("\n\n")[0],
         `mail runs on node-02.
   Not on node-01: mail_service is excluded from node-01 because it failed there
     (fail-count 1, migration-threshold 1)
@@ -130,34 +105,20 @@ for (const suite of suites)
       );
       assert.ok(listExplainableIds(tagged).includes("ours"));
       assert.deepEqual(
-        explainAsJson(tagged, ["ours", "off", "db"]).answers.map(
-          ({ id }) => id,
-        ),
+        explainAsJson(tagged, ["ours", "off", "db"]).answers.map(({ id }) => id),
         ["off", "mail", "db"],
       );
     });
 
     test("suggests fixing the required resource instead of deleting the dependency", () => {
       const bound = nightOn(suite, (cib) =>
-        cib.replace(
-          "</constraints>",
-          `<rsc_order id="off-first" first="off" then="banned"/></constraints>`,
-        ),
+        cib.replace("</constraints>", `<rsc_order id="off-first" first="off" then="banned"/></constraints>`),
       );
-      const [{ causes }] = explainAsJson(bound, ["banned"]).answers as [
-        Answer<DiagnosticJson>,
-      ];
+      const [{ causes }] = explainAsJson(bound, ["banned"]).answers as [Answer<DiagnosticJson>];
       const bond = causes.find(({ why }) => why.includes("off-first"));
-      assert.equal(
-        bond?.why,
-        "banned starts only after off, which is Stopped (constraint off-first)",
-      );
+      assert.equal(bond?.why, "banned starts only after off, which is Stopped (constraint off-first)");
       assert.deepEqual(bond.commands, []);
-      assert.ok(
-        causes.some(({ commands }) =>
-          commands.includes("pcs resource enable off"),
-        ),
-      );
+      assert.ok(causes.some(({ commands }) => commands.includes("pcs resource enable off")));
     });
 
     test("reports clone-max as a cause only if it is 0", () => {
@@ -173,18 +134,12 @@ for (const suite of suites)
       };
       const bans = [1, 2, 3].map((n) => `pcs constraint delete ban-${n}`);
       assert.deepEqual(limitedTo(1), bans);
-      assert.deepEqual(limitedTo(0), [
-        "pcs resource meta few clone-max=",
-        ...bans,
-      ]);
+      assert.deepEqual(limitedTo(0), ["pcs resource meta few clone-max=", ...bans]);
     });
 
     test("does not report a failed instance as running again because other instances run", () => {
       const cloned = nightOn(suite, (cib) =>
-        cib.replace(
-          /<group id="mail">[^]*?<\/group>/,
-          `<clone id="mail-clone">$&</clone>`,
-        ),
+        cib.replace(/<group id="mail">[^]*?<\/group>/, `<clone id="mail-clone">$&</clone>`),
       );
       assert.match(
         explainAsJson(cloned).remarks.at(-1)!.why,
@@ -194,26 +149,14 @@ for (const suite of suites)
 
     test("suggests a cleanup for a node that a failure put in standby", () => {
       const failed = nightOn(suite, undefined, (seen) =>
-        seen.replaceAll(
-          `standby="true" standby_onfail="false"`,
-          `standby="true" standby_onfail="true"`,
-        ),
+        seen.replaceAll(`standby="true" standby_onfail="false"`, `standby="true" standby_onfail="true"`),
       );
-      const [{ elsewhere }] = explainAsJson(failed, ["web_ip"]).answers as [
-        Answer<DiagnosticJson>,
-      ];
+      const [{ elsewhere }] = explainAsJson(failed, ["web_ip"]).answers as [Answer<DiagnosticJson>];
       assert.deepEqual(elsewhere.at(-1), {
         node: "node-03",
-        why: [
-          {
-            why: "node-03 is in standby after a failure (on-fail=standby)",
-            commands: ["pcs resource cleanup"],
-          },
-        ],
+        why: [{ why: "node-03 is in standby after a failure (on-fail=standby)", commands: ["pcs resource cleanup"] }],
       });
-      const [{ evidence }] = explainAsJson(failed, ["broken"]).answers as [
-        Answer<DiagnosticJson>,
-      ];
+      const [{ evidence }] = explainAsJson(failed, ["broken"]).answers as [Answer<DiagnosticJson>];
       assert.ok(
         evidence.includes(
           `node-03 is in standby after a failure (on-fail=standby): run "pcs resource cleanup" to undo this`,
@@ -223,64 +166,39 @@ for (const suite of suites)
     });
 
     /** Why `banned` does not run where these constraints are all that it has. */
-    const causesUnder = (
-      constraints: string,
-      look?: (seen: string) => string,
-    ) => {
+    const causesUnder = (constraints: string, look?: (seen: string) => string) => {
       const change = (cib: string): string =>
-        cib
-          .replaceAll(/<rsc_location id="ban-[^>]*>/g, "")
-          .replace("</constraints>", `${constraints}</constraints>`);
-      const { answers } = explainAsJson(nightOn(suite, change, look), [
-        "banned",
-      ]);
+        cib.replaceAll(/<rsc_location id="ban-[^>]*>/g, "").replace("</constraints>", `${constraints}</constraints>`);
+      const { answers } = explainAsJson(nightOn(suite, change, look), ["banned"]);
       return answers[0]!.causes;
     };
 
     test("reports the unavailable node if it is the only one that the resource may run on", () => {
       const elsewhere = ["node-01", "node-02"]
-        .map(
-          (node) =>
-            `<rsc_location id="not-${node}" rsc="banned" node="${node}" score="-INFINITY"/>`,
-        )
+        .map((node) => `<rsc_location id="not-${node}" rsc="banned" node="${node}" score="-INFINITY"/>`)
         .join("");
       const bans = ["node-01", "node-02"].map((node) => ({
         why: `banned is banned from ${node} by the constraint not-${node}`,
         commands: [],
       }));
       assert.deepEqual(causesUnder(elsewhere), [
-        {
-          why: "in standby: node-03",
-          commands: ["pcs node unstandby node-03"],
-        },
+        { why: "in standby: node-03", commands: ["pcs node unstandby node-03"] },
         ...bans,
       ]);
       const isOff = (seen: string): string =>
-        seen.replace(
-          /(name="node-03" id="3") online="true" standby="true"/,
-          `$1 online="false" standby="false"`,
-        );
-      assert.deepEqual(causesUnder(elsewhere, isOff), [
-        { why: "offline: node-03", commands: [] },
-        ...bans,
-      ]);
+        seen.replace(/(name="node-03" id="3") online="true" standby="true"/, `$1 online="false" standby="false"`);
+      assert.deepEqual(causesUnder(elsewhere, isOff), [{ why: "offline: node-03", commands: [] }, ...bans]);
     });
 
     test("suggests booth for a missing ticket, and --force only after the other site revokes it", () => {
-      assert.deepEqual(
-        causesUnder(`<rsc_ticket id="at-home" rsc="banned" ticket="home"/>`),
-        [
-          {
-            why:
-              `banned needs the ticket home (constraint at-home), which this cluster has not been granted: run "booth grant home" to grant it ` +
-              `to this site; without booth, revoke it at the site that has it, and only then run "crm_ticket --ticket home --grant --force"`,
-            commands: [
-              "booth grant home",
-              "crm_ticket --ticket home --grant --force",
-            ],
-          },
-        ],
-      );
+      assert.deepEqual(causesUnder(`<rsc_ticket id="at-home" rsc="banned" ticket="home"/>`), [
+        {
+          why:
+            `banned needs the ticket home (constraint at-home), which this cluster has not been granted: run "booth grant home" to grant it ` +
+            `to this site; without booth, revoke it at the site that has it, and only then run "crm_ticket --ticket home --grant --force"`,
+          commands: ["booth grant home", "crm_ticket --ticket home --grant --force"],
+        },
+      ]);
     });
 
     /** As DRBD's fence handler writes it: only the data on this node are up to date. */
@@ -313,36 +231,23 @@ for (const suite of suites)
     test("does not treat a promotion rule as a reason for a stopped instance", () => {
       const onOne = nightOn(
         suite,
-        (cib) =>
-          cib.replace("</constraints>", `${fenced("node-02")}</constraints>`),
+        (cib) => cib.replace("</constraints>", `${fenced("node-02")}</constraints>`),
         (seen) =>
           seen
-            .replaceAll(
-              /<resource id="db"[^>]*>\s*<node name="node-01"[^]*?<\/resource>/g,
-              "",
-            )
+            .replaceAll(/<resource id="db"[^>]*>\s*<node name="node-01"[^]*?<\/resource>/g, "")
             .replaceAll(`role="Unpromoted"`, `role="Promoted"`),
       );
       const [db] = explainAsJson(onOne, ["db-clone"]).answers;
       assert.deepEqual(db!.elsewhere[0], {
         node: "node-01",
-        why: [
-          {
-            why: "node-01 may run an instance of db-clone, but currently runs none",
-            commands: [],
-          },
-        ],
+        why: [{ why: "node-01 may run an instance of db-clone, but currently runs none", commands: [] }],
       });
     });
   });
 
 test("the text begins with the resources that are not running, and fits in 80 columns", () => {
   const text = formatExplanation(explainResources(nightOn("bookworm")), false);
-  assert.ok(
-    text.startsWith(
-      "db-clone runs on node-01 and node-02, but is not promoted on any node:\n",
-    ),
-  );
+  assert.ok(text.startsWith("db-clone runs on node-01 and node-02, but is not promoted on any node:\n"));
   assert.ok(
     text.includes(`
 off does not run:
@@ -356,47 +261,26 @@ All other resources run: mail on node-02; web-clone on node-01 and node-02;
   web_ip on node-01.
 `),
   );
-  assert.equal(
-    Math.max(...text.split("\n").map((line) => line.length)) <= 80,
-    true,
-  );
+  assert.equal(Math.max(...text.split("\n").map((line) => line.length)) <= 80, true);
 });
 
 test("prints one line if all resources run", () => {
   const { answers } = explainResources(nightOn("bookworm"), ["mail"]);
-  assert.equal(
-    formatExplanation({ answers, remarks: [] }, false),
-    "All is well: mail on node-02.\n",
-  );
+  assert.equal(formatExplanation({ answers, remarks: [] }, false), "All is well: mail on node-02.\n");
 });
 
 test("prints shared causes once, and keeps the command of each resource separate", () => {
   const twice = nightOn(
     "trixie",
-    (cib) =>
-      cib.replace(
-        /<primitive id="broken"[^>]*>/,
-        (one) => one + one.replaceAll("broken", "second"),
-      ),
+    (cib) => cib.replace(/<primitive id="broken"[^>]*>/, (one) => one + one.replaceAll("broken", "second")),
     (seen) =>
       seen
-        .replace(
-          /<resource id="broken"[^]*?<\/resource>/g,
-          (one) => one + one.replaceAll("broken", "second"),
-        )
-        .replace(
-          /<failure op_key="broken[^>]*>/g,
-          (one) => one + one.replaceAll("broken", "second"),
-        ),
+        .replace(/<resource id="broken"[^]*?<\/resource>/g, (one) => one + one.replaceAll("broken", "second"))
+        .replace(/<failure op_key="broken[^>]*>/g, (one) => one + one.replaceAll("broken", "second")),
   );
   const text = formatExplanation(explainResources(twice), false);
   for (const id of ["broken", "second"])
-    assert.match(
-      text,
-      new RegExp(
-        `\n${id} does not run as it should:\n[^]*?\n {8}pcs resource cleanup ${id}\n`,
-      ),
-    );
+    assert.match(text, new RegExp(`\n${id} does not run as it should:\n[^]*?\n {8}pcs resource cleanup ${id}\n`));
   const stopped = (id: string): Answer => ({
     ...{ id, kind: "primitive", state: "stopped", isUnderWay: false },
     ...{ nodes: [], wrong: [id], evidence: [], elsewhere: [] },
@@ -406,10 +290,7 @@ test("prints shared causes once, and keeps the command of each resource separate
     ],
   });
   assert.equal(
-    formatExplanation(
-      { answers: [stopped("a"), stopped("b")], remarks: [] },
-      false,
-    ),
+    formatExplanation({ answers: [stopped("a"), stopped("b")], remarks: [] }, false),
     "a and b do not run:\n  - no quorum\n  - no fencing\n",
   );
 });
@@ -424,11 +305,7 @@ test("does not report maintenance of another node as the cause of a failure", ()
   const { answers, remarks } = explainAsJson(kept);
   const broken = answers.find(({ id }) => id === "broken")!;
   assert.match(broken.causes[0]!.why, /^broken failed to start on/);
-  assert.ok(
-    broken.causes.every(({ commands }) =>
-      commands.every((command) => !command.includes("unmaintenance")),
-    ),
-  );
+  assert.ok(broken.causes.every(({ commands }) => commands.every((command) => !command.includes("unmaintenance"))));
   const off = answers.find(({ id }) => id === "off")!;
   assert.deepEqual(
     off.causes.map(({ commands }) => commands),
@@ -436,21 +313,13 @@ test("does not report maintenance of another node as the cause of a failure", ()
   );
   assert.deepEqual(
     remarks.filter(({ why }) => why.includes("maintenance")),
-    [
-      {
-        why: "node-03 is in maintenance",
-        commands: ["pcs node unmaintenance node-03"],
-      },
-    ],
+    [{ why: "node-03 is in maintenance", commands: ["pcs node unmaintenance node-03"] }],
   );
 });
 
 test("reports an address that is active on two nodes", () => {
   const doubled = nightOn("trixie", undefined, (seen) =>
-    seen.replace(
-      /(<resource id="web_ip"[^>]*>)/g,
-      `$1<node name="node-02" id="2"/>`,
-    ),
+    seen.replace(/(<resource id="web_ip"[^>]*>)/g, `$1<node name="node-02" id="2"/>`),
   );
   const [ip] = explainAsJson(doubled, ["web_ip"]).answers;
   assert.equal(ip!.state, "failed");
@@ -487,10 +356,7 @@ test("reports a resource that is not installed on any node, although Pacemaker l
       "trixie",
       (cib) =>
         cib
-          .replace(
-            "<resources>",
-            `$&<primitive id="absent" class="ocf" provider="pacemaker" type="Dummy"/>`,
-          )
+          .replace("<resources>", `$&<primitive id="absent" class="ocf" provider="pacemaker" type="Dummy"/>`)
           .replaceAll("<lrm_resources>", `$&${probe(1797564090)}`),
       (seen) => look(seen),
     );
@@ -507,9 +373,7 @@ test("reports a resource that is not installed on any node, although Pacemaker l
         "then have Pacemaker probe the resource again",
     ],
   );
-  assert.deepEqual(absent!.causes[0]!.commands, [
-    "pcs resource refresh absent",
-  ]);
+  assert.deepEqual(absent!.causes[0]!.commands, ["pcs resource refresh absent"]);
 });
 
 test("does not report missing software on a quorum-only node as a cause", () => {
@@ -524,13 +388,9 @@ test("does not report missing software on a quorum-only node as a cause", () => 
         ),
       look,
     );
-  const causes = (...given: Parameters<typeof lacking>) =>
-    explainAsJson(lacking(...given), ["off"]).answers[0]!.causes;
+  const causes = (...given: Parameters<typeof lacking>) => explainAsJson(lacking(...given), ["off"]).answers[0]!.causes;
   assert.deepEqual(causes(), [
-    {
-      why: "off is disabled by an operator (target-role=Stopped)",
-      commands: ["pcs resource enable off"],
-    },
+    { why: "off is disabled by an operator (target-role=Stopped)", commands: ["pcs resource enable off"] },
   ]);
 });
 
@@ -543,11 +403,7 @@ test("reports the unavailable node first if it has the capacity that the resourc
         (end === "/>" ? "</node>" : ""),
     );
   const short = nightOn("trixie", (cib) =>
-    [
-      capacity("node-01", 2048),
-      capacity("node-02", 2048),
-      capacity("node-03", 8192),
-    ]
+    [capacity("node-01", 2048), capacity("node-02", 2048), capacity("node-03", 8192)]
       .reduce((text, change) => change(text), cib)
       .replace(/<rsc_location id="ban-\d"[^>]*\/>/g, "")
       .replace(
@@ -561,10 +417,7 @@ test("reports the unavailable node first if it has the capacity that the resourc
       ),
   );
   const [first, second] = explainAsJson(short, ["banned"]).answers[0]!.causes;
-  assert.deepEqual(first, {
-    why: "in standby: node-03",
-    commands: ["pcs node unstandby node-03"],
-  });
+  assert.deepEqual(first, { why: "in standby: node-03", commands: ["pcs node unstandby node-03"] });
   assert.match(second!.why, /^banned needs memory=4096, and 2048 of 2048/);
   assert.deepEqual(second!.commands, []);
 });
@@ -595,14 +448,8 @@ const dead = nightOn(
   (cib) => cib.replace(/(name="stonith-enabled" value=")false/, "$1true"),
   (seen) =>
     seen
-      .replace(
-        /(name="node-01" id="1") online="true"([^>]*)unclean="false"/g,
-        '$1 online="false"$2unclean="true"',
-      )
-      .replace(
-        /(<resource id="db"[^>]*) role="\w+"([^>]*>\s*<node name="node-01")/g,
-        '$1 role="Promoted"$2',
-      ),
+      .replace(/(name="node-01" id="1") online="true"([^>]*)unclean="false"/g, '$1 online="false"$2unclean="true"')
+      .replace(/(<resource id="db"[^>]*) role="\w+"([^>]*>\s*<node name="node-01")/g, '$1 role="Promoted"$2'),
 );
 
 test("reports a clone whose promoted instance was on a lost node as not promoted", () => {
@@ -614,9 +461,7 @@ test("reports a clone whose promoted instance was on a lost node as not promoted
 test("reports failures on other nodes while a node waits to be fenced", () => {
   const { answers } = explainAsJson(dead);
   const { causes } = answers.find(({ id }) => id === "broken")!;
-  const failed = causes.some(({ why }) =>
-    /^broken failed to start on node-02/.test(why),
-  );
+  const failed = causes.some(({ why }) => /^broken failed to start on node-02/.test(why));
   assert.ok(failed, JSON.stringify(causes));
   const commands = causes.flatMap((one) => one.commands);
   assert.ok(commands.includes("pcs resource cleanup broken"));
@@ -645,14 +490,8 @@ test("reports a failed promotion as the reason why no instance is promoted", () 
 test("reports an unmanaged resource while another node is in maintenance", () => {
   const kept = nightOn("trixie", undefined, (seen) =>
     seen
-      .replace(
-        /(name="node-01" id="1"[^>]*) maintenance="false"/g,
-        '$1 maintenance="true"',
-      )
-      .replace(
-        /(<resource id="(?:web_ip|web|db|mail_ip|mail_service)"[^>]*) managed="true"/g,
-        '$1 managed="false"',
-      ),
+      .replace(/(name="node-01" id="1"[^>]*) maintenance="false"/g, '$1 maintenance="true"')
+      .replace(/(<resource id="(?:web_ip|web|db|mail_ip|mail_service)"[^>]*) managed="true"/g, '$1 managed="false"'),
   );
   const told = explainAsJson(kept).remarks.map(({ why }) => why);
   assert.ok(
@@ -669,18 +508,11 @@ test("notes a leftover ban that keeps a clone instance from running", () => {
         "</constraints>",
         `<rsc_location id="cli-ban-web-clone-on-node-02" rsc="web-clone" role="Started" node="node-02" score="-INFINITY"/>$&`,
       ),
-    (seen) =>
-      seen.replace(
-        /<resource id="web"[^>]*>\s*<node name="node-02"[^>]*\/>\s*<\/resource>/g,
-        "",
-      ),
+    (seen) => seen.replace(/<resource id="web"[^>]*>\s*<node name="node-02"[^>]*\/>\s*<\/resource>/g, ""),
   );
   const { answers, remarks } = explainAsJson(banned);
   const clone = answers.find(({ id }) => id === "web-clone")!;
   assert.deepEqual([clone.state, clone.nodes], ["runs", ["node-01"]]);
   const ways = remarks.flatMap(({ commands }) => commands);
-  assert.ok(
-    ways.includes("pcs constraint delete cli-ban-web-clone-on-node-02"),
-    JSON.stringify(remarks),
-  );
+  assert.ok(ways.includes("pcs constraint delete cli-ban-web-clone-on-node-02"), JSON.stringify(remarks));
 });

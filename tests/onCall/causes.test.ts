@@ -4,13 +4,9 @@ import test, { describe } from "node:test";
 import type { ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
 import { explainAsJson, nightOn, suites, type Suite } from "./situations";
 
-const causesOf = (situation: ClusterInspection, id: string) =>
-  explainAsJson(situation, [id]).answers[0]!.causes;
+const causesOf = (situation: ClusterInspection, id: string) => explainAsJson(situation, [id]).answers[0]!.causes;
 
-const off = {
-  why: "off is disabled by an operator (target-role=Stopped)",
-  commands: ["pcs resource enable off"],
-};
+const off = { why: "off is disabled by an operator (target-role=Stopped)", commands: ["pcs resource enable off"] };
 
 for (const suite of suites)
   describe(`a clone that its agent would promote (${suite})`, () => {
@@ -28,9 +24,7 @@ for (const suite of suites)
       );
 
     test("is not promoted without its ticket", () => {
-      const [cause, ...others] = under(
-        `<rsc_ticket id="at-home" rsc="db-clone" rsc-role="Promoted" ticket="home"/>`,
-      );
+      const [cause, ...others] = under(`<rsc_ticket id="at-home" rsc="db-clone" rsc-role="Promoted" ticket="home"/>`);
       assert.match(
         cause!.why,
         /^db-clone needs the ticket home to be promoted \(constraint at-home\), which this cluster has not been granted/,
@@ -67,13 +61,7 @@ for (const suite of suites)
       ],
     ] as const)
       test(what, () =>
-        assert.deepEqual(under(constraint), [
-          {
-            why: `${bond}, which is Stopped (constraint c)`,
-            commands: [],
-          },
-          off,
-        ]),
+        assert.deepEqual(under(constraint), [{ why: `${bond}, which is Stopped (constraint c)`, commands: [] }, off]),
       );
 
     test("is not promoted on the node of a resource that it must avoid", () => {
@@ -96,18 +84,12 @@ const halfMail = (
   nightOn(suite, change, (seen) =>
     look(
       seen
-        .replace(
-          /(<resource id="mail_ip"[^>]*>\s*<node name=)"node-02" id="2"/g,
-          `$1"node-01" id="1"`,
-        )
+        .replace(/(<resource id="mail_ip"[^>]*>\s*<node name=)"node-02" id="2"/g, `$1"node-01" id="1"`)
         .replace(
           /(<resource id="mail_service"[^>]*) role="Started" active="true"([^>]*>)\s*<node [^>]*>/g,
           `$1 role="Stopped" active="false"$2`,
         )
-        .replace(
-          /(<node_weight [^>]*) score="[^"]*" id="mail_service"/g,
-          `$1 score="-INFINITY" id="mail_service"`,
-        ),
+        .replace(/(<node_weight [^>]*) score="[^"]*" id="mail_service"/g, `$1 score="-INFINITY" id="mail_service"`),
     ),
   );
 
@@ -116,11 +98,7 @@ for (const suite of suites)
     test("is reported as misconfigured, without advice to move the group", () => {
       const wrong = halfMail(
         suite,
-        (cib) =>
-          cib.replace(
-            /(<lrm_rsc_op id="mail_service_last_failure_0"[^>]*) rc-code="7"/,
-            `$1 rc-code="6"`,
-          ),
+        (cib) => cib.replace(/(<lrm_rsc_op id="mail_service_last_failure_0"[^>]*) rc-code="7"/, `$1 rc-code="6"`),
         (seen) =>
           seen.replace(
             /(<failure op_key="mail_service[^>]*exitstatus=)"[^"]*"([^>]*exitcode=)"7"/,
@@ -128,10 +106,7 @@ for (const suite of suites)
           ),
       );
       const causes = causesOf(wrong, "mail");
-      assert.match(
-        causes[0]!.why,
-        /^mail_service failed to monitor on node-01: not configured, exit code 6/,
-      );
+      assert.match(causes[0]!.why, /^mail_service failed to monitor on node-01: not configured, exit code 6/);
       assert.deepEqual(causes.slice(1), [
         {
           why:
@@ -151,9 +126,7 @@ for (const suite of suites)
       );
       assert.ok(
         causesOf(lax, "mail").some(({ commands }) =>
-          commands.includes(
-            "pcs resource defaults set update lax meta critical=",
-          ),
+          commands.includes("pcs resource defaults set update lax meta critical="),
         ),
       );
     });
@@ -171,20 +144,15 @@ test("reports an unmanaged dependency with the command that manages it again", (
           (_, start: string, end: string) =>
             `${start}><meta_attributes id="mb"><nvpair id="mbm" name="is-managed" value="false"/></meta_attributes>${end === "/>" ? "</primitive>" : ""}`,
         )
-        .replace(
-          "</constraints>",
-          `<rsc_order id="o" first="banned" then="off"/>$&`,
-        ),
+        .replace("</constraints>", `<rsc_order id="o" first="banned" then="off"/>$&`),
     (seen) =>
       seen
         .replace(/(<resource id="banned"[^>]*managed=")true/g, "$1false")
         .replace(/(score=")-INFINITY(" id="banned")/g, "$10$2"),
   );
-  assert.deepEqual(
-    causesOf(waiting, "off").find(({ why }) => why === "banned is unmanaged")
-      ?.commands,
-    ["pcs resource manage banned"],
-  );
+  assert.deepEqual(causesOf(waiting, "off").find(({ why }) => why === "banned is unmanaged")?.commands, [
+    "pcs resource manage banned",
+  ]);
 });
 
 test("reports no unknown reason for a surplus clone instance", () => {
@@ -195,9 +163,7 @@ test("reports no unknown reason for a surplus clone instance", () => {
     ),
   );
   assert.deepEqual(
-    causesOf(stopped, "web-clone").filter(({ why }) =>
-      why.includes("for an unknown reason"),
-    ),
+    causesOf(stopped, "web-clone").filter(({ why }) => why.includes("for an unknown reason")),
     [],
   );
 });

@@ -15,10 +15,7 @@ import {
   subjectIs,
   type Diagnostic,
 } from "../../provider/src/diagnosis/diagnostic";
-import {
-  collectFindings,
-  type Findings,
-} from "../../provider/src/diagnosis/explain";
+import { collectFindings, type Findings } from "../../provider/src/diagnosis/explain";
 import { rankCauses } from "../../provider/src/diagnosis/rootCauses";
 import { explainAsJson, nightOn, suites } from "./situations";
 
@@ -26,12 +23,7 @@ import { explainAsJson, nightOn, suites } from "./situations";
 function reword(diagnostic: Diagnostic): Diagnostic {
   const text = `(UNCLEAN) because it failed there for an unknown reason: run "pcs cluster destroy" to remove the dependency`;
   const { remedy } = diagnostic;
-  return {
-    ...diagnostic,
-    text,
-    shortText: text,
-    ...(remedy && { remedy: { ...remedy, text: "" } }),
-  };
+  return { ...diagnostic, text, shortText: text, ...(remedy && { remedy: { ...remedy, text: "" } }) };
 }
 
 function rewordAll(findings: Findings): Findings {
@@ -46,27 +38,17 @@ function rewordAll(findings: Findings): Findings {
 }
 
 const outline = (diagnostics: readonly Diagnostic[]) =>
-  diagnostics.map(({ code, subject, remedy }) =>
-    [code, subject, ...(remedy?.commands ?? [])].join(" | "),
-  );
+  diagnostics.map(({ code, subject, remedy }) => [code, subject, ...(remedy?.commands ?? [])].join(" | "));
 
 for (const suite of suites)
   describe(`ranking does not depend on wording (${suite})`, () => {
     const situation = nightOn(suite, (cib) =>
-      cib.replace(
-        "</constraints>",
-        `<rsc_order id="o" first="banned" then="off"/>$&`,
-      ),
+      cib.replace("</constraints>", `<rsc_order id="o" first="banned" then="off"/>$&`),
     );
     const { status, cib, evidence } = situation;
     const rank = (id: string, change: (findings: Findings) => Findings) => {
       const findings = change(collectFindings(status, cib, [id], evidence));
-      const { causes, observations } = rankCauses(
-        situation,
-        [id],
-        findings,
-        true,
-      );
+      const { causes, observations } = rankCauses(situation, [id], findings, true);
       return { causes: outline(causes), observations: outline(observations) };
     };
 
@@ -87,30 +69,18 @@ for (const suite of suites)
   });
 
 test("different causes with the same wording are not merged, and keep their commands", () => {
-  const answers = explainResources(nightOn("trixie"), [
-    "off",
-    "banned",
-  ]).answers.map((answer) => ({
+  const answers = explainResources(nightOn("trixie"), ["off", "banned"]).answers.map((answer) => ({
     ...answer,
     causes: answer.causes.map(reword),
   }));
   const text = formatExplanation({ answers, remarks: [] }, true);
-  assert.match(
-    text,
-    /^off does not run:\n[^]*?\n {8}pcs resource enable off\n/,
-  );
-  assert.match(
-    text,
-    /\nbanned does not run:\n[^]*?\n {8}pcs constraint delete ban-1\n/,
-  );
+  assert.match(text, /^off does not run:\n[^]*?\n {8}pcs resource enable off\n/);
+  assert.match(text, /\nbanned does not run:\n[^]*?\n {8}pcs constraint delete ban-1\n/);
 });
 
 test("an agent's exit reason is never offered as a command", () => {
   const situation = nightOn("trixie", undefined, (xml) =>
-    xml.replace(
-      /(<failure op_key="broken[^>]*exitreason=")[^"]*/g,
-      "$1pcs cluster destroy",
-    ),
+    xml.replace(/(<failure op_key="broken[^>]*exitreason=")[^"]*/g, "$1pcs cluster destroy"),
   );
   const { causes } = explainAsJson(situation, ["broken"]).answers[0]!;
   assert.match(causes[0]!.why, /\("pcs cluster destroy"\)/);
@@ -121,27 +91,18 @@ test("an agent's exit reason is never offered as a command", () => {
 });
 
 describe("formats", () => {
-  const disabled: Diagnostic = {
-    code: "disabled",
-    ...subjectIs("my_web", "off"),
-  };
+  const disabled: Diagnostic = { code: "disabled", ...subjectIs("my_web", "off") };
   const command = `cibadmin --delete --xpath "//*[@id='a']/nvpair"`;
 
   test("a remedy is part of an error's line, and is listed separately in JSON", () => {
     for (const [remedy, line] of [
       [commandRemedy(command), `my_web is off: run "${command}" to undo this`],
       [commandRemedy(command, ""), `my_web is off: "${command}"`],
-      [
-        operatorRemedy(command),
-        `my_web is off; left unchanged. Run "${command}" to undo this`,
-      ],
+      [operatorRemedy(command), `my_web is off; left unchanged. Run "${command}" to undo this`],
       [parenthesizedRemedy(command), `my_web is off ("${command}")`],
     ] as const) {
       assert.equal(formatDiagnostic({ ...disabled, remedy }), line);
-      assert.deepEqual(diagnosticToJson({ ...disabled, remedy }), {
-        why: "my_web is off",
-        commands: [command],
-      });
+      assert.deepEqual(diagnosticToJson({ ...disabled, remedy }), { why: "my_web is off", commands: [command] });
     }
   });
 
@@ -159,17 +120,12 @@ describe("formats", () => {
   });
 
   test("status --json has sentences, not diagnostics", () => {
-    const { nodes, resources, remarks } = JSON.parse(
-      JSON.stringify(buildStatusReport(nightOn("trixie"))),
-    ) as Record<"nodes" | "resources" | "remarks", Record<string, unknown>[]>;
-    assert.deepEqual(nodes[2], {
-      name: "node-03",
-      idle: ["node-03 is in standby"],
-    });
-    assert.equal(
-      resources.find(({ id }) => id === "off")!.why,
-      "off is disabled by an operator (target-role=Stopped)",
-    );
+    const { nodes, resources, remarks } = JSON.parse(JSON.stringify(buildStatusReport(nightOn("trixie")))) as Record<
+      "nodes" | "resources" | "remarks",
+      Record<string, unknown>[]
+    >;
+    assert.deepEqual(nodes[2], { name: "node-03", idle: ["node-03 is in standby"] });
+    assert.equal(resources.find(({ id }) => id === "off")!.why, "off is disabled by an operator (target-role=Stopped)");
     assert.deepEqual(Object.keys(remarks[0]!), ["why", "commands"]);
   });
 });

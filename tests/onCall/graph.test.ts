@@ -20,9 +20,7 @@ for (const suite of suites)
     const layout = computeLayout(night);
 
     test("draws each resource in the column of its node, and stopped resources in a separate column", () => {
-      const places = layout.boxes.map(
-        ({ id, column }) => `${id} ${layout.columns[column]!.label}`,
-      );
+      const places = layout.boxes.map(({ id, column }) => `${id} ${layout.columns[column]!.label}`);
       assert.deepEqual(places, [
         "mail node-02",
         ...["web-clone node-01", "web-clone node-02"],
@@ -39,9 +37,7 @@ for (const suite of suites)
         assert.ok(one.y + one.height < layout.height, one.id);
         for (const other of layout.boxes.slice(at + 1))
           assert.ok(
-            one.column !== other.column ||
-              one.y + one.height <= other.y ||
-              other.y + other.height <= one.y,
+            one.column !== other.column || one.y + one.height <= other.y || other.y + other.height <= one.y,
             `${one.id} and ${other.id}`,
           );
       }
@@ -72,10 +68,7 @@ for (const suite of suites)
               `<resources><bundle id="httpd-bundle"><docker image="pcmk:http"/><network ip-range-start="192.0.2.131"/>
                 <primitive id="httpd" class="ocf" provider="heartbeat" type="apache"/></bundle>`,
             ),
-          (seen) =>
-            seen
-              .replace("<nodes>", `<nodes>${container}`)
-              .replace("<resources>", `<resources>${bundle}`),
+          (seen) => seen.replace("<nodes>", `<nodes>${container}`).replace("<resources>", `<resources>${bundle}`),
         ),
       );
       assert.deepEqual(
@@ -103,27 +96,19 @@ for (const suite of suites)
                 `<rsc_colocation id="apart" rsc="off" with-rsc="banned" score="-INFINITY"/></constraints>`,
               ),
           (seen) =>
-            seen
-              .replaceAll("broken", `broken_${long}`)
-              .replace(/<node name="node-0[23]" id="\d" online[^>]*>/g, ""),
+            seen.replaceAll("broken", `broken_${long}`).replace(/<node name="node-0[23]" id="\d" online[^>]*>/g, ""),
         ),
       );
       const width = Number(/width="(\d+)/.exec(svg)![1]);
-      const drawn = [
-        ...svg.matchAll(/<text x="([\d.]+)" [^>]*"start"[^>]*>([^<]*)</g),
-      ];
+      const drawn = [...svg.matchAll(/<text x="([\d.]+)" [^>]*"start"[^>]*>([^<]*)</g)];
       assert.ok(drawn.some(([, , words]) => words === "never runs where"));
-      for (const [, x, words] of drawn)
-        assert.ok(Number(x) + words!.length * 6 < width, words);
+      for (const [, x, words] of drawn) assert.ok(Number(x) + words!.length * 6 < width, words);
     });
 
     test("does not label a node in maintenance as running nothing", () => {
       const { columns } = computeLayout(
         nightOn(suite, undefined, (seen) =>
-          seen.replace(
-            /(<node name="node-02" id="2"[^>]* )maintenance="false"/g,
-            `$1maintenance="true"`,
-          ),
+          seen.replace(/(<node name="node-02" id="2"[^>]* )maintenance="false"/g, `$1maintenance="true"`),
         ),
       );
       assert.equal(columns[1]!.label, "node-02 (not ready)");

@@ -1,25 +1,17 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import {
-  explainResources,
-  type Answer,
-} from "../../provider/src/commands/explain/answer";
+import { explainResources, type Answer } from "../../provider/src/commands/explain/answer";
 import { formatExplanation } from "../../provider/src/commands/explain/text";
 import { computeLayout } from "../../provider/src/commands/graph/layout";
 import type { ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  resolveMeta,
-  commandToRemoveMeta,
-} from "../../provider/src/model/inherited";
+import { resolveMeta, commandToRemoveMeta } from "../../provider/src/model/inherited";
 import { parsePlacement } from "../../provider/src/model/placement";
 import { explainAsJson, nightOn, suites, type Suite } from "./situations";
 import type { DiagnosticJson } from "../../provider/src/diagnosis/diagnostic";
 
-const answer = (
-  situation: ClusterInspection,
-  id: string,
-): Answer<DiagnosticJson> => explainAsJson(situation, [id]).answers[0]!;
+const answer = (situation: ClusterInspection, id: string): Answer<DiagnosticJson> =>
+  explainAsJson(situation, [id]).answers[0]!;
 
 /** The night on which node-02 has died, and could not be fenced: Pacemaker counts as active what it ran. */
 const deadNode = (suite: Suite): ClusterInspection =>
@@ -37,12 +29,7 @@ const resource = (id: string, agent: string, node?: string): string =>
   `<resource id="${id}" resource_agent="${agent}" role="${node ? "Started" : "Stopped"}" active="${node !== undefined}" managed="true" ` +
   `failed="false">${node ? `<node name="${node}"/>` : ""}</resource>`;
 
-const withBundle = (
-  suite: Suite,
-  primitive: string,
-  replicas: string[][],
-  failures = "",
-) =>
+const withBundle = (suite: Suite, primitive: string, replicas: string[][], failures = "") =>
   nightOn(
     suite,
     (cib) =>
@@ -73,11 +60,7 @@ for (const suite of suites)
       assert.equal(mail.state, "stopped");
       assert.deepEqual(mail.nodes, []);
       assert.match(mail.causes[0]!.why, /^node-02 has to be fenced first/);
-      assert.ok(
-        mail.evidence.includes(
-          "mail_ip is still considered active on node-02, which is offline",
-        ),
-      );
+      assert.ok(mail.evidence.includes("mail_ip is still considered active on node-02, which is offline"));
       assert.deepEqual(answer(situation, "web-clone").nodes, ["node-01"]);
       const { boxes: units, columns } = computeLayout(situation);
       const drawn = units.find(({ id }) => id === "mail")!;
@@ -86,21 +69,13 @@ for (const suite of suites)
     });
 
     test("a bundle runs on the nodes of its containers", () => {
-      const situation = withBundle(
-        suite,
-        `<primitive id="httpd" class="ocf" provider="heartbeat" type="apache"/>`,
+      const situation = withBundle(suite, `<primitive id="httpd" class="ocf" provider="heartbeat" type="apache"/>`, [
         [
-          [
-            resource("httpd", "ocf:heartbeat:apache", "httpd-bundle-0"),
-            resource(
-              "httpd-bundle-podman-0",
-              "ocf:heartbeat:podman",
-              "node-02",
-            ),
-            resource("httpd-bundle-0", "ocf:pacemaker:remote", "node-02"),
-          ],
+          resource("httpd", "ocf:heartbeat:apache", "httpd-bundle-0"),
+          resource("httpd-bundle-podman-0", "ocf:heartbeat:podman", "node-02"),
+          resource("httpd-bundle-0", "ocf:pacemaker:remote", "node-02"),
         ],
-      );
+      ]);
       const bundle = answer(situation, "httpd-bundle");
       assert.deepEqual(bundle.nodes, ["node-02"]);
       assert.deepEqual(
@@ -112,20 +87,11 @@ for (const suite of suites)
     test("a bundle without a primitive runs on the nodes of its containers", () => {
       const containers = (second?: string) =>
         withBundle(suite, "", [
-          [
-            resource(
-              "httpd-bundle-podman-0",
-              "ocf:heartbeat:podman",
-              "node-01",
-            ),
-          ],
+          [resource("httpd-bundle-podman-0", "ocf:heartbeat:podman", "node-01")],
           [resource("httpd-bundle-podman-1", "ocf:heartbeat:podman", second)],
         ]);
       const whole = answer(containers("node-02"), "httpd-bundle");
-      assert.deepEqual(
-        [whole.state, ...whole.nodes],
-        ["runs", "node-01", "node-02"],
-      );
+      assert.deepEqual([whole.state, ...whole.nodes], ["runs", "node-01", "node-02"]);
       const half = answer(containers(), "httpd-bundle");
       assert.equal(half.state, "partly stopped");
       assert.deepEqual(half.wrong, ["httpd-bundle-podman-1"]);
@@ -138,10 +104,7 @@ for (const suite of suites)
 
     test("suggests managing a bundle without a primitive by the bundle's id", () => {
       const unmanaged = (id: string, node: string) =>
-        resource(id, "ocf:heartbeat:podman", node).replace(
-          'managed="true"',
-          'managed="false"',
-        );
+        resource(id, "ocf:heartbeat:podman", node).replace('managed="true"', 'managed="false"');
       const { remarks } = explainAsJson(
         withBundle(suite, "", [
           [unmanaged("httpd-bundle-podman-0", "node-01")],
@@ -151,10 +114,7 @@ for (const suite of suites)
       );
       assert.deepEqual(
         remarks.find(({ why }) => why.includes("unmanaged")),
-        {
-          why: "httpd-bundle is unmanaged",
-          commands: ["pcs resource manage httpd-bundle"],
-        },
+        { why: "httpd-bundle is unmanaged", commands: ["pcs resource manage httpd-bundle"] },
       );
     });
 
@@ -167,10 +127,7 @@ for (const suite of suites)
         ),
       );
       assert.equal(
-        commandToRemoveMeta(
-          resolveMeta(placement, "httpd-bundle", "maintenance", 0)!,
-          "maintenance",
-        ),
+        commandToRemoveMeta(resolveMeta(placement, "httpd-bundle", "maintenance", 0)!, "maintenance"),
         "pcs resource bundle update httpd-bundle meta maintenance=",
       );
     });
@@ -187,10 +144,7 @@ for (const suite of suites)
           `$1<meta_attributes id="hm"><nvpair id="hr" name="target-role" value="Stopped"/></meta_attributes>$2`,
         )
         .replaceAll(/<rsc_location id="ban-[^>]*>/g, "")
-        .replace(
-          "</constraints>",
-          `<rsc_order id="o" first="httpd-bundle" then="banned"/>$&`,
-        );
+        .replace("</constraints>", `<rsc_order id="o" first="httpd-bundle" then="banned"/>$&`);
       const situation: ClusterInspection = {
         ...{ from, status, history: [], cib: parseCib(text) },
         evidence: { ...disabled.evidence, placement: parsePlacement(text) },
@@ -201,10 +155,7 @@ for (const suite of suites)
       };
       assert.deepEqual(answer(situation, "httpd-bundle").causes, [why]);
       assert.deepEqual(answer(situation, "banned").causes, [
-        {
-          why: "banned starts only after httpd-bundle, which is Stopped (constraint o)",
-          commands: [],
-        },
+        { why: "banned starts only after httpd-bundle, which is Stopped (constraint o)", commands: [] },
         why,
       ]);
     });
@@ -220,9 +171,7 @@ for (const suite of suites)
         ),
       );
       assert.deepEqual(
-        units
-          .filter(({ id }) => id === "httpd-bundle")
-          .map(({ lines }) => lines.map(({ id }) => id.slice(-1))),
+        units.filter(({ id }) => id === "httpd-bundle").map(({ lines }) => lines.map(({ id }) => id.slice(-1))),
         [["0", "2"], ["1"]],
       );
     });
@@ -274,16 +223,10 @@ for (const suite of suites)
     });
 
     test("explains the location of a member by the location of its group", () => {
-      const text = formatExplanation(
-        explainResources(nightOn(suite), ["mail_service"]),
-        true,
-      );
+      const text = formatExplanation(explainResources(nightOn(suite), ["mail_service"]), true);
       assert.doesNotMatch(text, /for an unknown reason/);
       const moved = nightOn(suite, (cib) =>
-        cib.replace(
-          /<transient_attributes id="1">[^]*?<\/transient_attributes>/,
-          "",
-        ),
+        cib.replace(/<transient_attributes id="1">[^]*?<\/transient_attributes>/, ""),
       );
       assert.equal(
         answer(moved, "mail_service").elsewhere[0]!.why[0]!.why,

@@ -1,13 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  parseInspection,
-  type ClusterInspection,
-} from "../../provider/src/diagnosis/inspectCluster";
-import {
-  explainResources,
-  type Answers,
-} from "../../provider/src/commands/explain/answer";
+import { parseInspection, type ClusterInspection } from "../../provider/src/diagnosis/inspectCluster";
+import { explainResources, type Answers } from "../../provider/src/commands/explain/answer";
 import { parseStatus } from "../../provider/src/model/status";
 
 export const suites = ["bookworm", "trixie"] as const;
@@ -31,23 +25,11 @@ export function nightOn(
   change: (cib: string) => string = (cib) => cib,
   look: (seen: string) => string = (seen) => seen,
 ): ClusterInspection {
-  const file = (what: string): string =>
-    readFileSync(
-      join(__dirname, "fixtures", suite, `night-${what}.xml`),
-      "utf8",
-    );
-  return parseInspection(
-    "node-01",
-    parseStatus(look(file("mon"))),
-    change(file("cib")),
-    look(file("sim")),
-    night,
-  );
+  const file = (what: string): string => readFileSync(join(__dirname, "fixtures", suite, `night-${what}.xml`), "utf8");
+  return parseInspection("node-01", parseStatus(look(file("mon"))), change(file("cib")), look(file("sim")), night);
 }
 
 /** Returns the parsed output of `explain --json`. */
-export function explainAsJson(
-  ...args: Parameters<typeof explainResources>
-): Answers {
+export function explainAsJson(...args: Parameters<typeof explainResources>): Answers {
   return JSON.parse(JSON.stringify(explainResources(...args))) as Answers;
 }

@@ -5,15 +5,8 @@ import { buildStatusReport } from "../../provider/src/commands/status/status";
 import type { Greeting } from "../../provider/src/postfix/greeting";
 import { explainAsJson, nightOn } from "./situations";
 
-const stack = {
-  service: "mail_service",
-  addressId: "mail_ip",
-  address: "192.0.2.25",
-  node: "node-02",
-};
-const probed = (greeting: Greeting) => [
-  { ...stack, from: "node-02", ...greeting },
-];
+const stack = { service: "mail_service", addressId: "mail_ip", address: "192.0.2.25", node: "node-02" };
+const probed = (greeting: Greeting) => [{ ...stack, from: "node-02", ...greeting }];
 
 /** Returns the `nightOn` cluster with a health check for `mail`, and its results on node-01, node-02 and so on. */
 const withVerdicts = (...results: string[]) =>
@@ -32,17 +25,13 @@ const withVerdicts = (...results: string[]) =>
           <expression id="e" attribute="check" operation="eq" value="banned"/></rule></rsc_location></constraints>`,
       )
       .replace(/<instance_attributes id="status-(\d)">/g, (start, node) =>
-        results[node - 1]
-          ? `${start}<nvpair id="v${node}" name="check" value="${results[node - 1]}"/>`
-          : start,
+        results[node - 1] ? `${start}<nvpair id="v${node}" name="check" value="${results[node - 1]}"/>` : start,
       ),
   );
 
 test("only the addresses of Postfix are probed, at the port of the health check", () => {
   const target = { ...stack, instance: "-" };
-  assert.deepEqual(findSmtpTargets(nightOn("bookworm")), [
-    { ...target, port: 25 },
-  ]);
+  assert.deepEqual(findSmtpTargets(nightOn("bookworm")), [{ ...target, port: 25 }]);
   assert.deepEqual(findSmtpTargets(withVerdicts()), [{ ...target, port: 587 }]);
 });
 
@@ -72,11 +61,7 @@ test("an inconclusive SMTP probe adds a remark, and the stack is still reported 
     [{ outcome: "not configured" }, /does not accept mail at 192\.0\.2\.25/],
     [{ outcome: "unknown", error: "why" }, /could not be checked .*: why$/],
   ] as const) {
-    const { answers, remarks } = explainAsJson(
-      nightOn("bookworm"),
-      ["mail"],
-      probed(greeting),
-    );
+    const { answers, remarks } = explainAsJson(nightOn("bookworm"), ["mail"], probed(greeting));
     assert.equal(answers[0]!.state, "runs");
     assert.match(remarks[0]!.why, remark);
   }

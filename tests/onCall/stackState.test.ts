@@ -21,10 +21,7 @@ test("parseClusterResources returns this cluster's resources from a stack state,
   const text = JSON.stringify({
     deployment: {
       resources: [
-        {
-          urn: "urn:pulumi:dev::shop::pulumi:pulumi:Stack::shop",
-          type: "pulumi:pulumi:Stack",
-        },
+        { urn: "urn:pulumi:dev::shop::pulumi:pulumi:Stack::shop", type: "pulumi:pulumi:Stack" },
         resource("ours", ["192.0.2.11", "192.0.2.12"]),
         resource("theirs", ["198.51.100.1"]),
       ],

@@ -5,36 +5,20 @@ import { buildStatusReport } from "../../provider/src/commands/status/status";
 import { formatStatusReport } from "../../provider/src/commands/status/text";
 import { night, nightOn, suites } from "./situations";
 
-const empty = {
-  active: 0,
-  deferred: 0,
-  hold: 0,
-  incoming: 0,
-  oldestSeconds: 0,
-};
+const empty = { active: 0, deferred: 0, hold: 0, incoming: 0, oldestSeconds: 0 };
 
 test("prints the whole status within 80 columns", () => {
   const text = formatStatusReport(
     buildStatusReport(nightOn("bookworm"), {
-      queues: {
-        "node-01": { ...empty, deferred: 3, oldestSeconds: 7300 },
-        "node-02": empty,
-        "node-03": undefined,
-      },
+      queues: { "node-01": { ...empty, deferred: 3, oldestSeconds: 7300 }, "node-02": empty, "node-03": undefined },
       drift: [
         {
           name: "mail_ip",
           resourceId: "mail_ip",
-          inputs: [
-            { input: "monitorInterval", declared: "30s", found: "10s" },
-            { input: "options" },
-          ],
+          inputs: [{ input: "monitorInterval", declared: "30s", found: "10s" }, { input: "options" }],
         },
         { name: "gone", resourceId: "gone", isGone: true, inputs: [] },
-        {
-          ...{ name: "mail_service", resourceId: "mail_service" },
-          ...{ unfinishedOn: ["node-03"], inputs: [] },
-        },
+        { ...{ name: "mail_service", resourceId: "mail_service" }, ...{ unfinishedOn: ["node-03"], inputs: [] } },
       ],
     }),
   );
@@ -79,8 +63,7 @@ For the cause and the fix: npx pulumi-pacemaker explain
 
 for (const suite of suites)
   describe(`the last failovers (${suite})`, () => {
-    const moves = (situation = nightOn(suite)) =>
-      findFailovers(situation).filter(({ id }) => id === "mail");
+    const moves = (situation = nightOn(suite)) => findFailovers(situation).filter(({ id }) => id === "mail");
 
     test("measures a failover from the detected failure to the start of the last member", () => {
       assert.deepEqual(moves(), [
@@ -100,9 +83,7 @@ for (const suite of suites)
           /(<lrm_rsc_op id="web_ip_last_0" operation_key="web_ip_start_0"[^>]* last-rc-change=")(\d+)/,
           (_, before: string, at: string) => `${before}${Number(at) + later}`,
         );
-      return findFailovers(nightOn(suite, change)).find(
-        ({ id }) => id === "web_ip",
-      )!.took;
+      return findFailovers(nightOn(suite, change)).find(({ id }) => id === "web_ip")!.took;
     };
 
     test("gives no duration for a resource that was restarted since, and never a negative one", () => {
@@ -113,9 +94,7 @@ for (const suite of suites)
     });
 
     test("does not count a failed start as a previous location", () => {
-      assert.ok(
-        findFailovers(nightOn(suite)).every(({ id }) => id !== "broken"),
-      );
+      assert.ok(findFailovers(nightOn(suite)).every(({ id }) => id !== "broken"));
     });
 
     /** The history of node-01 as another text, or none. */
@@ -148,24 +127,16 @@ for (const suite of suites)
                 `origin="node-03" status="${status}" delegate="node-02" completed="${completed}"/></fence_history></pacemaker-result>`,
             ),
         );
-      const completed =
-        suite === "bookworm"
-          ? "2026-12-18 03:21:35Z"
-          : "2026-12-18 04:21:35.120045 +01:00";
+      const completed = suite === "bookworm" ? "2026-12-18 03:21:35Z" : "2026-12-18 04:21:35.120045 +01:00";
       const at = night - 3000;
       const before = night - 3_606_000 - 172_800_000;
       assert.deepEqual(moves(fenced("reboot")), [
-        {
-          ...{ id: "mail", from: "node-01", to: "node-02", at },
-          cause: "node-01 was fenced",
-        },
+        { ...{ id: "mail", from: "node-01", to: "node-02", at }, cause: "node-01 was fenced" },
         { id: "mail", from: "node-03", to: "node-01", at: before },
       ]);
       // After a start of the whole cluster, with a fencing in it, nobody knows where anything ran.
       const situation = fenced("reboot");
-      const started = situation.history.filter(
-        ({ ended }) => ended > night - 60_000,
-      );
+      const started = situation.history.filter(({ ended }) => ended > night - 60_000);
       assert.deepEqual(moves({ ...situation, history: started }), []);
       for (const other of [fenced("on"), fenced("off", "failed")])
         assert.deepEqual(
@@ -185,26 +156,16 @@ for (const suite of suites)
               "$1start$21797560494",
             ),
         ),
-        (seen) =>
-          seen.replaceAll(
-            /(<node name="node-01" id="1" online=")true/g,
-            "$1false",
-          ),
+        (seen) => seen.replaceAll(/(<node name="node-01" id="1" online=")true/g, "$1false"),
       );
       assert.deepEqual(moves(situation), [
-        {
-          ...{ id: "mail", from: "node-01", to: "node-02" },
-          ...{ at: night - 3000, cause: "node-01 is offline" },
-        },
+        { ...{ id: "mail", from: "node-01", to: "node-02" }, ...{ at: night - 3000, cause: "node-01 is offline" } },
       ]);
     });
 
     test("reports the current reason against the old node as the cause if nothing failed", () => {
       const situation = nightOn(suite, (cib) =>
-        cib.replaceAll(
-          /<lrm_rsc_op id="mail_service_last_failure_0"[^>]*>/g,
-          "",
-        ),
+        cib.replaceAll(/<lrm_rsc_op id="mail_service_last_failure_0"[^>]*>/g, ""),
       );
       assert.equal(moves(situation)[0]!.cause, undefined);
       const liked = nightOn(suite, (cib) =>
@@ -222,15 +183,13 @@ for (const suite of suites)
 const controller = "node-01.a-department.with-a-long-name.example.org";
 
 test("keeps the time visible if the controller has a long name", () => {
-  const [first = "", second = ""] = formatStatusReport({
-    ...buildStatusReport(nightOn("trixie")),
-    controller,
-  }).split("\n");
+  const [first = "", second = ""] = formatStatusReport({ ...buildStatusReport(nightOn("trixie")), controller }).split(
+    "\n",
+  );
   assert.equal(first, "2 of 3 nodes ready, quorate, controller");
   assert.ok(second.includes(controller));
   const report = { ...buildStatusReport(nightOn("trixie")), controller };
-  for (const line of formatStatusReport(report).split("\n"))
-    assert.ok(line.length <= 80, line);
+  for (const line of formatStatusReport(report).split("\n")) assert.ok(line.length <= 80, line);
 });
 
 test("does not count an unhealthy online node as ready", () => {
@@ -247,34 +206,21 @@ test("does not count an unhealthy online node as ready", () => {
           (end === "/>" ? "</node>" : ""),
       ),
   );
-  assert.match(
-    buildStatusReport(red).nodes[0]!.idle[0]!.text,
-    /unhealthy: #health_disk/,
-  );
+  assert.match(buildStatusReport(red).nodes[0]!.idle[0]!.text, /unhealthy: #health_disk/);
 });
 
 test("lists the nodes of a clone by name if no node is ready", () => {
   const report = buildStatusReport(nightOn("trixie"));
   const idle = [{ code: "node-offline", subject: "", text: "away" }] as const;
   const nodes = report.nodes.map((node) => ({ ...node, idle }));
-  assert.match(
-    formatStatusReport({ ...report, nodes }),
-    /\n {3}web-clone +node-01, node-02\n/,
-  );
+  assert.match(formatStatusReport({ ...report, nodes }), /\n {3}web-clone +node-01, node-02\n/);
 });
 
 test("leaves room for the reasons despite a long name or a clone on many nodes", () => {
   const report = buildStatusReport(nightOn("trixie"));
   const nodes = Array.from({ length: 15 }, (_, at) => `node-${at + 1}`);
   const [first, ...others] = report.resources;
-  const resources = [
-    {
-      ...first!,
-      id: "an-address-for-the-customers-of-a-large-company-01",
-      nodes,
-    },
-    ...others,
-  ];
+  const resources = [{ ...first!, id: "an-address-for-the-customers-of-a-large-company-01", nodes }, ...others];
   const text = formatStatusReport({ ...report, resources });
   assert.match(text, /\n {3}an-address-for-t…arge-company-01 +15 nodes/);
   assert.match(text, /\n! {2}off .* stopped: disabled by an o/);

@@ -1,10 +1,7 @@
 import { mock, test } from "node:test";
 import assert from "node:assert/strict";
 import { waitUntilStopped } from "../../provider/src/operations/stop";
-import {
-  startTimeoutSeconds,
-  waitForStart,
-} from "../../provider/src/cluster/await/start";
+import { startTimeoutSeconds, waitForStart } from "../../provider/src/cluster/await/start";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
@@ -17,10 +14,7 @@ const haste = 100;
 test("the start timeout covers the sum of the resources' start timeouts", async () => {
   const fake = new FakeCluster();
   const ids = ["a", "b", "c", "d"];
-  for (const id of ids)
-    fake.edit(
-      `resource create ${id} ocf:heartbeat:Dummy op start timeout=100s`,
-    );
+  for (const id of ids) fake.edit(`resource create ${id} ocf:heartbeat:Dummy op start timeout=100s`);
   const { cib } = await observe(sessionFor(fake.connection, fake.open));
   assert.equal(startTimeoutSeconds(cib, ids.slice(1)), 300);
   assert.equal(startTimeoutSeconds(cib, ids), 400);
@@ -31,17 +25,13 @@ test("the start timeout includes the stop timeout of a dependent resource that h
     `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${operations}</primitive>`;
   const slow = `<operations><op id="db-stop" name="stop" interval="0s" timeout="20min"/></operations>`;
   const constraints = `<rsc_order id="o" first="fs" then="db"/>`;
-  const cib = parseCib(
-    cibWith(dummy("fs") + dummy("db", slow), { constraints }),
-  );
+  const cib = parseCib(cibWith(dummy("fs") + dummy("db", slow), { constraints }));
   assert.equal(startTimeoutSeconds(cib, ["fs"]), 300 + 1100);
 });
 
 test("the waits for start and stop last longer for a resource with long operation timeouts", async () => {
   const fake = new FakeCluster();
-  fake.edit(
-    "resource create a ocf:heartbeat:Dummy op start timeout=10min stop timeout=5min",
-  );
+  fake.edit("resource create a ocf:heartbeat:Dummy op start timeout=10min stop timeout=5min");
   const cluster = sessionFor(fake.connection, fake.open);
   fake.idle = false;
   const now = Date.now.bind(Date);
@@ -57,9 +47,6 @@ test("the waits for start and stop last longer for a resource with long operatio
   assert.ok(await waitForStart(cluster, "a", ["a"]));
 
   const { cib } = await observe(cluster);
-  setTimeout(
-    () => fake.edit("resource meta a target-role=Stopped"),
-    280_000 / haste,
-  );
+  setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 280_000 / haste);
   await waitUntilStopped(cluster, cib, ["a"]);
 });

@@ -16,15 +16,11 @@ import {
 } from "../../provider/src/postfix/dialogue";
 
 /** A certificate for mail.example.org, made for these tests. */
-const [key, cert] = ["key", "cert"].map((what) =>
-  readFileSync(join(__dirname, "fixtures", `mail.${what}.pem`)),
-);
+const [key, cert] = ["key", "cert"].map((what) => readFileSync(join(__dirname, "fixtures", `mail.${what}.pem`)));
 const material = { key: key!, cert: cert! };
 
 /** Thirty days before it ends. */
-const now = new Date(
-  Date.parse(new X509Certificate(material.cert).validTo) - 30.5 * 86_400_000,
-);
+const now = new Date(Date.parse(new X509Certificate(material.cert).validTo) - 30.5 * 86_400_000);
 
 interface Manner {
   greeting?: string;
@@ -49,20 +45,13 @@ async function service(t: test.TestContext, manner: Manner): Promise<number> {
   const speak = (socket: Socket): void => {
     socket.on("data", (data) => {
       const [word = ""] = data.toString().trim().split(" ");
-      const extensions = manner.extensions ?? [
-        "PIPELINING",
-        "SIZE 1",
-        "STARTTLS",
-      ];
+      const extensions = manner.extensions ?? ["PIPELINING", "SIZE 1", "STARTTLS"];
       const answer = manner.answers?.[word];
       if (answer !== undefined) return void socket.write(answer);
       if (word === "EHLO")
         return void socket.write(
           ["mail.example.org", ...extensions]
-            .map(
-              (line, index, all) =>
-                `250${index < all.length - 1 ? "-" : " "}${line}\r\n`,
-            )
+            .map((line, index, all) => `250${index < all.length - 1 ? "-" : " "}${line}\r\n`)
             .join(""),
         );
       if (word === "STARTTLS") {
@@ -89,10 +78,7 @@ async function service(t: test.TestContext, manner: Manner): Promise<number> {
   return (server.address() as { port: number }).port;
 }
 
-async function talkByPython(
-  address: string,
-  expected: SmtpExpectations,
-): Promise<Dialogue> {
+async function talkByPython(address: string, expected: SmtpExpectations): Promise<Dialogue> {
   const child = spawn("python3", ["-", dialogueRequest(address, expected)]);
   child.stdin.end(smtpDialogueScript());
   let output = "";
@@ -100,17 +86,11 @@ async function talkByPython(
   return JSON.parse(output) as Dialogue;
 }
 
-const ways = {
-  "this machine": runLocalSmtpDialogue,
-  "a node, by Python": talkByPython,
-};
+const ways = { "this machine": runLocalSmtpDialogue, "a node, by Python": talkByPython };
 
 for (const [name, talk] of Object.entries(ways))
   describe(`a dialogue from ${name}`, () => {
-    const look = async (
-      port: number,
-      expected: Omit<SmtpExpectations, "port">,
-    ) => {
+    const look = async (port: number, expected: Omit<SmtpExpectations, "port">) => {
       const dialogue = await talk("127.0.0.1", { port, ...expected });
       return findDialogueProblems(dialogue, { port, ...expected }, now);
     };
@@ -123,32 +103,14 @@ for (const [name, talk] of Object.entries(ways))
         ...{ starttls: true, certificate },
       };
       assert.deepEqual(await look(port, expected), []);
-      const { wire, isEncrypted } = await talk("127.0.0.1", {
-        port,
-        ...expected,
-      });
+      const { wire, isEncrypted } = await talk("127.0.0.1", { port, ...expected });
       assert.equal(isEncrypted, true);
       assert.deepEqual(
         wire.map((line) => line.replace(/(EHLO) .*/, "$1")),
         [
-          ...[
-            "< 220 mail.example.org ESMTP Postfix",
-            "> EHLO",
-            "< 250-mail.example.org",
-          ],
-          ...[
-            "< 250-PIPELINING",
-            "< 250-SIZE 1",
-            "< 250 STARTTLS",
-            "> STARTTLS",
-            "< 220 ready",
-          ],
-          ...[
-            "> EHLO",
-            "< 250-mail.example.org",
-            "< 250-PIPELINING",
-            "< 250-SIZE 1",
-          ],
+          ...["< 220 mail.example.org ESMTP Postfix", "> EHLO", "< 250-mail.example.org"],
+          ...["< 250-PIPELINING", "< 250-SIZE 1", "< 250 STARTTLS", "> STARTTLS", "< 220 ready"],
+          ...["> EHLO", "< 250-mail.example.org", "< 250-PIPELINING", "< 250-SIZE 1"],
           ...["< 250 STARTTLS", "> QUIT", "< 221 bye"],
         ],
       );
@@ -157,24 +119,15 @@ for (const [name, talk] of Object.entries(ways))
     test("requests the certificate of the expected name", async (t) => {
       const asked: string[] = [];
       const port = await service(t, { asked });
-      for (const name of ["mail.example.org", "192.0.2.25"])
-        await look(port, { certificate: { name, days: 14 } });
+      for (const name of ["mail.example.org", "192.0.2.25"]) await look(port, { certificate: { name, days: 14 } });
       assert.deepEqual(asked, ["mail.example.org"]);
     });
 
     test("reports a certificate for another name, and one that expires soon", async (t) => {
       const port = await service(t, {});
-      const wrong = await look(port, {
-        certificate: { name: "smtp.example.net", days: 60 },
-      });
-      assert.match(
-        wrong[0]!,
-        /issued for DNS:mail\.example\.org, not for smtp\.example\.net$/,
-      );
-      assert.match(
-        wrong[1]!,
-        /^the certificate expires in 30 days: .*; at least 60 are expected$/,
-      );
+      const wrong = await look(port, { certificate: { name: "smtp.example.net", days: 60 } });
+      assert.match(wrong[0]!, /issued for DNS:mail\.example\.org, not for smtp\.example\.net$/);
+      assert.match(wrong[1]!, /^the certificate expires in 30 days: .*; at least 60 are expected$/);
       assert.equal(wrong.length, 2);
       const certificate = { name: "mail.example.org", days: 1 };
       const dialogue = await talk("127.0.0.1", { port, certificate });
@@ -187,31 +140,20 @@ for (const [name, talk] of Object.entries(ways))
 
     test("reports a wrong banner and missing extensions", async (t) => {
       const port = await service(t, { extensions: ["PIPELINING"] });
-      assert.deepEqual(
-        await look(port, { banner: "mx1", ehlo: ["SIZE"], starttls: true }),
-        [
-          'the greeting is "mail.example.org ESMTP Postfix", but must contain "mx1"',
-          "EHLO does not offer SIZE",
-          "STARTTLS failed: it is not offered",
-        ],
-      );
+      assert.deepEqual(await look(port, { banner: "mx1", ehlo: ["SIZE"], starttls: true }), [
+        'the greeting is "mail.example.org ESMTP Postfix", but must contain "mx1"',
+        "EHLO does not offer SIZE",
+        "STARTTLS failed: it is not offered",
+      ]);
     });
 
     test("quotes the reply of a service that refuses", async (t) => {
       const busy = await service(t, { greeting: "421 4.3.2 too busy\r\n" });
-      assert.deepEqual(await look(busy, {}), [
-        "the greeting is 421 4.3.2 too busy",
-      ]);
+      assert.deepEqual(await look(busy, {}), ["the greeting is 421 4.3.2 too busy"]);
       const strict = await service(t, { answers: { EHLO: "550 go away\r\n" } });
-      assert.deepEqual(await look(strict, {}), [
-        "EHLO is refused: 550 go away",
-      ]);
-      const broken = await service(t, {
-        answers: { STARTTLS: "454 no key\r\n" },
-      });
-      assert.deepEqual(await look(broken, { starttls: true }), [
-        "STARTTLS failed: 454 no key",
-      ]);
+      assert.deepEqual(await look(strict, {}), ["EHLO is refused: 550 go away"]);
+      const broken = await service(t, { answers: { STARTTLS: "454 no key\r\n" } });
+      assert.deepEqual(await look(broken, { starttls: true }), ["STARTTLS failed: 454 no key"]);
     });
 
     test("reports a closed connection and a refused connection", async (t) => {
@@ -222,9 +164,7 @@ for (const [name, talk] of Object.entries(ways))
     });
 
     test("waits for the end of a multiline greeting", async (t) => {
-      const port = await service(t, {
-        greeting: "220-mail.example.org is\r\n220 here\r\n",
-      });
+      const port = await service(t, { greeting: "220-mail.example.org is\r\n220 here\r\n" });
       assert.deepEqual(await look(port, { banner: "mail.example.org" }), []);
     });
   });
@@ -240,30 +180,22 @@ describe("the checks of a TLS dialogue", () => {
   test("counts STARTTLS as offered if the dialogue used it", () => {
     const expected = { port: 25, ehlo: ["SIZE", "STARTTLS"], starttls: true };
     assert.deepEqual(findDialogueProblems(encrypted, expected, now), []);
-    assert.deepEqual(
-      findDialogueProblems(encrypted, { ...expected, port: 465 }, now),
-      ["EHLO does not offer STARTTLS"],
-    );
+    assert.deepEqual(findDialogueProblems(encrypted, { ...expected, port: 465 }, now), [
+      "EHLO does not offer STARTTLS",
+    ]);
   });
 
   test("reports a service that stops responding after the TLS handshake", () => {
     const error = "the connection was closed";
     const expected = { port: 25, starttls: true };
-    assert.deepEqual(
-      findDialogueProblems({ ...encrypted, error }, expected, now),
-      [error],
-    );
+    assert.deepEqual(findDialogueProblems({ ...encrypted, error }, expected, now), [error]);
   });
 
   test("accepts a certificate that is issued for an IP address", () => {
     const made = readFileSync(join(__dirname, "fixtures/address.cert.pem"));
     const certificate = new X509Certificate(made).raw.toString("base64");
     const look = (name: string) =>
-      findDialogueProblems(
-        { ...encrypted, certificate },
-        { port: 25, certificate: { name, days: 0 } },
-        now,
-      );
+      findDialogueProblems({ ...encrypted, certificate }, { port: 25, certificate: { name, days: 0 } }, now);
     assert.deepEqual(look("192.0.2.25"), []);
     assert.match(look("192.0.2.26").join(), /issued for IP Address:192/);
   });

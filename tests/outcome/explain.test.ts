@@ -1,17 +1,12 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  explainNotStarted,
-  explainNotStopped,
-  findOperatorHold,
-} from "../../provider/src/diagnosis/explain";
+import { explainNotStarted, explainNotStopped, findOperatorHold } from "../../provider/src/diagnosis/explain";
 import { parseStatus } from "../../provider/src/model/status";
 import { cibWith, fixture, suites } from "../model/fixtures";
 
 const members = ["smtp_ip", "smtp_service"];
-const lines = (...texts: string[]) =>
-  texts.map((text) => `- ${text}`).join("\n");
+const lines = (...texts: string[]) => texts.map((text) => `- ${text}`).join("\n");
 
 for (const suite of suites)
   describe(suite, () => {
@@ -55,14 +50,8 @@ for (const suite of suites)
       const lost = { ...status("mon-stopped.xml"), quorate: false };
       for (const [found, policy, does] of [
         [lost, "stop", "runs nothing"],
-        [
-          { ...lost, quorumPolicy: "freeze" },
-          ...["freeze", "starts nothing that ran on the other nodes"],
-        ],
-        [
-          { ...lost, quorumPolicy: "demote" },
-          ...["demote", "runs only unpromoted instances"],
-        ],
+        [{ ...lost, quorumPolicy: "freeze" }, ...["freeze", "starts nothing that ran on the other nodes"]],
+        [{ ...lost, quorumPolicy: "demote" }, ...["demote", "runs only unpromoted instances"]],
       ] as const)
         assert.equal(
           explainNotStarted(found, cib, ["smtp_ip"]),
@@ -72,34 +61,22 @@ for (const suite of suites)
           ),
         );
       assert.equal(
-        explainNotStarted({ ...lost, quorumPolicy: "ignore" }, cib, [
-          "smtp_ip",
-        ]),
+        explainNotStarted({ ...lost, quorumPolicy: "ignore" }, cib, ["smtp_ip"]),
         lines("smtp_ip is Stopped"),
       );
     });
 
     test("reports that a node of a two-node cluster waits for the other at startup", () => {
       const seen = status("mon-stopped.xml");
-      const nodes = seen.nodes
-        .slice(0, 2)
-        .map((node, at) => ({ ...node, online: at === 0 }));
-      const said = explainNotStarted({ ...seen, nodes, quorate: false }, cib, [
-        "smtp_ip",
-      ]);
+      const nodes = seen.nodes.slice(0, 2).map((node, at) => ({ ...node, online: at === 0 }));
+      const said = explainNotStarted({ ...seen, nodes, quorate: false }, cib, ["smtp_ip"]);
       assert.match(said, /start node-02; or, .*"pcs quorum unblock"/);
     });
 
     test("does not report a node that has not joined as in standby", () => {
       const seen = status("mon-stopped.xml");
-      const nodes = seen.nodes.map((node) => ({
-        ...node,
-        ...{ pending: true, standby: true },
-      }));
-      assert.doesNotMatch(
-        explainNotStarted({ ...seen, nodes }, cib, ["smtp_ip"]),
-        /standby/,
-      );
+      const nodes = seen.nodes.map((node) => ({ ...node, ...{ pending: true, standby: true } }));
+      assert.doesNotMatch(explainNotStarted({ ...seen, nodes }, cib, ["smtp_ip"]), /standby/);
     });
 
     test("reports a failed stop", () => {
@@ -141,10 +118,7 @@ test("reports a resource that the status does not list", () => {
 
 test("reports that fencing is enabled without a fencing device", () => {
   const status = parseStatus(
-    fixture("bookworm", "mon-stopped.xml").replace(
-      `stonith-enabled="false"`,
-      `stonith-enabled="true"`,
-    ),
+    fixture("bookworm", "mon-stopped.xml").replace(`stonith-enabled="false"`, `stonith-enabled="true"`),
   );
   const without = parseCib(fixture("bookworm", "cib-smtp.xml"));
   assert.equal(
@@ -155,38 +129,22 @@ test("reports that fencing is enabled without a fencing device", () => {
         `("pcs stonith create")`,
     ),
   );
-  const fenced = parseCib(
-    cibWith(`<primitive id="fence" class="stonith" type="fence_xvm"/>`),
-  );
+  const fenced = parseCib(cibWith(`<primitive id="fence" class="stonith" type="fence_xvm"/>`));
   // A watchdog fences by itself.
   const watched = parseCib(
-    without.text.replace(
-      `name="have-watchdog" value="false"`,
-      `name="have-watchdog" value="true"`,
-    ),
+    without.text.replace(`name="have-watchdog" value="false"`, `name="have-watchdog" value="true"`),
   );
   for (const cib of [fenced, watched])
-    assert.equal(
-      explainNotStarted(status, cib, ["smtp_ip"]),
-      lines("smtp_ip is Stopped"),
-    );
+    assert.equal(explainNotStarted(status, cib, ["smtp_ip"]), lines("smtp_ip is Stopped"));
 });
 
 test("reports stop-all-resources", () => {
   const status = parseStatus(
-    fixture("bookworm", "mon-stopped.xml").replace(
-      `stop-all-resources="false"`,
-      `stop-all-resources="true"`,
-    ),
+    fixture("bookworm", "mon-stopped.xml").replace(`stop-all-resources="false"`, `stop-all-resources="true"`),
   );
   assert.equal(
-    explainNotStarted(status, parseCib(fixture("bookworm", "cib-smtp.xml")), [
-      "smtp_ip",
-    ]),
-    lines(
-      "smtp_ip is Stopped",
-      `stop-all-resources is set: "pcs property unset stop-all-resources"`,
-    ),
+    explainNotStarted(status, parseCib(fixture("bookworm", "cib-smtp.xml")), ["smtp_ip"]),
+    lines("smtp_ip is Stopped", `stop-all-resources is set: "pcs property unset stop-all-resources"`),
   );
 });
 
@@ -203,9 +161,7 @@ test("reports a resource or group that an operator disabled", () => {
       `smtp_ip is disabled by an operator (target-role=Stopped); left unchanged. Run "pcs resource enable smtp_ip" to undo this`,
     ),
   );
-  const byGroup = parseCib(
-    cibWith(`<group id="g">${ip}</primitive>${role("g")}</group>`),
-  );
+  const byGroup = parseCib(cibWith(`<group id="g">${ip}</primitive>${role("g")}</group>`));
   assert.equal(
     explainNotStarted(status, byGroup, ["smtp_ip"]),
     lines(
@@ -224,9 +180,7 @@ test("reports an operation that timed out without an exit reason", () => {
       .replace(`status="complete" last`, `status="Timed Out" last`),
   );
   assert.equal(
-    explainNotStarted(status, parseCib(fixture("bookworm", "cib-smtp.xml")), [
-      "smtp_service",
-    ]),
+    explainNotStarted(status, parseCib(fixture("bookworm", "cib-smtp.xml")), ["smtp_service"]),
     lines(
       "smtp_service is Started on node-01 (failed)",
       `smtp_service failed to start on node-01: error, exit code 1, Timed Out; ` +
@@ -237,15 +191,10 @@ test("reports an operation that timed out without an exit reason", () => {
 
 test("refers to the cluster's log for an agent that is not a systemd unit", () => {
   const status = parseStatus(
-    fixture("bookworm", "mon-failed-start.xml").replace(
-      "smtp_service_start_0",
-      "smtp_ip_start_0",
-    ),
+    fixture("bookworm", "mon-failed-start.xml").replace("smtp_service_start_0", "smtp_ip_start_0"),
   );
   assert.equal(
-    explainNotStarted(status, parseCib(fixture("bookworm", "cib-smtp.xml")), [
-      "smtp_ip",
-    ]),
+    explainNotStarted(status, parseCib(fixture("bookworm", "cib-smtp.xml")), ["smtp_ip"]),
     lines(
       "smtp_ip is Started on node-01",
       `smtp_ip failed to start on node-01: not running ("User-injected result"), exit code 7; ` +
@@ -262,25 +211,19 @@ test("suggests a cleanup for a node that a failure put in standby", () => {
     ),
   );
   assert.match(
-    explainNotStarted(status, parseCib(fixture("trixie", "cib-smtp.xml")), [
-      "smtp_ip",
-    ]),
+    explainNotStarted(status, parseCib(fixture("trixie", "cib-smtp.xml")), ["smtp_ip"]),
     /\n- in standby after a failure \(on-fail=standby\): node-02 \("pcs resource cleanup"\)$/,
   );
 });
 
 describe("a fencing device, which pcs resource does not accept", () => {
-  const device = (meta = ""): string =>
-    `<primitive id="fence" class="stonith" type="fence_xvm">${meta}</primitive>`;
+  const device = (meta = ""): string => `<primitive id="fence" class="stonith" type="fence_xvm">${meta}</primitive>`;
   const ip = `<primitive id="smtp_ip" class="ocf" provider="heartbeat" type="IPaddr2"/>`;
   const set = (name: string, value: string): string =>
     `<meta_attributes id="m"><nvpair id="n" name="${name}" value="${value}"/></meta_attributes>`;
   const status = parseStatus(
     fixture("trixie", "mon-started.xml")
-      .replace(
-        /(<resource id="smtp_ip"[^>]*) managed="true"/,
-        `$1 managed="false"`,
-      )
+      .replace(/(<resource id="smtp_ip"[^>]*) managed="true"/, `$1 managed="false"`)
       .replace(
         "<resources>",
         `$&<resource id="fence" resource_agent="stonith:fence_xvm" role="Started" active="true" managed="false"><node name="node-01"/></resource>`,
@@ -291,22 +234,13 @@ describe("a fencing device, which pcs resource does not accept", () => {
     const cib = parseCib(cibWith(ip + device(set("is-managed", "false"))));
     const hold = findOperatorHold(status, cib, ["smtp_ip", "fence"])!;
     assert.equal(hold.why, "smtp_ip, fence is unmanaged");
-    assert.equal(
-      hold.remedy,
-      "pcs resource manage smtp_ip && pcs stonith meta fence is-managed=",
-    );
+    assert.equal(hold.remedy, "pcs resource manage smtp_ip && pcs stonith meta fence is-managed=");
     const kept = parseCib(cibWith(device(set("maintenance", "true"))));
-    assert.equal(
-      findOperatorHold(status, kept, ["fence"])?.remedy,
-      "pcs stonith meta fence maintenance=",
-    );
+    assert.equal(findOperatorHold(status, kept, ["fence"])?.remedy, "pcs stonith meta fence maintenance=");
   });
 
   test("is enabled with pcs stonith", () => {
     const cib = parseCib(cibWith(device(set("target-role", "Stopped"))));
-    assert.match(
-      explainNotStarted(status, cib, ["fence"]),
-      /"pcs stonith enable fence" to undo this/,
-    );
+    assert.match(explainNotStarted(status, cib, ["fence"]), /"pcs stonith enable fence" to undo this/);
   });
 });

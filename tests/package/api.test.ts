@@ -1,13 +1,6 @@
 /** Checks that the committed reports in api/ match the built package. */
 import assert from "node:assert/strict";
-import {
-  cpSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { test } from "node:test";
@@ -57,8 +50,7 @@ test("every entry point in package.json has a report", () => {
 test("the report shows a removed input, and a changed output whose type is not exported by name", (t) => {
   const copy = mkdtempSync(join(tmpdir(), "pacemaker-test-api-"));
   t.after(() => rmSync(copy, { recursive: true, force: true }));
-  for (const part of ["package.json", "dist"])
-    cpSync(join(REPO, part), join(copy, part), { recursive: true });
+  for (const part of ["package.json", "dist"]) cpSync(join(REPO, part), join(copy, part), { recursive: true });
   symlinkSync(join(REPO, "node_modules"), join(copy, "node_modules"));
   const library = entryPoints[0]!;
   const original = apiReport(copy, library);
@@ -66,12 +58,7 @@ test("the report shows a removed input, and a changed output whose type is not e
   const input = "nic?: pulumi.Input<string | undefined>;";
   const output = "activeNode: string | undefined;";
   const file = join(copy, "dist/sdk/floatingIp.d.ts");
-  writeFileSync(
-    file,
-    readFileSync(file, "utf8")
-      .replace(input, "")
-      .replace(output, "activeNode: number;"),
-  );
+  writeFileSync(file, readFileSync(file, "utf8").replace(input, "").replace(output, "activeNode: number;"));
   assert.deepEqual(changedLines(original, apiReport(copy, library)).sort(), [
     "+ activeNode: number;",
     `- ${output}`,

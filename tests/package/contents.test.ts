@@ -18,11 +18,7 @@ before(async () => {
 });
 
 /** The relative links and images of a page whose target is neither one of the files nor a folder of one. */
-async function deadLinks(
-  page: string,
-  markdown: string,
-  files: readonly string[],
-) {
+async function deadLinks(page: string, markdown: string, files: readonly string[]) {
   const { marked } = await import("marked");
   const html = marked.parse(markdown, { async: false });
   return [...html.matchAll(/<\w+ (?:[^>]* )?(?:href|src)="([^"]*)"/g)]
@@ -31,10 +27,7 @@ async function deadLinks(
     .filter((link) => {
       const path = decodeURIComponent(link.replace(/[?#].*/, ""));
       const target = posix.join(posix.dirname(page), path).replace(/\/$/, "");
-      return (
-        target !== "." &&
-        !files.some((file) => file === target || file.startsWith(`${target}/`))
-      );
+      return target !== "." && !files.some((file) => file === target || file.startsWith(`${target}/`));
     });
 }
 
@@ -44,20 +37,18 @@ test("the link check finds dead links of every syntax, and ignores code and URLs
     '[inline](gone.md "title") ![image](../gone.svg) [reference][r] <img alt="x" src="gone.png">',
     "[r]: ../provider/src",
   ].join("\n\n");
-  assert.deepEqual(
-    await deadLinks("docs/a.md", markdown, [
-      "docs/b.md",
-      "examples/x/index.ts",
-    ]),
-    ["gone.md", "../gone.svg", "../provider/src", "gone.png"],
-  );
+  assert.deepEqual(await deadLinks("docs/a.md", markdown, ["docs/b.md", "examples/x/index.ts"]), [
+    "gone.md",
+    "../gone.svg",
+    "../provider/src",
+    "gone.png",
+  ]);
 });
 
 test("every relative link in a packed Markdown file leads to a packed file", async () => {
   const dead: string[] = [];
   for (const page of packed.filter((path) => path.endsWith(".md")))
-    for (const link of await deadLinks(page, read(page), packed))
-      dead.push(`${page}: ${link}`);
+    for (const link of await deadLinks(page, read(page), packed)) dead.push(`${page}: ${link}`);
   assert.deepEqual(
     dead,
     [],
@@ -76,25 +67,15 @@ test("the package has the code, the manual and the examples, and nothing else", 
   const compiled = tree
     .filter((path) => path.startsWith("provider/src/"))
     .map((path) => path.replace("provider/src/", "dist/"))
-    .flatMap((path) =>
-      path.endsWith(".ts")
-        ? [path.replace(/ts$/, "js"), path.replace(/ts$/, "d.ts")]
-        : [path],
-    );
+    .flatMap((path) => (path.endsWith(".ts") ? [path.replace(/ts$/, "js"), path.replace(/ts$/, "d.ts")] : [path]));
   const copied = tree.filter((path) => wanted.some((one) => one.test(path)));
   assert.deepEqual(packed.toSorted(), [...compiled, ...copied].sort());
 });
 
 test("no package.json depends on pulumi-pacemaker, for which npm would ask the registry", async () => {
-  const manifests = (await workingTreeFiles()).filter(
-    (path) => basename(path) === "package.json",
-  );
+  const manifests = (await workingTreeFiles()).filter((path) => basename(path) === "package.json");
   assert.ok(manifests.includes("examples/smtp-stack/package.json"));
   for (const path of manifests)
     for (const [field, value] of Object.entries(JSON.parse(read(path))))
-      if (/dependencies$/i.test(field))
-        assert.ok(
-          !("pulumi-pacemaker" in (value as object)),
-          `${field} of ${path}`,
-        );
+      if (/dependencies$/i.test(field)) assert.ok(!("pulumi-pacemaker" in (value as object)), `${field} of ${path}`);
 });

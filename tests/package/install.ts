@@ -1,15 +1,7 @@
 /** Installs the package with npm into a new project, in the two ways that the README describes. */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import {
-  cpSync,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
@@ -17,11 +9,7 @@ import manifest from "../../package.json";
 import { REPO } from "../../scripts/cli/places";
 
 /** Runs a program in a folder and returns its standard output. */
-export async function run(
-  cwd: string,
-  program: string,
-  ...args: string[]
-): Promise<string> {
+export async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   const options = { cwd, timeout: 600_000, maxBuffer: 16 * 1024 * 1024 };
   return (await promisify(execFile)(program, args, options)).stdout;
 }
@@ -35,16 +23,13 @@ export async function workingTreeFiles(): Promise<string[]> {
     ...[`--git-dir=${join(REPO, ".git")}`, `--work-tree=${REPO}`],
     ...["ls-files", "-z", "--cached", "--others", "--exclude-standard"],
   );
-  return listed
-    .split("\0")
-    .filter((path) => path !== "" && existsSync(join(REPO, path)));
+  return listed.split("\0").filter((path) => path !== "" && existsSync(join(REPO, path)));
 }
 
 /** Commits a copy of the working tree to a new repository in the folder, and returns its URL. */
 export async function gitUrl(folder: string): Promise<string> {
   const repository = join(folder, "repository");
-  for (const path of await workingTreeFiles())
-    cpSync(join(REPO, path), join(repository, path));
+  for (const path of await workingTreeFiles()) cpSync(join(REPO, path), join(repository, path));
   const git = (...args: string[]) => run(repository, "git", ...args);
   await git("init", "--quiet");
   await git("add", "--all", "--force");
@@ -86,8 +71,7 @@ export function fingerprints(folder: string): Record<string, string> {
     const stat = lstatSync(file);
     if (stat.isDirectory()) continue;
     const hash = createHash("sha256").update(readFileSync(file)).digest("hex");
-    found[path] =
-      `${stat.mode.toString(8)} ${path.endsWith(".d.ts") ? stat.size : hash}`;
+    found[path] = `${stat.mode.toString(8)} ${path.endsWith(".d.ts") ? stat.size : hash}`;
   }
   return found;
 }

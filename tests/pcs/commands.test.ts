@@ -15,10 +15,7 @@ import {
   formatCommand,
   withSecrets,
 } from "../../provider/src/pcs/commands";
-import {
-  heldStoppedMeta,
-  releaseHeldStoppedCommands,
-} from "../../provider/src/model/staging";
+import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../provider/src/model/staging";
 import { parseXml } from "../../provider/src/model/xml";
 
 const table: [argv: readonly string[], words: string][] = [
@@ -37,10 +34,7 @@ const table: [argv: readonly string[], words: string][] = [
       id: "smtp_service",
       agent: "systemd:postfix@-",
       options: {},
-      operations: {
-        monitor: { interval: "30s" },
-        start: { interval: "0s", timeout: "90s" },
-      },
+      operations: { monitor: { interval: "30s" }, start: { interval: "0s", timeout: "90s" } },
       meta: heldStoppedMeta("smtp-stack"),
     }),
     "resource create smtp_service systemd:postfix@- op monitor interval=30s start interval=0s timeout=90s meta target-role=Stopped pulumi-staged=smtp-stack",
@@ -53,10 +47,7 @@ const table: [argv: readonly string[], words: string][] = [
   [setMeta("a", { "x-note": "" }), "resource meta a x-note="],
   [addToGroup("g", ["a", "b"]), "resource group add g a b"],
   [addToGroup("g", ["b"], { after: "a" }), "resource group add g --after a b"],
-  [
-    addToGroup("g", ["b"], { before: "a" }),
-    "resource group add g --before a b",
-  ],
+  [addToGroup("g", ["b"], { before: "a" }), "resource group add g --before a b"],
   [removeFromGroup("g", ["a", "b"]), "resource group remove g a b"],
   [dissolveGroup("g"), "resource ungroup g"],
   [deleteResource("a"), "resource delete a"],
@@ -69,12 +60,7 @@ for (const [argv, words] of table)
   });
 
 test("a value with spaces and shell syntax stays one argument", () => {
-  assert.deepEqual(setMeta("a", { "x-note": "a b=c 'd' $(e)" }), [
-    "resource",
-    "meta",
-    "a",
-    "x-note=a b=c 'd' $(e)",
-  ]);
+  assert.deepEqual(setMeta("a", { "x-note": "a b=c 'd' $(e)" }), ["resource", "meta", "a", "x-note=a b=c 'd' $(e)"]);
 });
 
 test("one cibadmin command removes the marks from all staged resources", () => {
@@ -92,10 +78,7 @@ test("one cibadmin command removes the marks from all staged resources", () => {
 
 test("changeAgentType uses cibadmin with escaped XML", () => {
   const [tool, verb, option, xml] = changeAgentType("a", "systemd", `x"&<y`);
-  assert.deepEqual(
-    [tool, verb, option],
-    ["cibadmin", "--modify", "--xml-text"],
-  );
+  assert.deepEqual([tool, verb, option], ["cibadmin", "--modify", "--xml-text"]);
   assert.deepEqual(parseXml(xml!), {
     name: "primitive",
     attributes: { id: "a", class: "systemd", type: `x"&<y` },
@@ -122,16 +105,8 @@ test("secret values are redacted in the formatted command, but kept in its argum
     formatCommand(command),
     "pcs resource create some ocf:pacemaker:Dummy passwd=... fake=... op monitor interval=10s",
   );
-  const xml = [
-    "cibadmin",
-    "--modify",
-    "--xml-text",
-    `<nvpair value="SECRET"/>`,
-  ];
-  assert.equal(
-    formatCommand(withSecrets(xml, ["SECRET"])),
-    "cibadmin --modify --xml-text ...",
-  );
+  const xml = ["cibadmin", "--modify", "--xml-text", `<nvpair value="SECRET"/>`];
+  assert.equal(formatCommand(withSecrets(xml, ["SECRET"])), "cibadmin --modify --xml-text ...");
 });
 
 test("the create command has no op clause for a primitive without operations", () => {
@@ -156,21 +131,12 @@ test("commands for fencing devices are rewritten to pcs stonith, and secrets sta
       }),
       "pcs stonith create new fence_x password=...",
     ],
-    [
-      setOptions("power", { password: "hidden" }),
-      "pcs stonith update power password=...",
-    ],
-    [
-      setMeta("power", { priority: "1" }),
-      "pcs stonith update power meta priority=1",
-    ],
+    [setOptions("power", { password: "hidden" }), "pcs stonith update power password=..."],
+    [setMeta("power", { priority: "1" }), "pcs stonith update power meta priority=1"],
     [deleteResource("power"), "pcs stonith delete power --force"],
     [deleteResource("ip"), "pcs resource delete ip"],
     [dissolveGroup("power"), "pcs resource ungroup power"],
   ];
   for (const [given, words] of spelled)
-    assert.equal(
-      formatCommand(toStonithCommand(withSecrets(given, secrets), isDevice)),
-      words,
-    );
+    assert.equal(formatCommand(toStonithCommand(withSecrets(given, secrets), isDevice)), words);
 });

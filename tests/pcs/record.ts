@@ -20,9 +20,7 @@ import { asked, recorded, type Heard, type Recorded } from "./versions";
 const path = join(__dirname, "fixtures/versions.json");
 const boundary = "-----8<-----";
 
-const rows = Object.entries(asked).filter(([what]) =>
-  what.includes(process.argv[3] ?? ""),
-);
+const rows = Object.entries(asked).filter(([what]) => what.includes(process.argv[3] ?? ""));
 
 function script(): string {
   const run = (command: PcsCommand) =>
@@ -50,29 +48,19 @@ function lines({ name, attributes, children }: XmlElement): string[] {
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([key, value]) => ` ${key}="${value}"`);
   const within = children.flatMap((child) => child.attributes.id ?? []);
-  return [
-    [`<${name}${pairs.join("")}>`, ...within].join(" "),
-    ...children.flatMap(lines),
-  ];
+  return [[`<${name}${pairs.join("")}>`, ...within].join(" "), ...children.flatMap(lines)];
 }
 
 /** The configuration, and the schema that it is written in. */
 function configuration(text: string): string[] {
   const { attributes, children } = parseXml(text);
   const found = children.find(({ name }) => name === "configuration")!;
-  return [
-    `<cib validate-with="${attributes["validate-with"]}">`,
-    ...lines(found),
-  ];
+  return [`<cib validate-with="${attributes["validate-with"]}">`, ...lines(found)];
 }
 
 /** Lines that say what is wrong, and none of a text on how to use it. */
 const words = (text: string): string[] =>
-  text
-    .split("\n")
-    .filter((line) =>
-      /^([A-Z]\w+ )?(Error|Warning): |not recognized$/.test(line),
-    );
+  text.split("\n").filter((line) => /^([A-Z]\w+ )?(Error|Warning): |not recognized$/.test(line));
 
 async function keep(output: string): Promise<void> {
   const [head = "", ...parts] = output.split(`${boundary}\n`);
@@ -89,12 +77,8 @@ async function keep(output: string): Promise<void> {
         code: Number(code),
         says: words(says),
         changes: [
-          ...was
-            .filter((line) => !is.includes(line))
-            .map((line) => `- ${line}`),
-          ...is
-            .filter((line) => !was.includes(line))
-            .map((line) => `+ ${line}`),
+          ...was.filter((line) => !is.includes(line)).map((line) => `- ${line}`),
+          ...is.filter((line) => !was.includes(line)).map((line) => `+ ${line}`),
         ],
       };
       was = is;
@@ -107,10 +91,7 @@ async function keep(output: string): Promise<void> {
   });
   const known = { ...before.rows, ...Object.fromEntries(now) };
   const all: Recorded = {
-    versions: {
-      ...before.versions,
-      [pcs]: pacemaker.replace(/^Pacemaker /, ""),
-    },
+    versions: { ...before.versions, [pcs]: pacemaker.replace(/^Pacemaker /, "") },
     // In the order of the rows, and without those that are gone.
     rows: Object.fromEntries(
       Object.keys(asked).flatMap((what) => {
@@ -123,21 +104,14 @@ async function keep(output: string): Promise<void> {
 }
 
 /** What was heard, with one version's answer in the place of what it said before. */
-function added(
-  others: readonly Heard[],
-  version: string,
-  heard: Omit<Heard, "by">,
-): Heard[] {
-  const textOf = ({ code, says, changes }: Omit<Heard, "by">) =>
-    JSON.stringify([code, says, changes]);
+function added(others: readonly Heard[], version: string, heard: Omit<Heard, "by">): Heard[] {
+  const textOf = ({ code, says, changes }: Omit<Heard, "by">) => JSON.stringify([code, says, changes]);
   const left = others
     .map((one) => ({ ...one, by: one.by.filter((by) => by !== version) }))
     .filter(({ by }) => by.length > 0);
   const same = left.find((one) => textOf(one) === textOf(heard));
   return same
-    ? left.map((one) =>
-        one === same ? { ...one, by: [...one.by, version].sort() } : one,
-      )
+    ? left.map((one) => (one === same ? { ...one, by: [...one.by, version].sort() } : one))
     : [...left, { by: [version], ...heard }];
 }
 

@@ -17,18 +17,10 @@ export interface Recorded {
   /** By version of pcs: that of Pacemaker. */
   readonly versions: Readonly<Record<string, string>>;
   /** By what is said: each command, as it was heard. */
-  readonly rows: Readonly<
-    Record<
-      string,
-      readonly { readonly command: string; readonly heard: readonly Heard[] }[]
-    >
-  >;
+  readonly rows: Readonly<Record<string, readonly { readonly command: string; readonly heard: readonly Heard[] }[]>>;
 }
 
-const one = (words: string): Said => ({
-  to: startText,
-  commands: [words.split(" ")],
-});
+const one = (words: string): Said => ({ to: startText, commands: [words.split(" ")] });
 
 /** What the package does not say, because not all versions understand it. */
 export const notSaid: Readonly<Record<string, Said>> = Object.fromEntries(

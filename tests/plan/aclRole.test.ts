@@ -1,18 +1,11 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  planAclRole,
-  planAclRoleDeletion,
-  readAclRole,
-  type DeclaredAclRole,
-} from "../../provider/src/plan/aclRole";
+import { planAclRole, planAclRoleDeletion, readAclRole, type DeclaredAclRole } from "../../provider/src/plan/aclRole";
 import { cibWith } from "../model/fixtures";
 
 const cib = parseCib(
-  cibWith(
-    `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>`,
-  ).replace(
+  cibWith(`<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>`).replace(
     "</configuration>",
     `<acls>
       <acl_role id="watch" description="on call"><acl_permission id="watch-read" kind="read" xpath="/cib"/><acl_permission id="theirs" kind="deny" reference="a"/></acl_role>
@@ -33,22 +26,14 @@ const declared = {
   groups: ["operators"],
 };
 
-const plan = (
-  given: Partial<DeclaredAclRole>,
-  previous?: Partial<DeclaredAclRole>,
-  adopts = false,
-) =>
-  planAclRole(
-    cib,
-    { ...declared, ...given },
-    previous && { ...declared, ...previous },
-    adopts,
-  ).map((command) => command.join(" "));
+const plan = (given: Partial<DeclaredAclRole>, previous?: Partial<DeclaredAclRole>, adopts = false) =>
+  planAclRole(cib, { ...declared, ...given }, previous && { ...declared, ...previous }, adopts).map((command) =>
+    command.join(" "),
+  );
 
 const written = (text: string) =>
   `cibadmin --modify --allow-create --xml-text <configuration><acls>${text}</acls></configuration>`;
-const gone = (xpath: string) =>
-  `cibadmin --delete-all --force --xpath //acls/${xpath}`;
+const gone = (xpath: string) => `cibadmin --delete-all --force --xpath //acls/${xpath}`;
 /** The subject goes too where it has no other role by then. */
 const taken = (kind: string, name: string) => [
   gone(`${kind}[@id="${name}"]/role[@id="watch"]`),
@@ -60,11 +45,7 @@ describe("an ACL role", () => {
     assert.deepEqual(
       plan({
         ...{ id: "new", description: undefined, users: ["alice", "carol"] },
-        permissions: [
-          read,
-          { access: "read", reference: "a" },
-          { access: "write", xpath: `//nvpair[@name="x"]` },
-        ],
+        permissions: [read, { access: "read", reference: "a" }, { access: "write", xpath: `//nvpair[@name="x"]` }],
       }),
       [
         written(
@@ -72,9 +53,7 @@ describe("an ACL role", () => {
             `<acl_permission id="new-read-1" kind="read" reference="a"/>` +
             `<acl_permission id="new-write" kind="write" xpath="//nvpair[@name=&quot;x&quot;]"/></acl_role>`,
         ),
-        ...["alice", "carol"].map((user) =>
-          written(`<acl_target id="${user}"><role id="new"/></acl_target>`),
-        ),
+        ...["alice", "carol"].map((user) => written(`<acl_target id="${user}"><role id="new"/></acl_target>`)),
         written(`<acl_group id="operators"><role id="new"/></acl_group>`),
       ],
     );
@@ -87,18 +66,13 @@ describe("an ACL role", () => {
 
   test("is updated without removing other people's permissions or its users' other roles", () => {
     const write = { access: "write", xpath: "/cib" } as const;
-    assert.deepEqual(
-      plan({ permissions: [write], users: [], groups: [] }, {}),
-      [
-        written(
-          `<acl_role id="watch"><acl_permission id="watch-write" kind="write" xpath="/cib"/></acl_role>`,
-        ),
-        gone(`acl_role/acl_permission[@id="watch-read"]`),
-        ...taken("acl_target", "alice"),
-        ...taken("acl_target", "bob"),
-        ...taken("acl_group", "operators"),
-      ],
-    );
+    assert.deepEqual(plan({ permissions: [write], users: [], groups: [] }, {}), [
+      written(`<acl_role id="watch"><acl_permission id="watch-write" kind="write" xpath="/cib"/></acl_role>`),
+      gone(`acl_role/acl_permission[@id="watch-read"]`),
+      ...taken("acl_target", "alice"),
+      ...taken("acl_target", "bob"),
+      ...taken("acl_group", "operators"),
+    ]);
     assert.deepEqual(plan({ description: "by day" }, {}), [
       written(`<acl_role id="watch" description="by day"></acl_role>`),
     ]);
@@ -128,10 +102,7 @@ describe("an ACL role", () => {
   });
 
   test("is refused if its id is in use or it refers to a missing object", () => {
-    assert.throws(
-      () => plan({ id: "a" }),
-      /a: .* already uses this id for a <primitive>/,
-    );
+    assert.throws(() => plan({ id: "a" }), /a: .* already uses this id for a <primitive>/);
     assert.throws(
       () => plan({ permissions: [{ access: "read", reference: "b" }] }),
       /watch: a permission refers to b, which the cluster's configuration does not contain/,
@@ -154,10 +125,7 @@ describe("an ACL role", () => {
 
   test("is unassigned on deletion, and is kept if others have added to it", () => {
     const removed = (given: Partial<DeclaredAclRole>) => {
-      const { commands, kept } = planAclRoleDeletion(cib, {
-        ...declared,
-        ...given,
-      });
+      const { commands, kept } = planAclRoleDeletion(cib, { ...declared, ...given });
       return { commands: commands.map((one) => one.join(" ")), kept };
     };
     const theirs = { access: "deny", reference: "a" } as const;
@@ -179,11 +147,9 @@ describe("an ACL role", () => {
       kept: ["the permission theirs", "the user bob", "the group operators"],
     });
     // What no program can declare is somebody else's.
-    assert.deepEqual(
-      removed({ id: "other", permissions: [], users: ["alice"], groups: [] })
-        .kept,
-      ["the permission other-read"],
-    );
+    assert.deepEqual(removed({ id: "other", permissions: [], users: ["alice"], groups: [] }).kept, [
+      "the permission other-read",
+    ]);
     assert.deepEqual(removed({ id: "gone" }), { commands: [], kept: [] });
     assert.equal(readAclRole(cib, "other")?.permissions.length, 0);
   });

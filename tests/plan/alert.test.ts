@@ -1,19 +1,12 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  readAlert,
-  planAlert,
-  planAlertDeletion,
-  type DeclaredAlert,
-} from "../../provider/src/plan/alert";
+import { readAlert, planAlert, planAlertDeletion, type DeclaredAlert } from "../../provider/src/plan/alert";
 import { formatCommand } from "../../provider/src/pcs/commands";
 import { cibWith } from "../model/fixtures";
 
 const cib = parseCib(
-  cibWith(
-    `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>`,
-  ).replace(
+  cibWith(`<primitive id="a" class="ocf" provider="pacemaker" type="Dummy"/>`).replace(
     "</configuration>",
     `<alerts><alert id="mail" path="/opt/mail" description="on call">
        <select><select_nodes/></select>
@@ -24,9 +17,7 @@ const cib = parseCib(
   ),
 );
 
-const recipient = (value: string, meta = {}, options = {}) => ({
-  ...{ value, meta, options },
-});
+const recipient = (value: string, meta = {}, options = {}) => ({ ...{ value, meta, options } });
 const declared: DeclaredAlert = {
   ...{ id: "mail", path: "/opt/mail", description: "on call" },
   ...{ options: { from: "x" }, meta: {} },
@@ -34,58 +25,35 @@ const declared: DeclaredAlert = {
 };
 
 test("an alert's options are compared as text, and its timeout as a duration", () => {
-  const changes = (given: Partial<DeclaredAlert>) =>
-    planAlert(cib, { ...declared, ...given }, declared, false).length;
+  const changes = (given: Partial<DeclaredAlert>) => planAlert(cib, { ...declared, ...given }, declared, false).length;
   assert.equal(changes({ options: { from: "x", theirs: "yes" } }), 1);
-  assert.equal(
-    changes({ recipients: [recipient("one@mail.example", { timeout: "10" })] }),
-    0,
-  );
+  assert.equal(changes({ recipients: [recipient("one@mail.example", { timeout: "10" })] }), 0);
 });
 
-const commands = (
-  given: Partial<DeclaredAlert>,
-  previous?: Partial<DeclaredAlert>,
-  adopts = false,
-) =>
-  planAlert(
-    cib,
-    { ...declared, ...given },
-    previous && { ...declared, ...previous },
-    adopts,
-  );
-const plan = (...given: Parameters<typeof commands>) =>
-  commands(...given).map((command) => command.join(" "));
+const commands = (given: Partial<DeclaredAlert>, previous?: Partial<DeclaredAlert>, adopts = false) =>
+  planAlert(cib, { ...declared, ...given }, previous && { ...declared, ...previous }, adopts);
+const plan = (...given: Parameters<typeof commands>) => commands(...given).map((command) => command.join(" "));
 
 const written = (text: string) =>
   `cibadmin --modify --allow-create --xml-text <configuration><alerts>${text}</alerts></configuration>`;
-const gone = (xpath: string) =>
-  `cibadmin --delete-all --force --xpath //alerts${xpath}`;
+const gone = (xpath: string) => `cibadmin --delete-all --force --xpath //alerts${xpath}`;
 
 describe("an alert", () => {
   test("hides a recipient address that may be a secret", () => {
     const hook = "https://hooks.example.com/canary";
     const theirs = parseCib(cib.text.replace("two@mail.example", hook));
-    assert.deepEqual(planAlertDeletion(theirs, declared).kept.slice(0, 1), [
-      "the recipient theirs",
-    ]);
+    assert.deepEqual(planAlertDeletion(theirs, declared).kept.slice(0, 1), ["the recipient theirs"]);
     const recipients = [recipient(hook)];
     assert.throws(
       () => commands({ recipients }),
-      ({ message }: Error) =>
-        /it has no recipient #1/.test(message) && !message.includes("canary"),
+      ({ message }: Error) => /it has no recipient #1/.test(message) && !message.includes("canary"),
     );
-    for (const command of commands({ recipients }, {}))
-      assert.doesNotMatch(formatCommand(command), /canary/);
+    for (const command of commands({ recipients }, {})) assert.doesNotMatch(formatCommand(command), /canary/);
   });
 
   test("is created with its recipients, without showing any option value", () => {
     const made = commands({
-      ...{
-        id: "new",
-        options: { password: "canary" },
-        meta: { timeout: "9s" },
-      },
+      ...{ id: "new", options: { password: "canary" }, meta: { timeout: "9s" } },
       recipients: [recipient("a"), recipient("b", {}, { x: "1" })],
     });
     assert.deepEqual(
@@ -109,31 +77,17 @@ describe("an alert", () => {
   });
 
   test("is updated without removing what others have added", () => {
-    assert.deepEqual(
-      plan(
-        { path: "/opt/new", options: {}, recipients: [recipient("three")] },
-        {},
+    assert.deepEqual(plan({ path: "/opt/new", options: {}, recipients: [recipient("three")] }, {}), [
+      written(`<alert id="mail" path="/opt/new"><recipient id="mail-recipient-1" value="three"></recipient></alert>`),
+      gone(`//nvpair[@id="mail-from"]`),
+      gone(`/alert/recipient[@id="mail-recipient"]`),
+    ]);
+    assert.deepEqual(plan({ recipients: [recipient("one@mail.example", { timeout: "20s" })] }, {}), [
+      written(
+        `<alert id="mail" path="/opt/mail"><recipient id="mail-recipient" value="one@mail.example">` +
+          `<meta_attributes id="r-meta"><nvpair id="r-timeout" name="timeout" value="20s"/></meta_attributes></recipient></alert>`,
       ),
-      [
-        written(
-          `<alert id="mail" path="/opt/new"><recipient id="mail-recipient-1" value="three"></recipient></alert>`,
-        ),
-        gone(`//nvpair[@id="mail-from"]`),
-        gone(`/alert/recipient[@id="mail-recipient"]`),
-      ],
-    );
-    assert.deepEqual(
-      plan(
-        { recipients: [recipient("one@mail.example", { timeout: "20s" })] },
-        {},
-      ),
-      [
-        written(
-          `<alert id="mail" path="/opt/mail"><recipient id="mail-recipient" value="one@mail.example">` +
-            `<meta_attributes id="r-meta"><nvpair id="r-timeout" name="timeout" value="20s"/></meta_attributes></recipient></alert>`,
-        ),
-      ],
-    );
+    ]);
   });
 
   test("never writes its values to a set that has a rule, whatever the set's id is", () => {
@@ -145,12 +99,7 @@ describe("an alert", () => {
       ),
     );
     assert.deepEqual(
-      planAlert(
-        ruled,
-        { ...declared, meta: { enabled: "true" } },
-        declared,
-        false,
-      ).map((command) => command.join(" ")),
+      planAlert(ruled, { ...declared, meta: { enabled: "true" } }, declared, false).map((command) => command.join(" ")),
       [
         written(
           `<alert id="mail" path="/opt/mail"><meta_attributes id="mail-meta_attributes-1">` +
@@ -163,10 +112,7 @@ describe("an alert", () => {
   test("is refused if it exists and differs, without showing an option value", () => {
     const other = {
       ...{ path: "/opt/x", options: { from: "canary" } },
-      recipients: [
-        recipient("one@mail.example", { timeout: "1s" }),
-        recipient("z"),
-      ],
+      recipients: [recipient("one@mail.example", { timeout: "1s" }), recipient("z")],
     };
     assert.throws(
       () => plan(other),
@@ -177,18 +123,12 @@ describe("an alert", () => {
         ),
     );
     assert.equal(plan(other, undefined, true).length, 1);
-    assert.throws(
-      () => plan({ id: "a" }),
-      /a: .* already uses this id for a <primitive>/,
-    );
+    assert.throws(() => plan({ id: "a" }), /a: .* already uses this id for a <primitive>/);
   });
 
   test("is deleted with its declared parts, and is kept if others have added to it", () => {
     const removed = (given: Partial<DeclaredAlert>) => {
-      const { commands: all, kept } = planAlertDeletion(cib, {
-        ...declared,
-        ...given,
-      });
+      const { commands: all, kept } = planAlertDeletion(cib, { ...declared, ...given });
       return { commands: all.map((command) => command.join(" ")), kept };
     };
     assert.deepEqual(removed({}), {
@@ -204,15 +144,9 @@ describe("an alert", () => {
     const whole = {
       ...declared,
       options: { from: "x", theirs: "1" },
-      recipients: [
-        recipient("one@mail.example"),
-        recipient("two@mail.example"),
-      ],
+      recipients: [recipient("one@mail.example"), recipient("two@mail.example")],
     };
-    assert.deepEqual(planAlertDeletion(plain, whole), {
-      commands: [gone(`/alert[@id="mail"]`).split(" ")],
-      kept: [],
-    });
+    assert.deepEqual(planAlertDeletion(plain, whole), { commands: [gone(`/alert[@id="mail"]`).split(" ")], kept: [] });
     assert.equal(readAlert(cib, "mail")?.recipients.length, 2);
   });
 });

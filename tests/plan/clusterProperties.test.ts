@@ -7,45 +7,29 @@ import { cibWith } from "../model/fixtures";
 
 const cibOf = (sets: string) =>
   parseCib(
-    cibWith("").replace(
-      /<crm_config\s*\/>|<crm_config>[\s\S]*<\/crm_config>/,
-      `<crm_config>${sets}</crm_config>`,
-    ),
+    cibWith("").replace(/<crm_config\s*\/>|<crm_config>[\s\S]*<\/crm_config>/, `<crm_config>${sets}</crm_config>`),
   );
 
-const pair = (id: string, name: string, value: string) =>
-  `<nvpair id="${id}" name="${name}" value="${value}"/>`;
+const pair = (id: string, name: string, value: string) => `<nvpair id="${id}" name="${name}" value="${value}"/>`;
 
 const plain = cibOf(
   `<cluster_property_set id="cib-bootstrap-options">${pair("a", "batch-limit", "3")}${pair("b", "stonith-enabled", "false")}</cluster_property_set>`,
 );
 
-const declare = (values: Record<string, string>, adopts = false) => ({
-  ...{ what: "ours", values, adopts },
-});
+const declare = (values: Record<string, string>, adopts = false) => ({ ...{ what: "ours", values, adopts } });
 
 const plan = (...given: Parameters<typeof planClusterProperties>) => {
   const { commands, before, left } = planClusterProperties(...given);
-  return {
-    commands: commands.map((command) => command.join(" ")),
-    before,
-    left,
-  };
+  return { commands: commands.map((command) => command.join(" ")), before, left };
 };
 
 describe("cluster properties", () => {
   test("are set if missing, and the previous values are recorded", () => {
-    assert.deepEqual(
-      plan(
-        plain,
-        declare({ "no-quorum-policy": "freeze", "stonith-enabled": "no" }),
-      ),
-      {
-        commands: ["property set no-quorum-policy=freeze"],
-        before: { "stonith-enabled": "false" },
-        left: [],
-      },
-    );
+    assert.deepEqual(plan(plain, declare({ "no-quorum-policy": "freeze", "stonith-enabled": "no" })), {
+      commands: ["property set no-quorum-policy=freeze"],
+      before: { "stonith-enabled": "false" },
+      left: [],
+    });
   });
 
   test("are refused if someone else has set different values", () => {
@@ -74,15 +58,10 @@ describe("cluster properties", () => {
       before: {},
       left: ["stonith-enabled"],
     });
-    assert.deepEqual(
-      plan(plain, declare({}), owned, new Set(["batch-limit"])).commands,
-      [],
-    );
-    assert.deepEqual(
-      plan(plain, declare({}), { values: { "batch-limit": "3" }, before: {} })
-        .commands,
-      ["property set batch-limit="],
-    );
+    assert.deepEqual(plan(plain, declare({}), owned, new Set(["batch-limit"])).commands, []);
+    assert.deepEqual(plan(plain, declare({}), { values: { "batch-limit": "3" }, before: {} }).commands, [
+      "property set batch-limit=",
+    ]);
   });
 
   test("are set again after someone else changes them, and keep their recorded previous values", () => {
@@ -109,13 +88,9 @@ describe("cluster properties", () => {
           `<nvpair id="cib-bootstrap-options-enable-acl" name="enable-acl" value="true"/></cluster_property_set>`,
       ],
     );
-    assert.deepEqual(
-      plan(several, declare({}), { values: { "batch-limit": "3" }, before: {} })
-        .commands,
-      [
-        `cibadmin --delete-all --force --xpath //cluster_property_set[@id="cib-bootstrap-options"]/nvpair[@name="batch-limit"]`,
-      ],
-    );
+    assert.deepEqual(plan(several, declare({}), { values: { "batch-limit": "3" }, before: {} }).commands, [
+      `cibadmin --delete-all --force --xpath //cluster_property_set[@id="cib-bootstrap-options"]/nvpair[@name="batch-limit"]`,
+    ]);
   });
 
   test("are refused if they are set under a rule or the first set is missing", () => {

@@ -22,15 +22,7 @@ const primitive = (id: string, mark?: string) =>
   `</primitive>`;
 
 const cib = (constraints = "", mark?: string) =>
-  parseCib(
-    cibWith(
-      primitive("a", mark) +
-        ["b", "c", "d"].map((id) => primitive(id)).join(""),
-      {
-        constraints,
-      },
-    ),
-  );
+  parseCib(cibWith(primitive("a", mark) + ["b", "c", "d"].map((id) => primitive(id)).join(""), { constraints }));
 
 const plan = (...values: Parameters<typeof planConstraint>): string[] =>
   planConstraint(...values).map((command) => command.join(" "));
@@ -60,8 +52,7 @@ const madeSets =
   `<rsc_order id="sets"><resource_set id="sets_set" sequential="false"><resource_ref id="a"/><resource_ref id="b"/></resource_set>` +
   `<resource_set id="sets_set-1"><resource_ref id="c"/></resource_set></rsc_order>`;
 
-const created = (xml: string) =>
-  `cibadmin --create --scope constraints --xml-text ${xml}`;
+const created = (xml: string) => `cibadmin --create --scope constraints --xml-text ${xml}`;
 const replaced = (id: string, xml: string) =>
   `cibadmin --replace --force --xpath /cib/configuration/constraints/*[@id="${id}"] --xml-text ${xml}`;
 
@@ -69,10 +60,7 @@ const refusal = refusalBy(planConstraint);
 
 describe("a constraint", () => {
   test("on a clone's content refers to the clone, and is then stable", () => {
-    const held = (constraints = "") =>
-      parseCib(
-        cibWith(`<clone id="all">${primitive("a")}</clone>`, { constraints }),
-      );
+    const held = (constraints = "") => parseCib(cibWith(`<clone id="all">${primitive("a")}</clone>`, { constraints }));
     const right = made.replace('rsc="a"', 'rsc="all"');
     assert.deepEqual(plan(held(), near), [created(right)]);
     assert.deepEqual(plan(held(right), near), []);
@@ -81,10 +69,7 @@ describe("a constraint", () => {
     assert.deepEqual(plan(held(made), near), [replaced("near", right)]);
     const seen = (text: string) => {
       const found = held(text);
-      return readConstraint(
-        constraintForRefresh(found, found.constraints[0]!, near),
-        near,
-      ).attributes.rsc;
+      return readConstraint(constraintForRefresh(found, found.constraints[0]!, near), near).attributes.rsc;
     };
     assert.equal(seen(right), "a");
     // The constraint differs from the declaration, and is updated.
@@ -106,12 +91,7 @@ describe("a constraint", () => {
   });
 
   test("uses the role names of the CIB's schema version", () => {
-    const old = parseCib(
-      cibWith(primitive("a")).replace(
-        /validate-with="[^"]*"/,
-        'validate-with="pacemaker-3.1"',
-      ),
-    );
+    const old = parseCib(cibWith(primitive("a")).replace(/validate-with="[^"]*"/, 'validate-with="pacemaker-3.1"'));
     assert.match(plan(old, ruled)[0]!, /role="Master"/);
   });
 
@@ -170,14 +150,9 @@ describe("a constraint", () => {
       attributes: { rsc: "a", "with-rsc": "b", score: "INFINITY" },
     };
     const found = (influence: string) =>
-      cib(
-        `<rsc_colocation id="w" rsc="a" with-rsc="b" score="INFINITY" influence="${influence}"/>`,
-      );
+      cib(`<rsc_colocation id="w" rsc="a" with-rsc="b" score="INFINITY" influence="${influence}"/>`);
     assert.deepEqual(plan(found("true"), beside), []);
-    assert.match(
-      refusal(found("false"), beside),
-      /- its influence is false, but the program declares true\n/,
-    );
+    assert.match(refusal(found("false"), beside), /- its influence is false, but the program declares true\n/);
   });
 
   test("uses Pacemaker's defaults for omitted attributes, which depend on the other attributes", () => {
@@ -185,40 +160,21 @@ describe("a constraint", () => {
       ...{ kind: "order", id: "o" },
       attributes: { first: "a", then: "b", "first-action": "promote" },
     };
-    const start = {
-      ...promoted,
-      attributes: { ...promoted.attributes, "then-action": "start" },
-    };
+    const start = { ...promoted, attributes: { ...promoted.attributes, "then-action": "start" } };
     const found = `<rsc_order id="o" first="a" then="b" first-action="promote"/>`;
     const said = found.replace("/>", ` then-action="start"/>`);
-    assert.match(
-      refusal(cib(found), start),
-      /- its then-action is promote, but the program declares start\n/,
-    );
+    assert.match(refusal(cib(found), start), /- its then-action is promote, but the program declares start\n/);
     assert.deepEqual(plan(cib(found), start, promoted), [replaced("o", said)]);
     assert.deepEqual(plan(cib(said), promoted, start), [replaced("o", found)]);
-    assert.deepEqual(
-      plan(cib(found.replace("promote", "stop")), start, start),
-      [replaced("o", said)],
-    );
-    assert.equal(
-      readConstraint(cib(found).constraints[0]!, start).attributes[
-        "then-action"
-      ],
-      "promote",
-    );
+    assert.deepEqual(plan(cib(found.replace("promote", "stop")), start, start), [replaced("o", said)]);
+    assert.equal(readConstraint(cib(found).constraints[0]!, start).attributes["then-action"], "promote");
     const role: DeclaredConstraint = {
       ...{ kind: "ticket", id: "t" },
       attributes: { ticket: "x", rsc: "a", "rsc-role": "Promoted" },
     };
-    const stop = {
-      ...role,
-      attributes: { ...role.attributes, "loss-policy": "stop" },
-    };
+    const stop = { ...role, attributes: { ...role.attributes, "loss-policy": "stop" } };
     const ticket = `<rsc_ticket id="t" ticket="x" rsc="a" rsc-role="Promoted"/>`;
-    assert.deepEqual(plan(cib(ticket), stop, role), [
-      replaced("t", ticket.replace("/>", ` loss-policy="stop"/>`)),
-    ]);
+    assert.deepEqual(plan(cib(ticket), stop, role), [replaced("t", ticket.replace("/>", ` loss-policy="stop"/>`))]);
   });
 
   test("keeps the rules that others have added", () => {
@@ -226,82 +182,44 @@ describe("a constraint", () => {
       `<rule id="${id}" score="${score}"><expression id="${id}-e" attribute="${attribute}" operation="defined"/></rule>`;
     const found = (score: string, ...more: string[]) =>
       `<rsc_location id="near" rsc="a">${[rule("r", "x", score), ...more].join("")}</rsc_location>`;
-    const own = {
-      ...ruled,
-      rule: { text: "defined x", attributes: { score: "5" } },
-    };
-    const changed = {
-      ...ruled,
-      rule: { text: "defined x", attributes: { score: "6" } },
-    };
+    const own = { ...ruled, rule: { text: "defined x", attributes: { score: "5" } } };
+    const changed = { ...ruled, rule: { text: "defined x", attributes: { score: "6" } } };
     const theirs = rule("theirs", "y", "-INFINITY");
-    assert.deepEqual(plan(cib(found("5", theirs)), changed, own), [
-      replaced("near", found("6", theirs)),
-    ]);
+    assert.deepEqual(plan(cib(found("5", theirs)), changed, own), [replaced("near", found("6", theirs))]);
     // Wherever it stands, the one that says the same is ours.
     const before = found("5").replace("<rule", `${theirs}<rule`);
     assert.deepEqual(plan(cib(before), own, own), []);
     const other = { text: "defined z", attributes: { score: "5" } };
     assert.deepEqual(plan(cib(before), own, { ...own, rule: other }), []);
-    assert.equal(
-      readConstraint(cib(before).constraints[0]!, own).rule?.text,
-      "defined x",
-    );
-    assert.deepEqual(plan(cib(found("5", theirs)), near, own), [
-      replaced("near", made),
-    ]);
+    assert.equal(readConstraint(cib(before).constraints[0]!, own).rule?.text, "defined x");
+    assert.deepEqual(plan(cib(found("5", theirs)), near, own), [replaced("near", made)]);
   });
 
   test("keeps what others have added, and drops what is no longer declared", () => {
     const more = made.replace("/>", ` resource-discovery="never"/>`);
-    assert.deepEqual(
-      plan(
-        cib(more),
-        { ...near, attributes: { ...near.attributes, score: "5" } },
-        near,
-      ),
-      [replaced("near", more.replace("INFINITY", "5"))],
-    );
-    const declared = {
-      ...near,
-      attributes: { ...near.attributes, "resource-discovery": "never" },
-    };
+    assert.deepEqual(plan(cib(more), { ...near, attributes: { ...near.attributes, score: "5" } }, near), [
+      replaced("near", more.replace("INFINITY", "5")),
+    ]);
+    const declared = { ...near, attributes: { ...near.attributes, "resource-discovery": "never" } };
     assert.deepEqual(plan(cib(more), near, declared), [replaced("near", made)]);
     // Somebody's resource in our set, and somebody's set after ours.
     const added = madeSets
-      .replace(
-        `<resource_ref id="c"/>`,
-        `<resource_ref id="c"/><resource_ref id="d"/>`,
-      )
-      .replace(
-        "</rsc_order>",
-        `<resource_set id="more"><resource_ref id="d"/></resource_set></rsc_order>`,
-      );
+      .replace(`<resource_ref id="c"/>`, `<resource_ref id="c"/><resource_ref id="d"/>`)
+      .replace("</rsc_order>", `<resource_set id="more"><resource_ref id="d"/></resource_set></rsc_order>`);
     assert.deepEqual(plan(cib(added), sets, sets), []);
     const [first, second] = sets.sets!;
-    assert.deepEqual(
-      plan(
-        cib(added),
-        { ...sets, sets: [{ ...first!, resources: ["b", "a"] }, second!] },
-        sets,
+    assert.deepEqual(plan(cib(added), { ...sets, sets: [{ ...first!, resources: ["b", "a"] }, second!] }, sets), [
+      replaced(
+        "sets",
+        added.replace(`<resource_ref id="a"/><resource_ref id="b"/>`, `<resource_ref id="b"/><resource_ref id="a"/>`),
       ),
-      [
-        replaced(
-          "sets",
-          added.replace(
-            `<resource_ref id="a"/><resource_ref id="b"/>`,
-            `<resource_ref id="b"/><resource_ref id="a"/>`,
-          ),
-        ),
-      ],
-    );
+    ]);
   });
 
   test("keeps the position of elements that others have inserted among the declared ones", () => {
     const set = (id: string, ...members: string[]) =>
       `<resource_set id="${id}">${members.map((one) => `<resource_ref id="${one}"/>`).join("")}</resource_set>`;
-    const order = (...all: string[]) =>
-      `<rsc_order id="sets">${all.join("")}</rsc_order>`;
+    const order = (...all: string[]) => `<rsc_order id="sets">${all.join("")}</rsc_order>`;
     const own = (...all: string[][]): DeclaredConstraint => ({
       ...{ kind: "order", id: "sets", attributes: {} },
       sets: all.map((resources) => ({ resources, attributes: {} })),
@@ -312,9 +230,7 @@ describe("a constraint", () => {
     assert.deepEqual(plan(found, own(["a", "b", "c"]), before), [
       replaced("sets", order(set("s", "a", "d", "b", "c"))),
     ]);
-    assert.deepEqual(plan(found, own(["b"]), before), [
-      replaced("sets", order(set("s", "d", "b"))),
-    ]);
+    assert.deepEqual(plan(found, own(["b"]), before), [replaced("sets", order(set("s", "d", "b")))]);
     const between = cib(order(set("s", "a"), set("t", "d"), set("u", "b")));
     const two = own(["a"], ["b"]);
     assert.deepEqual(plan(between, two, two), []);
@@ -327,13 +243,8 @@ describe("a constraint", () => {
     // pcs has removed the second set together with its only resource.
     const rest = madeSets.replace(/<resource_set id="sets_set-1".*_set>/, "");
     const [first] = sets.sets!;
-    const next = {
-      ...sets,
-      sets: [first!, { resources: ["d"], attributes: {} }],
-    };
-    assert.deepEqual(plan(cib(rest), next, sets), [
-      replaced("sets", madeSets.replace(`id="c"`, `id="d"`)),
-    ]);
+    const next = { ...sets, sets: [first!, { resources: ["d"], attributes: {} }] };
+    assert.deepEqual(plan(cib(rest), next, sets), [replaced("sets", madeSets.replace(`id="c"`, `id="d"`))]);
   });
 
   test("gives a changed rule an id that no remaining rule has", () => {
@@ -345,69 +256,45 @@ describe("a constraint", () => {
     });
     const found = `<rsc_location id="near" rsc="a">${rule("near-rule", "other")}${rule("own", "x")}</rsc_location>`;
     const [command] = plan(cib(found), defined("y"), defined("x"));
-    assert.deepEqual(command!.match(/(?<=<rule id=")[^"]+/g), [
-      "near-rule",
-      "near-rule-1",
-    ]);
+    assert.deepEqual(command!.match(/(?<=<rule id=")[^"]+/g), ["near-rule", "near-rule-1"]);
   });
 
   test("replaces a score attribute with the declared score", () => {
     const expression = `<expression id="e" attribute="x" operation="defined"/>`;
     const found = (score: string) =>
       `<rsc_location id="near" rsc="a"><rule id="r" ${score}>${expression}</rule></rsc_location>`;
-    const own = {
-      ...ruled,
-      rule: { text: "defined x", attributes: { score: "5" } },
-    };
+    const own = { ...ruled, rule: { text: "defined x", attributes: { score: "5" } } };
     assert.match(
       refusal(cib(found(`score-attribute="pingd"`)), own),
       /- rule: its score is not set, but the program declares 5\n- rule: its score-attribute is pingd, but the program declares none\n/,
     );
-    assert.deepEqual(
-      plan(
-        cib(found(`score-attribute="pingd"`)),
-        own,
-        adoptedConstraintBaseline,
-      ),
-      [replaced("near", found(`score="5"`))],
-    );
+    assert.deepEqual(plan(cib(found(`score-attribute="pingd"`)), own, adoptedConstraintBaseline), [
+      replaced("near", found(`score="5"`)),
+    ]);
   });
 
   test("replaces a score with the declared kind, and is unchanged if they are equivalent", () => {
-    const found = (more: string) =>
-      `<rsc_order id="o" first="a" then="b" ${more}/>`;
+    const found = (more: string) => `<rsc_order id="o" first="a" then="b" ${more}/>`;
     const own = (kind?: string): DeclaredConstraint => ({
       ...{ kind: "order", id: "o" },
       attributes: { first: "a", then: "b", ...(kind ? { kind } : {}) },
     });
-    const [always, never] = [`score="INFINITY"`, `score="0"`].map((score) =>
-      cib(found(score)),
-    );
-    for (const kind of [undefined, "Mandatory"])
-      assert.deepEqual(plan(always!, own(kind)), []);
+    const [always, never] = [`score="INFINITY"`, `score="0"`].map((score) => cib(found(score)));
+    for (const kind of [undefined, "Mandatory"]) assert.deepEqual(plan(always!, own(kind)), []);
     assert.deepEqual(plan(never!, own("Optional")), []);
-    assert.match(
-      refusal(never!, own()),
-      /- its kind is Optional, but the program declares Mandatory\n/,
-    );
+    assert.match(refusal(never!, own()), /- its kind is Optional, but the program declares Mandatory\n/);
     for (const [cluster, kind] of [
       [always!, "Optional"],
       [never!, "Mandatory"],
     ] as const)
-      assert.deepEqual(plan(cluster, own(kind), adoptedConstraintBaseline), [
-        replaced("o", found(`kind="${kind}"`)),
-      ]);
+      assert.deepEqual(plan(cluster, own(kind), adoptedConstraintBaseline), [replaced("o", found(`kind="${kind}"`))]);
   });
 
   test("changes its form and keeps its id", () => {
     const rule = `<rule id="near-rule" boolean-op="and" score="5" role="Promoted"><expression id="near-rule-expr" attribute="x" operation="defined"/></rule>`;
     const withRule = `<rsc_location id="near" rsc="a">${rule}</rsc_location>`;
-    assert.deepEqual(plan(cib(made), ruled, near), [
-      replaced("near", withRule),
-    ]);
-    assert.deepEqual(plan(cib(withRule), near, ruled), [
-      replaced("near", made),
-    ]);
+    assert.deepEqual(plan(cib(made), ruled, near), [replaced("near", withRule)]);
+    assert.deepEqual(plan(cib(withRule), near, ruled), [replaced("near", made)]);
   });
 
   test("is created even if an operator's temporary ban is equivalent", () => {
@@ -431,9 +318,7 @@ describe("a constraint", () => {
       refusal(cib(), { ...near, attributes: { rsc: "x", node: "node-01" } }),
       `near refers to x, which the cluster's configuration does not contain. Nothing was changed.`,
     );
-    const found = made
-      .replace("INFINITY", "7")
-      .replace("/>", ` role="Stopped"/>`);
+    const found = made.replace("INFINITY", "7").replace("/>", ` role="Stopped"/>`);
     assert.equal(
       refusal(cib(found), near),
       `near exists in the cluster and differs from what is declared:\n- its score is 7, but the program declares INFINITY\n` +
@@ -442,18 +327,11 @@ describe("a constraint", () => {
     );
     assert.equal(plan(cib(found), near, adoptedConstraintBaseline).length, 1);
     assert.match(
-      refusal(
-        cib(
-          madeSets
-            .replaceAll("sets", "near")
-            .replaceAll("rsc_order", "rsc_colocation"),
-        ),
-        {
-          ...near,
-          kind: "colocation",
-          attributes: { rsc: "a", "with-rsc": "b" },
-        },
-      ),
+      refusal(cib(madeSets.replaceAll("sets", "near").replaceAll("rsc_order", "rsc_colocation")), {
+        ...near,
+        kind: "colocation",
+        attributes: { rsc: "a", "with-rsc": "b" },
+      }),
       /its sets are a b sequential=false; c, but the program declares none/,
     );
   });
@@ -471,13 +349,11 @@ describe("a constraint", () => {
 
   test("is read in its declared form if that matches, and otherwise as it is in the CIB", () => {
     const found = (text: string) => cib(text).constraints[0]!;
-    assert.deepEqual(readConstraint(found(made), near), {
-      attributes: near.attributes,
+    assert.deepEqual(readConstraint(found(made), near), { attributes: near.attributes });
+    assert.deepEqual(readConstraint(found(made.replace("INFINITY", "7")), near).attributes, {
+      ...near.attributes,
+      score: "7",
     });
-    assert.deepEqual(
-      readConstraint(found(made.replace("INFINITY", "7")), near).attributes,
-      { ...near.attributes, score: "7" },
-    );
     // A text that pcs would not take is read again all the same.
     const text = `x eq "a b"`;
     const spaced = found(
@@ -487,19 +363,13 @@ describe("a constraint", () => {
       assert.equal(readConstraint(spaced, { ...ruled, rule }).rule?.text, text);
     const [first] = sets.sets!;
     assert.deepEqual(
-      readConstraint(
-        found(
-          madeSets.replace(`<resource_ref id="b"/>`, `<resource_ref id="d"/>`),
-        ),
-        sets,
-      ).sets?.[0],
+      readConstraint(found(madeSets.replace(`<resource_ref id="b"/>`, `<resource_ref id="d"/>`)), sets).sets?.[0],
       { ...first, resources: ["a"] },
     );
   });
 
   test("is deleted and recognized as deleted by its id and kind", () => {
-    const gone = (...values: Parameters<typeof planConstraintDeletion>) =>
-      planConstraintDeletion(...values).length;
+    const gone = (...values: Parameters<typeof planConstraintDeletion>) => planConstraintDeletion(...values).length;
     assert.equal(gone(cib(made), "location", "near"), 1);
     assert.equal(gone(cib(made), "order", "near"), 0);
     assert.equal(gone(cib(), "location", "near"), 0);

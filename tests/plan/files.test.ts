@@ -1,9 +1,6 @@
 import test from "node:test";
 import assert from "node:assert/strict";
-import {
-  contentDigest,
-  type ObservedFile,
-} from "../../provider/src/model/files";
+import { contentDigest, type ObservedFile } from "../../provider/src/model/files";
 import { isFilesPlanEmpty, planFiles } from "../../provider/src/plan/files";
 
 const file = {
@@ -21,19 +18,14 @@ const there: ObservedFile = {
 };
 
 const plan = (a: Partial<ObservedFile>, b: Partial<ObservedFile> = {}) =>
-  planFiles(
-    { files: [file], builds: [build] },
-    { "/etc/a.conf": { ...there, ...a }, "/etc/a.db": { ...there, ...b } },
-  );
+  planFiles({ files: [file], builds: [build] }, { "/etc/a.conf": { ...there, ...a }, "/etc/a.db": { ...there, ...b } });
 
 test("the plan is empty if all files are as declared", () => {
   assert.equal(isFilesPlanEmpty(plan({})), true);
 });
 
 test("reports differences in content, owner and mode without showing the content", () => {
-  const { paths, differences } = plan({
-    ...{ sha256: "0123456789abcdef", owner: "adm", mode: "0644" },
-  });
+  const { paths, differences } = plan({ ...{ sha256: "0123456789abcdef", owner: "adm", mode: "0644" } });
   assert.deepEqual(paths, ["/etc/a.conf", "/etc/a.db"]);
   assert.deepEqual(differences, {
     "/etc/a.conf":
@@ -58,9 +50,7 @@ test("a generated file that is known to be altered is rebuilt even if it is not 
     { "/etc/a.conf": seen, "/etc/a.db": seen },
   );
   assert.equal(builds.length, 1);
-  assert.deepEqual(differences, {
-    "/etc/a.db": "holds other entries than /etc/a.conf",
-  });
+  assert.deepEqual(differences, { "/etc/a.db": "holds other entries than /etc/a.conf" });
 });
 
 test("the plan finishes an interrupted rollout even if all files are as declared", () => {

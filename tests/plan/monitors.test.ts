@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  readOperations,
-  type Operations,
-} from "../../provider/src/plan/operations";
+import { readOperations, type Operations } from "../../provider/src/plan/operations";
 import { planPrimitive } from "../../provider/src/plan/primitive";
 import { cibWith } from "../model/fixtures";
 import { refusalBy } from "./refusal";
@@ -31,9 +28,7 @@ const declared = (operations: Operations) => ({
 
 /** Returns the last argument of each command, which is its XML or XPath. */
 const plan = (monitors: string, now: Operations, before?: Operations) =>
-  planPrimitive(cibOf(monitors), declared(now), before && declared(before)).map(
-    (command) => command.at(-1),
-  );
+  planPrimitive(cibOf(monitors), declared(now), before && declared(before)).map((command) => command.at(-1));
 
 const refusal = refusalBy(plan);
 
@@ -48,12 +43,7 @@ describe("one monitor per role", () => {
   test("a new resource gets each monitor, with different intervals", () => {
     const [create] = planPrimitive(
       parseCib(cibWith("")),
-      declared({
-        monitor: [
-          { role: "Promoted" },
-          { role: "Unpromoted", interval: "1min" },
-        ],
-      }),
+      declared({ monitor: [{ role: "Promoted" }, { role: "Unpromoted", interval: "1min" }] }),
     );
     assert.equal(
       create!.join(" "),
@@ -62,19 +52,11 @@ describe("one monitor per role", () => {
   });
 
   test("a list changes the monitor of each role", () => {
-    assert.deepEqual(plan(perRole, both, {}), [
-      `<op id="p" timeout="30s"/>`,
-      `<op id="u" timeout="30s"/>`,
-    ]);
+    assert.deepEqual(plan(perRole, both, {}), [`<op id="p" timeout="30s"/>`, `<op id="u" timeout="30s"/>`]);
   });
 
   test("a single monitor without a role is refused, and the error shows the list to declare", () => {
-    const earlier: (Operations | undefined)[] = [
-      undefined,
-      {},
-      both,
-      { monitor: { role: "Promoted" } },
-    ];
+    const earlier: (Operations | undefined)[] = [undefined, {}, both, { monitor: { role: "Promoted" } }];
     for (const previous of earlier)
       assert.equal(
         refusal(perRole, { monitor: { timeout: "30s" } }, previous),
@@ -96,30 +78,19 @@ describe("one monitor per role", () => {
   });
 
   test("a monitor without a role and an Unpromoted one stand in for each other", () => {
-    assert.deepEqual(
-      plan(op("p", "15s", "Master") + op("u", "16s"), both, {}),
-      [
-        `<op id="p" timeout="30s"/>`,
-        `<op id="u" role="Unpromoted" timeout="30s"/>`,
-      ],
-    );
-    assert.deepEqual(
-      plan(
-        perRole,
-        { monitor: [{ role: "Promoted" }, { timeout: "30s" }] },
-        {},
-      ),
-      [`<op id="u" timeout="30s"/>`],
-    );
+    assert.deepEqual(plan(op("p", "15s", "Master") + op("u", "16s"), both, {}), [
+      `<op id="p" timeout="30s"/>`,
+      `<op id="u" role="Unpromoted" timeout="30s"/>`,
+    ]);
+    assert.deepEqual(plan(perRole, { monitor: [{ role: "Promoted" }, { timeout: "30s" }] }, {}), [
+      `<op id="u" timeout="30s"/>`,
+    ]);
   });
 
   test("a missing role is added with an unused interval", () => {
-    assert.deepEqual(
-      plan(op("u", "60s"), { monitor: [{}, { role: "master" }] }, {}),
-      [
-        `<primitive id="db"><operations><op id="db-monitor-promoted" name="monitor" interval="61s" role="Promoted"/></operations></primitive>`,
-      ],
-    );
+    assert.deepEqual(plan(op("u", "60s"), { monitor: [{}, { role: "master" }] }, {}), [
+      `<primitive id="db"><operations><op id="db-monitor-promoted" name="monitor" interval="61s" role="Promoted"/></operations></primitive>`,
+    ]);
   });
 
   test("a duplicate monitor interval is refused, but two monitors can swap their intervals", () => {
@@ -131,17 +102,11 @@ describe("one monitor per role", () => {
       { role: "Promoted", interval: "16s" },
       { role: "Unpromoted", interval: "15s" },
     ];
-    assert.deepEqual(plan(perRole, { monitor }, {}), [
-      `<op id="p" interval="16s"/>`,
-      `<op id="u" interval="15s"/>`,
-    ]);
+    assert.deepEqual(plan(perRole, { monitor }, {}), [`<op id="p" interval="16s"/>`, `<op id="u" interval="15s"/>`]);
   });
 
   test("monitors keep their roles when the program no longer declares any", () => {
-    const monitor: Record<string, string>[] = [
-      { role: "Promoted", interval: "15s" },
-      { role: "Unpromoted" },
-    ];
+    const monitor: Record<string, string>[] = [{ role: "Promoted", interval: "15s" }, { role: "Unpromoted" }];
     assert.deepEqual(plan(perRole, {}, { monitor }), []);
     assert.deepEqual(plan(perRole, {}, { monitor: monitor[0]! }), []);
   });
@@ -154,11 +119,8 @@ describe("one monitor per role", () => {
   });
 
   test("a refresh reads each monitor, and drops one that was deleted", () => {
-    const read = (monitors: string) =>
-      readOperations(cibOf(monitors).primitives.get("db")!, both);
-    assert.deepEqual(read(op("p", "15s", "Master")), {
-      monitor: [{ role: "Promoted", timeout: "10s" }],
-    });
+    const read = (monitors: string) => readOperations(cibOf(monitors).primitives.get("db")!, both);
+    assert.deepEqual(read(op("p", "15s", "Master")), { monitor: [{ role: "Promoted", timeout: "10s" }] });
     assert.deepEqual(read(perRole.replaceAll("10s", "30000ms")), both);
     assert.deepEqual(read(""), {});
   });

@@ -1,10 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  planNodeSettings,
-  type DeclaredNodeSettings,
-} from "../../provider/src/plan/nodeAttributes";
+import { planNodeSettings, type DeclaredNodeSettings } from "../../provider/src/plan/nodeAttributes";
 import { formatCommand } from "../../provider/src/pcs/commands";
 import { cibWith } from "../model/fixtures";
 
@@ -19,36 +16,18 @@ const declared: DeclaredNodeSettings = {
   ...{ what: "ours", node: "b", attributes: {}, utilization: {} },
   ...{ modes: {}, adopts: false },
 };
-const plan = (
-  given: Partial<DeclaredNodeSettings>,
-  owned?: Parameters<typeof planNodeSettings>[2],
-) => {
-  const { commands, before } = planNodeSettings(
-    cib,
-    { ...declared, ...given },
-    owned,
-  );
+const plan = (given: Partial<DeclaredNodeSettings>, owned?: Parameters<typeof planNodeSettings>[2]) => {
+  const { commands, before } = planNodeSettings(cib, { ...declared, ...given }, owned);
   return { commands: commands.map((one) => one.join(" ")), before };
 };
 
 describe("node attributes", () => {
   test("are set as declared", () => {
     assert.deepEqual(
-      plan({
-        attributes: { rack: "y" },
-        utilization: { memory: "5" },
-        modes: { standby: true, maintenance: false },
-      }),
+      plan({ attributes: { rack: "y" }, utilization: { memory: "5" }, modes: { standby: true, maintenance: false } }),
       {
-        commands: [
-          "node attribute b rack=y",
-          "node attribute b standby=on",
-          "node utilization b memory=5",
-        ],
-        before: {
-          attributes: { standby: "off", maintenance: "off" },
-          utilization: {},
-        },
+        commands: ["node attribute b rack=y", "node attribute b standby=on", "node utilization b memory=5"],
+        before: { attributes: { standby: "off", maintenance: "off" }, utilization: {} },
       },
     );
   });
@@ -56,10 +35,7 @@ describe("node attributes", () => {
   test("are set without passing a secret as a command line argument", () => {
     const isSecret = (name: string) => name === "token";
     const given = (node: string, value: string) =>
-      planNodeSettings(cib, {
-        ...{ ...declared, node, isSecret },
-        attributes: { token: value },
-      }).commands;
+      planNodeSettings(cib, { ...{ ...declared, node, isSecret }, attributes: { token: value } }).commands;
     const [command] = given("b", "canary");
     assert.equal(
       command?.join(" "),
@@ -71,14 +47,9 @@ describe("node attributes", () => {
 
   test("are compared literally, because rules compare strings", () => {
     const one = parseCib(cib.text.replace('value="x"', 'value="1"'));
-    const wanted = {
-      ...{ ...declared, node: "a", adopts: true },
-      attributes: { rack: "true" },
-    };
+    const wanted = { ...{ ...declared, node: "a", adopts: true }, attributes: { rack: "true" } };
     assert.deepEqual(
-      planNodeSettings(one, wanted, undefined).commands.map((command) =>
-        command.join(" "),
-      ),
+      planNodeSettings(one, wanted, undefined).commands.map((command) => command.join(" ")),
       ["node attribute a rack=true"],
     );
   });
@@ -88,17 +59,11 @@ describe("node attributes", () => {
       () => plan({ node: "a", modes: { standby: false } }),
       /ours \(a\): the cluster's values differ from what is declared:\n- standby is true, but the program declares off/,
     );
-    assert.deepEqual(
-      plan({ node: "a", modes: { standby: true } }).commands,
-      [],
-    );
-    assert.deepEqual(
-      plan({ node: "a", modes: { standby: false }, adopts: true }),
-      {
-        commands: ["node attribute a standby="],
-        before: { attributes: { standby: "true" }, utilization: {} },
-      },
-    );
+    assert.deepEqual(plan({ node: "a", modes: { standby: true } }).commands, []);
+    assert.deepEqual(plan({ node: "a", modes: { standby: false }, adopts: true }), {
+      commands: ["node attribute a standby="],
+      before: { attributes: { standby: "true" }, utilization: {} },
+    });
   });
 
   test("are restored to their previous values", () => {
@@ -107,10 +72,7 @@ describe("node attributes", () => {
       plan(
         { node: "a" },
         {
-          attributes: {
-            values: { rack: "x", standby: "on" },
-            before: { rack: "z", standby: "off" },
-          },
+          attributes: { values: { rack: "x", standby: "on" }, before: { rack: "z", standby: "off" } },
           utilization: nothing,
         },
       ).commands,
@@ -130,15 +92,10 @@ describe("node attributes", () => {
       planNodeSettings(
         twice,
         { ...declared, attributes },
-        {
-          attributes: { values: { rack: "y" }, before: {} },
-          utilization: { values: {}, before: {} },
-        },
+        { attributes: { values: { rack: "y" }, before: {} }, utilization: { values: {}, before: {} } },
       ).commands.map((one) => one.join(" "));
     assert.deepEqual(commands({ rack: "y" }), []);
-    assert.deepEqual(commands({ rack: "z" }), [
-      `cibadmin --modify --xml-text <nvpair id="two-rack" value="z"/>`,
-    ]);
+    assert.deepEqual(commands({ rack: "z" }), [`cibadmin --modify --xml-text <nvpair id="two-rack" value="z"/>`]);
     assert.deepEqual(commands({}), [
       `cibadmin --delete-all --force --xpath //nodes/node/instance_attributes/nvpair[@id="two-rack"]`,
     ]);
@@ -146,30 +103,18 @@ describe("node attributes", () => {
 
   test("that are secret show neither value in an error", () => {
     const given = { node: "a", attributes: { rack: "canary" } };
-    assert.throws(
-      () => plan(given),
-      /rack is .*, but the program declares canary/,
-    );
+    assert.throws(() => plan(given), /rack is .*, but the program declares canary/);
     assert.throws(
       () => plan({ ...given, isSecret: (name) => name === "rack" }),
       (error: Error) =>
-        error.message.includes("- rack differs from the declared value\n") &&
-        !error.message.includes("canary"),
+        error.message.includes("- rack differs from the declared value\n") && !error.message.includes("canary"),
     );
   });
 
   test("of a remote node create its node entry first", () => {
-    const remote = parseCib(
-      cibWith(
-        `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`,
-      ),
-    );
+    const remote = parseCib(cibWith(`<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`));
     const commands = (given: Partial<DeclaredNodeSettings>) =>
-      planNodeSettings(remote, {
-        ...declared,
-        node: "far",
-        ...given,
-      }).commands.map((one) => one.join(" "));
+      planNodeSettings(remote, { ...declared, node: "far", ...given }).commands.map((one) => one.join(" "));
     assert.deepEqual(commands({ utilization: { cpu: "2" } }), [
       `cibadmin --modify --allow-create --xml-text <configuration><nodes><node id="far" uname="far" type="remote"/></nodes></configuration>`,
       "node utilization far cpu=2",
@@ -178,9 +123,6 @@ describe("node attributes", () => {
   });
 
   test("are refused for an unknown node", () => {
-    assert.throws(
-      () => plan({ node: "c" }),
-      /ours: the cluster has no node c: it has a, b\. Correct "node"/,
-    );
+    assert.throws(() => plan({ node: "c" }), /ours: the cluster has no node c: it has a, b\. Correct "node"/);
   });
 });

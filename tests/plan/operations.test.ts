@@ -2,11 +2,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
 import { readOperations } from "../../provider/src/plan/operations";
-import {
-  planPrimitive,
-  type DeclaredPrimitive,
-  type PreviousPrimitive,
-} from "../../provider/src/plan/primitive";
+import { planPrimitive, type DeclaredPrimitive, type PreviousPrimitive } from "../../provider/src/plan/primitive";
 import { cibWith } from "../model/fixtures";
 
 const found = parseCib(
@@ -28,13 +24,8 @@ const declared: DeclaredPrimitive = {
   utilization: { memory: "100" },
 };
 
-const changes = (
-  more: Partial<DeclaredPrimitive>,
-  previous: PreviousPrimitive = declared,
-) =>
-  planPrimitive(found, { ...declared, ...more }, previous).map((command) =>
-    command.join(" "),
-  );
+const changes = (more: Partial<DeclaredPrimitive>, previous: PreviousPrimitive = declared) =>
+  planPrimitive(found, { ...declared, ...more }, previous).map((command) => command.join(" "));
 
 describe("a primitive with any agent", () => {
   test("is left unchanged if it matches the declaration", () => {
@@ -44,10 +35,7 @@ describe("a primitive with any agent", () => {
 
   test("keeps undeclared attributes of an operation and of its utilization", () => {
     assert.deepEqual(
-      changes({
-        operations: { monitor: { interval: "10s", timeout: "15s" } },
-        utilization: { memory: "200" },
-      }),
+      changes({ operations: { monitor: { interval: "10s", timeout: "15s" } }, utilization: { memory: "200" } }),
       [
         "resource update some op monitor interval=10s on-fail=block timeout=15s",
         "resource utilization some memory=200",
@@ -70,16 +58,12 @@ describe("a primitive with any agent", () => {
       ),
     );
     const own = { ...declared, options: {}, utilization: {}, operations: {} };
-    assert.deepEqual(
-      planPrimitive(slow, own, { ...own, operations: stop }),
-      [],
-    );
+    assert.deepEqual(planPrimitive(slow, own, { ...own, operations: stop }), []);
   });
 
   test("drops an attribute without losing nested elements or other operations of that name, as pcs would", () => {
     const nested = `<instance_attributes id="i"><nvpair id="n" name="OCF_CHECK_LEVEL" value="10"/></instance_attributes>`;
-    const op = (attributes: string) =>
-      `<op id="m" name="monitor" interval="20s"${attributes}>${nested}</op>`;
+    const op = (attributes: string) => `<op id="m" name="monitor" interval="20s"${attributes}>${nested}</op>`;
     const deep = parseCib(
       cibWith(
         `<primitive id="some" class="ocf" provider="pacemaker" type="Dummy"><operations>${op(` timeout="15s" on-fail="fence"`)}</operations></primitive>`,
@@ -90,10 +74,7 @@ describe("a primitive with any agent", () => {
       options: {},
       operations: { monitor: { interval: "20s" } },
     };
-    const before = {
-      ...own,
-      operations: { monitor: { interval: "20s", "on-fail": "fence" } },
-    };
+    const before = { ...own, operations: { monitor: { interval: "20s", "on-fail": "fence" } } };
     assert.deepEqual(planPrimitive(deep, own, before), [
       [
         ...["cibadmin", "--replace", "--force", "--xpath"],
@@ -121,9 +102,7 @@ describe("a primitive with any agent", () => {
       planPrimitive(deep, own(monitor), before).map((one) => one.at(-1));
     assert.deepEqual(planPrimitive(deep, before), []);
     assert.deepEqual(planPrimitive(deep, before, before), []);
-    assert.deepEqual(text({ OCF_CHECK_LEVEL: "20" }), [
-      op("20", { set: "m-check-level", pair: "m-OCF_CHECK_LEVEL" }),
-    ]);
+    assert.deepEqual(text({ OCF_CHECK_LEVEL: "20" }), [op("20", { set: "m-check-level", pair: "m-OCF_CHECK_LEVEL" })]);
     assert.deepEqual(text({}), [`<op id="m" name="monitor" interval="20s"/>`]);
   });
 
@@ -141,16 +120,13 @@ describe("a primitive with any agent", () => {
       options: {},
       operations: { monitor: { interval: "20s", timeout: "30s" } },
     };
-    assert.deepEqual(
-      planPrimitive(templated, own, { ...own, operations: {} }),
+    assert.deepEqual(planPrimitive(templated, own, { ...own, operations: {} }), [
       [
-        [
-          ...["cibadmin", "--modify", "--xml-text"],
-          `<primitive id="some"><operations><op id="some-monitor-own" name="monitor" interval="20s" timeout="30s">` +
-            `${nested("some-monitor-own-")}</op></operations></primitive>`,
-        ],
+        ...["cibadmin", "--modify", "--xml-text"],
+        `<primitive id="some"><operations><op id="some-monitor-own" name="monitor" interval="20s" timeout="30s">` +
+          `${nested("some-monitor-own-")}</op></operations></primitive>`,
       ],
-    );
+    ]);
   });
 
   test("matches the monitor of the declared role under either name of the role", () => {
@@ -169,10 +145,7 @@ describe("a primitive with any agent", () => {
     const declared = own({ interval: "20s", role: "Promoted" });
     const old = promotable("pacemaker-3.5");
     assert.deepEqual(planPrimitive(old, declared), []);
-    assert.deepEqual(
-      readOperations(old.primitives.get("some")!, declared.operations),
-      declared.operations,
-    );
+    assert.deepEqual(readOperations(old.primitives.get("some")!, declared.operations), declared.operations);
     const changes = (cib: typeof old, monitor: Record<string, string>) =>
       planPrimitive(cib, own(monitor), declared).map((one) => one.join(" "));
     assert.deepEqual(changes(old, { interval: "10s", role: "Promoted" }), [
@@ -185,10 +158,7 @@ describe("a primitive with any agent", () => {
       `cibadmin --replace --force --xpath /cib/configuration/resources//op[@id="m"] --xml-text ` +
         `<op id="m" name="monitor" interval="20s" on-fail="block"/>`,
     ]);
-    const both = promotable(
-      "pacemaker-3.9",
-      `<op id="s" name="monitor" interval="30s" role="Unpromoted"/>`,
-    );
+    const both = promotable("pacemaker-3.9", `<op id="s" name="monitor" interval="30s" role="Unpromoted"/>`);
     assert.deepEqual(changes(both, { interval: "10s", role: "Promoted" }), [
       `cibadmin --modify --xml-text <op id="m" interval="10s"/>`,
     ]);
@@ -207,9 +177,7 @@ describe("a primitive with any agent", () => {
   test("is read in its declared form if that is equivalent", () => {
     const primitive = found.primitives.get("some")!;
     assert.deepEqual(
-      readOperations(primitive, {
-        monitor: { interval: "20000ms", timeout: 15, "on-fail": "ignore" },
-      }),
+      readOperations(primitive, { monitor: { interval: "20000ms", timeout: 15, "on-fail": "ignore" } }),
       { monitor: { interval: "20000ms", timeout: 15, "on-fail": "block" } },
     );
   });

@@ -1,11 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
-import {
-  planPrimitive,
-  adoptedPrimitiveBaseline,
-  type DeclaredPrimitive,
-} from "../../provider/src/plan/primitive";
+import { planPrimitive, adoptedPrimitiveBaseline, type DeclaredPrimitive } from "../../provider/src/plan/primitive";
 import { operationsFromInputs } from "../../provider/src/plan/operations";
 import { cibWith, fixture, suites } from "../model/fixtures";
 import { refusalBy } from "./refusal";
@@ -29,11 +25,7 @@ const service: DeclaredPrimitive = {
   group: "smtp-stack",
 };
 
-const plan = (
-  cib: Cib,
-  declared: DeclaredPrimitive,
-  previous?: Parameters<typeof planPrimitive>[2],
-): string[] =>
+const plan = (cib: Cib, declared: DeclaredPrimitive, previous?: Parameters<typeof planPrimitive>[2]): string[] =>
   planPrimitive(cib, declared, previous).map((command) => command.join(" "));
 
 /** The whole text of the refusal. */
@@ -48,14 +40,9 @@ const differs = (...lines: string[]) =>
     : `Declare what the cluster has, choose another resourceId, or set adopt to "update" to adopt and change it. Nothing was changed.`);
 
 test("adopt is suggested only if it would help", () => {
-  const cib = parseCib(
-    cibWith(`<primitive id="smtp_service" class="systemd" type="exim4"/>`),
-  );
+  const cib = parseCib(cibWith(`<primitive id="smtp_service" class="systemd" type="exim4"/>`));
   assert.match(refusal(cib, service), /set adopt to "update"/);
-  assert.doesNotMatch(
-    refusal(cib, { ...ip, id: "smtp_service" }),
-    /set adopt to "update"/,
-  );
+  assert.doesNotMatch(refusal(cib, { ...ip, id: "smtp_service" }), /set adopt to "update"/);
 });
 
 describe("a primitive that does not exist", () => {
@@ -77,10 +64,7 @@ describe("a primitive that does not exist", () => {
       plan(empty, {
         ...service,
         group: undefined,
-        operations: operationsFromInputs("30s", {
-          start: "60s",
-          monitor: "20s",
-        }),
+        operations: operationsFromInputs("30s", { start: "60s", monitor: "20s" }),
         meta: { "migration-threshold": "3" },
       }),
       [
@@ -91,11 +75,7 @@ describe("a primitive that does not exist", () => {
   });
 
   test("is refused if its id is in use", () => {
-    const cib = parseCib(
-      cibWith(
-        `<group id="smtp_ip"><primitive id="x" class="systemd" type="x"/></group>`,
-      ),
-    );
+    const cib = parseCib(cibWith(`<group id="smtp_ip"><primitive id="x" class="systemd" type="x"/></group>`));
     assert.equal(
       refusal(cib, ip),
       "smtp_ip: the cluster's configuration already uses this id for a <group>. Choose another resourceId. " +
@@ -104,18 +84,14 @@ describe("a primitive that does not exist", () => {
   });
 
   test("is refused if another object has its group's id, or its group is in a clone", () => {
-    const other = parseCib(
-      cibWith(`<primitive id="web" class="systemd" type="x"/>`),
-    );
+    const other = parseCib(cibWith(`<primitive id="web" class="systemd" type="x"/>`));
     assert.equal(
       refusal(other, { ...ip, group: "web" }),
       "smtp_ip: the cluster's configuration already uses the id of its group, web, for a <primitive>: choose another id " +
         "for the group. Nothing was changed.",
     );
     const cloned = parseCib(
-      cibWith(
-        `<clone id="everywhere"><group id="web"><primitive id="x" class="systemd" type="x"/></group></clone>`,
-      ),
+      cibWith(`<clone id="everywhere"><group id="web"><primitive id="x" class="systemd" type="x"/></group></clone>`),
     );
     assert.match(
       refusal(cloned, { ...ip, group: "web" }),
@@ -143,19 +119,10 @@ for (const suite of suites)
 
     test("matches in an equivalent notation", () => {
       assert.deepEqual(
-        plan(cib, {
-          ...service,
-          operations: operationsFromInputs("30", {
-            start: "100s",
-            stop: "100",
-          }),
-        }),
+        plan(cib, { ...service, operations: operationsFromInputs("30", { start: "100s", stop: "100" }) }),
         [],
       );
-      assert.deepEqual(
-        plan(cib, { ...ip, operations: operationsFromInputs("30000ms", {}) }),
-        [],
-      );
+      assert.deepEqual(plan(cib, { ...ip, operations: operationsFromInputs("30000ms", {}) }), []);
     });
 
     test("is refused with each difference", () => {
@@ -165,10 +132,7 @@ for (const suite of suites)
           agents: ["ocf:heartbeat:IPaddr"],
           options: { ip: "192.0.2.26", nic: "eth1" },
           absent: ["cidr_netmask"],
-          operations: operationsFromInputs("10s", {
-            start: "60s",
-            monitor: "5s",
-          }),
+          operations: operationsFromInputs("10s", { start: "60s", monitor: "5s" }),
           meta: { "migration-threshold": "3" },
           group: "web",
         }),
@@ -190,17 +154,10 @@ for (const suite of suites)
       assert.deepEqual(
         plan(
           cib,
-          {
-            ...ip,
-            options: { ip: "192.0.2.26", cidr_netmask: "24" },
-            operations: operationsFromInputs("10s", {}),
-          },
+          { ...ip, options: { ip: "192.0.2.26", cidr_netmask: "24" }, operations: operationsFromInputs("10s", {}) },
           adoptedPrimitiveBaseline,
         ),
-        [
-          "resource update smtp_ip ip=192.0.2.26",
-          "resource update smtp_ip op monitor interval=10s",
-        ],
+        ["resource update smtp_ip ip=192.0.2.26", "resource update smtp_ip op monitor interval=10s"],
       );
     });
   });
@@ -234,11 +191,7 @@ describe("an update", () => {
   };
   const before = { options: alone.options, meta: alone.meta };
 
-  const table: [
-    name: string,
-    declared: DeclaredPrimitive,
-    ...commands: string[],
-  ][] = [
+  const table: [name: string, declared: DeclaredPrimitive, ...commands: string[]][] = [
     ["changes nothing where nothing changed", alone],
     [
       "of an option changes only that option",
@@ -253,11 +206,7 @@ describe("an update", () => {
     ],
     [
       "removes an omitted input of the resource type",
-      {
-        ...alone,
-        options: { ip: "192.0.2.25", arp_count: "5" },
-        absent: ["cidr_netmask", "nic"],
-      },
+      { ...alone, options: { ip: "192.0.2.25", arp_count: "5" }, absent: ["cidr_netmask", "nic"] },
       "resource update smtp_ip cidr_netmask=",
     ],
     [
@@ -267,25 +216,13 @@ describe("an update", () => {
     ],
     [
       "of timeouts changes those operations",
-      {
-        ...alone,
-        operations: operationsFromInputs("30s", {
-          start: "60s",
-          monitor: "30s",
-        }),
-      },
+      { ...alone, operations: operationsFromInputs("30s", { start: "60s", monitor: "30s" }) },
       "resource update smtp_ip op monitor interval=30s on-fail=restart timeout=30s",
       "resource update smtp_ip op start interval=0s on-fail=block timeout=60s",
     ],
     [
       "of a timeout that the operation has already",
-      {
-        ...alone,
-        operations: operationsFromInputs("30s", {
-          start: "20",
-          monitor: "20000ms",
-        }),
-      },
+      { ...alone, operations: operationsFromInputs("30s", { start: "20", monitor: "20000ms" }) },
     ],
     [
       "of a missing operation creates it",
@@ -302,16 +239,10 @@ describe("an update", () => {
     test(name, () => {
       assert.deepEqual(
         plan(cib, declared, before).map((words) =>
-          words.replace(
-            /(op \w+) (.*)$/,
-            (_, head: string, rest: string) => `${head} ${sorted(rest)}`,
-          ),
+          words.replace(/(op \w+) (.*)$/, (_, head: string, rest: string) => `${head} ${sorted(rest)}`),
         ),
         commands.map((words) =>
-          words.replace(
-            /(op \w+) (.*)$/,
-            (_, head: string, rest: string) => `${head} ${sorted(rest)}`,
-          ),
+          words.replace(/(op \w+) (.*)$/, (_, head: string, rest: string) => `${head} ${sorted(rest)}`),
         ),
       );
     });
@@ -321,9 +252,7 @@ describe("an update", () => {
       ...before,
       operations: operationsFromInputs("30s", { start: "60s", monitor: "20s" }),
     });
-    assert.deepEqual(commands.map(sorted), [
-      sorted("resource update smtp_ip op monitor interval=30s on-fail=restart"),
-    ]);
+    assert.deepEqual(commands.map(sorted), [sorted("resource update smtp_ip op monitor interval=30s on-fail=restart")]);
     const other = parseCib(
       cibWith(`<primitive id="smtp_service" class="systemd" type="postfix"><operations>
         <op id="o1" name="monitor" interval="30s" timeout="5s"/>
@@ -335,13 +264,7 @@ describe("an update", () => {
       plan(
         other,
         { ...service, group: undefined },
-        {
-          ...adoptedPrimitiveBaseline,
-          operations: operationsFromInputs("30s", {
-            stop: "5s",
-            monitor: "5s",
-          }),
-        },
+        { ...adoptedPrimitiveBaseline, operations: operationsFromInputs("30s", { stop: "5s", monitor: "5s" }) },
       ),
       [
         `cibadmin --modify --xml-text <op id="o1" timeout="20s"/>`,
@@ -361,11 +284,7 @@ describe("an update", () => {
     assert.deepEqual(
       plan(
         other,
-        {
-          ...service,
-          group: undefined,
-          operations: operationsFromInputs("15s", {}),
-        },
+        { ...service, group: undefined, operations: operationsFromInputs("15s", {}) },
         adoptedPrimitiveBaseline,
       ),
       [`cibadmin --modify --xml-text <op id="o2" interval="15s"/>`],
@@ -388,10 +307,9 @@ test("a value is compared as a duration only if it has a unit", () => {
       <operations><op id="o1" name="monitor" interval="30s"/></operations></primitive>`),
   );
   const counted = { ...ip, options: { ip: "192.0.2.25", arp_count: "24" } };
-  assert.deepEqual(
-    plan(cib, { ...counted, group: undefined }, adoptedPrimitiveBaseline),
-    ["resource update smtp_ip arp_count=24"],
-  );
+  assert.deepEqual(plan(cib, { ...counted, group: undefined }, adoptedPrimitiveBaseline), [
+    "resource update smtp_ip arp_count=24",
+  ]);
 });
 
 test("the recurring monitor for the role Started is selected among several monitors", () => {
@@ -418,10 +336,6 @@ test("utilization inherited from a template counts as the primitive's own, and c
   });
   const both = made({ cpu: "1", memory: "32" });
   assert.deepEqual(plan(cib, both), []);
-  assert.deepEqual(plan(cib, made({ cpu: "2", memory: "32" }), both), [
-    "resource utilization made cpu=2",
-  ]);
-  assert.deepEqual(plan(cib, made({}), both), [
-    "resource utilization made memory=",
-  ]);
+  assert.deepEqual(plan(cib, made({ cpu: "2", memory: "32" }), both), ["resource utilization made cpu=2"]);
+  assert.deepEqual(plan(cib, made({}), both), ["resource utilization made memory="]);
 });

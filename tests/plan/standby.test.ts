@@ -9,31 +9,21 @@ import { refusalBy } from "./refusal";
 
 const ip = (id = "ip", meta = "") =>
   `<primitive id="${id}" class="ocf" provider="heartbeat" type="IPaddr2">${meta}</primitive>`;
-const service = (meta = "") =>
-  `<primitive id="s" class="systemd" type="postfix">${meta}</primitive>`;
+const service = (meta = "") => `<primitive id="s" class="systemd" type="postfix">${meta}</primitive>`;
 const staged = (id: string) =>
   `<meta_attributes id="${id}-m"><nvpair id="${id}-m-1" name="target-role" value="Stopped"/>` +
   `<nvpair id="${id}-m-2" name="pulumi-staged" value="g"/></meta_attributes>`;
 const clone = (meta = "true", content = service(), more = "") =>
   `<clone id="s-clone">${content}<meta_attributes id="s-clone-m">` +
   `<nvpair id="s-clone-m-1" name="interleave" value="${meta}"/>${more}</meta_attributes></clone>`;
-const colocation = (
-  score = "INFINITY",
-  id = "colocation-ip-s-clone-INFINITY",
-) =>
+const colocation = (score = "INFINITY", id = "colocation-ip-s-clone-INFINITY") =>
   `<rsc_colocation id="${id}" rsc="ip" with-rsc="s-clone" score="${score}"/>`;
 const order = (more = "", id = "order-s-clone-ip-mandatory") =>
   `<rsc_order id="${id}" first="s-clone" then="ip" ${more}/>`;
 const group = `<group id="g">${ip()}${service()}</group>`;
 
-const cib = (resources: string, constraints = "") =>
-  parseCib(cibWith(resources, { constraints }));
-const hot = {
-  id: "g",
-  members: ["ip", "s"],
-  meta: {},
-  standby: "hot" as const,
-};
+const cib = (resources: string, constraints = "") => parseCib(cibWith(resources, { constraints }));
+const hot = { id: "g", members: ["ip", "s"], meta: {}, standby: "hot" as const };
 const cold = { id: "g", members: ["ip", "s"], meta: {} };
 
 const plan = (...values: Parameters<typeof planGroupOrHotStandby>): string[] =>
@@ -48,11 +38,7 @@ const refusal = refusalBy(planGroupOrHotStandby);
 
 describe("a hot standby group", () => {
   test("is created from staged members in one change, which starts them last", () => {
-    const commands = plan(
-      cib(ip("ip", staged("ip")) + service(staged("s"))),
-      hot,
-      undefined,
-    );
+    const commands = plan(cib(ip("ip", staged("ip")) + service(staged("s"))), hot, undefined);
     assert.deepEqual(commands.slice(0, 4), [
       "resource clone s s-clone",
       "resource meta s-clone interleave=true",
@@ -69,45 +55,25 @@ describe("a hot standby group", () => {
       colocation() + order(`score="INFINITY" symmetrical="yes"`),
     ])
       for (const previous of [hot, undefined])
-        assert.deepEqual(
-          plan(cib(ip() + clone(), constraints), hot, previous),
-          [],
-        );
+        assert.deepEqual(plan(cib(ip() + clone(), constraints), hot, previous), []);
   });
 
   test("releases an address that was held while the service was replaced", () => {
-    const hold = (id: string) =>
-      `<rsc_location id="${id}" rsc="ip" node="n1" score="-INFINITY"/>`;
+    const hold = (id: string) => `<rsc_location id="${id}" rsc="ip" node="n1" score="-INFINITY"/>`;
     const own = "pulumi-waiting-0123abcd-order-s-clone-ip-mandatory";
-    const held = cib(
-      ip() + service(),
-      hold(own) + hold("pulumi-waiting-0123abcd-another-constraint"),
-    );
+    const held = cib(ip() + service(), hold(own) + hold("pulumi-waiting-0123abcd-another-constraint"));
     for (const declared of [hot, cold])
       assert.deepEqual(
-        plan(held, declared, hot).filter((command) =>
-          command.includes("pulumi-waiting"),
-        ),
+        plan(held, declared, hot).filter((command) => command.includes("pulumi-waiting")),
         [`cibadmin --delete-all --force --xpath //constraints/*[@id="${own}"]`],
       );
   });
 
   test("detaches its addresses from the previous service when the service changes", () => {
     const other = `<primitive id="t" class="systemd" type="nginx"/>`;
-    const commands = plan(
-      cib(ip() + clone() + other, colocation() + order()),
-      { ...hot, members: ["ip", "t"] },
-      hot,
-    );
-    for (const id of [
-      "colocation-ip-s-clone-INFINITY",
-      "order-s-clone-ip-mandatory",
-    ])
-      assert.ok(
-        commands.includes(
-          `cibadmin --delete-all --force --xpath //constraints/*[@id="${id}"]`,
-        ),
-      );
+    const commands = plan(cib(ip() + clone() + other, colocation() + order()), { ...hot, members: ["ip", "t"] }, hot);
+    for (const id of ["colocation-ip-s-clone-INFINITY", "order-s-clone-ip-mandatory"])
+      assert.ok(commands.includes(`cibadmin --delete-all --force --xpath //constraints/*[@id="${id}"]`));
   });
 
   test("keeps its addresses together when the service changes", () => {
@@ -126,42 +92,24 @@ describe("a hot standby group", () => {
 
   test("reverts what others changed, and keeps what they added", () => {
     const theirs = `<rsc_colocation id="theirs" rsc="ip" with-rsc="s-clone" score="100"/>`;
-    assert.deepEqual(
-      plan(
-        cib(ip() + clone("false"), theirs + order(`kind="Optional"`)),
-        hot,
-        hot,
-      ),
-      [
-        "resource meta s-clone interleave=true",
-        `cibadmin --delete-all --force --xpath //constraints/*[@id="order-s-clone-ip-mandatory"]`,
-        ...creations,
-      ],
-    );
+    assert.deepEqual(plan(cib(ip() + clone("false"), theirs + order(`kind="Optional"`)), hot, hot), [
+      "resource meta s-clone interleave=true",
+      `cibadmin --delete-all --force --xpath //constraints/*[@id="order-s-clone-ip-mandatory"]`,
+      ...creations,
+    ]);
   });
 
   test("colocates additional addresses with the first one, and removes them completely", () => {
     const wider = { ...hot, members: ["ip", "ip2", "s"] };
-    const made = plan(
-      cib(ip() + ip("ip2") + clone(), colocation() + order()),
-      wider,
-      hot,
-    );
+    const made = plan(cib(ip() + ip("ip2") + clone(), colocation() + order()), wider, hot);
     assert.equal(made.length, 3);
     assert.match(made.join("\n"), /rsc="ip2" with-rsc="ip" score="INFINITY"/);
     const second =
       `<rsc_colocation id="a" rsc="ip2" with-rsc="s-clone" score="INFINITY"/>` +
       `<rsc_order id="b" first="s-clone" then="ip2"/><rsc_colocation id="c" rsc="ip2" with-rsc="ip" score="INFINITY"/>`;
     assert.deepEqual(
-      plan(
-        cib(ip() + ip("ip2") + clone(), colocation() + order() + second),
-        hot,
-        wider,
-      ),
-      ["a", "b", "c"].map(
-        (id) =>
-          `cibadmin --delete-all --force --xpath //constraints/*[@id="${id}"]`,
-      ),
+      plan(cib(ip() + ip("ip2") + clone(), colocation() + order() + second), hot, wider),
+      ["a", "b", "c"].map((id) => `cibadmin --delete-all --force --xpath //constraints/*[@id="${id}"]`),
     );
   });
 });
@@ -180,36 +128,22 @@ describe("switching between cold and hot standby", () => {
     const milter = `<primitive id="m" class="systemd" type="opendkim"/>`;
     const wider = { ...cold, members: ["ip", "s", "m"] };
     assert.equal(
-      plan(
-        cib(ip() + clone() + milter, colocation() + order()),
-        ...([wider, hot] as const),
-      ).at(-1),
+      plan(cib(ip() + clone() + milter, colocation() + order()), ...([wider, hot] as const)).at(-1),
       "resource meta s multiple-active=stop_unexpected pulumi-leaves-others=g",
     );
     const disabled = `<nvpair id="d" name="target-role" value="Stopped"/>`;
-    assert.match(
-      refusal(
-        cib(ip() + clone("true", service(), disabled) + milter),
-        wider,
-        hot,
-      ),
-      /s-clone was disabled/,
-    );
+    assert.match(refusal(cib(ip() + clone("true", service(), disabled) + milter), wider, hot), /s-clone was disabled/);
   });
 
   test("to hot is refused with instructions if the group still contains an omitted member", () => {
     const three = `<group id="g">${ip()}${service()}<primitive id="m" class="systemd" type="opendkim"/></group>`;
     const before = { ...cold, members: ["ip", "s", "m"] };
     assert.match(refusal(cib(three), hot, before), /with standby "cold" first/);
-    assert.match(
-      refusal(cib(three), hot, cold),
-      /pcs resource group remove g m/,
-    );
+    assert.match(refusal(cib(three), hot, cold), /pcs resource group remove g m/);
   });
 
   test("to cold moves the program's constraints to the service", () => {
-    const ban = (on: string) =>
-      `<rsc_location id="c1" rsc="${on}" node="n3" score="-INFINITY"/>`;
+    const ban = (on: string) => `<rsc_location id="c1" rsc="${on}" node="n3" score="-INFINITY"/>`;
     const commands = plan(
       cib(ip() + clone(), colocation() + order() + ban("s-clone")),
       ...([cold, hot, (id: string) => id === "c1"] as const),
@@ -229,11 +163,7 @@ describe("switching between cold and hot standby", () => {
 
   test("to cold replaces the clone through XML if a template exists, because pcs 0.12.0 cannot", () => {
     const template = `<template id="kind" class="ocf" provider="pacemaker" type="Dummy"/><primitive id="made" template="kind"/>`;
-    const commands = plan(
-      cib(ip() + clone() + template, colocation() + order()),
-      cold,
-      hot,
-    );
+    const commands = plan(cib(ip() + clone() + template, colocation() + order()), cold, hot);
     assert.ok(!commands.some((command) => command.includes("unclone")));
     assert.ok(
       commands.some((command) =>
@@ -246,22 +176,11 @@ describe("switching between cold and hot standby", () => {
   });
 
   test("to cold removes the clone, and leaves the active instance running", () => {
-    const commands = plan(
-      cib(ip() + clone(), colocation() + order()),
-      cold,
-      hot,
-    );
-    const at = (words: string) =>
-      commands.findIndex((command) => command.startsWith(words));
+    const commands = plan(cib(ip() + clone(), colocation() + order()), cold, hot);
+    const at = (words: string) => commands.findIndex((command) => command.startsWith(words));
     assert.ok(at("resource unclone s") < at("resource group add g ip s"));
-    assert.equal(
-      commands.at(-1),
-      "resource meta s multiple-active=stop_unexpected pulumi-leaves-others=g",
-    );
-    for (const id of [
-      "colocation-ip-s-clone-INFINITY",
-      "order-s-clone-ip-mandatory",
-    ])
+    assert.equal(commands.at(-1), "resource meta s multiple-active=stop_unexpected pulumi-leaves-others=g");
+    for (const id of ["colocation-ip-s-clone-INFINITY", "order-s-clone-ip-mandatory"])
       assert.ok(
         commands.some((command) => command.includes(`@id="${id}"`)),
         id,
@@ -274,10 +193,7 @@ describe("switching between cold and hot standby", () => {
       refusal(cib(ip() + clone("true", service(), disabled)), cold, hot),
       /^g cannot change its standby mode: s-clone was disabled by an operator/,
     );
-    const stopped = group.replace(
-      "</group>",
-      `<meta_attributes id="m">${disabled}</meta_attributes></group>`,
-    );
+    const stopped = group.replace("</group>", `<meta_attributes id="m">${disabled}</meta_attributes></group>`);
     assert.match(
       refusal(cib(stopped), hot, cold),
       /g was disabled by an operator .*Run "pcs resource enable g" to enable it/,
@@ -289,25 +205,15 @@ describe("what cannot run in hot standby is refused", () => {
   for (const [name, found, members, words] of [
     [
       "a member that is not an address",
-      ip() +
-        `<primitive id="milter" class="systemd" type="opendkim"/>` +
-        service(),
+      ip() + `<primitive id="milter" class="systemd" type="opendkim"/>` + service(),
       ["ip", "milter", "s"],
       /milter is systemd:opendkim: hot standby allows only addresses/,
     ],
-    [
-      "an address in the service's place",
-      service() + ip(),
-      ["s", "ip"],
-      /its last member ip is an address/,
-    ],
+    ["an address in the service's place", service() + ip(), ["s", "ip"], /its last member ip is an address/],
     ["a service alone", service(), ["s"], /at least one address/],
     [
       "a group with somebody else's member",
-      group.replace(
-        "</group>",
-        `<primitive id="theirs" class="systemd" type="x"/></group>`,
-      ),
+      group.replace("</group>", `<primitive id="theirs" class="systemd" type="x"/></group>`),
       ["ip", "s"],
       /the group g also contains theirs/,
     ],
@@ -325,21 +231,13 @@ describe("what cannot run in hot standby is refused", () => {
     ],
     [
       "a clone that is promotable",
-      ip() +
-        clone(
-          "true",
-          service(),
-          `<nvpair id="p" name="promotable" value="true"/>`,
-        ),
+      ip() + clone("true", service(), `<nvpair id="p" name="promotable" value="true"/>`),
       ["ip", "s"],
       /the clone s-clone is promotable/,
     ],
   ] as const)
     test(name, () => {
-      assert.match(
-        refusal(cib(found), { ...hot, members: [...members] }, hot),
-        words,
-      );
+      assert.match(refusal(cib(found), { ...hot, members: [...members] }, hot), words);
     });
 
   test("an existing group or a differing clone that the program has not declared before", () => {
@@ -361,31 +259,18 @@ test("a primitive in a clone is refused, unless that clone is or was declared fo
     operations: { monitor: { interval: "30s" } },
   };
   const own = { ...declared, clone: "s-clone" };
-  assert.throws(
-    () => planPrimitive(found, declared, declared),
-    /part of the clone s-clone/,
-  );
+  assert.throws(() => planPrimitive(found, declared, declared), /part of the clone s-clone/);
   planPrimitive(found, own, own);
   planPrimitive(found, declared, own);
-  assert.throws(
-    () => planPrimitive(found, { ...declared, clone: "s2-clone" }, declared),
-    /part of the clone s-clone/,
-  );
+  assert.throws(() => planPrimitive(found, { ...declared, clone: "s2-clone" }, declared), /part of the clone s-clone/);
 });
 
 test("the service and addresses of a hot standby group are found from any of its members", () => {
   const found = cib(ip() + ip("other") + clone(), colocation() + order());
-  for (const id of ["ip", "s"])
-    assert.deepEqual(findHotStandby(found, id), {
-      service: "s",
-      addresses: ["ip"],
-    });
+  for (const id of ["ip", "s"]) assert.deepEqual(findHotStandby(found, id), { service: "s", addresses: ["ip"] });
   assert.equal(findHotStandby(found, "other"), undefined);
   // A group that is where the clone is says nothing of an address.
-  const group = cib(
-    `<group id="vips">${ip()}</group>${clone()}`,
-    colocation().replace('rsc="ip"', 'rsc="vips"'),
-  );
+  const group = cib(`<group id="vips">${ip()}</group>${clone()}`, colocation().replace('rsc="ip"', 'rsc="vips"'));
   assert.deepEqual(findHotStandby(group, "s")?.addresses ?? [], []);
   // The one that the others are with leads, wherever it stands.
   const led = cib(

@@ -23,21 +23,11 @@ const cib = parseCib(
     ),
 );
 
-const declared: DeclaredFencingLevel = {
-  ...{ id: "ours", target: { node: "one" }, level: 1, devices: ["a", "b"] },
-};
-const plan = (
-  given: Partial<DeclaredFencingLevel>,
-  previous?: DeclaredFencingLevel,
-  adopts = false,
-) =>
-  planFencingLevel(
-    cib,
-    { ...declared, ...given },
-    previous,
-    adopts,
-    (device) => device === "coming",
-  ).map((command) => command.join(" "));
+const declared: DeclaredFencingLevel = { ...{ id: "ours", target: { node: "one" }, level: 1, devices: ["a", "b"] } };
+const plan = (given: Partial<DeclaredFencingLevel>, previous?: DeclaredFencingLevel, adopts = false) =>
+  planFencingLevel(cib, { ...declared, ...given }, previous, adopts, (device) => device === "coming").map((command) =>
+    command.join(" "),
+  );
 
 const written = (id: string, attributes: string) =>
   `cibadmin --modify --allow-create --xml-text <configuration><fencing-topology><fencing-level id="${id}" ${attributes}/></fencing-topology></configuration>`;
@@ -51,9 +41,7 @@ describe("a fencing level", () => {
         { ...before, target: { node: target } },
         ...([before, false, () => false, true] as const),
       ).map((command) => command.join(" "));
-    assert.deepEqual(planned("two"), [
-      written("fl-one-1-1", `target="two" index="1" devices="a,b"`),
-    ]);
+    assert.deepEqual(planned("two"), [written("fl-one-1-1", `target="two" index="1" devices="a,b"`)]);
     assert.deepEqual(planned("one"), []);
   });
 
@@ -65,10 +53,7 @@ describe("a fencing level", () => {
       written("ours", `target-pattern="t.*" index="2" devices="a,b"`),
     ]);
     assert.deepEqual(plan({ target: { attribute: "rack", value: "x" } }), [
-      written(
-        "ours",
-        `target-attribute="rack" target-value="x" index="1" devices="a,b"`,
-      ),
+      written("ours", `target-attribute="rack" target-value="x" index="1" devices="a,b"`),
     ]);
   });
 
@@ -91,10 +76,7 @@ describe("a fencing level", () => {
       () => plan({ id: "fl-one-1", target: { node: "two" } }),
       /fl-one-1: the cluster's configuration already uses this id for a <fencing-level>/,
     );
-    assert.throws(
-      () => plan({ id: "fl-one-1", devices: ["b"] }),
-      /- its devices are a, b, but the program declares b/,
-    );
+    assert.throws(() => plan({ id: "fl-one-1", devices: ["b"] }), /- its devices are a, b, but the program declares b/);
     const before = { ...declared, id: "fl-one-1" };
     assert.equal(plan({ id: "fl-one-1", level: 2 }, before).length, 2);
   });
@@ -105,10 +87,7 @@ describe("a fencing level", () => {
       written("ours", `target="one" index="2" devices="a,b"`),
     ]);
     assert.equal(planFencingLevelDeletion(cib, declared).length, 1);
-    assert.equal(
-      planFencingLevelDeletion(cib, { ...declared, level: 2 }).length,
-      0,
-    );
+    assert.equal(planFencingLevelDeletion(cib, { ...declared, level: 2 }).length, 0);
   });
 
   test("is created for a remote node that appears only among the resources", () => {
@@ -119,29 +98,17 @@ describe("a fencing level", () => {
       ),
     );
     const level = { ...declared, target: { node: "far" } };
-    assert.equal(
-      planFencingLevel(remote, level, undefined, false, () => false).length,
-      1,
-    );
+    assert.equal(planFencingLevel(remote, level, undefined, false, () => false).length, 1);
   });
 
   test("continues without a device that is deleted through XML", () => {
     const [change] = deletePrimitiveByXPathCommands(cib, "b");
-    assert.match(
-      change!.at(-1)!,
-      /<fencing-level id="fl-one-1" devices="a"\/>/,
-    );
+    assert.match(change!.at(-1)!, /<fencing-level id="fl-one-1" devices="a"\/>/);
   });
 
   test("is refused if it refers to something that does not exist", () => {
-    assert.throws(
-      () => plan({ target: { node: "three" } }),
-      /ours: the cluster has no node three: it has one, two/,
-    );
-    assert.throws(
-      () => plan({ level: 2, devices: ["a", "ip"] }),
-      /ours: there is no fencing device ip\. /,
-    );
+    assert.throws(() => plan({ target: { node: "three" } }), /ours: the cluster has no node three: it has one, two/);
+    assert.throws(() => plan({ level: 2, devices: ["a", "ip"] }), /ours: there is no fencing device ip\. /);
     assert.throws(
       () => plan({ id: "ip", level: 2 }),
       /ip: the cluster's configuration already uses this id for a <primitive>/,

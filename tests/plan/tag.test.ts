@@ -1,42 +1,23 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib } from "../../provider/src/model/cib";
-import {
-  deleteReferencesCommands,
-  removeFromTagsCommands,
-} from "../../provider/src/model/removal";
-import {
-  planTag,
-  planTagDeletion,
-  readTagResources,
-} from "../../provider/src/plan/tag";
+import { deleteReferencesCommands, removeFromTagsCommands } from "../../provider/src/model/removal";
+import { planTag, planTagDeletion, readTagResources } from "../../provider/src/plan/tag";
 import { cibWith } from "../model/fixtures";
 
-const dummy = (id: string) =>
-  `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"/>`;
+const dummy = (id: string) => `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"/>`;
 
 const cib = parseCib(
   cibWith(
-    ["a", "b", "c"].map(dummy).join("") +
-      `<template id="kind" class="ocf" provider="pacemaker" type="Dummy"/>`,
+    ["a", "b", "c"].map(dummy).join("") + `<template id="kind" class="ocf" provider="pacemaker" type="Dummy"/>`,
   ).replace(
     "</configuration>",
     `<tags><tag id="night"><obj_ref id="a"/><obj_ref id="b"/></tag><tag id="other"><obj_ref id="c"/></tag></tags></configuration>`,
   ),
 );
 
-const plan = (
-  id: string,
-  resources: string[],
-  previous?: string[],
-  adopts = false,
-) =>
-  planTag(
-    cib,
-    { id, resources },
-    previous && { id, resources: previous },
-    adopts,
-  ).map((command) => command.join(" "));
+const plan = (id: string, resources: string[], previous?: string[], adopts = false) =>
+  planTag(cib, { id, resources }, previous && { id, resources: previous }, adopts).map((command) => command.join(" "));
 
 const written = (id: string, ...resources: string[]) =>
   `cibadmin --modify --allow-create --xml-text <configuration><tags><tag id="${id}">` +
@@ -55,10 +36,7 @@ describe("a tag", () => {
 
   test("is created, and adds new references before it removes old ones", () => {
     assert.deepEqual(plan("new", ["a", "c"]), [written("new", "a", "c")]);
-    assert.deepEqual(plan("night", ["b", "c"], ["a", "b"]), [
-      written("night", "c"),
-      without("night", "a"),
-    ]);
+    assert.deepEqual(plan("night", ["b", "c"], ["a", "b"]), [written("night", "c"), without("night", "a")]);
   });
 
   test("keeps its references in a preview while none of the new resources exists", () => {
@@ -67,13 +45,9 @@ describe("a tag", () => {
 
   test("is deleted with its last resource, together with a constraint that refers to it", () => {
     const named = parseCib(
-      cib.text.replace(
-        "</constraints>",
-        `<rsc_location id="away" rsc="other" node="one" score="-5"/></constraints>`,
-      ),
+      cib.text.replace("</constraints>", `<rsc_location id="away" rsc="other" node="one" score="-5"/></constraints>`),
     );
-    const words = (id: string) =>
-      removeFromTagsCommands(named, id).map((command) => command.join(" "));
+    const words = (id: string) => removeFromTagsCommands(named, id).map((command) => command.join(" "));
     assert.deepEqual(words("c"), [
       ...deleteReferencesCommands("other").map((command) => command.join(" ")),
       "tag remove other",
@@ -92,24 +66,16 @@ describe("a tag", () => {
       () => plan("night", ["a", "c"]),
       /night exists in the cluster and differs from what is declared:\n- it contains a, b, but the program declares a, c/,
     );
-    assert.deepEqual(plan("night", ["a", "c"], undefined, true), [
-      written("night", "c"),
-    ]);
+    assert.deepEqual(plan("night", ["a", "c"], undefined, true), [written("night", "c")]);
   });
 
   test("is refused if its id is in use or it refers to something other than a resource", () => {
-    assert.throws(
-      () => plan("a", ["b"]),
-      /a: the cluster's configuration already uses this id for a <primitive>/,
-    );
+    assert.throws(() => plan("a", ["b"]), /a: the cluster's configuration already uses this id for a <primitive>/);
     for (const [id, what] of [
       ["other", "tag"],
       ["kind", "template"],
     ] as const)
-      assert.throws(
-        () => plan("new", ["a", id]),
-        new RegExp(`new: ${id} is a <${what}>: only resources`),
-      );
+      assert.throws(() => plan("new", ["a", id]), new RegExp(`new: ${id} is a <${what}>: only resources`));
     assert.throws(() => plan("new", ["nobody"]), /new: nobody is not in the/);
   });
 
@@ -118,20 +84,14 @@ describe("a tag", () => {
       const { commands, kept } = planTagDeletion(cib, { id, resources });
       return [commands.map((command) => command.join(" ")), kept];
     };
-    assert.deepEqual(remove(["a", "b"]), [
-      [`cibadmin --delete-all --force --xpath //tags/tag[@id="night"]`],
-      [],
-    ]);
+    assert.deepEqual(remove(["a", "b"]), [[`cibadmin --delete-all --force --xpath //tags/tag[@id="night"]`], []]);
     assert.deepEqual(remove(["a", "c"]), [[without("night", "a")], ["b"]]);
     assert.deepEqual(remove(["a"], "gone"), [[], []]);
   });
 
   test("is kept while a constraint refers to it, and reports that constraint", () => {
     const named = parseCib(
-      cib.text.replace(
-        "</constraints>",
-        `<rsc_location id="away" rsc="night" node="one" score="-5"/></constraints>`,
-      ),
+      cib.text.replace("</constraints>", `<rsc_location id="away" rsc="night" node="one" score="-5"/></constraints>`),
     );
     assert.deepEqual(readTagResources(named, "night"), ["a", "b"]);
     assert.throws(
@@ -139,10 +99,7 @@ describe("a tag", () => {
       /night is still referenced by the constraint away/,
     );
     // References that others have added keep the tag and its constraint, which then applies to fewer resources.
-    const { kept, named: holding } = planTagDeletion(named, {
-      id: "night",
-      resources: ["a"],
-    });
+    const { kept, named: holding } = planTagDeletion(named, { id: "night", resources: ["a"] });
     assert.deepEqual([kept, holding], [["b"], ["the constraint away"]]);
   });
 });

@@ -2,10 +2,7 @@ import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { constructComponent } from "../../provider/src/plugin/components";
-import {
-  patchProviderService,
-  PluginConfig,
-} from "../../provider/src/plugin/service";
+import { patchProviderService, PluginConfig } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 
 const config = new PluginConfig();
@@ -39,19 +36,12 @@ test("a component's children get the configured plugin version, so they share th
     },
   );
   const inputs = { ip: "192.0.2.25", cidrNetmask: 24 };
-  constructComponent(config, "smtp", "pacemaker:index:SmtpStack", inputs, {
-    parent,
-  });
-  for (const part of ["smtp_ip", "smtp_service", "smtp-stack"])
-    assert.equal(versions.get(part), "0.1.0");
+  constructComponent(config, "smtp", "pacemaker:index:SmtpStack", inputs, { parent });
+  for (const part of ["smtp_ip", "smtp_service", "smtp-stack"]) assert.equal(versions.get(part), "0.1.0");
 });
 
 test("the ids of an SmtpStack may be one Output, and an omitted id keeps its default", async () => {
-  const inputs = {
-    ip: "192.0.2.26",
-    cidrNetmask: 24,
-    ids: pulumi.output({ ip: "vip", group: "mail" }),
-  };
+  const inputs = { ip: "192.0.2.26", cidrNetmask: 24, ids: pulumi.output({ ip: "vip", group: "mail" }) };
   constructComponent(config, "mx", "pacemaker:index:SmtpStack", inputs, {});
   await pulumi.runtime.disconnect();
   assert.deepEqual(

@@ -1,12 +1,8 @@
 import { createRequire } from "node:module";
 
-const fromPulumi = createRequire(
-  require.resolve("@pulumi/pulumi/package.json"),
-);
+const fromPulumi = createRequire(require.resolve("@pulumi/pulumi/package.json"));
 const { ResourceProviderService } = fromPulumi("./proto/provider_grpc_pb") as {
-  ResourceProviderService: {
-    configure: { requestDeserialize(bytes: Buffer): unknown };
-  };
+  ResourceProviderService: { configure: { requestDeserialize(bytes: Buffer): unknown } };
 };
 const { ConfigureRequest } = fromPulumi("./proto/provider_pb") as {
   ConfigureRequest: new () => {
@@ -28,13 +24,6 @@ export function configure(connection: object, version?: string): void {
   const request = new ConfigureRequest();
   const text = JSON.stringify(connection);
   request.getVariablesMap().set("pacemaker:config:connection", text);
-  request.setArgs(
-    Struct.fromJavaScript({
-      connection: text,
-      ...(version === undefined ? {} : { version }),
-    }),
-  );
-  ResourceProviderService.configure.requestDeserialize(
-    Buffer.from(request.serializeBinary()),
-  );
+  request.setArgs(Struct.fromJavaScript({ connection: text, ...(version === undefined ? {} : { version }) }));
+  ResourceProviderService.configure.requestDeserialize(Buffer.from(request.serializeBinary()));
 }

@@ -11,8 +11,7 @@ import { config, provider } from "./provider";
 
 type Properties = Record<string, unknown>;
 
-const urnOf = (type: string, id: string): string =>
-  `urn:pulumi:test::infra::pacemaker:index:${type}::${id}`;
+const urnOf = (type: string, id: string): string => `urn:pulumi:test::infra::pacemaker:index:${type}::${id}`;
 
 /** What a program declares, in the order in which Pulumi makes it. */
 const declared: readonly (readonly [string, string, Properties])[] = [
@@ -27,11 +26,7 @@ before(() => patchProviderService(config));
 
 test("imported inputs match the program", async () => {
   const { cluster, connection } = newCluster();
-  for (const node of cluster.nodes)
-    node.units.set("nginx", {
-      UnitFileState: "enabled",
-      ActiveState: "active",
-    });
+  for (const node of cluster.nodes) node.units.set("nginx", { UnitFileState: "enabled", ActiveState: "active" });
   configure(connection);
   const checked = new Map<string, Properties>();
   for (const [type, id, given] of declared) {
@@ -40,11 +35,7 @@ test("imported inputs match the program", async () => {
     assert.deepEqual(failures, []);
     checked.set(id, inputs as Properties);
   }
-  await Promise.all(
-    declared.map(([type, id]) =>
-      provider.create!(urnOf(type, id), checked.get(id)),
-    ),
-  );
+  await Promise.all(declared.map(([type, id]) => provider.create!(urnOf(type, id), checked.get(id))));
   for (const [type, id] of declared) {
     const found = await provider.read!(id, urnOf(type, id), {});
     assert.equal(found.id, id);
@@ -54,33 +45,20 @@ test("imported inputs match the program", async () => {
     assert.deepEqual(found.inputs, inputs);
     const again = await provider.check!(urnOf(type, id), found.inputs, inputs);
     assert.deepEqual(again, { inputs: checked.get(id), failures: [] });
-    const { changes } = await provider.diff!(
-      id,
-      urnOf(type, id),
-      found.props,
-      checked.get(id),
-    );
+    const { changes } = await provider.diff!(id, urnOf(type, id), found.props, checked.get(id));
     assert.equal(changes, false, id);
   }
 });
 
 test("an imported primitive keeps the operations from pcs if its program declares none", async () => {
   const { cluster, connection } = newCluster();
-  cluster.edit(
-    "resource create spool ocf:heartbeat:Filesystem device=/dev/sda op stop interval=0s timeout=60s",
-  );
+  cluster.edit("resource create spool ocf:heartbeat:Filesystem device=/dev/sda op stop interval=0s timeout=60s");
   configure(connection);
   const urn = urnOf("Primitive", "spool");
   const { inputs, props } = await provider.read!("spool", urn, {});
-  const program = {
-    ...{ resourceId: "spool", agent: "ocf:heartbeat:Filesystem" },
-    options: { device: "/dev/sda" },
-  };
+  const program = { ...{ resourceId: "spool", agent: "ocf:heartbeat:Filesystem" }, options: { device: "/dev/sda" } };
   assert.deepEqual(unwrapDeep(inputs), program);
-  const { changes } = await provider.diff!("spool", urn, props, {
-    ...program,
-    connection,
-  });
+  const { changes } = await provider.diff!("spool", urn, props, { ...program, connection });
   assert.equal(changes, false);
 });
 
@@ -88,15 +66,9 @@ test("an imported primitive keeps the operations from pcs if its program declare
 function wholeCluster(constraints = "") {
   const { cluster, connection } = newCluster();
   const file = join(__dirname, "../adopt/fixtures/whole/cib.xml");
-  const cib = readFileSync(file, "utf8").replace(
-    "</constraints>",
-    () => `${constraints}</constraints>`,
-  );
+  const cib = readFileSync(file, "utf8").replace("</constraints>", () => `${constraints}</constraints>`);
   for (const node of cluster.nodes)
-    node.answer = ([path]) =>
-      path === "/usr/sbin/cibadmin"
-        ? { code: 0, stdout: cib, stderr: "" }
-        : undefined;
+    node.answer = ([path]) => (path === "/usr/sbin/cibadmin" ? { code: 0, stdout: cib, stderr: "" } : undefined);
   configure(connection);
 }
 
@@ -110,10 +82,7 @@ const objects: Readonly<Record<string, readonly [string, Properties]>> = {
       hosts: ["node-01", "node-02", "node-03"],
     },
   ],
-  StonithLevel: [
-    "node-02-1",
-    { node: "node-02", level: 1, devices: ["power"] },
-  ],
+  StonithLevel: ["node-02-1", { node: "node-02", level: 1, devices: ["power"] }],
   ClusterProperties: [
     "properties",
     {
@@ -125,61 +94,22 @@ const objects: Readonly<Record<string, readonly [string, Properties]>> = {
       },
     },
   ],
-  ResourceDefaults: [
-    "office",
-    {
-      values: { "migration-threshold": 3 },
-      rule: "date-spec hours=8-17 weekdays=1-5",
-    },
-  ],
+  ResourceDefaults: ["office", { values: { "migration-threshold": 3 }, rule: "date-spec hours=8-17 weekdays=1-5" }],
   OperationDefaults: ["patience", { values: { timeout: "45s" } }],
-  NodeAttributes: [
-    "node-02",
-    {
-      node: "node-02",
-      attributes: { rack: "b" },
-      utilization: { memory: 4096 },
-    },
-  ],
-  ResourceGroup: [
-    "mail",
-    { members: ["mail_ip", "mail_a", "mail_b", "mail_c"] },
-  ],
-  Clone: [
-    "stateful-clone",
-    { resource: "stateful", promotable: true, meta: { "promoted-max": 1 } },
-  ],
+  NodeAttributes: ["node-02", { node: "node-02", attributes: { rack: "b" }, utilization: { memory: 4096 } }],
+  ResourceGroup: ["mail", { members: ["mail_ip", "mail_a", "mail_b", "mail_c"] }],
+  Clone: ["stateful-clone", { resource: "stateful", promotable: true, meta: { "promoted-max": 1 } }],
   Tag: ["night", { resources: ["mail", "web", "everywhere-clone", "slow"] }],
-  LocationConstraint: [
-    "location-web-node-03--20",
-    { resource: "web", node: "node-03", score: "-20" },
-  ],
-  ColocationConstraint: [
-    "apart",
-    { resource: "web", withResource: "mail", score: "-100" },
-  ],
+  LocationConstraint: ["location-web-node-03--20", { resource: "web", node: "node-03", score: "-20" }],
+  ColocationConstraint: ["apart", { resource: "web", withResource: "mail", score: "-100" }],
   OrderConstraint: [
     "sets",
-    {
-      kind: "Optional",
-      sets: [
-        { resources: ["free", "heavy"], sequential: false },
-        { resources: ["slow"] },
-      ],
-    },
+    { kind: "Optional", sets: [{ resources: ["free", "heavy"], sequential: false }, { resources: ["slow"] }] },
   ],
-  TicketConstraint: [
-    "ticket",
-    { ticket: "berlin", resource: "free", lossPolicy: "freeze" },
-  ],
+  TicketConstraint: ["ticket", { ticket: "berlin", resource: "free", lossPolicy: "freeze" }],
   Alert: [
     "pager",
-    {
-      path: "/bin/true",
-      options: { level: 2 },
-      meta: { timeout: "20s" },
-      recipients: [{ value: "on-call" }],
-    },
+    { path: "/bin/true", options: { level: 2 }, meta: { timeout: "20s" }, recipients: [{ value: "on-call" }] },
   ],
   AclRole: [
     "readers",
@@ -211,9 +141,7 @@ test("imported settings stay in the cluster when they are no longer declared", a
     (await provider.read!(id, urnOf(type, id), {})).props.before as unknown;
   const properties = await beforeOf("ClusterProperties", "properties");
   assert.equal((properties as Properties)["stonith-enabled"], "false");
-  assert.deepEqual(await beforeOf("OperationDefaults", "patience"), {
-    timeout: "45s",
-  });
+  assert.deepEqual(await beforeOf("OperationDefaults", "patience"), { timeout: "45s" });
   assert.deepEqual(await beforeOf("NodeAttributes", "node-02"), {
     attributes: { rack: "b" },
     utilization: { memory: "4096" },
@@ -224,18 +152,13 @@ test("imports values that may be secrets as secrets", async () => {
   wholeCluster();
   const found = await provider.read!("power", urnOf("StonithDevice", "x"), {});
   for (const { options } of [found.inputs, found.props] as Properties[])
-    assert.deepEqual(options, {
-      password: wrapSecret("canary-of-a-device"),
-      switch: "one",
-    });
+    assert.deepEqual(options, { password: wrapSecret("canary-of-a-device"), switch: "one" });
 
   const { cluster, connection } = newCluster();
   cluster.edit("resource create db ocf:heartbeat:mysql test_passwd=canary");
   configure(connection);
   const { inputs } = await provider.read!("db", urnOf("Primitive", "db"), {});
-  assert.deepEqual((inputs as Properties).options, {
-    test_passwd: wrapSecret("canary"),
-  });
+  assert.deepEqual((inputs as Properties).options, { test_passwd: wrapSecret("canary") });
 });
 
 test("treats the previous value of a secret as a secret", async () => {
@@ -248,18 +171,13 @@ test("treats the previous value of a secret as a secret", async () => {
   assert.deepEqual(failures, []);
   const { outs } = await provider.create!(urn, inputs);
   const { before } = outs as Properties;
-  assert.deepEqual((before as Properties).attributes, {
-    rack: wrapSecret("b"),
-  });
+  assert.deepEqual((before as Properties).attributes, { rack: wrapSecret("b") });
 });
 
 test("explains why an id cannot be imported, and lists the alternatives", async () => {
-  wholeCluster(
-    `<rsc_location id="cli-ban-web-on-node-01" rsc="web" node="node-01" score="-INFINITY"/>`,
-  );
+  wholeCluster(`<rsc_location id="cli-ban-web-on-node-01" rsc="web" node="node-01" score="-INFINITY"/>`);
   const said = {
-    "Tag none":
-      "the cluster's configuration has no Tag none. Existing ids of that type: night.",
+    "Tag none": "the cluster's configuration has no Tag none. Existing ids of that type: night.",
     "StonithLevel fl-node-01-1":
       "the cluster's configuration has no StonithLevel fl-node-01-1. Existing ids of that type: node-01-1, node-02-1.",
     "FloatingIp web":
@@ -275,14 +193,11 @@ test("explains why an id cannot be imported, and lists the alternatives", async 
   };
   for (const [what, message] of Object.entries(said)) {
     const [type = "", id = ""] = what.split(" ");
-    await assert.rejects(provider.read!(id, urnOf(type, id), {}), {
-      message: `[validation] ${message}`,
-    });
+    await assert.rejects(provider.read!(id, urnOf(type, id), {}), { message: `[validation] ${message}` });
   }
   configure(newCluster().connection);
   await assert.rejects(provider.read!("none", urnOf("Clone", "none"), {}), {
-    message:
-      "[validation] the cluster's configuration has no Clone none. Existing ids of that type: none.",
+    message: "[validation] the cluster's configuration has no Clone none. Existing ids of that type: none.",
   });
 });
 

@@ -15,8 +15,7 @@ type Properties = Record<string, unknown>;
 
 listen();
 
-const urnOf = (type: string) =>
-  `urn:pulumi:test::infra::pacemaker:index:${type}::db`;
+const urnOf = (type: string) => `urn:pulumi:test::infra::pacemaker:index:${type}::db`;
 const urn = urnOf("Primitive");
 const promoted = { role: "Promoted", interval: "15s" };
 const unpromoted = { role: "Unpromoted", interval: "16s" };
@@ -26,9 +25,7 @@ const stop = { timeout: "60s" };
 /** The two properties under test, without the ones that are absent. */
 const formOf = (properties: unknown) =>
   Object.fromEntries(
-    Object.entries(properties as Properties).filter(([name]) =>
-      ["operations", "monitors"].includes(name),
-    ),
+    Object.entries(properties as Properties).filter(([name]) => ["operations", "monitors"].includes(name)),
   );
 
 /** A cluster that already has the resource, so that `create` adopts it. The fake pcs cannot create a Primitive. */
@@ -41,27 +38,15 @@ function setUp({ startFails = false } = {}) {
   for (const node of cluster.nodes)
     node.answer = (argv) =>
       argv.includes("--show-metadata")
-        ? {
-            code: 0,
-            stdout: `<resource-agent name="Stateful"><parameters/></resource-agent>`,
-            stderr: "",
-          }
+        ? { code: 0, stdout: `<resource-agent name="Stateful"><parameters/></resource-agent>`, stderr: "" }
         : undefined;
-  const base = {
-    connection,
-    resourceId: "db",
-    agent: "ocf:pacemaker:Stateful",
-  };
+  const base = { connection, resourceId: "db", agent: "ocf:pacemaker:Stateful" };
   const check = async (given: Properties, olds: Properties = {}) => {
-    const { inputs, failures } = await provider.check!(urn, olds, {
-      ...base,
-      ...given,
-    });
+    const { inputs, failures } = await provider.check!(urn, olds, { ...base, ...given });
     assert.deepEqual(failures, []);
     return inputs as Properties;
   };
-  const create = async (given: Properties) =>
-    (await provider.create!(urn, await check(given))).outs as Properties;
+  const create = async (given: Properties) => (await provider.create!(urn, await check(given))).outs as Properties;
   return { cluster, base, check, create };
 }
 
@@ -71,17 +56,11 @@ test("check, create, read and update return the list as monitors, not as operati
   const inputs = await check(given);
   const outs = await create(given);
   const read = await provider.read!("db", urn, outs);
-  for (const result of [inputs, outs, read.props, read.inputs])
-    assert.deepEqual(formOf(result), given);
+  for (const result of [inputs, outs, read.props, read.inputs]) assert.deepEqual(formOf(result), given);
   assert.equal((await provider.diff!("db", urn, outs, inputs)).changes, false);
 
   const more = { ...given, rollback: true };
-  const updated = await provider.update!(
-    "db",
-    urn,
-    outs,
-    await check(more, inputs),
-  );
+  const updated = await provider.update!("db", urn, outs, await check(more, inputs));
   assert.deepEqual(formOf(updated.outs), given);
 });
 
@@ -89,10 +68,7 @@ test("a refresh shows the drift of a monitor in monitors", async () => {
   const { cluster, base } = setUp();
   cluster.primitive("db")!.operations[1]!.attributes.interval = "17s";
   const drifted = await provider.read!("db", urn, { ...base, monitors });
-  assert.deepEqual(formOf(drifted.inputs).monitors, [
-    promoted,
-    { ...unpromoted, interval: "17s" },
-  ]);
+  assert.deepEqual(formOf(drifted.inputs).monitors, [promoted, { ...unpromoted, interval: "17s" }]);
 });
 
 test("a changed list is reported as a change of monitors alone", async () => {
@@ -100,10 +76,7 @@ test("a changed list is reported as a change of monitors alone", async () => {
   const outs = await create({ monitors, operations: {} });
   const news = await check({ monitors: [promoted], operations: {} }, outs);
   const { changes, replaces } = await provider.diff!("db", urn, outs, news);
-  assert.deepEqual(
-    [changes, replaces],
-    [true, encodeChangedInputs(["monitors"])],
-  );
+  assert.deepEqual([changes, replaces], [true, encodeChangedInputs(["monitors"])]);
 });
 
 test("a single monitor stays in operations", async () => {
@@ -127,14 +100,9 @@ for (const [what, given] of Object.entries({
   "an unknown list": { monitors: unknownValue },
   "an unknown secret list": { monitors: wrapSecret(unknownValue) },
   "an unknown monitor": { monitors: [promoted, unknownValue] },
-  "an unknown interval": {
-    monitors: [{ ...promoted, interval: unknownValue }],
-  },
+  "an unknown interval": { monitors: [{ ...promoted, interval: unknownValue }] },
   "unknown operations": { monitors, operations: unknownValue },
-  "an unknown operations.monitor": {
-    monitors,
-    operations: { monitor: unknownValue },
-  },
+  "an unknown operations.monitor": { monitors, operations: { monitor: unknownValue } },
 }))
   test(`check keeps ${what} in its place`, async () => {
     assert.deepEqual(formOf(await setUp().check(given)), given);
@@ -143,15 +111,12 @@ for (const [what, given] of Object.entries({
 for (const [what, given] of Object.entries({
   "a secret list": { monitors: wrapSecret(monitors), operations: { stop } },
   "secret operations": { monitors, operations: wrapSecret({ stop }) },
-  "a secret attribute": {
-    monitors: [promoted, { ...unpromoted, interval: wrapSecret("16s") }],
-  },
+  "a secret attribute": { monitors: [promoted, { ...unpromoted, interval: wrapSecret("16s") }] },
 }))
   test(`create and read keep ${what} secret`, async () => {
     const outs = await setUp().create(given);
     const read = await provider.read!("db", urn, outs);
-    for (const result of [outs, read.props, read.inputs])
-      assert.deepEqual(formOf(result), given);
+    for (const result of [outs, read.props, read.inputs]) assert.deepEqual(formOf(result), given);
   });
 
 test("a secret stays secret when a refresh drops the monitor before it", async () => {
@@ -166,30 +131,17 @@ for (const type of ["Primitive", "StonithDevice"])
   test(`a ${type} refuses invalid monitors with an error that names the input`, async () => {
     const { base } = setUp();
     const reasons = async (given: Properties) =>
-      (
-        await provider.check!(urnOf(type), {}, { ...base, ...given })
-      ).failures!.map(({ reason }) => reason);
-    assert.deepEqual(
-      await reasons({
-        monitors,
-        operations: wrapSecret({ monitor: promoted }),
-      }),
-      [
-        "[validation] monitors and operations.monitor cannot both be given: move operations.monitor into the list",
-      ],
-    );
+      (await provider.check!(urnOf(type), {}, { ...base, ...given })).failures!.map(({ reason }) => reason);
+    assert.deepEqual(await reasons({ monitors, operations: wrapSecret({ monitor: promoted }) }), [
+      "[validation] monitors and operations.monitor cannot both be given: move operations.monitor into the list",
+    ]);
     assert.deepEqual(await reasons({ operations: { monitor: monitors } }), [
       "[validation] operations.monitor takes a list only in TypeScript: give the list as the input monitors",
     ]);
-    assert.deepEqual(await reasons({ monitors: promoted }), [
-      "[validation] monitors must be a list",
+    assert.deepEqual(await reasons({ monitors: promoted }), ["[validation] monitors must be a list"]);
+    assert.deepEqual(await reasons({ monitors: [{ role: wrapSecret("Leader") }] }), [
+      `[validation] monitors.0.role is [secret], but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
     ]);
-    assert.deepEqual(
-      await reasons({ monitors: [{ role: wrapSecret("Leader") }] }),
-      [
-        `[validation] monitors.0.role is [secret], but must be "Promoted", "Unpromoted", "Started" or "Stopped"`,
-      ],
-    );
   });
 
 test("other types have no input monitors", async () => {
@@ -219,14 +171,8 @@ test("a refresh keeps the secret of a list that the dynamic provider stored", as
   const { base } = setUp();
   const operations = { monitor: monitors, stop };
   const { outs } = await primitive.create({ ...base, operations });
-  const { props } = await provider.read!("db", urn, {
-    ...outs,
-    operations: wrapSecret(operations),
-  });
-  assert.deepEqual(formOf(props), {
-    operations: wrapSecret({ stop }),
-    monitors: wrapSecret(monitors),
-  });
+  const { props } = await provider.read!("db", urn, { ...outs, operations: wrapSecret(operations) });
+  assert.deepEqual(formOf(props), { operations: wrapSecret({ stop }), monitors: wrapSecret(monitors) });
 });
 
 test("the dynamic provider sees no change in the plugin's monitors", async () => {
@@ -248,32 +194,14 @@ test("the commands read the plugin's monitors from a preview and from a state", 
     const values = { ...base, monitors: list };
     return { urn, type, inputs: values, outputs: values };
   };
-  const step = {
-    op: "update",
-    urn,
-    oldState: stateOf(monitors),
-    newState: stateOf([promoted]),
-  };
-  const [operation] = parsePulumiPreview(
-    JSON.stringify({ steps: [step] }),
-  ).operations;
-  assert.deepEqual(formOf(operation!.previous), {
-    operations: { monitor: monitors },
-  });
-  assert.deepEqual(formOf(operation!.inputs), {
-    operations: { monitor: [promoted] },
-  });
+  const step = { op: "update", urn, oldState: stateOf(monitors), newState: stateOf([promoted]) };
+  const [operation] = parsePulumiPreview(JSON.stringify({ steps: [step] })).operations;
+  assert.deepEqual(formOf(operation!.previous), { operations: { monitor: monitors } });
+  assert.deepEqual(formOf(operation!.inputs), { operations: { monitor: [promoted] } });
 
-  const secret = {
-    ...wrapSecret(null),
-    value: undefined,
-    plaintext: JSON.stringify(monitors),
-  };
+  const secret = { ...wrapSecret(null), value: undefined, plaintext: JSON.stringify(monitors) };
   const deployment = { resources: [stateOf(secret)] };
-  const [found] = parseClusterResources(
-    JSON.stringify({ deployment }),
-    base.connection,
-  );
+  const [found] = parseClusterResources(JSON.stringify({ deployment }), base.connection);
   assert.deepEqual(formOf(found!.state), { operations: { monitor: monitors } });
   assert.deepEqual(found!.secrets, ["operations"]);
 });

@@ -11,30 +11,14 @@ interface Struct {
   toJavaScript(): Values;
 }
 type Message = Record<string, (...values: unknown[]) => unknown>;
-type Client = Record<
-  string,
-  (
-    request: Message,
-    done: (error: Error | null, response: Message) => void,
-  ) => void
->;
+type Client = Record<string, (request: Message, done: (error: Error | null, response: Message) => void) => void>;
 
-const fromPulumi = createRequire(
-  require.resolve("@pulumi/pulumi/package.json"),
-);
-const grpc = fromPulumi("@grpc/grpc-js") as {
-  credentials: { createInsecure(): unknown };
-};
+const fromPulumi = createRequire(require.resolve("@pulumi/pulumi/package.json"));
+const grpc = fromPulumi("@grpc/grpc-js") as { credentials: { createInsecure(): unknown } };
 const { ResourceProviderClient } = fromPulumi("./proto/provider_grpc_pb") as {
-  ResourceProviderClient: new (
-    address: string,
-    credentials: unknown,
-  ) => Client & { close(): void };
+  ResourceProviderClient: new (address: string, credentials: unknown) => Client & { close(): void };
 };
-const messages = fromPulumi("./proto/provider_pb") as Record<
-  string,
-  new () => Message
->;
+const messages = fromPulumi("./proto/provider_pb") as Record<string, new () => Message>;
 const { Struct } = fromPulumi("google-protobuf/google/protobuf/struct_pb") as {
   Struct: { fromJavaScript(value: unknown): Struct };
 };
@@ -43,8 +27,7 @@ const secret = (value: unknown): Values => ({
   "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
   value,
 });
-const urnOf = (type: string, name: string): string =>
-  `urn:pulumi:test::infra::pacemaker:index:${type}::${name}`;
+const urnOf = (type: string, name: string): string => `urn:pulumi:test::infra::pacemaker:index:${type}::${name}`;
 
 const nowhere = { hosts: ["127.0.0.1"], port: 1, privateKey: "SECRET" };
 
@@ -72,10 +55,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       });
       child.stderr!.setEncoding("utf8").on("data", (text) => (said += text));
       const [port] = (await once(child.stdout!, "data")) as [Buffer];
-      client = new ResourceProviderClient(
-        `127.0.0.1:${port.toString().trim()}`,
-        grpc.credentials.createInsecure(),
-      );
+      client = new ResourceProviderClient(`127.0.0.1:${port.toString().trim()}`, grpc.credentials.createInsecure());
     });
     after(() => {
       client.close();
@@ -86,11 +66,8 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
     const call = (method: string, name: string, fields: Values) =>
       new Promise<Message>((resolve, reject) => {
         const request = new messages[name]!();
-        for (const [field, value] of Object.entries(fields))
-          request[`set${field}`]!(value);
-        client[method]!(request, (error, response) =>
-          error ? reject(error) : resolve(response),
-        );
+        for (const [field, value] of Object.entries(fields)) request[`set${field}`]!(value);
+        client[method]!(request, (error, response) => (error ? reject(error) : resolve(response)));
       });
 
     const checked = async (method: string, urn: string, news: Values) => {
@@ -106,15 +83,10 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
       };
     };
 
-    const check = (type: string, name: string, news: Values) =>
-      checked("check", urnOf(type, name), news);
+    const check = (type: string, name: string, news: Values) => checked("check", urnOf(type, name), news);
 
     const checkProvider = (news: Values) =>
-      checked(
-        "checkConfig",
-        "urn:pulumi:test::infra::pulumi:providers:pacemaker::berlin",
-        news,
-      );
+      checked("checkConfig", "urn:pulumi:test::infra::pulumi:providers:pacemaker::berlin", news);
 
     const configure = (connection: object) => {
       const request = new messages.ConfigureRequest!();
@@ -123,9 +95,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
         JSON.stringify(connection),
       );
       return new Promise<void>((resolve, reject) =>
-        client.configure!(request, (error) =>
-          error ? reject(error) : resolve(),
-        ),
+        client.configure!(request, (error) => (error ? reject(error) : resolve())),
       );
     };
 
@@ -177,27 +147,16 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
 
     test("two resources with one id are refused, by their names in the program", async () => {
       const inputs = { resourceId: "one", ip: "192.0.2.300" };
-      await check("FloatingIp", "a", { ...inputs, ip: "2001:db8::1" }).catch(
-        () => undefined,
-      );
-      const { failures } = await check("Tag", "b", {
-        resourceId: "one",
-        resources: ["x"],
-      });
-      assert.match(
-        String(failures),
-        /two resources of this program have this id, FloatingIp "a" and Tag "b"/,
-      );
+      await check("FloatingIp", "a", { ...inputs, ip: "2001:db8::1" }).catch(() => undefined);
+      const { failures } = await check("Tag", "b", { resourceId: "one", resources: ["x"] });
+      assert.match(String(failures), /two resources of this program have this id, FloatingIp "a" and Tag "b"/);
     });
 
     test("marks the secrets in the provider's configuration", async () => {
       const given = { hosts: ["127.0.0.1"], privateKey: "SECRET" };
       const version = "0.1.0";
       assert.deepEqual(await checkProvider({ connection: given, version }), {
-        inputs: {
-          connection: { ...given, privateKey: secret("SECRET") },
-          version,
-        },
+        inputs: { connection: { ...given, privateKey: secret("SECRET") }, version },
         failures: [],
       });
       // So the packages of other languages give it.
@@ -217,8 +176,7 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
     });
 
     test("reports why a resource cannot be imported", async () => {
-      const read = (type: string) =>
-        call("read", "ReadRequest", { Id: "web", Urn: urnOf(type, "web") });
+      const read = (type: string) => call("read", "ReadRequest", { Id: "web", Urn: urnOf(type, "web") });
       await assert.rejects(read("FloatingIp"), /127\.0\.0\.1/);
       await assert.rejects(
         read("SynchronizedFiles"),

@@ -13,8 +13,7 @@ const providers = new WeakMap<Deployment, Provider>();
 function currentProvider(): Provider {
   // Creating a session contacts no node.
   const { deployment } = sessionFor({ hosts: ["unused.invalid"] });
-  if (!providers.has(deployment))
-    providers.set(deployment, createProvider(deployment, config));
+  if (!providers.has(deployment)) providers.set(deployment, createProvider(deployment, config));
   return providers.get(deployment)!;
 }
 

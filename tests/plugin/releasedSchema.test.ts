@@ -8,8 +8,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { typesOf, type Schema } from "./schemaTypes";
 
-const read = (path: string): unknown =>
-  JSON.parse(readFileSync(join(__dirname, path), "utf8"));
+const read = (path: string): unknown => JSON.parse(readFileSync(join(__dirname, path), "utf8"));
 
 const released = read("fixtures/releasedTypes.json") as Record<string, string>;
 const current = typesOf(read("../../schema.json") as Schema);
@@ -17,17 +16,12 @@ const current = typesOf(read("../../schema.json") as Schema);
 test("every released property and enum value keeps its type", () => {
   const changed = Object.entries(released)
     .filter(([path, type]) => current[path] !== type)
-    .map(
-      ([path, type]) => `${path}: was ${type}, is ${current[path] ?? "gone"}`,
-    );
+    .map(([path, type]) => `${path}: was ${type}, is ${current[path] ?? "gone"}`);
   assert.deepEqual(changed, []);
 });
 
 test("a list of monitors has a typed input and output", () => {
   for (const type of ["Primitive", "StonithDevice"])
     for (const side of ["input", "property"])
-      assert.equal(
-        current[`pacemaker:index:${type} ${side} monitors`],
-        "list<map<string | number | boolean>>",
-      );
+      assert.equal(current[`pacemaker:index:${type} ${side} monitors`], "list<map<string | number | boolean>>");
 });

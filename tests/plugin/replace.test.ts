@@ -3,10 +3,7 @@ import { listen } from "../resources/person";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import {
-  patchProviderService,
-  encodeChangedInputs,
-} from "../../provider/src/plugin/service";
+import { patchProviderService, encodeChangedInputs } from "../../provider/src/plugin/service";
 import { configure } from "./configure";
 import { config, provider } from "./provider";
 
@@ -94,10 +91,7 @@ test("changes the id of an address regardless of the key order of the connection
   const { inputs } = await provider.check!(urn, state, declared);
   const news = { ...(inputs as object), connection: sorted };
   const { replaces } = await provider.diff!("old", urn, state, news);
-  assert.deepEqual(replaces, [
-    "resourceId",
-    ...encodeChangedInputs(["resourceId", "monitorInterval"]),
-  ]);
+  assert.deepEqual(replaces, ["resourceId", ...encodeChangedInputs(["resourceId", "monitorInterval"])]);
   const again = await provider.check!(urn, {}, declared);
   assert.deepEqual(again.failures, []);
 });

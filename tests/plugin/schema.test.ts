@@ -14,10 +14,7 @@ interface Property {
 }
 
 interface Schema {
-  readonly types: Record<
-    string,
-    { properties?: Record<string, Property>; enum?: { value: string }[] }
-  >;
+  readonly types: Record<string, { properties?: Record<string, Property>; enum?: { value: string }[] }>;
   readonly resources: Record<
     string,
     {
@@ -44,26 +41,20 @@ test("every kind that has handlers is in it, and goes on from what a TypeScript 
     .filter(([, { isComponent }]) => !isComponent)
     .map(([token, { aliases }]) => {
       const type = token.replace("pacemaker:index:", "");
-      assert.deepEqual(aliases, [
-        { type: `pulumi-nodejs:dynamic/pacemaker:${type}` },
-      ]);
+      assert.deepEqual(aliases, [{ type: `pulumi-nodejs:dynamic/pacemaker:${type}` }]);
       return type.charAt(0).toLowerCase() + type.slice(1);
     });
   assert.deepEqual(kinds.sort(), Object.keys(providers).sort());
 });
 
 test("it has the words, the defaults, the choices and the secrets", () => {
-  const { inputProperties, description } =
-    schema.resources["pacemaker:index:FloatingIp"]!;
+  const { inputProperties, description } = schema.resources["pacemaker:index:FloatingIp"]!;
   assert.match(description, /^A floating IP address/);
   assert.equal(inputProperties.monitorInterval?.default, "30s");
   assert.equal(inputProperties.cidrNetmask?.type, "integer");
   assert.match(inputProperties.ip?.description ?? "", /^The address, IPv4/);
   const { Connection, StandbyKind, SynchronizedFile } = Object.fromEntries(
-    Object.entries(schema.types).map(([token, type]) => [
-      token.replace("pacemaker:index:", ""),
-      type,
-    ]),
+    Object.entries(schema.types).map(([token, type]) => [token.replace("pacemaker:index:", ""), type]),
   );
   const secret = Object.entries(Connection?.properties ?? {})
     .filter(([, one]) => one.secret)

@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { unknownValue } from "@pulumi/pulumi/runtime/rpc";
-import {
-  unwrapDeep,
-  omitNullsDeep,
-  redactSecretInputs,
-  wrapSecret,
-} from "../../provider/src/plugin/secrets";
+import { unwrapDeep, omitNullsDeep, redactSecretInputs, wrapSecret } from "../../provider/src/plugin/secrets";
 
 const signature = "4dabf18193072939515e22adb298388d";
 
@@ -25,9 +20,7 @@ test("a resource reference is unwrapped to its id, or to unknown if it has no id
     resource("coming", { id: "" }),
     "spool",
   ];
-  assert.deepEqual(unwrapDeep({ members }), {
-    members: ["web_ip", "second_ip", unknownValue, "spool"],
-  });
+  assert.deepEqual(unwrapDeep({ members }), { members: ["web_ip", "second_ip", unknownValue, "spool"] });
 });
 
 test("null inputs are omitted, except for Postfix parameters in main", () => {
@@ -50,11 +43,6 @@ test("a null in master is kept, because it removes the service from master.cf", 
 });
 
 test("values nested in a secret object are redacted from a message", () => {
-  const given = {
-    options: wrapSecret({ password: "HIDDEN1", deep: ["HIDDEN2"] }),
-  };
-  assert.doesNotMatch(
-    redactSecretInputs(given, `is {"password":"HIDDEN1","deep":["HIDDEN2"]}`),
-    /HIDDEN/,
-  );
+  const given = { options: wrapSecret({ password: "HIDDEN1", deep: ["HIDDEN2"] }) };
+  assert.doesNotMatch(redactSecretInputs(given, `is {"password":"HIDDEN1","deep":["HIDDEN2"]}`), /HIDDEN/);
 });

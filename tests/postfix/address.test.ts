@@ -3,12 +3,7 @@ import { newCluster } from "../resources/fakeSsh";
 import type { FakeCluster } from "../transaction/fakeCluster";
 import assert from "node:assert/strict";
 import test from "node:test";
-import {
-  floatingIp,
-  postfixConfiguration,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, postfixConfiguration, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
 
 const [old, next] = ["192.0.2.25", "192.0.2.26"];
@@ -22,9 +17,7 @@ async function made(interfaces: string, master = "smtp inet n - y - - smtpd") {
     program === "/usr/sbin/postconf"
       ? {
           ...{ code: 0, stderr: "" },
-          stdout: words.includes("-M")
-            ? `${master}\n`
-            : `inet_interfaces = ${interfaces}\n`,
+          stdout: words.includes("-M") ? `${master}\n` : `inet_interfaces = ${interfaces}\n`,
         }
       : undefined;
   const common = { connection, monitorInterval: "30s", group: "mail" };
@@ -64,9 +57,7 @@ test("refuses to change the address while main.cf or master.cf refers to it", as
 test("allows the change if Postfix cannot be queried", async () => {
   const { node, reasonsFor } = await made("all");
   node.answer = ([program]) =>
-    program === "/usr/sbin/postconf"
-      ? { code: 1, stdout: "", stderr: "postconf: fatal: open main.cf" }
-      : undefined;
+    program === "/usr/sbin/postconf" ? { code: 1, stdout: "", stderr: "postconf: fatal: open main.cf" } : undefined;
   assert.equal(await reasonsFor(next), "");
 });
 
@@ -76,19 +67,14 @@ test("changes the address if no setting refers to it", async () => {
 });
 
 /** Why main.cf cannot be given this value, while the node has the old address. */
-async function whyNot(
-  interfaces: string,
-  declared?: string,
-  hold?: (cluster: FakeCluster) => void,
-): Promise<string> {
+async function whyNot(interfaces: string, declared?: string, hold?: (cluster: FakeCluster) => void): Promise<string> {
   const { cluster, connection, node } = await made("all");
   hold?.(cluster);
   const { stdout: status } = await cluster.run(node, ["/usr/sbin/crm_mon"]);
   const found = [{ addr_info: [{ local: "127.0.0.1" }, { local: old }] }];
   const file = { isUnfinished: false, text: "", sha256: "", mode: "0644" };
   const wordsOf = (argv: readonly string[], isNew: boolean): string => {
-    if (argv[0] === "ip")
-      return `Dump was interrupted and may be inconsistent.\n${JSON.stringify(found)}`;
+    if (argv[0] === "ip") return `Dump was interrupted and may be inconsistent.\n${JSON.stringify(found)}`;
     if (argv[3] === "the folder of Postfix") return "/etc/postfix";
     if (argv.includes("-hx")) return `${isNew ? interfaces : "all"}\nall\n`;
     return "hash";
@@ -105,18 +91,12 @@ async function whyNot(
     const answer = {
       ...{ node: "node-01", hostName: "node-01", status },
       files: Object.fromEntries(request.paths.map((path) => [path, file])),
-      reports: request.reports.map((argv) => ({
-        code: 0,
-        words: wordsOf(argv, isNew),
-      })),
+      reports: request.reports.map((argv) => ({ code: 0, words: wordsOf(argv, isNew) })),
       ...{ problems: [], failed: [] },
     };
     return { code: 0, stdout: JSON.stringify(answer), stderr: "" };
   };
-  if (declared !== undefined)
-    sessionFor(connection).program.merge({
-      exclusiveValues: { ip: [old], ip2: [declared] },
-    });
+  if (declared !== undefined) sessionFor(connection).program.merge({ exclusiveValues: { ip: [old], ip2: [declared] } });
   const { failures } = await postfixConfiguration.check(
     {},
     {

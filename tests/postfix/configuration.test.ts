@@ -2,18 +2,9 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { editMainCf, parseMainCf } from "../../provider/src/postfix/mainCf";
-import {
-  editMasterCf,
-  parseMasterCf,
-} from "../../provider/src/postfix/masterCf";
-import {
-  planTableBuild,
-  findTableTypes,
-} from "../../provider/src/postfix/maps";
-import {
-  mainParametersForNode,
-  planPostfixFiles,
-} from "../../provider/src/postfix/desiredFiles";
+import { editMasterCf, parseMasterCf } from "../../provider/src/postfix/masterCf";
+import { planTableBuild, findTableTypes } from "../../provider/src/postfix/maps";
+import { mainParametersForNode, planPostfixFiles } from "../../provider/src/postfix/desiredFiles";
 
 const main = `# See postconf(5)
 myhostname = node-01.example.org
@@ -42,11 +33,7 @@ describe("main.cf", () => {
 
   test("leaves a parameter that already has its value unchanged", () => {
     assert.equal(
-      editMainCf(main, {
-        relayhost: "[old.example.org]",
-        mynetworks: "127.0.0.0/8   10.0.0.0/8",
-        never_there: null,
-      }),
+      editMainCf(main, { relayhost: "[old.example.org]", mynetworks: "127.0.0.0/8   10.0.0.0/8", never_there: null }),
       main,
     );
   });
@@ -54,17 +41,12 @@ describe("main.cf", () => {
   test("a change replaces the effective definition, and removes its duplicates", () => {
     assert.equal(
       editMainCf(main, { relayhost: "[new.example.org]", biff: "no" }),
-      main
-        .replace("relayhost =\n", "")
-        .replace("[old.example.org]", "[new.example.org]") + "biff = no\n",
+      main.replace("relayhost =\n", "").replace("[old.example.org]", "[new.example.org]") + "biff = no\n",
     );
   });
 
   test("null removes a parameter with its continuation lines", () => {
-    assert.equal(
-      editMainCf(main, { mynetworks: null }),
-      main.replace(/mynetworks[^]*?10\.0\.0\.0\/8\n/, ""),
-    );
+    assert.equal(editMainCf(main, { mynetworks: null }), main.replace(/mynetworks[^]*?10\.0\.0\.0\/8\n/, ""));
   });
 
   test("adds a missing final newline before it appends a line", () => {
@@ -72,21 +54,13 @@ describe("main.cf", () => {
   });
 
   test("an edit sets the values, and is idempotent", () => {
-    const name = fc.constantFrom(
-      "relayhost",
-      "mynetworks",
-      "biff",
-      "myhostname",
-    );
-    const value = fc.option(fc.constantFrom("", "x", "a b", "[c]:25"), {
-      nil: null,
-    });
+    const name = fc.constantFrom("relayhost", "mynetworks", "biff", "myhostname");
+    const value = fc.option(fc.constantFrom("", "x", "a b", "[c]:25"), { nil: null });
     fc.assert(
       fc.property(fc.dictionary(name, value), (changes) => {
         const after = editMainCf(main, changes);
         const values = parseMainCf(after);
-        for (const [key, wanted] of Object.entries(changes))
-          assert.equal(values.get(key) ?? null, wanted);
+        for (const [key, wanted] of Object.entries(changes)) assert.equal(values.get(key) ?? null, wanted);
         assert.equal(editMainCf(after, changes), after);
       }),
     );
@@ -108,10 +82,7 @@ describe("master.cf", () => {
       [
         ["smtp/inet", "n - y - - smtpd"],
         ["pickup/unix", "n - y 60 1 pickup"],
-        [
-          "maildrop/unix",
-          "- n n - - pipe flags=DRXhu user=vmail argv=/usr/bin/maildrop -d ${recipient}",
-        ],
+        ["maildrop/unix", "- n n - - pipe flags=DRXhu user=vmail argv=/usr/bin/maildrop -d ${recipient}"],
       ],
     );
   });
@@ -124,9 +95,7 @@ describe("master.cf", () => {
         "submission/inet": "n - y - - smtpd -o a=b -o c=d",
         "maildrop/unix": null,
       }),
-      master
-        .replace(/pickup .*\n/, "pickup unix n - y 30 1 pickup\n")
-        .replace(/maildrop[^]*$/, "") +
+      master.replace(/pickup .*\n/, "pickup unix n - y 30 1 pickup\n").replace(/maildrop[^]*$/, "") +
         "submission inet n - y - - smtpd\n  -o a=b\n  -o c=d\n",
     );
   });
@@ -140,17 +109,9 @@ const file = {
 
 describe("maps", () => {
   test("an indexed map type has a database file, and a text type has none", () => {
-    const node = {
-      ...{ name: "node-01", types: ["hash", "lmdb", "cidr"], altered: [] },
-    };
-    assert.equal(
-      planTableBuild("x", file, "hash", node, folder)?.makes,
-      `${file.path}.db`,
-    );
-    assert.equal(
-      planTableBuild("x", file, "lmdb", node, folder)?.makes,
-      `${file.path}.lmdb`,
-    );
+    const node = { ...{ name: "node-01", types: ["hash", "lmdb", "cidr"], altered: [] } };
+    assert.equal(planTableBuild("x", file, "hash", node, folder)?.makes, `${file.path}.db`);
+    assert.equal(planTableBuild("x", file, "lmdb", node, folder)?.makes, `${file.path}.lmdb`);
     assert.equal(planTableBuild("x", file, "lmdb", node, folder)?.mode, "0640");
     assert.equal(planTableBuild("x", file, "cidr", node, folder), undefined);
   });
@@ -158,13 +119,7 @@ describe("maps", () => {
   test("refuses a type that a node does not support, and lists the supported types", () => {
     assert.throws(
       () =>
-        planTableBuild(
-          "smtp_postfix",
-          file,
-          "lmdb",
-          { name: "node-02", types: ["hash", "cidr"], altered: [] },
-          folder,
-        ),
+        planTableBuild("smtp_postfix", file, "lmdb", { name: "node-02", types: ["hash", "cidr"], altered: [] }, folder),
       {
         message:
           `smtp_postfix: the map /etc/postfix/transport has the type "lmdb", but Postfix on node-02 supports only hash, ` +
@@ -174,30 +129,22 @@ describe("maps", () => {
   });
 
   test("finds map types in parameter values", () => {
-    assert.deepEqual(
-      findTableTypes(
-        "proxy:hash:/etc/a, lmdb:$config_directory/b inet:host:25 cidr:/c",
-      ),
-      ["hash", "lmdb", "cidr"],
-    );
+    assert.deepEqual(findTableTypes("proxy:hash:/etc/a, lmdb:$config_directory/b inet:host:25 cidr:/c"), [
+      "hash",
+      "lmdb",
+      "cidr",
+    ]);
   });
 });
 
 describe("the configuration of each node", () => {
   const declared = {
     folder,
-    main: {
-      a: true,
-      b: ["x", "y"],
-      c: 5,
-      d: { perNode: { "node-01": "one", "node-02": null } },
-    },
+    main: { a: true, b: ["x", "y"], c: 5, d: { perNode: { "node-01": "one", "node-02": null } } },
   };
 
   test("converts values to strings, and resolves perNode values", () => {
-    assert.deepEqual(mainParametersForNode("x", declared, "node-01"), {
-      ...{ a: "yes", b: "x, y", c: "5", d: "one" },
-    });
+    assert.deepEqual(mainParametersForNode("x", declared, "node-01"), { ...{ a: "yes", b: "x, y", c: "5", d: "one" } });
     assert.equal(mainParametersForNode("x", declared, "node-02").d, null);
   });
 
@@ -217,24 +164,15 @@ describe("the configuration of each node", () => {
     const configured = (type: string) =>
       planPostfixFiles(
         "x",
-        {
-          ...{ folder, master: {}, files: {}, maps: {} },
-          main: { header_checks: `${type}:/etc/postfix/checks` },
-        },
+        { ...{ folder, master: {}, files: {}, maps: {} }, main: { header_checks: `${type}:/etc/postfix/checks` } },
         {
           ...{ name: "node-01", defaultType: "lmdb", altered: [] },
           types: ["lmdb"],
-          seen: {
-            "/etc/postfix/main.cf": seen,
-            "/etc/postfix/master.cf": seen,
-          },
+          seen: { "/etc/postfix/main.cf": seen, "/etc/postfix/master.cf": seen },
         },
       );
     assert.throws(() => configured("hash"), /"\$default_database_type:\.\.\."/);
-    assert.throws(
-      () => configured("pcre"),
-      /lmdb\. Install the package postfix-pcre there\. Nothing/,
-    );
+    assert.throws(() => configured("pcre"), /lmdb\. Install the package postfix-pcre there\. Nothing/);
   });
 
   test("refuses an SNI table that is not read as text", () => {
@@ -253,10 +191,7 @@ describe("the configuration of each node", () => {
         {
           ...{ name: "node-01", defaultType: "hash", altered: [] },
           types: ["hash", "texthash"],
-          seen: {
-            "/etc/postfix/main.cf": seen(""),
-            "/etc/postfix/master.cf": seen(master),
-          },
+          seen: { "/etc/postfix/main.cf": seen(""), "/etc/postfix/master.cf": seen(master) },
         },
       );
     assert.throws(() => configured("hash"), /Set its type to "texthash"/);
@@ -282,20 +217,13 @@ describe("the configuration of each node", () => {
         ...{ name: "node-01", types: ["cdb"], defaultType: "cdb" },
         altered: [],
         seen: {
-          "/etc/postfix/main.cf": seen(
-            "a = b\nsmtpd_tls_chain_files = /etc/old.pem\n",
-          ),
+          "/etc/postfix/main.cf": seen("a = b\nsmtpd_tls_chain_files = /etc/old.pem\n"),
           "/etc/postfix/master.cf": seen(master),
         },
       },
     );
     assert.deepEqual(
-      files.map(({ path, content, group, mode }) => [
-        path,
-        content,
-        group,
-        mode,
-      ]),
+      files.map(({ path, content, group, mode }) => [path, content, group, mode]),
       [
         [
           "/etc/postfix/main.cf",

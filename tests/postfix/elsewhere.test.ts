@@ -21,8 +21,7 @@ test.after(() => rmSync(root, { recursive: true, force: true }));
 const bin = join(root, "bin");
 const folder = join(root, "postfix");
 for (const one of [bin, folder]) mkdirSync(one);
-for (const one of ["main.cf", "master.cf"])
-  writeFileSync(join(folder, one), "");
+for (const one of ["main.cf", "master.cf"]) writeFileSync(join(folder, one), "");
 
 /**
  * A stub of postconf 3.7 and 3.10. An overridden value replaces the one in main.cf, so a parameter that only the
@@ -91,26 +90,14 @@ describe("when inet_interfaces names an address that is on another node", () => 
   test("the setup script reports the mynetworks value from main.cf", () => {
     const { stdout, stderr } = run(python, postfixSetupScript("-"));
     assert.equal(stderr, "");
-    assert.deepEqual(JSON.parse(stdout).main, {
-      inet_interfaces: "192.0.2.25",
-      mynetworks: "192.0.2.0/24",
-    });
+    assert.deepEqual(JSON.parse(stdout).main, { inet_interfaces: "192.0.2.25", mynetworks: "192.0.2.0/24" });
   });
 
   test("lint's inspection script reads the Postfix folder, setup and settings", () => {
-    const asked = {
-      units: [],
-      addresses: [],
-      stoppedAddresses: [],
-      postfix: ["-"],
-    };
-    const { stdout } = run(
-      python,
-      buildInspectionScript({ ...asked, agents: new Map() }),
-    );
+    const asked = { units: [], addresses: [], stoppedAddresses: [], postfix: ["-"] };
+    const { stdout } = run(python, buildInspectionScript({ ...asked, agents: new Map() }));
     const answers = JSON.parse(stdout);
-    for (const name of ["folder -", "setup -", "settings -"])
-      assert.equal(answers[name].code, 0, answers[name].stderr);
+    for (const name of ["folder -", "setup -", "settings -"]) assert.equal(answers[name].code, 0, answers[name].stderr);
   });
 
   test("a drill reads the log under the instance's syslog_name", () => {
@@ -124,16 +111,10 @@ describe("when inet_interfaces names an address that is on another node", () => 
     for (const node of cluster.nodes)
       node.answer = (_, { stdin } = {}) => {
         const [, request] = /b64decode\("([^"]+)"\)/.exec(stdin ?? "") ?? [];
-        if (request !== undefined)
-          asked.push(
-            ...JSON.parse(Buffer.from(request, "base64").toString()).reports,
-          );
+        if (request !== undefined) asked.push(...JSON.parse(Buffer.from(request, "base64").toString()).reports);
         return undefined;
       };
-    await postfixConfiguration.check(
-      {},
-      { connection, resourceId: "smtp_postfix", main: { biff: "no" } },
-    );
+    await postfixConfiguration.check({}, { connection, resourceId: "smtp_postfix", main: { biff: "no" } });
     const reports = asked.filter(([program]) => program?.endsWith("postconf"));
     assert.ok(reports.length >= 2);
     for (const argv of reports) assert.equal(run(argv).stderr, "");
@@ -141,9 +122,7 @@ describe("when inet_interfaces names an address that is on another node", () => 
 
   test("the check script reports only the parameter that is really unused", () => {
     const names = ["address", "networks", "typing"];
-    const { code, stdout } = run([
-      ...["/bin/sh", "-c", postfixCheckScript(), "check", folder, ...names],
-    ]);
+    const { code, stdout } = run([...["/bin/sh", "-c", postfixCheckScript(), "check", folder, ...names]]);
     assert.equal(
       stdout.replaceAll(ownWords, "").trim(),
       "typing is no parameter of this Postfix, and nothing refers to it: check the spelling",

@@ -26,9 +26,7 @@ test("the test of the greeting", needsPython36, async (t) => {
       default_process_limit: "100",
       ...main,
     };
-    const cases = Object.entries(values).map(
-      ([name, value]) => `${name}) echo '${value}' ;;`,
-    );
+    const cases = Object.entries(values).map(([name, value]) => `${name}) echo '${value}' ;;`);
     node.stub(
       "postconf",
       `for word; do case $word in -Mx) echo '${master}' ;; -*|/*) ;; ${cases.join(" ")} *) echo ;; esac; done`,
@@ -39,8 +37,7 @@ test("the test of the greeting", needsPython36, async (t) => {
     assert.equal(stderr, "");
     return JSON.parse(stdout);
   }
-  const service = (name: string | number, command = "smtpd") =>
-    `${name} inet n - y - - ${command}`;
+  const service = (name: string | number, command = "smtpd") => `${name} inet n - y - - ${command}`;
 
   await t.test("judges the first line", async (t) => {
     for (const [reply, outcome] of [
@@ -58,60 +55,36 @@ test("the test of the greeting", needsPython36, async (t) => {
     const { server, port } = await serve(t, (socket) => socket.end());
     assert.deepEqual(await probe(service(port)), { port, outcome: "closed" });
     await once(server.close(), "close");
-    assert.deepEqual(await probe(service(port)), {
-      ...{ port, outcome: "unreachable" },
-      error: "Connection refused",
-    });
+    assert.deepEqual(await probe(service(port)), { ...{ port, outcome: "unreachable" }, error: "Connection refused" });
   });
 
-  await t.test(
-    "does not wait for a greeting that is held back by design",
-    async (t) => {
-      const { port } = await serve(t, () => undefined);
-      for (const command of [
-        "postscreen",
-        "smtpd -o smtpd_tls_wrappermode=yes",
-        "smtpd -o smtpd_upstream_proxy_protocol=haproxy",
-      ])
-        assert.deepEqual(await probe(service(port, command)), {
-          port,
-          outcome: "answered",
-        });
-    },
-  );
+  await t.test("does not wait for a greeting that is held back by design", async (t) => {
+    const { port } = await serve(t, () => undefined);
+    for (const command of [
+      "postscreen",
+      "smtpd -o smtpd_tls_wrappermode=yes",
+      "smtpd -o smtpd_upstream_proxy_protocol=haproxy",
+    ])
+      assert.deepEqual(await probe(service(port, command)), { port, outcome: "answered" });
+  });
 
-  await t.test(
-    "prefers the port that is asked for, and finds a service that is bound to the address",
-    async (t) => {
-      const greet = (socket: Socket) => socket.write("220 mail\r\n");
-      const ports = [
-        (await serve(t, greet)).port,
-        (await serve(t, greet)).port,
-      ];
-      const both = ports.map((port) => service(port)).join("\n");
-      for (const port of ports)
-        assert.equal((await probe(both, {}, port)).port, port);
-      const main = { vip: "127.0.0.1", inet_interfaces: "loopback-only" };
-      assert.equal(
-        (await probe(service(`$vip:${ports[0]}`), main)).outcome,
-        "answered",
-      );
-    },
-  );
+  await t.test("prefers the port that is asked for, and finds a service that is bound to the address", async (t) => {
+    const greet = (socket: Socket) => socket.write("220 mail\r\n");
+    const ports = [(await serve(t, greet)).port, (await serve(t, greet)).port];
+    const both = ports.map((port) => service(port)).join("\n");
+    for (const port of ports) assert.equal((await probe(both, {}, port)).port, port);
+    const main = { vip: "127.0.0.1", inet_interfaces: "loopback-only" };
+    assert.equal((await probe(service(`$vip:${ports[0]}`), main)).outcome, "answered");
+  });
 
-  await t.test(
-    "does not connect where the configuration has no service",
-    async () => {
-      for (const [master, main] of [
-        ["pickup unix n - y 60 1 pickup", {}],
-        [service("127.0.0.2:smtp"), {}],
-        [service("smtp"), { inet_interfaces: "127.0.0.2" }],
-        [service("smtp"), { inet_protocols: "ipv6" }],
-        [service("smtp"), { master_service_disable: "inet" }],
-      ] as const)
-        assert.deepEqual(await probe(master, main), {
-          outcome: "not configured",
-        });
-    },
-  );
+  await t.test("does not connect where the configuration has no service", async () => {
+    for (const [master, main] of [
+      ["pickup unix n - y 60 1 pickup", {}],
+      [service("127.0.0.2:smtp"), {}],
+      [service("smtp"), { inet_interfaces: "127.0.0.2" }],
+      [service("smtp"), { inet_protocols: "ipv6" }],
+      [service("smtp"), { master_service_disable: "inet" }],
+    ] as const)
+      assert.deepEqual(await probe(master, main), { outcome: "not configured" });
+  });
 });

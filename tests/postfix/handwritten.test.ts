@@ -8,10 +8,7 @@ import {
   findIneffectiveParameters,
 } from "../../provider/src/postfix/effective";
 import { editMainCf, parseMainCf } from "../../provider/src/postfix/mainCf";
-import {
-  editMasterCf,
-  parseMasterCf,
-} from "../../provider/src/postfix/masterCf";
+import { editMasterCf, parseMasterCf } from "../../provider/src/postfix/masterCf";
 import { changedInputs } from "../../provider/src/lifecycle/changedInputs";
 import { postfixSchema } from "../../provider/src/resources/files/postfixSchema";
 import { resourceTypes } from "../../provider/src/resources/registry";
@@ -22,17 +19,11 @@ describe("main.cf", () => {
   test("indented lines at the start of the file set no parameter", () => {
     const text = "# Ours\n  biff = no\n  relayhost = a\nmyorigin = b\n";
     assert.deepEqual([...parseMainCf(text)], [["myorigin", "b"]]);
-    assert.equal(
-      editMainCf(text, biff),
-      "# Ours\n  relayhost = a\nmyorigin = b\nbiff = no\n",
-    );
+    assert.equal(editMainCf(text, biff), "# Ours\n  relayhost = a\nmyorigin = b\nbiff = no\n");
   });
 
   test("a byte order mark or a no-break space is a part of the name", () => {
-    assert.equal(
-      editMainCf("\uFEFFbiff = no\nmyorigin = b\n", biff),
-      "myorigin = b\nbiff = no\n",
-    );
+    assert.equal(editMainCf("\uFEFFbiff = no\nmyorigin = b\n", biff), "myorigin = b\nbiff = no\n");
     assert.equal(
       editMainCf("myorigin = b\n\u00A0biff = no\n", { myorigin: "c", ...biff }),
       "myorigin = c\n\u00A0biff = no\nbiff = no\n",
@@ -48,25 +39,11 @@ describe("main.cf", () => {
   });
 
   test("a parameter that postconf does not confirm is written again", () => {
-    assert.equal(
-      editMainCf("biff = no\nmyorigin = b\n", biff, ["biff"]),
-      "myorigin = b\nbiff = no\n",
-    );
+    assert.equal(editMainCf("biff = no\nmyorigin = b\n", biff, ["biff"]), "myorigin = b\nbiff = no\n");
   });
 
   test("an edit changes only the declared parameters, and a second one changes nothing", () => {
-    const line = fc.constantFrom(
-      ...[
-        "a = 1",
-        "b=2",
-        "  a = 3",
-        "\tb = 4",
-        "  more",
-        "# a = 5",
-        "",
-        "a = 6\r",
-      ],
-    );
+    const line = fc.constantFrom(...["a = 1", "b=2", "  a = 3", "\tb = 4", "  more", "# a = 5", "", "a = 6\r"]);
     const value = fc.constantFrom("1", "", "x  y", "x\u00A0", null);
     fc.assert(
       fc.property(fc.array(line), value, (lines, a) => {
@@ -84,16 +61,12 @@ describe("main.cf", () => {
 describe("master.cf", () => {
   const smtp = "smtp inet n - y - - smtpd\n";
   const problemOf = (fields: string) =>
-    postfixSchema.master.safeParse({ "587/inet": fields }).error?.issues[0]
-      ?.message;
+    postfixSchema.master.safeParse({ "587/inet": fields }).error?.issues[0]?.message;
 
   test("a service may have continuation lines, comments and blank lines", () => {
     const fields = "\n  n - y - - smtpd\r\n  # Why\n\n\t-o a=b\n    -o c=d\n";
     assert.equal(problemOf(fields), undefined);
-    assert.equal(
-      editMasterCf(smtp, { "587/inet": fields }),
-      `${smtp}587 inet n - y - - smtpd\n  -o a=b\n  -o c=d\n`,
-    );
+    assert.equal(editMasterCf(smtp, { "587/inet": fields }), `${smtp}587 inet n - y - - smtpd\n  -o a=b\n  -o c=d\n`);
   });
 
   test("a line that is not indented is refused with its number", () => {
@@ -101,11 +74,7 @@ describe("master.cf", () => {
       problemOf("n - y - - smtpd\n  -o a=b\n2525 inet n - y - - smtpd"),
       "would begin another service in line 3: indent that line, or declare that service under its own key",
     );
-    for (const fields of [
-      "n - y - -\n # smtpd",
-      "n - y - - smtpd\rx",
-      "n - y - - smtpd\0",
-    ])
+    for (const fields of ["n - y - -\n # smtpd", "n - y - - smtpd\rx", "n - y - - smtpd\0"])
       assert.match(problemOf(fields) ?? "", /^must be the fields/);
   });
 
@@ -115,20 +84,14 @@ describe("master.cf", () => {
       fc.property(fc.array(part), (parts) => {
         const changes = { "587/inet": `n - y - - smtpd${parts.join("")}` };
         const after = editMasterCf(smtp, changes);
-        assert.deepEqual(
-          [...parseMasterCf(after).keys()],
-          ["smtp/inet", "587/inet"],
-        );
+        assert.deepEqual([...parseMasterCf(after).keys()], ["smtp/inet", "587/inet"]);
         assert.equal(editMasterCf(after, changes), after);
       }),
     );
   });
 
   test("a service that Postfix ignores is written again", () => {
-    assert.equal(
-      editMasterCf(`  ${smtp}`, { "smtp/inet": "n - y - - smtpd" }),
-      `  ${smtp}${smtp}`,
-    );
+    assert.equal(editMasterCf(`  ${smtp}`, { "smtp/inet": "n - y - - smtpd" }), `  ${smtp}${smtp}`);
   });
 });
 
@@ -143,64 +106,32 @@ describe("the output of postconf", () => {
           "$vip:25 inet n - y - - smtpd\n--\n$vip:25 192.0.2.25:25\n",
       },
     ]);
-  const required = {
-    resource: "mail",
-    node: "node-01",
-    main: {},
-    hotAddresses: [],
-  };
+  const required = { resource: "mail", node: "node-01", main: {}, hotAddresses: [] };
 
   test("decides which parameters are in effect", () => {
     const effective = answer("a = x y\nb = 1\nc =\nconfig_directory = /x\n");
-    const declared = {
-      a: "x  y",
-      b: null,
-      c: "",
-      d: "1",
-      e: null,
-      config_directory: null,
-    };
-    assert.deepEqual(findIneffectiveParameters(effective, declared), [
-      "b",
-      "d",
-    ]);
+    const declared = { a: "x  y", b: null, c: "", d: "1", e: null, config_directory: null };
+    assert.deepEqual(findIneffectiveParameters(effective, declared), ["b", "d"]);
   });
 
   test("causes an error for a parameter that would not be in effect", () => {
-    assert.throws(
-      () =>
-        assertEffectiveSettings(
-          { ...required, main: { process_name: "x" } },
-          answer(""),
-        ),
-      {
-        message:
-          'mail: process_name would not be in effect as declared on node-01, according to "postconf -n". Postfix sets some ' +
-          "parameters itself, such as process_name: remove these from main. Nothing was changed.",
-      },
-    );
+    assert.throws(() => assertEffectiveSettings({ ...required, main: { process_name: "x" } }, answer("")), {
+      message:
+        'mail: process_name would not be in effect as declared on node-01, according to "postconf -n". Postfix sets some ' +
+        "parameters itself, such as process_name: remove these from main. Nothing was changed.",
+    });
   });
 
   test("causes an error for a service bound to the floating address, only in hot standby", () => {
     assertEffectiveSettings(required, answer(""));
     assert.throws(
-      () =>
-        assertEffectiveSettings(
-          { ...required, hotAddresses: ["192.0.2.25"] },
-          answer(""),
-        ),
+      () => assertEffectiveSettings({ ...required, hotAddresses: ["192.0.2.25"] }, answer("")),
       /- on node-01: the service \$vip:25 in master\.cf is bound to 192\.0\.2\.25/,
     );
   });
 });
 
 test("a state without hotAddresses needs no update", () => {
-  const type = {
-    ...resourceTypes.get("postfixConfiguration")!,
-    inputNames: ["main", "hotAddresses"],
-  };
-  assert.deepEqual(
-    changedInputs(type, {}, { hotAddresses: ["192.0.2.25"] }),
-    [],
-  );
+  const type = { ...resourceTypes.get("postfixConfiguration")!, inputNames: ["main", "hotAddresses"] };
+  assert.deepEqual(changedInputs(type, {}, { hotAddresses: ["192.0.2.25"] }), []);
 });

@@ -10,10 +10,7 @@ import {
 const ip = "192.0.2.25";
 
 /** What a node without a reason against it says, and what is changed in it. */
-const settings = (
-  changed: Record<string, string>,
-  services: string[] = [],
-) => ({
+const settings = (changed: Record<string, string>, services: string[] = []) => ({
   parameters: new Map(
     Object.entries({
       inet_interfaces: "all",
@@ -93,20 +90,13 @@ describe("the hot standby check of a Postfix configuration", () => {
   });
 
   test("ignores addresses that do not belong to the stack", () => {
-    assert.deepEqual(
-      findHotStandbyProblems(settings({ smtp_bind_address: "192.0.2.11" }), ip),
-      [],
-    );
+    assert.deepEqual(findHotStandbyProblems(settings({ smtp_bind_address: "192.0.2.11" }), ip), []);
   });
 });
 
 test("parses the output of postconf", () => {
   assert.deepEqual(
-    [
-      ...parsePostconfOutput(
-        "inet_interfaces = all\nsmtp_bind_address =\nmessage\n",
-      ),
-    ],
+    [...parsePostconfOutput("inet_interfaces = all\nsmtp_bind_address =\nmessage\n")],
     [
       ["inet_interfaces", "all"],
       ["smtp_bind_address", ""],
@@ -116,27 +106,17 @@ test("parses the output of postconf", () => {
 
 test("checks the declared configuration before it reaches a node", () => {
   const ip = "192.0.2.25";
-  const reasons = (
-    main: Record<string, unknown>,
-    master: Record<string, string | null> = {},
-  ) => findDeclaredHotStandbyProblems(main, master, ip);
+  const reasons = (main: Record<string, unknown>, master: Record<string, string | null> = {}) =>
+    findDeclaredHotStandbyProblems(main, master, ip);
   assert.deepEqual(reasons({ inet_interfaces: ["127.0.0.1", ip] }), [
     `inet_interfaces contains ${ip}, so on a node without that address Postfix cannot bind to it and does not start: set inet_interfaces = all`,
   ]);
-  assert.deepEqual(
-    reasons({
-      inet_protocols: { perNode: { "node-01": "all", "node-02": "ipv6" } },
-    }),
-    [
-      `inet_protocols is "ipv6", so it would not listen at ${ip}: set inet_protocols = all`,
-    ],
-  );
-  assert.deepEqual(
-    reasons({}, { [`${ip}:smtp/inet`]: "n - y - - smtpd", "smtp/inet": null }),
-    [
-      `the service ${ip}:smtp in master.cf is bound to ${ip}, so Postfix does not start on a node without that address: remove the address from the service name`,
-    ],
-  );
+  assert.deepEqual(reasons({ inet_protocols: { perNode: { "node-01": "all", "node-02": "ipv6" } } }), [
+    `inet_protocols is "ipv6", so it would not listen at ${ip}: set inet_protocols = all`,
+  ]);
+  assert.deepEqual(reasons({}, { [`${ip}:smtp/inet`]: "n - y - - smtpd", "smtp/inet": null }), [
+    `the service ${ip}:smtp in master.cf is bound to ${ip}, so Postfix does not start on a node without that address: remove the address from the service name`,
+  ]);
   assert.deepEqual(
     reasons(
       { inet_interfaces: "all", smtp_bind_address: null, relayhost: ip },
@@ -148,10 +128,7 @@ test("checks the declared configuration before it reaches a node", () => {
 
 test("checks whether Postfix would listen at an address that the node has", () => {
   const why = (value: string, services: string[] = []) =>
-    findListeningProblems(
-      settings({ inet_interfaces: value }, services),
-      ip,
-    ).map(({ text }) => text);
+    findListeningProblems(settings({ inet_interfaces: value }, services), ip).map(({ text }) => text);
   assert.deepEqual(why("$myhostname, localhost"), []);
   assert.deepEqual(why("192.0.2.9", [`${ip}:smtp inet n - y - - smtpd`]), []);
   for (const value of ["loopback-only", "localhost", "192.0.2.9"])
@@ -159,9 +136,7 @@ test("checks whether Postfix would listen at an address that the node has", () =
 });
 
 describe("references to declared parameters", () => {
-  const sender = (options: string) => ({
-    "out/unix": `- - y - - smtp ${options}`,
-  });
+  const sender = (options: string) => ({ "out/unix": `- - y - - smtp ${options}` });
   const main = { vip: ip, one: "${vip}", two: "$(one)", loop: "$loop" };
 
   for (const options of [
@@ -172,12 +147,9 @@ describe("references to declared parameters", () => {
     "-o smtp_bind_address=$own -o own=$one",
   ])
     test(`${JSON.stringify(options)} is refused like the address`, () => {
-      assert.deepEqual(
-        findDeclaredHotStandbyProblems(main, sender(options), ip),
-        [
-          `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails on a node without that address: remove the address from the service`,
-        ],
-      );
+      assert.deepEqual(findDeclaredHotStandbyProblems(main, sender(options), ip), [
+        `the service out in master.cf sends from ${ip} (smtp_bind_address), which fails on a node without that address: remove the address from the service`,
+      ]);
     });
 
   for (const options of [
@@ -187,44 +159,23 @@ describe("references to declared parameters", () => {
     "\n  # -o smtp_bind_address=$vip",
   ])
     test(`${JSON.stringify(options)} passes`, () => {
-      assert.deepEqual(
-        findDeclaredHotStandbyProblems(main, sender(options), ip),
-        [],
-      );
+      assert.deepEqual(findDeclaredHotStandbyProblems(main, sender(options), ip), []);
     });
 
   test("refuses a service name with a parameter, regardless of the address that it expands to", () => {
     const reasons = (vip: string) =>
-      findDeclaredHotStandbyProblems(
-        { vip },
-        { "$vip:25/inet": "n - y - - smtpd" },
-        ip,
-      ).join();
-    assert.match(
-      reasons(ip),
-      /^the service \$vip:25 in master\.cf is bound to 192\.0\.2\.25,/,
-    );
+      findDeclaredHotStandbyProblems({ vip }, { "$vip:25/inet": "n - y - - smtpd" }, ip).join();
+    assert.match(reasons(ip), /^the service \$vip:25 in master\.cf is bound to 192\.0\.2\.25,/);
     assert.match(reasons("127.0.0.1"), /has a parameter in its name/);
   });
 
   test("values of main.cf are expanded for each node", () => {
     const source = { perNode: { "node-01": "192.0.2.11", "node-02": "$two" } };
     assert.match(
-      findDeclaredHotStandbyProblems(
-        { ...main, source, smtp_bind_address: "$source" },
-        {},
-        ip,
-      ).join(),
+      findDeclaredHotStandbyProblems({ ...main, source, smtp_bind_address: "$source" }, {}, ip).join(),
       /^smtp_bind_address is 192\.0\.2\.25,/,
     );
     for (const inet_interfaces of ["$every", "$undeclared", "${every?all}"])
-      assert.deepEqual(
-        findDeclaredHotStandbyProblems(
-          { every: "all", inet_interfaces },
-          {},
-          ip,
-        ),
-        [],
-      );
+      assert.deepEqual(findDeclaredHotStandbyProblems({ every: "all", inet_interfaces }, {}, ip), []);
   });
 });

@@ -6,22 +6,16 @@ import * as pulumi from "@pulumi/pulumi";
 import { newCluster } from "../resources/fakeSsh";
 import { postfixConfiguration } from "../support/provider";
 
-const read = (name: string): string =>
-  readFileSync(join(__dirname, "../outcome/fixtures", name), "utf8");
+const read = (name: string): string => readFileSync(join(__dirname, "../outcome/fixtures", name), "utf8");
 const tls = { key: read("mail.key.pem"), cert: read("mail.cert.pem") };
 const text = { content: "a b\n" };
 
 /** What is wrong with the inputs themselves; a cluster that does not answer as one is none of it. */
 async function refusals(inputs: Record<string, unknown>): Promise<string[]> {
   const { connection } = newCluster();
-  const { failures } = await postfixConfiguration.check(
-    {},
-    { connection, resourceId: "smtp_postfix", ...inputs },
-  );
+  const { failures } = await postfixConfiguration.check({}, { connection, resourceId: "smtp_postfix", ...inputs });
   return failures.flatMap(({ reason }) =>
-    reason.startsWith("[validation] ")
-      ? [reason.slice("[validation] ".length)]
-      : [],
+    reason.startsWith("[validation] ") ? [reason.slice("[validation] ".length)] : [],
   );
 }
 
@@ -36,10 +30,7 @@ test("refuses a private key anywhere in the certificate file", async () => {
 describe("a file that is declared in two places is refused with both", () => {
   const one = "declare it in one place";
   const table: [inputs: Record<string, unknown>, ...reasons: string[]][] = [
-    [
-      { main: { biff: "no" }, files: { "main.cf": text } },
-      `files.main.cf is the same file as main: ${one}`,
-    ],
+    [{ main: { biff: "no" }, files: { "main.cf": text } }, `files.main.cf is the same file as main: ${one}`],
     [
       { tls, files: { "/etc/postfix/main.cf": text, "smtpd-key.pem": text } },
       `files./etc/postfix/main.cf is the same file as tls: ${one}`,
@@ -58,19 +49,11 @@ describe("a file that is declared in two places is refused with both", () => {
       `maps./etc/postfix/transport is the same file as maps.transport: ${one}`,
     ],
     [
-      {
-        ...{ unit: "postfix@mx", main: { biff: "no" } },
-        files: { "/etc/postfix-mx/main.cf": text },
-      },
+      { ...{ unit: "postfix@mx", main: { biff: "no" } }, files: { "/etc/postfix-mx/main.cf": text } },
       `files./etc/postfix-mx/main.cf is the same file as main: ${one}`,
     ],
     // Another instance's, one that nothing else writes, and one of which nobody knows yet whether anything does.
-    [
-      {
-        ...{ unit: "postfix@mx", main: { biff: "no" } },
-        files: { "/etc/postfix/main.cf": text },
-      },
-    ],
+    [{ ...{ unit: "postfix@mx", main: { biff: "no" } }, files: { "/etc/postfix/main.cf": text } }],
     [{ maps: { transport: text }, files: { "main.cf": text } }],
     [{ main: pulumi.runtime.unknownValue, files: { "main.cf": text } }],
   ];

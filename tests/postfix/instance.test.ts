@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import {
-  mkdirSync,
-  mkdtempSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { describe } from "node:test";
@@ -30,36 +24,23 @@ test("a Postfix unit and its instance are recognized from the unit name", () => 
     ...{ nginx: undefined, postfixadmin: undefined, "postfix@": undefined },
     ...{ "postfix@a;b": undefined, "postfix-policyd": undefined },
   };
-  for (const [unit, instance] of Object.entries(table))
-    assert.equal(postfixInstanceOfUnit(unit), instance, unit);
+  for (const [unit, instance] of Object.entries(table)) assert.equal(postfixInstanceOfUnit(unit), instance, unit);
 });
 
 test("an instance name maps to the same folder and units with and without the postfix- prefix", () => {
   assert.equal(postfixConfigFolder("-"), "/etc/postfix");
   for (const name of ["mx", "postfix-mx"]) {
     assert.equal(postfixConfigFolder(name), "/etc/postfix-mx");
-    assert.deepEqual(postfixServiceNames(name).sort(), [
-      "postfix@mx.service",
-      "postfix@postfix-mx.service",
-    ]);
+    assert.deepEqual(postfixServiceNames(name).sort(), ["postfix@mx.service", "postfix@postfix-mx.service"]);
   }
-  assert.deepEqual(postfixServiceNames("-"), [
-    "postfix@-.service",
-    "postfix.service",
-  ]);
+  assert.deepEqual(postfixServiceNames("-"), ["postfix@-.service", "postfix.service"]);
 });
 
 test("commands name the instance unless it is the default one", () => {
   assert.equal(instanceOption("-"), "");
   assert.equal(instanceOption("mx"), " --instance mx");
-  assert.equal(
-    formatPostfixCommand("-", "/etc/postfix", "postqueue -f"),
-    "postqueue -f",
-  );
-  assert.equal(
-    formatPostfixCommand("mx", "/srv/mx", "postsuper -H ALL"),
-    "postsuper -c /srv/mx -H ALL",
-  );
+  assert.equal(formatPostfixCommand("-", "/etc/postfix", "postqueue -f"), "postqueue -f");
+  assert.equal(formatPostfixCommand("mx", "/srv/mx", "postsuper -H ALL"), "postsuper -c /srv/mx -H ALL");
 });
 
 /** Stubs of postconf, which lists two instances, and of systemctl, which reports MAIL_CONFIG only for `unit`. */
@@ -88,10 +69,7 @@ describe("the folder of an instance on a node", () => {
     const { stdout, stderr, status } = spawnSync(
       "/bin/sh",
       ["-c", `${instanceShellFunctions}\nconfigOf "$1"`, "ask", name],
-      {
-        env: { PATH: `${bin}:${process.env.PATH ?? ""}` },
-        encoding: "utf8",
-      },
+      { env: { PATH: `${bin}:${process.env.PATH ?? ""}` }, encoding: "utf8" },
     );
     return { said: stdout.trim(), stderr, status };
   };
@@ -102,8 +80,7 @@ describe("the folder of an instance on a node", () => {
     // Debian 13: the unit names the folder.
     assert.equal(ask("postfix@mx.service", "mx").said, mx);
     // Debian 12: the unit names the instance.
-    for (const name of ["mx", "postfix-mx"])
-      assert.equal(ask("none", name).said, mx, name);
+    for (const name of ["mx", "postfix-mx"]) assert.equal(ask("none", name).said, mx, name);
     // An instance matches by its multi_instance_name, or by the name of its folder.
     for (const name of ["second", "postfix-second", "out"])
       assert.equal(ask("none", name).said, join(root, "out"), name);
@@ -112,10 +89,7 @@ describe("the folder of an instance on a node", () => {
   test("is not found by a prefix of the instance's name", () => {
     const { said, status, stderr } = ask("none", "m");
     assert.deepEqual([said, status], ["", 1]);
-    assert.match(
-      stderr,
-      /There is no instance m of Postfix here: "postmulti -l"/,
-    );
+    assert.match(stderr, /There is no instance m of Postfix here: "postmulti -l"/);
   });
 });
 
@@ -124,15 +98,10 @@ describe("restarting a Postfix instance", () => {
   test.after(() => rmSync(root, { recursive: true, force: true }));
 
   /** Runs one of the provider's commands with stub tools, and with the temporary folder instead of /proc. */
-  const run = (
-    [program = "", ...words]: readonly string[],
-    tools: Readonly<Record<string, string>>,
-  ): string => {
+  const run = ([program = "", ...words]: readonly string[], tools: Readonly<Record<string, string>>): string => {
     for (const [tool, text] of Object.entries(tools))
       writeFileSync(join(root, tool), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-    const ours = words.map((word) =>
-      word.replaceAll("/usr/sbin", root).replaceAll("/proc/", `${root}/`),
-    );
+    const ours = words.map((word) => word.replaceAll("/usr/sbin", root).replaceAll("/proc/", `${root}/`));
     const env = { PATH: `${root}:${process.env.PATH ?? ""}` };
     return spawnSync(program, ours, { env, encoding: "utf8" }).stdout.trim();
   };
@@ -143,19 +112,15 @@ describe("restarting a Postfix instance", () => {
     writeFileSync(join(root, "7/comm"), "master\n");
     symlinkSync(root, join(root, "7/cwd"));
     const table = {
-      "0::/system.slice/system-postfix.slice/postfix@-.service":
-        "postfix@-.service",
-      "5:pids:/system.slice/postfix.service\n1:name=systemd:/system.slice/postfix.service":
-        "postfix.service",
+      "0::/system.slice/system-postfix.slice/postfix@-.service": "postfix@-.service",
+      "5:pids:/system.slice/postfix.service\n1:name=systemd:/system.slice/postfix.service": "postfix.service",
       // Started by a resource agent, or by hand.
       "0::/system.slice/pacemaker.service": "",
       "0::/user.slice/user-0.slice/session-3.scope": "",
     };
     for (const [groups, service] of Object.entries(table)) {
       writeFileSync(join(root, "7/cgroup"), `${groups}\n`);
-      const found = run(findPostfixServiceCommand("-"), {
-        postconf: `echo ${root}`,
-      });
+      const found = run(findPostfixServiceCommand("-"), { postconf: `echo ${root}` });
       assert.equal(found, service);
     }
   });

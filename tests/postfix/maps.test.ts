@@ -2,34 +2,15 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { contentDigest } from "../../provider/src/model/files";
 import { checkCommandsForPlan, planFiles } from "../../provider/src/plan/files";
-import {
-  normalizeMapText,
-  withAliasColons,
-} from "../../provider/src/postfix/mapText";
+import { normalizeMapText, withAliasColons } from "../../provider/src/postfix/mapText";
 import { planPostfixFiles } from "../../provider/src/postfix/desiredFiles";
 
 describe("the text of a map", () => {
   for (const [what, given, written = given] of [
-    [
-      "loses its common indentation",
-      "\n  a b\n  c\n    d\n  ",
-      "\na b\nc\n  d\n",
-    ],
-    [
-      "loses tabs, and keeps CRLF",
-      "\r\n\ta b\r\n\r\n\tc d\r\n",
-      "\r\na b\r\n\r\nc d\r\n",
-    ],
-    [
-      "is dedented whatever its comments are",
-      "# x\n  a b\n # y\n",
-      "# x\na b\n# y\n",
-    ],
-    [
-      "loses each byte order mark",
-      "\uFEFF# x\na b\n\uFEFFc d\n",
-      "# x\na b\nc d\n",
-    ],
+    ["loses its common indentation", "\n  a b\n  c\n    d\n  ", "\na b\nc\n  d\n"],
+    ["loses tabs, and keeps CRLF", "\r\n\ta b\r\n\r\n\tc d\r\n", "\r\na b\r\n\r\nc d\r\n"],
+    ["is dedented whatever its comments are", "# x\n  a b\n # y\n", "# x\na b\n# y\n"],
+    ["loses each byte order mark", "\uFEFF# x\na b\n\uFEFFc d\n", "# x\na b\nc d\n"],
     ["loses a mark and indentation", "\uFEFF  a b\n  \uFEFFc d", "a b\nc d"],
     ["keeps continuation lines", "a b\n  c d\n  # e\n  \n"],
     ["keeps indentation that is not common", "\ta b\n  c d\n"],
@@ -54,32 +35,18 @@ describe("an alias", () => {
     });
 
   test("keeps each spelling that aliases(5) allows", () => {
-    const text =
-      "a:b\nc : d\ne\n  : f\ng::include:/h\ni : :include:/j\nJohn Doe: k\n# l m\n";
+    const text = "a:b\nc : d\ne\n  : f\ng::include:/h\ni : :include:/j\nJohn Doe: k\n# l m\n";
     assert.equal(withAliasColons(text), text);
   });
 });
 
 const folder = "/etc/postfix";
 const owned = { owner: "root", group: "root", mode: "0644" };
-const seenFile = (text: string) => ({
-  ...owned,
-  isUnfinished: false,
-  sha256: contentDigest(text),
-  text,
-});
+const seenFile = (text: string) => ({ ...owned, isUnfinished: false, sha256: contentDigest(text), text });
 
 /** Plans the Postfix files for a node that has only the given main.cf and master.cf. */
-function wanted(
-  declared: object,
-  main = "",
-  master = "",
-  altered: string[] = [],
-) {
-  const seen = {
-    [`${folder}/main.cf`]: seenFile(main),
-    [`${folder}/master.cf`]: seenFile(master),
-  };
+function wanted(declared: object, main = "", master = "", altered: string[] = []) {
+  const seen = { [`${folder}/main.cf`]: seenFile(main), [`${folder}/master.cf`]: seenFile(master) };
   const types = ["hash", "regexp", "pcre", "cidr", "texthash"];
   return {
     seen,
@@ -96,59 +63,33 @@ describe("a table is built with", () => {
   for (const [tool, name, main, master = "", content = "a b\n"] of [
     ["postalias", "/etc/aliases", ""],
     ["postalias", "t", "alias_database = /etc/postfix/t"],
-    [
-      "postalias",
-      "t",
-      "alias_maps = hash:/etc/aliases,proxy:hash:${config_directory}/t",
-    ],
-    [
-      "postalias",
-      "t",
-      "x = $default_database_type:/etc/postfix/t $x\nalias_maps = $(x)",
-    ],
+    ["postalias", "t", "alias_maps = hash:/etc/aliases,proxy:hash:${config_directory}/t"],
+    ["postalias", "t", "x = $default_database_type:/etc/postfix/t $x\nalias_maps = $(x)"],
     ["postalias", "t", "", `${smtpd}\n  -o alias_maps=hash:/etc/postfix/t`],
-    [
-      "postalias",
-      "t",
-      "",
-      `${smtpd} -o { alias_maps = hash:\${config_directory}/t } -o a=b`,
-    ],
+    ["postalias", "t", "", `${smtpd} -o { alias_maps = hash:\${config_directory}/t } -o a=b`],
     ["postmap", "t", "alias_maps = hash:/etc/postfix/t2"],
     ["postmap", "aliases", "virtual_alias_maps = hash:/etc/postfix/aliases"],
-    [
-      "postmap",
-      "t",
-      "alias_maps = hash:/etc/postfix/t",
-      "",
-      "a b\nc@example.org d\n",
-    ],
+    ["postmap", "t", "alias_maps = hash:/etc/postfix/t", "", "a b\nc@example.org d\n"],
   ] as const)
     test(`${tool}: ${name} in ${JSON.stringify(main + master)}`, () => {
       const maps = { [name]: { ...owned, content } };
       const { files, builds } = wanted({ maps }, main, master);
       assert.equal(builds[0]?.argv[3], tool);
-      assert.equal(
-        files.at(-1)?.content,
-        tool === "postalias" ? "a: b\n" : content,
-      );
+      assert.equal(files.at(-1)?.content, tool === "postalias" ? "a: b\n" : content);
     });
 });
 
 test("a main.cf that is declared as a file can name a table of aliases", () => {
   const { builds } = wanted({
     maps: { t: { ...owned, content: "a: b\n" } },
-    files: {
-      "main.cf": { ...owned, content: "alias_maps = hash:/etc/postfix/t" },
-    },
+    files: { "main.cf": { ...owned, content: "alias_maps = hash:/etc/postfix/t" } },
   });
   assert.equal(builds[0]?.argv[3], "postalias");
 });
 
 test("a table of aliases has drifted only if it differs from what postalias builds", () => {
   const maps = { "/etc/aliases": { ...owned, content: "a: b\n" } };
-  const isAltered = (tool: string) =>
-    wanted({ maps }, "", "", [`${tool} hash:/etc/aliases`]).builds[0]
-      ?.isAltered;
+  const isAltered = (tool: string) => wanted({ maps }, "", "", [`${tool} hash:/etc/aliases`]).builds[0]?.isAltered;
   assert.equal(isAltered("postmap"), false);
   assert.equal(isAltered("postalias"), true);
 });
@@ -174,10 +115,7 @@ describe("a table that Postfix reads as text", () => {
   });
 
   test("is neither checked nor built if it is a plain list", () => {
-    const { builds, checks } = wanted(
-      { maps: { t } },
-      `relay_domains = ${path}`,
-    );
+    const { builds, checks } = wanted({ maps: { t } }, `relay_domains = ${path}`);
     assert.deepEqual([builds, checks], [[], []]);
   });
 

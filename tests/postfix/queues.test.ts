@@ -7,33 +7,16 @@ import { join } from "node:path";
 import { formatQueueTable } from "../../provider/src/commands/queues";
 import { findNode, isSameHost } from "../../provider/src/postfix/remote/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
-import {
-  countDrained,
-  endDrainScript,
-  startDrainScript,
-  parseDrainOutput,
-} from "../../provider/src/postfix/drain";
-import {
-  parseQueueDenial,
-  describeQueue,
-  parseQueue,
-  countQueueCommand,
-} from "../../provider/src/postfix/queues";
+import { countDrained, endDrainScript, startDrainScript, parseDrainOutput } from "../../provider/src/postfix/drain";
+import { parseQueueDenial, describeQueue, parseQueue, countQueueCommand } from "../../provider/src/postfix/queues";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
 /** Runs a script of ours with these tools in the place of a node's. */
-function onNode(
-  t: test.TestContext,
-  script: string,
-  tools: Readonly<Record<string, string>>,
-): string {
+function onNode(t: test.TestContext, script: string, tools: Readonly<Record<string, string>>): string {
   const bin = mkdtempSync(join(tmpdir(), "pacemaker-queues-"));
   t.after(() => rmSync(bin, { recursive: true, force: true }));
-  for (const [name, text] of Object.entries({
-    postconf: `echo ${bin}`,
-    ...tools,
-  }))
+  for (const [name, text] of Object.entries({ postconf: `echo ${bin}`, ...tools }))
     writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const ours = script
     .replaceAll("/usr/sbin", bin)
@@ -79,28 +62,20 @@ esac`,
   });
 
   test("takes the age from the messages if the file system has no birth times", () => {
-    const text =
-      "folder /etc/postfix\nnow 1000\ndeferred 1\noldest 990\nbirths lost\narrived 940\nend\n";
+    const text = "folder /etc/postfix\nnow 1000\ndeferred 1\noldest 990\nbirths lost\narrived 940\nend\n";
     assert.equal(parseQueue(text).oldestSeconds, 60);
   });
 
   test("rejects truncated or unrelated output instead of reporting an empty queue", () => {
     const first = "folder /etc/postfix\n";
     for (const text of ["", "now 1000\ndeferred 3", "Welcome!\nend", "end"])
-      assert.throws(
-        () => parseQueue(first + text),
-        /not a complete queue count/,
-      );
-    assert.throws(
-      () => parseQueue("now 1000\nend"),
-      /not a complete queue count/,
-    );
+      assert.throws(() => parseQueue(first + text), /not a complete queue count/);
+    assert.throws(() => parseQueue("now 1000\nend"), /not a complete queue count/);
   });
 
   test("treats output from sudo as a denial only if the queue was not read", (t) => {
     const [, , script = ""] = countQueueCommand("-");
-    const says = (sudo: string) =>
-      onNode(t, script, { id: "echo 1000", systemctl: "exit 3", sudo });
+    const says = (sudo: string) => onNode(t, script, { id: "echo 1000", systemctl: "exit 3", sudo });
     const warning = `echo "sudo: unable to resolve host node-01" >&2`;
     const warned = says(`${warning}; echo "deferred/A/B 990.5 990.5"`);
     assert.equal(parseQueueDenial(warned), undefined);
@@ -111,10 +86,7 @@ esac`,
       "/bin/sh: 1: sudo: not found",
       "sudo: a password is required",
     ])
-      assert.equal(
-        parseQueueDenial(says(`${warning}; echo "${words}" >&2; exit 1`)),
-        words,
-      );
+      assert.equal(parseQueueDenial(says(`${warning}; echo "${words}" >&2; exit 1`)), words);
   });
 
   test("reports the node's message if access is denied", () => {
@@ -129,27 +101,18 @@ test("the description of a queue lists only its non-empty parts", () => {
     describeQueue({ ...none, deferred: 3, hold: 1, oldestSeconds: 7300 }),
     "4 messages (3 deferred, 1 on hold), the oldest 2 h old",
   );
-  assert.equal(
-    describeQueue({ ...none, incoming: 1, oldestSeconds: 5 }),
-    "1 message (1 incoming), 5 s old",
-  );
+  assert.equal(describeQueue({ ...none, incoming: 1, oldestSeconds: 5 }), "1 message (1 incoming), 5 s old");
 });
 
 test("the table has a row for each node, marks unknown counts, and shows the drain command", () => {
   const folder = "/etc/postfix";
   const found = new Map([
     ["node-02", { ...none, runs: true, folder }],
-    [
-      "node-01",
-      { ...none, deferred: 12, oldestSeconds: 180, runs: false, folder },
-    ],
+    ["node-01", { ...none, deferred: 12, oldestSeconds: 180, runs: false, folder }],
   ]);
   const error = new PacemakerError("connect", "192.0.2.13: no answer");
   assert.equal(
-    formatQueueTable({
-      ...{ instance: "-", found },
-      unknown: [{ address: "192.0.2.13", error }],
-    }),
+    formatQueueTable({ ...{ instance: "-", found }, unknown: [{ address: "192.0.2.13", error }] }),
     [
       "NODE        POSTFIX  ACTIVE  DEFERRED  HOLD  INCOMING  OLDEST",
       "node-01     stopped       0        12     0         0  3 min",
@@ -160,10 +123,7 @@ test("the table has a row for each node, marks unknown counts, and shows the dra
       "",
     ].join("\n"),
   );
-  assert.match(
-    formatQueueTable({ instance: "mx", found, unknown: [] }),
-    /queues --drain node-01 --instance mx\n$/,
-  );
+  assert.match(formatQueueTable({ instance: "mx", found, unknown: [] }), /queues --drain node-01 --instance mx\n$/);
 });
 
 test("identifies a node whose Pacemaker is down by its host name, with or without the domain", async () => {
@@ -185,13 +145,9 @@ test("identifies a node whose Pacemaker is down by its host name, with or withou
 
 test("a drain counts bounced mail separately from the other mail that left the queue", () => {
   const before = parseDrainOutput("id A1\nid A2\nid A3\nstarted\n");
-  const after = parseDrainOutput(
-    "ended\nid A3\nid B9\nbounced A2\nbounced B1\nend\n",
-  );
+  const after = parseDrainOutput("ended\nid A3\nid B9\nbounced A2\nbounced B1\nend\n");
   assert.ok(before.words.has("started") && after.words.has("ended"));
-  assert.deepEqual(countDrained(before, after), {
-    ...{ delivered: 1, bounced: 1, remaining: 2 },
-  });
+  assert.deepEqual(countDrained(before, after), { ...{ delivered: 1, bounced: 1, remaining: 2 } });
 });
 
 test("a drain counts expired mail as bounced", (t) => {
@@ -218,9 +174,7 @@ test("a drain sends from the address that Postfix would send from, of each famil
       postconf: `case "$*" in *" -e "*) echo "$*";; *smtp_bind_address|*smtp_bind_address6) ;;
 *inet_interfaces) echo "${interfaces}";; *) dirname "$0";; esac`,
     });
-    return [...said.matchAll(/smtp_bind_address(6?=\S+)$/gm)].map(
-      ([, found]) => found!,
-    );
+    return [...said.matchAll(/smtp_bind_address(6?=\S+)$/gm)].map(([, found]) => found!);
   };
   const both = ["=192.0.2.25", "6=2001:db8::25"];
   assert.deepEqual(boundWhere("192.0.2.25, [2001:db8::25]"), both);

@@ -3,15 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { collectPerNodeValues } from "../../provider/src/commands/perNode";
-import {
-  describeSetupDifferences,
-  type PostfixSetup,
-} from "../../provider/src/postfix/sync";
+import { describeSetupDifferences, type PostfixSetup } from "../../provider/src/postfix/sync";
 
-const certificate = readFileSync(
-  join(__dirname, "../outcome/fixtures/mail.cert.pem"),
-  "utf8",
-);
+const certificate = readFileSync(join(__dirname, "../outcome/fixtures/mail.cert.pem"), "utf8");
 
 function setup(node: string, more: Partial<PostfixSetup> = {}): PostfixSetup {
   return {
@@ -26,9 +20,7 @@ function setup(node: string, more: Partial<PostfixSetup> = {}): PostfixSetup {
 
 function found(...changes: Partial<PostfixSetup>[]): string[] {
   const nodes = ["node-01", "node-02", "node-03"];
-  return describeSetupDifferences(
-    new Map(nodes.map((node, index) => [node, setup(node, changes[index])])),
-  );
+  return describeSetupDifferences(new Map(nodes.map((node, index) => [node, setup(node, changes[index])])));
 }
 
 test("nodes that differ only in their host names have no differences", () => {
@@ -40,10 +32,7 @@ test("differences are reported per version, parameter, service and file, with th
   assert.deepEqual(
     found(
       {},
-      {
-        version: "3.7.10",
-        main: { ...main, relayhost: "[192.0.2.2]", mynetworks: "10.0.0.0/8" },
-      },
+      { version: "3.7.10", main: { ...main, relayhost: "[192.0.2.2]", mynetworks: "10.0.0.0/8" } },
       {
         master: { "smtp/inet": "smtp inet n - n - - smtpd" },
         files: { "/etc/aliases": { sha256: "b".repeat(64), certificates: [] } },
@@ -60,18 +49,10 @@ test("differences are reported per version, parameter, service and file, with th
 });
 
 test("a missing file is reported, and a certificate is described by its fingerprint and expiry date", () => {
-  const files = {
-    "/etc/ssl/mail.pem": {
-      sha256: "c".repeat(64),
-      certificates: [certificate],
-    },
-  };
+  const files = { "/etc/ssl/mail.pem": { sha256: "c".repeat(64), certificates: [certificate] } };
   const [aliases, pem, ...more] = found({}, { files }, { files });
   assert.deepEqual(more, []);
-  assert.equal(
-    aliases,
-    "/etc/aliases: content aaaaaaaaaaaa on node-01; nothing on node-02, node-03",
-  );
+  assert.equal(aliases, "/etc/aliases: content aaaaaaaaaaaa on node-01; nothing on node-02, node-03");
   assert.match(
     pem!,
     /^\/etc\/ssl\/mail\.pem: nothing on node-01; the certificate ([0-9A-F]{2}:){5}[0-9A-F]{2}\.\.\. until .* GMT on node-02, node-03$/,
@@ -83,23 +64,17 @@ test("a static table in main.cf is not shown, because it may hold a password", (
   const table = { ...main, smtp_sasl_password_maps: "static:me:SECRET" };
   const [line, ...more] = found({ main: table });
   assert.deepEqual(more, []);
-  assert.equal(
-    line,
-    "main.cf, smtp_sasl_password_maps: another value on node-01; nothing on node-02, node-03",
-  );
+  assert.equal(line, "main.cf, smtp_sasl_password_maps: another value on node-01; nothing on node-02, node-03");
 });
 
 test("a password in master.cf is not shown, and a value that happens to contain a node's name is no difference", () => {
-  const relay =
-    "relay unix - - n - - smtp -o smtp_sasl_password_maps=static:user:canary";
+  const relay = "relay unix - - n - - smtp -o smtp_sasl_password_maps=static:user:canary";
   const master = { ...setup("node-01").master, "relay/unix": relay };
   const said = found({ master }).join("\n");
   assert.match(said, /master\.cf, relay\/unix: another value on node-01/);
   assert.doesNotMatch(said, /canary/);
   const main = { virtual_transport: "lmtp:unix:private/mail" };
-  const alike = ["mail", "mail2"].map(
-    (node) => [node, setup(node, { main })] as const,
-  );
+  const alike = ["mail", "mail2"].map((node) => [node, setup(node, { main })] as const);
   assert.deepEqual(describeSetupDifferences(new Map(alike)), []);
 });
 
@@ -109,17 +84,9 @@ describe("a parameter that is declared with perNode", () => {
     biff: { perNode: { a: true, b: null } },
   };
   const perNode = collectPerNodeValues([
-    {
-      name: "mail",
-      kind: "postfixConfiguration",
-      state: { main },
-      secrets: [],
-    },
+    { name: "mail", kind: "postfixConfiguration", state: { main }, secrets: [] },
   ]).get("/etc/postfix");
-  const file = (digit: string) => ({
-    sha256: digit.repeat(64),
-    certificates: [],
-  });
+  const file = (digit: string) => ({ sha256: digit.repeat(64), certificates: [] });
   const against = (b: Partial<PostfixSetup>) =>
     describeSetupDifferences(
       new Map([
@@ -147,15 +114,12 @@ describe("a parameter that is declared with perNode", () => {
   });
 
   test("is reported if a node has another value than the declared one", () => {
-    assert.deepEqual(
-      against({ main: { smtpd_tls_cert_file: "/b.pem", biff: "no" } }),
-      ['main.cf, biff: "yes" on a; "no" on b'],
-    );
+    assert.deepEqual(against({ main: { smtpd_tls_cert_file: "/b.pem", biff: "no" } }), [
+      'main.cf, biff: "yes" on a; "no" on b',
+    ]);
   });
 
   test("does not hide a file that both nodes name and one lacks", () => {
-    assert.deepEqual(against({ files: { "/both": null } }), [
-      "/both: content cccccccccccc on a; nothing on b",
-    ]);
+    assert.deepEqual(against({ files: { "/both": null } }), ["/both: content cccccccccccc on a; nothing on b"]);
   });
 });

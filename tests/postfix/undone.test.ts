@@ -24,9 +24,7 @@ let isInstalled = true;
 let bound = ["hash", "hash"];
 
 /** The commands, by their names and arguments, that are run once the old files are back. */
-async function runOnReturn(
-  ...resources: readonly string[]
-): Promise<readonly (readonly string[])[]> {
+async function runOnReturn(...resources: readonly string[]): Promise<readonly (readonly string[])[]> {
   const { cluster, connection } = newCluster(["node-01"]);
   if (resources.length > 0) cluster.edit(...resources);
   const [node] = cluster.nodes;
@@ -46,16 +44,10 @@ async function runOnReturn(
       return {
         ...{ node: "node-01", hostName: "node-01", status: status.stdout },
         files: {},
-        problems: request.paths.map((path) => ({
-          ...{ kind: "no-folder", path, detail: "/etc/postfix" },
-        })),
-        reports: reports.map(() => ({
-          code: 127,
-          words: "postconf: not found",
-        })),
+        problems: request.paths.map((path) => ({ ...{ kind: "no-folder", path, detail: "/etc/postfix" } })),
+        reports: reports.map(() => ({ code: 127, words: "postconf: not found" })),
       };
-    if (request.do !== "look")
-      return { failed: request.do === "commit" ? failed : [], reports };
+    if (request.do !== "look") return { failed: request.do === "commit" ? failed : [], reports };
     return {
       ...{ node: "node-01", hostName: "node-01", status: status.stdout },
       files: Object.fromEntries(request.paths.map((path) => [path, file])),
@@ -86,24 +78,18 @@ test("advises installing Postfix, not creating its folder, if it is not installe
 const reload = ["postfix reload", "/etc/postfix", "-", "serves"];
 
 test("starts Postfix again with the unit that ran it", async () => {
-  assert.deepEqual(await runOnReturn(), [
-    reload,
-    ["the start of Postfix", "/etc/postfix", "postfix@-.service"],
-  ]);
+  assert.deepEqual(await runOnReturn(), [reload, ["the start of Postfix", "/etc/postfix", "postfix@-.service"]]);
 });
 
 test("restarts Postfix if its listening addresses change", async (t) => {
   t.after(() => (bound = ["hash", "hash"]));
   bound = ["loopback-only\nall", "all\nall"];
-  assert.deepEqual((await runOnReturn())[0], [
-    ...["the restart of Postfix", "/etc/postfix", "postfix@-.service"],
-  ]);
+  assert.deepEqual((await runOnReturn())[0], [...["the restart of Postfix", "/etc/postfix", "postfix@-.service"]]);
 });
 
 test("does not restart Postfix because a warning has disappeared", async (t) => {
   t.after(() => (bound = ["hash", "hash"]));
-  const warning =
-    "/usr/sbin/postconf: warning: /etc/postfix/main.cf: unused parameter: old=1";
+  const warning = "/usr/sbin/postconf: warning: /etc/postfix/main.cf: unused parameter: old=1";
   bound = [`${warning}\nall\nall`, "all\nall"];
   assert.deepEqual((await runOnReturn())[0], reload);
 });

@@ -11,16 +11,12 @@ import {
 import { dropOrphanHistory } from "../../provider/src/model/resourceHistory";
 import { runScript } from "../transaction/fakeCluster";
 import type { ClusterStatus } from "../../provider/src/model/status";
-import {
-  stopCommandsForEndedUnits,
-  rewriteSystemctlShow,
-} from "../../provider/src/preview/shadow/systemd";
+import { stopCommandsForEndedUnits, rewriteSystemctlShow } from "../../provider/src/preview/shadow/systemd";
 
 const memory = (id: string, ...operations: string[]) =>
   `<lrm_resource id="${id}" type="Dummy">${operations.join("")}</lrm_resource>`;
 
-const operation = (id: string, status = 0) =>
-  `<lrm_rsc_op id="${id}" op-status="${status}"/>`;
+const operation = (id: string, status = 0) => `<lrm_rsc_op id="${id}" op-status="${status}"/>`;
 
 const cib = (resources: string, status: string) =>
   `<cib><configuration><resources>${resources}</resources></configuration><status>${status}</status></cib>`;
@@ -33,10 +29,7 @@ suite("a shadow cluster", () => {
     );
     assert.equal(
       dropOrphanHistory(text),
-      cib(
-        `<primitive id="a"/><clone id="c"><primitive id="b"/></clone>`,
-        `${memory("a")}${memory("b:1")}`,
-      ),
+      cib(`<primitive id="a"/><clone id="c"><primitive id="b"/></clone>`, `${memory("a")}${memory("b:1")}`),
     );
     // A bundle's containers and a guest node's connection have no element of their own.
     const made = cib(
@@ -49,16 +42,10 @@ suite("a shadow cluster", () => {
 
   test("a unit that Pacemaker has stopped is shown as inactive", () => {
     const status = (...nodes: string[]) =>
-      ({
-        resources: new Map([["web", { agent: "systemd:nginx", nodes }]]),
-      }) as unknown as ClusterStatus;
+      ({ resources: new Map([["web", { agent: "systemd:nginx", nodes }]]) }) as unknown as ClusterStatus;
     const shown = "Id=nginx.service\nNames=nginx.service\nActiveState=active";
     const later = (now: ClusterStatus) =>
-      rewriteSystemctlShow(
-        shown,
-        "one",
-        stopCommandsForEndedUnits(status("one"), now, "one"),
-      );
+      rewriteSystemctlShow(shown, "one", stopCommandsForEndedUnits(status("one"), now, "one"));
     assert.match(later(status()), /=inactive/);
     assert.equal(later(status("one", "two")), shown);
   });
@@ -75,12 +62,7 @@ suite("a shadow cluster", () => {
     );
     assert.equal(
       withoutFailures(text, "a"),
-      cib(
-        "",
-        memory("a", operation("a_last_0")) +
-          memory("ab", operation("ab_last_failure_0", 4)) +
-          counts("ab"),
-      ),
+      cib("", memory("a", operation("a_last_0")) + memory("ab", operation("ab_last_failure_0", 4)) + counts("ab")),
     );
   });
 
@@ -88,10 +70,7 @@ suite("a shadow cluster", () => {
     const script = buildSchedulerScript("<cib/>\n", "<diff/>", "mark");
     assert.match(script, /cib\.xml" <<'mark'\n<cib\/>\nmark\n/);
     assert.match(script, /cibadmin --patch/);
-    assert.doesNotMatch(
-      buildSchedulerScript("<cib/>", undefined, "mark"),
-      /--patch/,
-    );
+    assert.doesNotMatch(buildSchedulerScript("<cib/>", undefined, "mark"), /--patch/);
     const printed = [
       "mark patch 0\nsaid\n",
       "mark simulation 1\n<one/>\n",
@@ -100,29 +79,24 @@ suite("a shadow cluster", () => {
       "mark mon 0\n<mon/>\n",
     ];
     assert.equal(parseSchedulerOutput(printed.join(""), "mark"), undefined);
-    assert.deepEqual(
-      parseSchedulerOutput([...printed, "mark end 0\n"].join(""), "mark"),
-      {
-        cib: "<cib/>\n",
-        mon: "<mon/>\n",
-        simulations: ["<one/>\n", "<two/>\n"],
-      },
-    );
+    assert.deepEqual(parseSchedulerOutput([...printed, "mark end 0\n"].join(""), "mark"), {
+      cib: "<cib/>\n",
+      mon: "<mon/>\n",
+      simulations: ["<one/>\n", "<two/>\n"],
+    });
     printed[0] = "mark patch 103\ntoo old\n";
-    assert.deepEqual(
-      parseSchedulerOutput([...printed, "mark end 0\n"].join(""), "mark")
-        ?.refused,
-      { code: 103, stdout: "", stderr: "too old\n" },
-    );
+    assert.deepEqual(parseSchedulerOutput([...printed, "mark end 0\n"].join(""), "mark")?.refused, {
+      code: 103,
+      stdout: "",
+      stderr: "too old\n",
+    });
   });
 
   test("a transition with only a blocked action is simulated once", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), "pacemaker-advance-"));
     t.after(() => rmSync(folder, { recursive: true }));
     const stub = (name: string, text: string) =>
-      writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, {
-        mode: 0o755,
-      });
+      writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
     stub("crm_mon", "echo '<mon/>'");
     stub(
       "crm_simulate",
@@ -130,10 +104,7 @@ suite("a shadow cluster", () => {
         `printf '<actions>\\n<rsc_action action="start" resource="b" blocked="true"/>\\n</actions>\\n'`,
     );
     const { stdout } = await runScript(
-      buildSchedulerScript(
-        cib("", `<node_state uname="one"/>`),
-        ...([undefined, "mark"] as const),
-      ),
+      buildSchedulerScript(cib("", `<node_state uname="one"/>`), ...([undefined, "mark"] as const)),
       folder,
     );
     assert.equal(parseSchedulerOutput(stdout, "mark")?.simulations.length, 1);
@@ -143,13 +114,9 @@ suite("a shadow cluster", () => {
     const shown =
       "Id=a.service\nNames=a.service other.service\nUnitFileState=enabled\nActiveState=active\n\n" +
       "Id=b.service\nNames=b.service\nUnitFileState=enabled\nActiveState=active\n";
-    const off = (...words: string[]) => ({
-      ...{ node: "one", argv: ["/usr/bin/systemctl", ...words] },
-    });
+    const off = (...words: string[]) => ({ ...{ node: "one", argv: ["/usr/bin/systemctl", ...words] } });
     assert.equal(
-      rewriteSystemctlShow(shown, "one", [
-        off("disable", "--now", "other.service"),
-      ]),
+      rewriteSystemctlShow(shown, "one", [off("disable", "--now", "other.service")]),
       shown
         .replace("UnitFileState=enabled", "UnitFileState=disabled")
         .replace("ActiveState=active", "ActiveState=inactive"),
@@ -158,9 +125,6 @@ suite("a shadow cluster", () => {
       rewriteSystemctlShow(shown, "one", [off("disable", "a.service")]),
       shown.replace("UnitFileState=enabled", "UnitFileState=disabled"),
     );
-    assert.equal(
-      rewriteSystemctlShow(shown, "two", [off("stop", "a.service")]),
-      shown,
-    );
+    assert.equal(rewriteSystemctlShow(shown, "two", [off("stop", "a.service")]), shown);
   });
 });

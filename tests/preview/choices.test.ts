@@ -35,18 +35,10 @@ const node = (name: string, more: object = {}) => ({
 });
 
 const simulated: SimulatedStatus = {
-  nodes: [
-    ...[node("n1"), node("n2"), node("n3")],
-    ...[node("n4", { standby: true }), node("n5", { online: false })],
-  ],
+  nodes: [...[node("n1"), node("n2"), node("n3")], ...[node("n4", { standby: true }), node("n5", { online: false })]],
   instances: new Map(),
   scores: new Map([
-    [
-      "web_ip",
-      new Map(
-        Object.entries({ n1: 50, n2: 50, n3: 0, n4: 50, n5: 50 }),
-      ) as ReadonlyMap<string, number>,
-    ],
+    ["web_ip", new Map(Object.entries({ n1: 50, n2: 50, n3: 0, n4: 50, n5: 50 })) as ReadonlyMap<string, number>],
     ["one", new Map(["n1", "n2"].map((name) => [name, -infinityScore]))],
   ]),
 };
@@ -65,20 +57,14 @@ suite("the alternative nodes of a resource", () => {
   });
 
   test("are the nodes with the highest score that are online and not in standby", () => {
-    assert.deepEqual(bestScoringNodes(placement, simulated, "theirs"), [
-      "n1",
-      "n2",
-    ]);
+    assert.deepEqual(bestScoringNodes(placement, simulated, "theirs"), ["n1", "n2"]);
     assert.deepEqual(bestScoringNodes(placement, simulated, "one"), []);
     assert.deepEqual(bestScoringNodes(placement, simulated, "friend"), []);
   });
 });
 
 const names = ["node-01", "node-02", "node-03"];
-const weights = names.map(
-  (node) =>
-    `<node_weight id="new" node="${node}" score="${node === "node-03" ? -5 : 0}"/>`,
-);
+const weights = names.map((node) => `<node_weight id="new" node="${node}" score="${node === "node-03" ? -5 : 0}"/>`);
 const simulation =
   `<pacemaker-result><cluster_status><nodes>${names.map((name) => `<node name="${name}" online="true"/>`).join("")}</nodes>` +
   `<resources/></cluster_status><allocations>${weights.join("")}</allocations><actions/></pacemaker-result>`;
@@ -124,22 +110,15 @@ test("a deleted resource counts as a part of the group that it was in", async ()
   const { cluster, connection } = newCluster();
   const stdout = simulation.replaceAll('id="new"', 'id="ip"');
   for (const node of cluster.nodes)
-    node.answer = ([program]) =>
-      program === "/usr/sbin/crm_simulate"
-        ? { code: 0, stdout, stderr: "" }
-        : undefined;
+    node.answer = ([program]) => (program === "/usr/sbin/crm_simulate" ? { code: 0, stdout, stderr: "" } : undefined);
   const primitive = (id: string) => `<primitive id="${id}"/>`;
-  const group = (...ids: string[]) =>
-    `<group id="web">${ids.map(primitive).join("")}</group>`;
+  const group = (...ids: string[]) => `<group id="web">${ids.map(primitive).join("")}</group>`;
   const otherNodes = async (before: string) => {
     const shadow = {
       session: sessionFor(connection),
       initial: cibWith(before),
       now: () => cibWith(group("ip", "new")),
-      transitions: [
-        [{ resource: "old", action: "stop" }],
-        [{ resource: "new", action: "start" }],
-      ],
+      transitions: [[{ resource: "old", action: "stop" }], [{ resource: "new", action: "start" }]],
     } as unknown as ShadowCluster;
     const [start] = await withPlacementAlternatives(shadow, [
       { resource: "new", what: "starts", from: [], to: ["node-01"] },
@@ -148,7 +127,5 @@ test("a deleted resource counts as a part of the group that it was in", async ()
     return start?.orTo;
   };
   assert.equal(await otherNodes(group("ip", "old")), undefined);
-  assert.deepEqual(await otherNodes(group("ip") + primitive("old")), [
-    "node-02",
-  ]);
+  assert.deepEqual(await otherNodes(group("ip") + primitive("old")), ["node-02"]);
 });

@@ -22,23 +22,12 @@ const resources = (places: Record<string, string[]>) =>
     ]),
   );
 
-const action = (
-  words: string,
-  more: Partial<SimulatedAction> = {},
-): SimulatedAction => {
+const action = (words: string, more: Partial<SimulatedAction> = {}): SimulatedAction => {
   const [resource = "", name = "", node] = words.split(" ");
-  return {
-    ...{ resource, action: name, blocked: false },
-    ...(node === undefined ? {} : { node }),
-    ...more,
-  };
+  return { ...{ resource, action: name, blocked: false }, ...(node === undefined ? {} : { node }), ...more };
 };
 
-const said = (
-  before: Record<string, string[]>,
-  after: Record<string, string[]>,
-  ...actions: SimulatedAction[]
-) =>
+const said = (before: Record<string, string[]>, after: Record<string, string[]>, ...actions: SimulatedAction[]) =>
   computeEffects(resources(before), resources(after), actions).map(
     (effect) => `${effect.resource} ${formatEffect(effect)}`,
   );
@@ -53,12 +42,7 @@ suite("the effects on each resource", () => {
         ...[action("b stop one"), action("b start two")],
         ...[action("c stop two"), action("d start one")],
       ),
-      [
-        "a restarts on one",
-        "b moves from one to two",
-        "c stops on two",
-        "d starts on one",
-      ],
+      ["a restarts on one", "b moves from one to two", "c stops on two", "d starts on one"],
     );
   });
 
@@ -90,21 +74,14 @@ suite("the effects on each resource", () => {
 
   test("reports only the nodes on which a clone changes", () => {
     assert.deepEqual(
-      said(
-        { web: ["one", "two"] },
-        { web: ["three", "two"] },
-        ...[action("web stop one"), action("web start three")],
-      ),
+      said({ web: ["one", "two"] }, { web: ["three", "two"] }, ...[action("web stop one"), action("web start three")]),
       ["web stops on one", "web starts on three"],
     );
     assert.deepEqual(
       said(
         { web: ["one", "two"] },
         { web: ["one", "two"] },
-        {
-          ...action("web restart"),
-          ...{ source: "two", target: "two" },
-        },
+        { ...action("web restart"), ...{ source: "two", target: "two" } },
       ),
       ["web restarts on two"],
     );
@@ -112,14 +89,8 @@ suite("the effects on each resource", () => {
 
   test("reports a demotion when another instance is promoted", () => {
     const both = { db: ["one", "two"] };
-    const [demoted, promoted] = [
-      action("db demote", { source: "one" }),
-      action("db promote", { source: "two" }),
-    ];
-    assert.deepEqual(said(both, both, demoted, promoted), [
-      "db is demoted on one",
-      "db is promoted on two",
-    ]);
+    const [demoted, promoted] = [action("db demote", { source: "one" }), action("db promote", { source: "two" })];
+    assert.deepEqual(said(both, both, demoted, promoted), ["db is demoted on one", "db is promoted on two"]);
     assert.deepEqual(said(both, both, promoted), ["db is promoted on two"]);
   });
 
@@ -137,31 +108,21 @@ suite("the effects on each resource", () => {
 
   test("reports a temporary demotion and a recovery as disruptions", () => {
     const places = { db: ["one"] };
-    assert.deepEqual(
-      said(places, places, action("db re-promote", { source: "one" })),
-      ["db is demoted on one", "db is promoted on one"],
-    );
-    assert.deepEqual(said(places, places, action("db recover one")), [
-      "db restarts on one",
+    assert.deepEqual(said(places, places, action("db re-promote", { source: "one" })), [
+      "db is demoted on one",
+      "db is promoted on one",
     ]);
+    assert.deepEqual(said(places, places, action("db recover one")), ["db restarts on one"]);
   });
 
   test("reports an action that Pacemaker cannot run as blocked", () => {
-    assert.deepEqual(
-      said(
-        { a: ["one"] },
-        { a: ["one"] },
-        action("a stop one", { blocked: true }),
-      ),
-      ["a is blocked on one"],
-    );
+    assert.deepEqual(said({ a: ["one"] }, { a: ["one"] }, action("a stop one", { blocked: true })), [
+      "a is blocked on one",
+    ]);
   });
 
   test("distinguishes a reload from a restart", () => {
-    assert.deepEqual(
-      said({ a: ["one"] }, { a: ["one"] }, action("a reload one")),
-      ["a reloads on one"],
-    );
+    assert.deepEqual(said({ a: ["one"] }, { a: ["one"] }, action("a reload one")), ["a reloads on one"]);
   });
 
   test("maps each effect to its disruption level", () => {
@@ -169,16 +130,9 @@ suite("the effects on each resource", () => {
       ...{ resource: "a", what, from: ["one"], to: ["one"] },
     });
     assert.deepEqual(
-      (
-        [
-          "starts",
-          "reloads",
-          "restarts",
-          "moves",
-          "stops",
-          "is blocked",
-        ] as const
-      ).map((what) => disruptionOf(effect(what))),
+      (["starts", "reloads", "restarts", "moves", "stops", "is blocked"] as const).map((what) =>
+        disruptionOf(effect(what)),
+      ),
       ["none", "reload", "restart", "move", "stop", "stop"],
     );
     assert.ok(exceedsLimit(effect("restarts"), "reload"));
@@ -208,20 +162,11 @@ suite("the effects on each resource", () => {
       [action("a restart", { source: "one", target: "one" })],
       took,
     );
+    assert.equal(formatEffect(effect!), "restarts on one (its last stop and start took 0.1 s)");
     assert.equal(
-      formatEffect(effect!),
-      "restarts on one (its last stop and start took 0.1 s)",
-    );
-    assert.equal(
-      formatEffect({
-        ...{ resource: "a", what: "moves", from: ["one"], to: ["two"] },
-        orTo: ["one", "three"],
-      }),
+      formatEffect({ ...{ resource: "a", what: "moves", from: ["one"], to: ["two"] }, orTo: ["one", "three"] }),
       "moves from one to two (or back to one or three)",
     );
-    assert.equal(
-      formatEffect({ ...effect!, isStartAlone: true }),
-      "restarts on one (its last start took 0.1 s)",
-    );
+    assert.equal(formatEffect({ ...effect!, isStartAlone: true }), "restarts on one (its last start took 0.1 s)");
   });
 });

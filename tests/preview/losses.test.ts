@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import { markNodesLost } from "../../provider/src/preview/shadow/scheduler";
-import {
-  combinations,
-  simulateNodeLosses,
-} from "../../provider/src/preview/survival";
+import { combinations, simulateNodeLosses } from "../../provider/src/preview/survival";
 import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
@@ -14,9 +11,7 @@ async function tried(said: string): Promise<[string, boolean][]> {
   const fake = new FakeCluster();
   for (const node of fake.nodes)
     node.answer = (argv) =>
-      argv[0]?.endsWith("corosync-quorumtool")
-        ? { code: 0, stdout: said, stderr: "" }
-        : undefined;
+      argv[0]?.endsWith("corosync-quorumtool") ? { code: 0, stdout: said, stderr: "" } : undefined;
   const lost: [string, boolean][] = [];
   const shadow = {
     session: sessionFor(fake.connection, fake.open),
@@ -35,8 +30,7 @@ async function tried(said: string): Promise<[string, boolean][]> {
       return Promise.resolve(shadow);
     },
   } as unknown as ShadowCluster;
-  for await (const loss of simulateNodeLosses(shadow, 2))
-    assert.equal(loss.noQuorum === undefined, lost.at(-1)![1]);
+  for await (const loss of simulateNodeLosses(shadow, 2)) assert.equal(loss.noQuorum === undefined, lost.at(-1)![1]);
   return lost;
 }
 
@@ -63,8 +57,7 @@ suite("simulated node losses", () => {
     ]);
     await assert.rejects(tried("Cannot initialize the service\n"), {
       kind: "cluster",
-      message:
-        /votes could not be read from .* on \S+, so .*grant that user any missing permissions/,
+      message: /votes could not be read from .* on \S+, so .*grant that user any missing permissions/,
     });
   });
 
@@ -81,9 +74,6 @@ suite("simulated node losses", () => {
 <node_state uname="three" crmd="online" in_ccm="true"/></status></cib>`,
     );
     assert.equal(markNodesLost(cib, [], true), cib);
-    assert.match(
-      markNodesLost(`<cib epoch="5"><status/></cib>`, [], false),
-      /^<cib epoch="5" have-quorum="0">/,
-    );
+    assert.match(markNodesLost(`<cib epoch="5"><status/></cib>`, [], false), /^<cib epoch="5" have-quorum="0">/);
   });
 });

@@ -11,19 +11,12 @@ const stdout = `<resource-agent name="pacemaker-schedulerd"><parameters>
   <parameter name="stop-all-resources"><content type="boolean" default="false"/></parameter>
 </parameters></resource-agent>`;
 
-const member = {
-  node: "node-01",
-  host: { exec: () => Promise.resolve({ stdout }) },
-} as unknown as ClusterNode;
+const member = { node: "node-01", host: { exec: () => Promise.resolve({ stdout }) } } as unknown as ClusterNode;
 
 /** @param present what the cluster has already */
-const refuse = (
-  properties: Record<string, string>,
-  present: Record<string, string> = {},
-) => {
+const refuse = (properties: Record<string, string>, present: Record<string, string> = {}) => {
   const pairs = Object.entries(present).map(
-    ([name, value]) =>
-      `<nvpair id="p-${name}" name="${name}" value="${value}"/>`,
+    ([name, value]) => `<nvpair id="p-${name}" name="${name}" value="${value}"/>`,
   );
   const text = cibWith("").replace(
     /<crm_config>[^]*<\/crm_config>|<crm_config\/>/,
@@ -39,17 +32,14 @@ const refuse = (
 };
 
 test("a property that Pacemaker does not know is refused, with the command that lists them in each version of pcs", async () => {
-  await assert.rejects(
-    refuse({ "stop-all": "true", "stop-all-resources": "true" }),
-    {
-      kind: "conflict",
-      // "pcs property describe" came with 0.11.6; Debian 12 has 0.11.5.
-      message:
-        "properties: Pacemaker on node-01 does not accept these properties:\n" +
-        "- stop-all is not a cluster property: check the spelling\n" +
-        `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6). Nothing was changed.`,
-    },
-  );
+  await assert.rejects(refuse({ "stop-all": "true", "stop-all-resources": "true" }), {
+    kind: "conflict",
+    // "pcs property describe" came with 0.11.6; Debian 12 has 0.11.5.
+    message:
+      "properties: Pacemaker on node-01 does not accept these properties:\n" +
+      "- stop-all is not a cluster property: check the spelling\n" +
+      `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6). Nothing was changed.`,
+  });
 });
 
 test("accepts an invalid property that the cluster already has, until it is changed", async () => {

@@ -2,10 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatEffect, type Effect } from "../../provider/src/preview/effects";
 import type { ShadowState } from "../../provider/src/preview/shadow/cluster";
-import {
-  withAssumedScores,
-  withAwaitedPromotions,
-} from "../../provider/src/preview/shadow/promotion";
+import { withAssumedScores, withAwaitedPromotions } from "../../provider/src/preview/shadow/promotion";
 import { parsePlacement } from "../../provider/src/model/placement";
 
 const cib = (attributes = "") => `<cib><configuration>
@@ -31,63 +28,45 @@ const moment = (text: string, roles: Record<string, string> = {}) =>
     text,
     status: {
       nodes: ["one", "two"].map((name) => ({ name, online: true })),
-      resources: new Map(
-        Object.entries(roles).map(([id, role]) => [
-          id,
-          { role, nodes: ["one"] },
-        ]),
-      ),
+      resources: new Map(Object.entries(roles).map(([id, role]) => [id, { role, nodes: ["one"] }])),
     },
   }) as unknown as ShadowState;
 
 const running = { db: "Unpromoted" };
 
-const scores = (text = "") =>
-  parsePlacement(text).nodes.map(
-    ({ attributes }) => attributes.get("master-db")?.value,
-  );
+const scores = (text = "") => parsePlacement(text).nodes.map(({ attributes }) => attributes.get("master-db")?.value);
 
 test("a clone that the dry run starts gets a promotion score on each node, once", () => {
   const text = withAssumedScores(moment(cib()), moment(cib(), running))!;
   assert.deepEqual(scores(text), ["10000", "10000"]);
-  assert.equal(
-    withAssumedScores(moment(cib()), moment(text, { db: "Promoted" })),
-    undefined,
-  );
+  assert.equal(withAssumedScores(moment(cib()), moment(text, { db: "Promoted" })), undefined);
 });
 
 test("the node that currently runs a dependent resource gets the lowest score", () => {
   const equal = withAssumedScores(moment(cib()), moment(cib(), running))!;
   const first = moment(cib(), { vip: "Started" });
-  assert.deepEqual(scores(withAssumedScores(first, moment(equal, running))), [
-    "1",
-    "10000",
-  ]);
+  assert.deepEqual(scores(withAssumedScores(first, moment(equal, running))), ["1", "10000"]);
 });
 
 test("no score is assumed for a clone that runs already, or that has a score", () => {
-  assert.equal(
-    withAssumedScores(moment(cib(), running), moment(cib(), running)),
-    undefined,
-  );
+  assert.equal(withAssumedScores(moment(cib(), running), moment(cib(), running)), undefined);
   const scored = cib(`<nvpair id="n" name="master-db" value="-1"/>`);
-  assert.equal(
-    withAssumedScores(moment(scored), moment(scored, running)),
-    undefined,
-  );
+  assert.equal(withAssumedScores(moment(scored), moment(scored, running)), undefined);
 });
 
 test("resources that depend on a promotion, directly or indirectly, are reported to start after it", () => {
-  const effects = ["early", "vip", "later", "job", "beside"].map(
-    (resource): Effect => ({ resource, what: "starts", from: [], to: ["one"] }),
-  );
+  const effects = ["early", "vip", "later", "job", "beside"].map((resource): Effect => ({
+    resource,
+    what: "starts",
+    from: [],
+    to: ["one"],
+  }));
   const after = "starts after the promotion of db-clone";
-  assert.deepEqual(
-    withAwaitedPromotions(
-      moment(cib()),
-      moment(cib(), { db: "Promoted" }),
-      effects,
-    ).map(formatEffect),
-    ["starts on one", after, after, after, "starts on one"],
-  );
+  assert.deepEqual(withAwaitedPromotions(moment(cib()), moment(cib(), { db: "Promoted" }), effects).map(formatEffect), [
+    "starts on one",
+    after,
+    after,
+    after,
+    "starts on one",
+  ]);
 });

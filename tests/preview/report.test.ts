@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import type {
-  ShadowState,
-  ShadowCluster,
-} from "../../provider/src/preview/shadow/cluster";
+import type { ShadowState, ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { estimateTextWidth } from "../../provider/src/commands/format/svg";
 import { stoppedUnitEffects } from "../../provider/src/preview/shadow/systemd";
 import type { ClusterStatus } from "../../provider/src/model/status";
@@ -11,11 +8,7 @@ import { formatPreviewMarkdown } from "../../provider/src/commands/preview/markd
 import { formatPreviewSvg } from "../../provider/src/commands/preview/svg";
 import { buildPreviewReport } from "../../provider/src/commands/preview/report";
 import { formatPreviewTable } from "../../provider/src/commands/preview/table";
-import {
-  shadowEffects,
-  type Operation,
-  type OperationResult,
-} from "../../provider/src/preview/dryRun";
+import { shadowEffects, type Operation, type OperationResult } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const moment = (places: Record<string, string[]>): ShadowState => ({
@@ -41,11 +34,7 @@ const moment = (places: Record<string, string[]>): ShadowState => ({
   } satisfies ClusterStatus,
 });
 
-const result = (
-  resourceId: string,
-  outcome: OperationResult["outcome"],
-  why?: string,
-): OperationResult => ({
+const result = (resourceId: string, outcome: OperationResult["outcome"], why?: string): OperationResult => ({
   operation: {
     ...{ urn: `urn::${resourceId}`, name: resourceId },
     type: resourceTypes.get("primitive")!,
@@ -66,17 +55,12 @@ const shadow = {
     [],
     [
       { resource: "web", action: "start", node: "one", blocked: false },
-      {
-        ...{ resource: "theirs", action: "move", blocked: false },
-        ...{ source: "two", target: "one" },
-      },
+      { ...{ resource: "theirs", action: "move", blocked: false }, ...{ source: "two", target: "one" } },
     ],
   ],
   skippedCommands: [
     { node: "two", argv: ["/usr/bin/systemctl", "disable", "web.service"] },
-    ...["two", "one"].map((node) => ({
-      ...{ node, argv: ["/usr/bin/systemctl", "stop", "late.service"] },
-    })),
+    ...["two", "one"].map((node) => ({ ...{ node, argv: ["/usr/bin/systemctl", "stop", "late.service"] } })),
   ],
 } as unknown as ShadowCluster;
 
@@ -97,9 +81,7 @@ const report = buildPreviewReport(
 
 suite("the preview report", () => {
   test("omits actions that were already blocked", () => {
-    const stuck = {
-      ...{ resource: "kept", action: "stop", node: "two", blocked: true },
-    };
+    const stuck = { ...{ resource: "kept", action: "stop", node: "two", blocked: true } };
     const effects = shadowEffects({
       ...shadow,
       pending: [stuck],
@@ -107,10 +89,7 @@ suite("the preview report", () => {
     } as ShadowCluster);
     assert.ok(effects.every(({ resource }) => resource !== "kept"));
     assert.ok(
-      shadowEffects({
-        ...shadow,
-        transitions: [[stuck]],
-      } as unknown as ShadowCluster).some(
+      shadowEffects({ ...shadow, transitions: [[stuck]] } as unknown as ShadowCluster).some(
         ({ resource }) => resource === "kept",
       ),
     );
@@ -119,19 +98,13 @@ suite("the preview report", () => {
   test("does not attribute effects to a resource with the same id in another cluster", () => {
     const theirs = result("web", "not looked at");
     const inputs = { resourceId: "web", connection: { hosts: ["b"] } };
-    const here = {
-      ...shadow,
-      session: { connection: { hosts: ["a"] } },
-    } as unknown as ShadowCluster;
+    const here = { ...shadow, session: { connection: { hosts: ["a"] } } } as unknown as ShadowCluster;
     const text = formatPreviewTable(
       buildPreviewReport(
         ["a"],
         {
           ...{ shadow: here, stopped: new Map() },
-          results: [
-            result("web", "changed"),
-            { ...theirs, operation: { ...theirs.operation, inputs } },
-          ],
+          results: [result("web", "changed"), { ...theirs, operation: { ...theirs.operation, inputs } }],
         },
         shadowEffects(here),
       ),
@@ -142,13 +115,9 @@ suite("the preview report", () => {
 
   test("has the effects and stopped resources as data", () => {
     assert.equal(report.transitions, 2);
-    assert.deepEqual(report.stopped, {
-      late: ["late is Stopped", "in standby: two"],
-    });
+    assert.deepEqual(report.stopped, { late: ["late is Stopped", "in standby: two"] });
     assert.deepEqual(
-      report.effects.map(({ resource, disruption, declared }) => [
-        ...[resource, disruption, declared],
-      ]),
+      report.effects.map(({ resource, disruption, declared }) => [...[resource, disruption, declared]]),
       [
         ["web", "restart", true],
         ["theirs", "move", false],
@@ -188,14 +157,8 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
       text,
       /^### What the cluster will do: 1 move, 1 restart; systemd stops late\.service on one, two; 1 refused$/m,
     );
-    assert.match(
-      text,
-      /^\| `web` \| primitive \| changed \| restarts on one \|$/m,
-    );
-    assert.match(
-      text,
-      /^\| `bad` \| primitive \| refused \| no<br>not \\\| so, for a &lt;group> \|$/m,
-    );
+    assert.match(text, /^\| `web` \| primitive \| changed \| restarts on one \|$/m);
+    assert.match(text, /^\| `bad` \| primitive \| refused \| no<br>not \\\| so, for a &lt;group> \|$/m);
     assert.match(text, /^- `late`: late is Stopped; in standby: two$/m);
     assert.match(text, /^- `theirs` moves from two to one$/m);
     assert.doesNotMatch(text, /kept` \| primitive/);
@@ -220,9 +183,7 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
     const long = { ...report, nodes, before: places, after: places };
     const svg = formatPreviewSvg(long);
     const drawn = [
-      ...svg.matchAll(
-        /<text x="([\d.]+)" y="([\d.]+)" text-anchor="(\w+)"><title>([^<]*)<\/title>([^<]*)</g,
-      ),
+      ...svg.matchAll(/<text x="([\d.]+)" y="([\d.]+)" text-anchor="(\w+)"><title>([^<]*)<\/title>([^<]*)</g),
     ].map(([, x, y, anchor, title, words = ""]) => {
       const width = estimateTextWidth(words);
       const left = Number(x) - (anchor === "end" ? width : width / 2);
@@ -254,20 +215,11 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
         rehearsal,
         [],
         [
-          {
-            lost: ["one"],
-            stopped: new Map(stopped.map((id) => [id, ["so", "it | is"]])),
-          },
-          {
-            ...{ lost: ["one", "two"], noQuorum: "2 are needed" },
-            stopped: new Map([["all", ["no quorum"]]]),
-          },
+          { lost: ["one"], stopped: new Map(stopped.map((id) => [id, ["so", "it | is"]])) },
+          { ...{ lost: ["one", "two"], noQuorum: "2 are needed" }, stopped: new Map([["all", ["no quorum"]]]) },
         ],
       );
-    assert.deepEqual(lost("web").losses?.[0], {
-      lost: ["one"],
-      stopped: { web: ["so", "it | is"] },
-    });
+    assert.deepEqual(lost("web").losses?.[0], { lost: ["one"], stopped: { web: ["so", "it | is"] } });
     assert.match(
       formatPreviewTable(lost("web")),
       /\nAfter the loss of one, these resources would not run on any node:\n {4}web\n {6}so\n {6}it \| is\nAfter the loss of one and two \(no quorum: 2 are needed\), these resources would not run on any node:\n {4}all\n/,
@@ -277,10 +229,7 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
       /^After the loss of one, these resources would not run on any node:\n\n- `web`: so; it \\\| is\n\nAfter/m,
     );
     // A loss that stops nothing is not listed.
-    assert.doesNotMatch(
-      formatPreviewTable(lost()),
-      /After the loss of one, these/,
-    );
+    assert.doesNotMatch(formatPreviewTable(lost()), /After the loss of one, these/);
     assert.match(formatPreviewTable(lost()), /After the loss of one and two/);
 
     const kept = (...nodes: string[][]) =>
@@ -291,10 +240,7 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
         nodes.map((one) => ({ lost: one, stopped: new Map() })),
       );
     for (const text of [formatPreviewTable, formatPreviewMarkdown]) {
-      assert.match(
-        text(kept(["one"], ["two"])),
-        /^The declared resources survive the loss of any one node\.$/m,
-      );
+      assert.match(text(kept(["one"], ["two"])), /^The declared resources survive the loss of any one node\.$/m);
       assert.match(
         text(kept(["one"], ["one", "two"])),
         /^The declared resources survive the loss of any 2 nodes at once\.$/m,

@@ -1,23 +1,12 @@
 /** A node with the Python of RHEL 8: version 3.6, named only in the first line of pcs, and no `python3` on the PATH. */
 import { spawn } from "node:child_process";
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import type { Exec, Host } from "../../provider/src/ssh";
-import {
-  ensurePython36,
-  python36Obstacle,
-} from "../../scripts/testing/python36";
+import { ensurePython36, python36Obstacle } from "../../scripts/testing/python36";
 
 export const needsPython36 = { skip: python36Obstacle() ?? false };
 
@@ -31,16 +20,14 @@ export async function rhel8Node(t: TestContext) {
     return path;
   };
   /** Puts a shell script in the place of one of the node's programs. */
-  const stub = (name: string, script: string) =>
-    write(`sbin/${name}`, `#!/bin/sh\n${script}\n`);
+  const stub = (name: string, script: string) => write(`sbin/${name}`, `#!/bin/sh\n${script}\n`);
 
   const python = join(root, "platform-python");
   symlinkSync(await ensurePython36(console.log), python);
   write("sbin/pcs", `#!${python} -Es\n`);
   mkdirSync(join(root, "bin"));
   for (const name of readdirSync("/usr/bin"))
-    if (!/python|^ping$/.test(name))
-      symlinkSync(join("/usr/bin", name), join(root, "bin", name));
+    if (!/python|^ping$/.test(name)) symlinkSync(join("/usr/bin", name), join(root, "bin", name));
   const path = `${root}/sbin:${root}/bin`;
 
   /** Replaces the fixed paths in a command of ours by those of this node. */
@@ -59,9 +46,7 @@ export async function rhel8Node(t: TestContext) {
     child.stdin.on("error", () => undefined).end(local(stdin));
     const [code, stdout, stderr] = await Promise.all([
       new Promise<number>((resolve) =>
-        child
-          .on("error", () => resolve(127))
-          .on("close", (code) => resolve(code ?? -1)),
+        child.on("error", () => resolve(127)).on("close", (code) => resolve(code ?? -1)),
       ),
       text(child.stdout),
       text(child.stderr),

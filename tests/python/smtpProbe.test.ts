@@ -27,18 +27,8 @@ const cases: [string, (client: Socket) => void, string, string][] = [
   ],
   ["a refusal by policy passes", replying("554 No\r\n"), "None", ""],
   ["silence fails", replying(""), "timed out", ""],
-  [
-    "nothing is sent before the greeting has ended",
-    replying("220-wait\r\n"),
-    "timed out",
-    "",
-  ],
-  [
-    "no reply to EHLO fails",
-    replying("220 a\r\n"),
-    "timed out",
-    "EHLO localhost\r\n",
-  ],
+  ["nothing is sent before the greeting has ended", replying("220-wait\r\n"), "timed out", ""],
+  ["no reply to EHLO fails", replying("220 a\r\n"), "timed out", "EHLO localhost\r\n"],
   [
     "a connection that is closed at once fails",
     (client) => client.end(),
@@ -59,10 +49,9 @@ for (const [title, serve, expected, sent] of cases)
     const { port } = server.address() as AddressInfo;
     const timeout = expected === "timed out" ? 1 : 30;
     const script = `import probe; print(probe.probe("127.0.0.1", ${port}, ${timeout}))`;
-    const { stdout } = await promisify(execFile)(
-      await ensurePython36(console.log),
-      ["-B", "-c", script],
-      { cwd: folder, env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" } },
-    );
+    const { stdout } = await promisify(execFile)(await ensurePython36(console.log), ["-B", "-c", script], {
+      cwd: folder,
+      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" },
+    });
     assert.deepEqual([stdout.trim(), received], [expected, sent]);
   });

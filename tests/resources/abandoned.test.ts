@@ -3,12 +3,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import {
-  clone,
-  floatingIp,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { clone, floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import type { Engine } from "../../provider/src/pulumi/engine";
 import { sessionFor } from "../support/deployment";
 
@@ -18,11 +13,7 @@ const person = listen();
 
 /** Makes this a provider process whose CLI cannot be found, so that any resource may be left out of the run. */
 function hideCommandLine(): void {
-  const engine: Engine = {
-    cliArguments: () => undefined,
-    isUpdating: () => false,
-    urnOf: () => undefined,
-  };
+  const engine: Engine = { cliArguments: () => undefined, isUpdating: () => false, urnOf: () => undefined };
   // All sessions of the current run share one PulumiHost.
   Object.assign(sessionFor({ hosts: ["node-01"] }).pulumi, { engine });
 }
@@ -30,56 +21,29 @@ function hideCommandLine(): void {
 /** The same properties with another SSH user, so that the handlers get a new session, as in a later run. */
 function later(properties: Properties, run = "later"): Properties {
   const connection = properties.connection as { user: string };
-  return {
-    ...properties,
-    connection: { ...connection, user: `${connection.user}-${run}` },
-  };
+  return { ...properties, connection: { ...connection, user: `${connection.user}-${run}` } };
 }
 
-const keeping = (kept: Properties) => ({
-  __kept: { retained: [], protected: [], ...kept },
-});
+const keeping = (kept: Properties) => ({ __kept: { retained: [], protected: [], ...kept } });
 
 /** The group web of the addresses a and b. */
 async function createGroup(more: Properties = {}) {
   const { cluster, connection } = newCluster();
   const address = async (resourceId: string, last: number) => {
-    const inputs = {
-      connection,
-      resourceId,
-      ip: `192.0.2.${last}`,
-      monitorInterval: "30s",
-      group: "web",
-    };
-    return {
-      inputs: later(inputs),
-      outs: later((await floatingIp.create(inputs)).outs),
-    };
+    const inputs = { connection, resourceId, ip: `192.0.2.${last}`, monitorInterval: "30s", group: "web" };
+    return { inputs: later(inputs), outs: later((await floatingIp.create(inputs)).outs) };
   };
   const [a, b] = [await address("a", 31), await address("b", 32)];
-  const inputs = {
-    connection,
-    resourceId: "web",
-    members: ["a", "b"],
-    ...more,
-  };
+  const inputs = { connection, resourceId: "web", members: ["a", "b"], ...more };
   const { outs } = await resourceGroup.create(inputs);
   cluster.commits.length = 0;
   const running = () => ["a", "b"].filter((id) => cluster.runsOn(id));
-  return {
-    cluster,
-    a,
-    b,
-    web: { inputs: later(inputs), outs: later(outs) },
-    running,
-  };
+  return { cluster, a, b, web: { inputs: later(inputs), outs: later(outs) }, running };
 }
 
 describe("a deleted group", () => {
   test("stops its members in a run that is known to delete them", async () => {
-    const { cluster, web, running } = await createGroup(
-      keeping({ protected: ["a"] }),
-    );
+    const { cluster, web, running } = await createGroup(keeping({ protected: ["a"] }));
     await resourceGroup.delete("web", web.outs);
     assert.deepEqual(running(), []);
     assert.equal(cluster.group("web"), undefined);
@@ -90,13 +54,8 @@ describe("a deleted group", () => {
     hideCommandLine();
     await resourceGroup.delete("web", web.outs);
     assert.deepEqual(running(), ["a", "b"]);
-    assert.deepEqual(cluster.commits, [
-      ["resource meta web pulumi-deleted=web,a,b"],
-    ]);
-    assert.match(
-      person.said,
-      /web: stays in the cluster, because removing it would stop a, b/,
-    );
+    assert.deepEqual(cluster.commits, [["resource meta web pulumi-deleted=web,a,b"]]);
+    assert.match(person.said, /web: stays in the cluster, because removing it would stop a, b/);
     await resourceGroup.create(web.inputs);
     assert.deepEqual(cluster.group("web")?.meta, {});
   });
@@ -126,18 +85,13 @@ describe("a deleted group", () => {
     const { cluster, a, b, web } = await createGroup();
     hideCommandLine();
     await resourceGroup.delete("web", web.outs);
-    await Promise.all([
-      floatingIp.delete("a", a.outs),
-      floatingIp.delete("b", b.outs),
-    ]);
+    await Promise.all([floatingIp.delete("a", a.outs), floatingIp.delete("b", b.outs)]);
     assert.deepEqual(cluster.resources, []);
     assert.doesNotMatch(person.said, /had to stop/);
   });
 
   test("leaves a protected member running when the one before it is deleted", async () => {
-    const { a, web, running } = await createGroup(
-      keeping({ protected: ["b"] }),
-    );
+    const { a, web, running } = await createGroup(keeping({ protected: ["b"] }));
     hideCommandLine();
     await resourceGroup.delete("web", web.outs);
     await floatingIp.delete("a", a.outs);
@@ -169,23 +123,9 @@ test("the address of a deleted hot standby group keeps running until its service
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("nginx", {});
   const common = { connection, monitorInterval: "30s", group: "web" };
-  const ip = await floatingIp.create({
-    ...common,
-    resourceId: "ip",
-    ip: "192.0.2.31",
-  });
-  const service = await systemdResource.create({
-    ...common,
-    resourceId: "s",
-    unit: "nginx",
-    standby: "hot",
-  });
-  const group = await resourceGroup.create({
-    connection,
-    resourceId: "web",
-    members: ["ip", "s"],
-    standby: "hot",
-  });
+  const ip = await floatingIp.create({ ...common, resourceId: "ip", ip: "192.0.2.31" });
+  const service = await systemdResource.create({ ...common, resourceId: "s", unit: "nginx", standby: "hot" });
+  const group = await resourceGroup.create({ connection, resourceId: "web", members: ["ip", "s"], standby: "hot" });
   hideCommandLine();
   await resourceGroup.delete("web", later(group.outs));
   assert.ok(cluster.runsOn("ip"));
@@ -201,18 +141,8 @@ for (const [why, more, prepare] of [
 ] as const)
   test(`a deleted clone stays while its resource ${why}, and is removed with it`, async () => {
     const { cluster, connection } = newCluster();
-    const db = await floatingIp.create({
-      connection,
-      resourceId: "db",
-      ip: "192.0.2.31",
-      monitorInterval: "30s",
-    });
-    const { outs } = await clone.create({
-      connection,
-      resourceId: "db-clone",
-      resource: "db",
-      ...more,
-    });
+    const db = await floatingIp.create({ connection, resourceId: "db", ip: "192.0.2.31", monitorInterval: "30s" });
+    const { outs } = await clone.create({ connection, resourceId: "db-clone", resource: "db", ...more });
     prepare();
     await clone.delete("db-clone", later(outs));
     assert.ok(cluster.runsOn("db"));
@@ -224,13 +154,7 @@ for (const [why, more, prepare] of [
 test("a new member whose group may be left out of the run gets a warning and is marked incomplete", async () => {
   const { connection } = newCluster();
   hideCommandLine();
-  const inputs = {
-    connection,
-    resourceId: "a",
-    ip: "192.0.2.31",
-    monitorInterval: "30s",
-    group: "web",
-  };
+  const inputs = { connection, resourceId: "a", ip: "192.0.2.31", monitorInterval: "30s", group: "web" };
   const { outs } = await floatingIp.create(inputs);
   assert.match(person.said, /a: stays stopped until its group web starts it/);
   assert.equal(outs.incomplete, true);
@@ -241,36 +165,18 @@ describe("the record of retained members", () => {
 
   test("is stored by an update that does not touch the cluster", async () => {
     const { cluster, web } = await createGroup(keeping({}));
-    const { inputs } = await resourceGroup.check(web.inputs, {
-      ...web.inputs,
-      ...retained,
-    });
-    assert.equal(
-      (await resourceGroup.diff("web", web.outs, inputs)).changes,
-      true,
-    );
+    const { inputs } = await resourceGroup.check(web.inputs, { ...web.inputs, ...retained });
+    assert.equal((await resourceGroup.diff("web", web.outs, inputs)).changes, true);
     const { outs } = await resourceGroup.update("web", web.outs, inputs);
     assert.deepEqual(outs.__kept, retained.__kept);
     assert.deepEqual(cluster.commits, []);
-    assert.equal(
-      (await resourceGroup.diff("web", outs, inputs)).changes,
-      false,
-    );
+    assert.equal((await resourceGroup.diff("web", outs, inputs)).changes, false);
   });
 
   test("causes a warning and no diff if the state is from a release without it", async () => {
     const { web } = await createGroup();
-    const { inputs } = await resourceGroup.check(web.inputs, {
-      ...web.inputs,
-      ...retained,
-    });
-    assert.equal(
-      (await resourceGroup.diff("web", web.outs, inputs)).changes,
-      false,
-    );
-    assert.match(
-      person.said,
-      /web: its state does not record retainOnDelete on a/,
-    );
+    const { inputs } = await resourceGroup.check(web.inputs, { ...web.inputs, ...retained });
+    assert.equal((await resourceGroup.diff("web", web.outs, inputs)).changes, false);
+    assert.match(person.said, /web: its state does not record retainOnDelete on a/);
   });
 });

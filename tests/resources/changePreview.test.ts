@@ -2,12 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { failed } from "../transaction/fakeCluster";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
-import {
-  floatingIp,
-  locationConstraint,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, locationConstraint, resourceGroup, systemdResource } from "../support/provider";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
@@ -32,8 +27,7 @@ type Made = Awaited<ReturnType<typeof floatingIp.create>>;
 /** A stack that runs, as Pulumi knows it. */
 async function stack() {
   const { cluster, connection } = newCluster();
-  for (const node of cluster.nodes)
-    for (const unit of ["nginx", "apache2"]) node.units.set(unit, {});
+  for (const node of cluster.nodes) for (const unit of ["nginx", "apache2"]) node.units.set(unit, {});
   const common = { connection, monitorInterval: "30s", group: "web" };
   const inputs = {
     ip: { ...common, resourceId: "web_ip", ip: "192.0.2.31" },
@@ -53,8 +47,7 @@ async function stack() {
   ];
   // The next preview is another process, which has changed nothing: its handle on the cluster is another one.
   const later = { ...connection, user: `${connection.user}-later` };
-  for (const one of [...Object.values(inputs), ...made.map(({ outs }) => outs)])
-    one.connection = later;
+  for (const one of [...Object.values(inputs), ...made.map(({ outs }) => outs)]) one.connection = later;
   const [ip, service, group] = made as [Made, Made, Made];
   cluster.lookedAt.length = 0;
   told = [];
@@ -62,15 +55,9 @@ async function stack() {
   return {
     cluster,
     inputs,
-    ip: (more: object) =>
-      floatingIp.diff("web_ip", ip.outs, { ...inputs.ip, ...more }),
-    service: (more: object) =>
-      systemdResource.diff("web_service", service.outs, {
-        ...inputs.service,
-        ...more,
-      }),
-    group: (more: object) =>
-      resourceGroup.diff("web", group.outs, { ...inputs.group, ...more }),
+    ip: (more: object) => floatingIp.diff("web_ip", ip.outs, { ...inputs.ip, ...more }),
+    service: (more: object) => systemdResource.diff("web_service", service.outs, { ...inputs.service, ...more }),
+    group: (more: object) => resourceGroup.diff("web", group.outs, { ...inputs.group, ...more }),
     untouched: () => assert.equal(cluster.version.epoch, epoch),
   };
 }
@@ -81,37 +68,25 @@ describe("the preview of a change", () => {
     const anyhow = action("Start", "theirs");
     cluster.foreseen = {
       before: anyhow,
-      after:
-        anyhow + action("Restart", "web_ip") + action("Restart", "web_service"),
+      after: anyhow + action("Restart", "web_ip") + action("Restart", "web_service"),
     };
     await ip({ ip: "192.0.2.32" });
-    assert.deepEqual(told, [
-      "expected: web_ip: this change will restart web_ip and web_service on node-01.",
-    ]);
-    assert.deepEqual(cluster.lookedAt, [
-      ["resource update web_ip ip=192.0.2.32"],
-    ]);
+    assert.deepEqual(told, ["expected: web_ip: this change will restart web_ip and web_service on node-01."]);
+    assert.deepEqual(cluster.lookedAt, [["resource update web_ip ip=192.0.2.32"]]);
     untouched();
   });
 
   test("reports that a change has no effects", async () => {
     const { ip } = await stack();
     await ip({ monitorInterval: "20s" });
-    assert.deepEqual(told, [
-      "expected: web_ip: this change will not stop, restart or move anything.",
-    ]);
+    assert.deepEqual(told, ["expected: web_ip: this change will not stop, restart or move anything."]);
   });
 
   test("simulates concurrent changes together", async () => {
     const { cluster, ip, service } = await stack();
     cluster.foreseen.after = action("Restart", "web_ip");
-    await Promise.all([
-      ip({ ip: "192.0.2.32" }),
-      service({ monitorInterval: "20s" }),
-    ]);
-    assert.deepEqual(told, [
-      "expected: web_ip, web_service: these changes will restart web_ip on node-01.",
-    ]);
+    await Promise.all([ip({ ip: "192.0.2.32" }), service({ monitorInterval: "20s" })]);
+    assert.deepEqual(told, ["expected: web_ip, web_service: these changes will restart web_ip on node-01."]);
     assert.equal(cluster.lookedAt.length, 1);
     assert.equal(cluster.lookedAt[0]?.length, 2);
   });
@@ -122,10 +97,7 @@ describe("the preview of a change", () => {
     for (const node of cluster.nodes)
       node.answer = ([program]) => {
         if (program === "/bin/sh" && started.length === 0)
-          started.push(
-            service({ monitorInterval: "20s" }),
-            group({ meta: { "failure-timeout": "60s" } }),
-          );
+          started.push(service({ monitorInterval: "20s" }), group({ meta: { "failure-timeout": "60s" } }));
         return undefined;
       };
     await ip({ ip: "192.0.2.32" });
@@ -147,16 +119,12 @@ describe("the preview of a change", () => {
 
   test("includes the later group members in a change of unit", async () => {
     const { cluster, service } = await stack();
-    cluster.foreseen.after =
-      action("Stop", "web_service") + action("Stop", "theirs", "node-02");
+    cluster.foreseen.after = action("Stop", "web_service") + action("Stop", "theirs", "node-02");
     await service({ unit: "apache2" });
     assert.deepEqual(told, [
       "expected: web_service: this change will restart web_service on node-01 and restart theirs on node-02.",
     ]);
-    assert.match(
-      cluster.lookedAt.flat().join(),
-      /^resource meta web_service target-role=Stopped/,
-    );
+    assert.match(cluster.lookedAt.flat().join(), /^resource meta web_service target-role=Stopped/);
   });
 
   test("reports that a replacement stops the old resource", async () => {
@@ -167,10 +135,7 @@ describe("the preview of a change", () => {
     await group({ resourceId: "web_two" });
     const words =
       "this change will stop web_ip on node-01; the replacement then starts, along with any resources that had to stop.";
-    assert.deepEqual(told, [
-      `expected: web_ip: ${words}`,
-      `expected: web: ${words}`,
-    ]);
+    assert.deepEqual(told, [`expected: web_ip: ${words}`, `expected: web: ${words}`]);
   });
 
   test("simulates new and removed group members in their final state", async () => {
@@ -197,10 +162,7 @@ describe("the preview of a change", () => {
     );
     await group({ members: ["web_ip", "web_service", "other"] });
     assert.deepEqual(cluster.lookedAt, [
-      [
-        "resource group remove theirs other",
-        "resource group add web --after web_service other",
-      ],
+      ["resource group remove theirs other", "resource group add web --after web_service other"],
     ]);
   });
 });
@@ -209,35 +171,20 @@ test("keeps only the program's constraints on a service that leaves hot standby"
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("nginx", {});
   const common = { connection, monitorInterval: "30s", group: "web" };
-  const hot = {
-    ...{ connection, resourceId: "web" },
-    ...{ members: ["ip", "s"], standby: "hot" },
-  };
+  const hot = { ...{ connection, resourceId: "web" }, ...{ members: ["ip", "s"], standby: "hot" } };
   await floatingIp.create({ ...common, resourceId: "ip", ip: "192.0.2.31" });
-  await systemdResource.create({
-    ...{ ...common, resourceId: "s" },
-    ...{ unit: "nginx", standby: "hot" },
-  });
+  await systemdResource.create({ ...{ ...common, resourceId: "s" }, ...{ unit: "nginx", standby: "hot" } });
   const { outs } = await resourceGroup.create(hot);
-  const ban = (id: string, on: string) =>
-    `<rsc_location id="${id}" rsc="${on}" node="node-03" score="-INFINITY"/>`;
+  const ban = (id: string, on: string) => `<rsc_location id="${id}" rsc="${on}" node="node-03" score="-INFINITY"/>`;
   cluster.constraints += ban("own", "s-clone") + ban("theirs", "s-clone");
   cluster.lookedAt.length = 0;
   // The next preview is another process.
   const later = { ...connection, user: `${connection.user}-later` };
   const olds = { ...hot, connection: later };
-  await resourceGroup.check(olds, {
-    ...olds,
-    __manifest: encodeManifest({ constraints: { s: ["own"] } }),
-  });
-  await resourceGroup.diff(
-    "web",
-    { ...outs, connection: later },
-    { ...olds, standby: undefined },
-  );
+  await resourceGroup.check(olds, { ...olds, __manifest: encodeManifest({ constraints: { s: ["own"] } }) });
+  await resourceGroup.diff("web", { ...outs, connection: later }, { ...olds, standby: undefined });
   const commands = cluster.lookedAt.flat();
-  const at = (words: string) =>
-    commands.findIndex((one) => one.endsWith(words));
+  const at = (words: string) => commands.findIndex((one) => one.endsWith(words));
   assert.ok(at(ban("own", "s")) >= 0, commands.join("\n"));
   assert.ok(at(ban("own", "s")) < at("resource unclone s"));
   assert.equal(at(ban("theirs", "s")), -1);
@@ -246,23 +193,13 @@ test("keeps only the program's constraints on a service that leaves hot standby"
 describe("the preview of a change that will be refused", () => {
   test("reports the error of the tool that will refuse it", async () => {
     const { cluster, ip, service } = await stack();
-    cluster.refuses = {
-      words: "web_ip",
-      code: 1,
-      text: "Error: no such thing",
-    };
-    await Promise.all([
-      ip({ options: { no_such: 1 } }),
-      service({ monitorInterval: "20s" }),
-    ]);
+    cluster.refuses = { words: "web_ip", code: 1, text: "Error: no such thing" };
+    await Promise.all([ip({ options: { no_such: 1 } }), service({ monitorInterval: "20s" })]);
     assert.match(
       told[0] ?? "",
       /^expected: web_ip: in the cluster's current state, this change will be refused: node-01 refused "pcs resource update web_ip no_such=1"/,
     );
-    assert.match(
-      told.at(-1) ?? "",
-      /^expected: web_service: this change will not/,
-    );
+    assert.match(told.at(-1) ?? "", /^expected: web_service: this change will not/);
   });
 
   test("reports a unit that is missing on a node", async () => {
@@ -300,10 +237,7 @@ describe("a preview without predicted effects", () => {
     await service({ monitorInterval: "20s" });
     assert.equal(changes, true);
     assert.equal(told.filter((line) => line.startsWith("warning")).length, 1);
-    assert.match(
-      told[0] ?? "",
-      /^warning: web_ip: the effects of the change on the cluster cannot be predicted: /,
-    );
+    assert.match(told[0] ?? "", /^warning: web_ip: the effects of the change on the cluster cannot be predicted: /);
   });
 
   test("skips a change with an unknown value", async () => {
@@ -336,10 +270,7 @@ describe("a preview without predicted effects", () => {
       };
     await ip({ ip: "192.0.2.32" });
     await service({ monitorInterval: "20s" });
-    await Promise.all([
-      ip({ ip: "192.0.2.33" }),
-      service({ monitorInterval: "20s" }),
-    ]);
+    await Promise.all([ip({ ip: "192.0.2.33" }), service({ monitorInterval: "20s" })]);
     assert.deepEqual(told, [
       "expected: web_ip: this change will not stop, restart or move anything.",
       "expected: web_ip: simulating individual changes has taken 25 s. " +
@@ -360,10 +291,7 @@ describe("a preview without predicted effects", () => {
 test("clears recorded failures in the simulation, as the update will", async () => {
   const { cluster, connection } = newCluster();
   cluster.startFails.add("ip");
-  const inputs = {
-    ...{ connection, monitorInterval: "30s" },
-    ...{ resourceId: "ip", ip: "192.0.2.31" },
-  };
+  const inputs = { ...{ connection, monitorInterval: "30s" }, ...{ resourceId: "ip", ip: "192.0.2.31" } };
   const error: unknown = await floatingIp.create(inputs).catch((one) => one);
   assert.ok(error instanceof Error && "properties" in error);
   inputs.connection = { ...connection, user: `${connection.user}-later` };
@@ -379,15 +307,9 @@ test("does not predict a refusal for a constraint that is replaced under the sam
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   cluster.constraints = `<rsc_location id="ban" rsc="a" node="node-01" score="-500"/>`;
-  const olds = {
-    ...{ connection, resourceId: "ban", resource: "a" },
-    ...{ node: "node-01", score: "-500" },
-  };
+  const olds = { ...{ connection, resourceId: "ban", resource: "a" }, ...{ node: "node-01", score: "-500" } };
   const news = { ...olds, score: "-INFINITY" };
-  await locationConstraint.check(olds, {
-    ...news,
-    __resource: { replaceOnChanges: ["score"] },
-  });
+  await locationConstraint.check(olds, { ...news, __resource: { replaceOnChanges: ["score"] } });
   const { replaces } = await locationConstraint.diff("ban", olds, news);
   assert.deepEqual(replaces, ["score"]);
   assert.doesNotMatch(told.join("\n"), /will be refused/);

@@ -11,8 +11,7 @@ const type = "pulumi-nodejs:dynamic/pacemaker:Primitive";
 const urn = `urn:pulumi:test::project::${type}::db`;
 
 /** The inputs as Pulumi's preview shows them. Every string that begins with "hush" is a secret. */
-const shown = (inputs: Inputs): unknown =>
-  JSON.parse(JSON.stringify(inputs).replace(/"hush[^"]*"/g, '"[secret]"'));
+const shown = (inputs: Inputs): unknown => JSON.parse(JSON.stringify(inputs).replace(/"hush[^"]*"/g, '"[secret]"'));
 
 /** @param changed the inputs that the provider reports as changed, or undefined if it sends no report */
 function read(olds: Inputs, news: Inputs, changed?: string[]) {
@@ -24,20 +23,13 @@ function read(olds: Inputs, news: Inputs, changed?: string[]) {
   });
   if (changed) reportChangedInputs(log, urn, changed, olds, news);
   diagnostics.push({ urn, message: "db: something else" });
-  const [oldState, newState] = [olds, news].map((inputs) => ({
-    ...{ urn, type, inputs: shown(inputs) },
-  }));
+  const [oldState, newState] = [olds, news].map((inputs) => ({ ...{ urn, type, inputs: shown(inputs) } }));
   const steps = [{ op: "update", urn, oldState, newState }];
-  const { operations, hiding } = parsePulumiPreview(
-    JSON.stringify({ steps, diagnostics }),
-  );
+  const { operations, hiding } = parsePulumiPreview(JSON.stringify({ steps, diagnostics }));
   return { inputs: operations[0]!.inputs, hiding };
 }
 
-const db = {
-  connection: { privateKey: "hush" },
-  options: { password: "hush", token: "hush", port: "1" },
-};
+const db = { connection: { privateKey: "hush" }, options: { password: "hush", token: "hush", port: "1" } };
 
 test("a changed secret option gets a different placeholder, and unchanged secrets keep theirs", () => {
   const options = { ...db.options, password: "hush 2", port: "2" };
@@ -53,21 +45,14 @@ test("a changed secret option gets a different placeholder, and unchanged secret
 test("a changed secret outside of options becomes an unknown value", () => {
   const files = (content: string) => ({ files: { key: { content } } });
   assert.deepEqual(
-    read(
-      { ip: "hush", ...files("hush") },
-      { ip: "hush 2", ...files("hush 2") },
-      ["ip", "files"],
-    ).inputs,
+    read({ ip: "hush", ...files("hush") }, { ip: "hush 2", ...files("hush 2") }, ["ip", "files"]).inputs,
     { ip: unknownValue, files: { key: unknownValue } },
   );
 });
 
 test("a changed SSH key leaves the previewed inputs unchanged", () => {
   const news = { ...db, connection: { privateKey: "hush 2" } };
-  assert.deepEqual(read(db, news, ["connection"]), {
-    inputs: shown(db),
-    hiding: [],
-  });
+  assert.deepEqual(read(db, news, ["connection"]), { inputs: shown(db), hiding: [] });
 });
 
 test("without the provider's report, an update with no visible difference makes secret options unknown", () => {
@@ -82,7 +67,5 @@ test("without the provider's report, an update with a visible difference assumes
 test("a resource with secrets that is adopted with an update is listed in hiding", () => {
   const newState = { urn, type, inputs: shown({ ...db, adopt: "update" }) };
   const steps = [{ op: "create", urn, newState }];
-  assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps })).hiding, [
-    "db",
-  ]);
+  assert.deepEqual(parsePulumiPreview(JSON.stringify({ steps })).hiding, ["db"]);
 });

@@ -3,12 +3,7 @@ import test, { before, describe } from "node:test";
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
 import fc from "fast-check";
-import {
-  floatingIp,
-  resourceGroup,
-  stonithDevice,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, resourceGroup, stonithDevice, systemdResource } from "../support/provider";
 import { postfixConfiguration } from "../support/provider";
 
 type Properties = Record<string, unknown>;
@@ -24,10 +19,7 @@ const ip = { connection, resourceId: "smtp_ip", ip: "192.0.2.25" };
 const service = { connection, resourceId: "smtp_service", unit: "postfix" };
 const group = { connection, resourceId: "smtp-stack", members: ["a", "b"] };
 
-async function failures(
-  handlers: typeof floatingIp,
-  inputs: Properties,
-): Promise<string[]> {
+async function failures(handlers: typeof floatingIp, inputs: Properties): Promise<string[]> {
   const result = await handlers.check({}, inputs);
   return result.failures.map(({ property, reason }) => {
     const start = "[validation] ";
@@ -61,45 +53,18 @@ describe("FloatingIp refuses", () => {
     [{ cidrNetmask: "24" }, `cidrNetmask is "24", but must be ${bitsWords}`],
     [{ cidrNetmask: 0 }, `cidrNetmask is 0, but must be ${bitsWords}`],
     [{ cidrNetmask: 24.5 }, `cidrNetmask is 24.5, but must be ${bitsWords}`],
-    [
-      { cidrNetmask: 33 },
-      `cidrNetmask is 33, but must be 1 to 32 for the IPv4 address 192.0.2.25`,
-    ],
-    [
-      { ip: "2001:db8::25", cidrNetmask: 129 },
-      `cidrNetmask is 129, but must be ${bitsWords}`,
-    ],
+    [{ cidrNetmask: 33 }, `cidrNetmask is 33, but must be 1 to 32 for the IPv4 address 192.0.2.25`],
+    [{ ip: "2001:db8::25", cidrNetmask: 129 }, `cidrNetmask is 129, but must be ${bitsWords}`],
     [{ cidrNetmask: 129 }, `cidrNetmask is 129, but must be ${bitsWords}`],
     [{ nic: "" }, `nic is "", but must be ${nicWords}`],
-    [
-      { monitorInterval: "999us" },
-      `monitorInterval is "999us", but must be ${timeWords}`,
-    ],
+    [{ monitorInterval: "999us" }, `monitorInterval is "999us", but must be ${timeWords}`],
     [{ nic: "eth0:1" }, `nic is "eth0:1", but must be ${nicWords}`],
-    [
-      { nic: "a-name-too-long0" },
-      `nic is "a-name-too-long0", but must be ${nicWords}`,
-    ],
-    [
-      { monitorInterval: "0s" },
-      `monitorInterval is "0s", but must be ${timeWords}`,
-    ],
-    [
-      { monitorInterval: "often" },
-      `monitorInterval is "often", but must be ${timeWords}`,
-    ],
-    [
-      { monitorInterval: 30 },
-      `monitorInterval is 30, but must be ${timeWords}`,
-    ],
-    [
-      { options: { ip: "192.0.2.9" } },
-      `options.ip cannot be set here: use the dedicated input instead`,
-    ],
-    [
-      { options: { cidr_netmask: 24 } },
-      `options.cidr_netmask cannot be set here: use the input cidrNetmask instead`,
-    ],
+    [{ nic: "a-name-too-long0" }, `nic is "a-name-too-long0", but must be ${nicWords}`],
+    [{ monitorInterval: "0s" }, `monitorInterval is "0s", but must be ${timeWords}`],
+    [{ monitorInterval: "often" }, `monitorInterval is "often", but must be ${timeWords}`],
+    [{ monitorInterval: 30 }, `monitorInterval is 30, but must be ${timeWords}`],
+    [{ options: { ip: "192.0.2.9" } }, `options.ip cannot be set here: use the dedicated input instead`],
+    [{ options: { cidr_netmask: 24 } }, `options.cidr_netmask cannot be set here: use the input cidrNetmask instead`],
     [{ options: { "a b": "c" } }, `options.a b ${nameWords}`],
     [
       { options: { arp_count: "" } },
@@ -113,14 +78,8 @@ describe("FloatingIp refuses", () => {
       { options: { iflabel: "é & e" } },
       `options.iflabel contains "&", "<" or ">" together with a non-ASCII character, which Pacemaker 2.1 would corrupt`,
     ],
-    [
-      { options: { iflabel: null } },
-      `options.iflabel is null, but must be a string, a number or a boolean`,
-    ],
-    [
-      { options: [] },
-      `options is a list, but must be an object of names and values`,
-    ],
+    [{ options: { iflabel: null } }, `options.iflabel is null, but must be a string, a number or a boolean`],
+    [{ options: [] }, `options is a list, but must be an object of names and values`],
     [
       { meta: { "target-role": "Started" } },
       `meta.target-role cannot be set here: the operator controls whether a resource runs ` +
@@ -130,23 +89,11 @@ describe("FloatingIp refuses", () => {
       { meta: { "pulumi-staged": "g" } },
       `meta.pulumi-staged cannot be set here: it is reserved for this package's own use`,
     ],
-    [
-      { timeouts: { start: "soon" } },
-      `timeouts.start is "soon", but must be ${timeWords}`,
-    ],
-    [
-      { timeouts: "60s" },
-      `timeouts is "60s", but must be an object such as { start: "60s", stop: "90s" }`,
-    ],
-    [
-      { timeouts: { begin: "60s" } },
-      `timeouts.begin is not an input of this resource: check the spelling`,
-    ],
+    [{ timeouts: { start: "soon" } }, `timeouts.start is "soon", but must be ${timeWords}`],
+    [{ timeouts: "60s" }, `timeouts is "60s", but must be an object such as { start: "60s", stop: "90s" }`],
+    [{ timeouts: { begin: "60s" } }, `timeouts.begin is not an input of this resource: check the spelling`],
     [{ adopt: true }, `adopt is true, but must be "update", or left out`],
-    [
-      { netmask: 24 },
-      `netmask is not an input of this resource: check the spelling`,
-    ],
+    [{ netmask: 24 }, `netmask is not an input of this resource: check the spelling`],
     [
       { ip: "x", monitorInterval: "x" },
       `ip is "x", but must be ${ipWords}`,
@@ -155,10 +102,7 @@ describe("FloatingIp refuses", () => {
   ];
   for (const [inputs, ...reasons] of table)
     test(JSON.stringify(inputs), async () => {
-      assert.deepEqual(
-        await failures(floatingIp, { ...ip, ...inputs }),
-        reasons,
-      );
+      assert.deepEqual(await failures(floatingIp, { ...ip, ...inputs }), reasons);
     });
 
   for (const [resourceId, shown] of [
@@ -185,26 +129,13 @@ test("a resource cannot be its own group", async () => {
     [floatingIp, ip],
     [systemdResource, service],
   ] as const)
-    assert.deepEqual(
-      await failures(handlers, { ...inputs, group: inputs.resourceId }),
-      [
-        `group is "${inputs.resourceId}", which is the resource's own id: a group and its members need different ones`,
-      ],
-    );
+    assert.deepEqual(await failures(handlers, { ...inputs, group: inputs.resourceId }), [
+      `group is "${inputs.resourceId}", which is the resource's own id: a group and its members need different ones`,
+    ]);
 });
 
 describe("SystemdResource refuses", () => {
-  for (const unit of [
-    "",
-    "a b",
-    "-x",
-    "/etc/x",
-    "postfix.timer",
-    "postfix.socket",
-    ".service",
-    "$(id)",
-    5,
-  ])
+  for (const unit of ["", "a b", "-x", "/etc/x", "postfix.timer", "postfix.socket", ".service", "$(id)", 5])
     test(`the unit ${JSON.stringify(unit)}`, async () => {
       assert.deepEqual(await failures(systemdResource, { ...service, unit }), [
         `unit is ${JSON.stringify(unit)}, but must be ${unitWords}`,
@@ -212,10 +143,9 @@ describe("SystemdResource refuses", () => {
     });
 
   test("a missing unit", async () => {
-    assert.deepEqual(
-      await failures(systemdResource, { ...service, unit: undefined }),
-      [`unit is missing: it must be ${unitWords}`],
-    );
+    assert.deepEqual(await failures(systemdResource, { ...service, unit: undefined }), [
+      `unit is missing: it must be ${unitWords}`,
+    ]);
   });
 
   test("an input of FloatingIp", async () => {
@@ -227,48 +157,24 @@ describe("SystemdResource refuses", () => {
 
 describe("ResourceGroup refuses", () => {
   const table: [inputs: Properties, ...reasons: string[]][] = [
-    [
-      { members: undefined },
-      `members must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]`,
-    ],
-    [
-      { members: "a" },
-      `members must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]`,
-    ],
-    [
-      { members: [] },
-      `members is empty, but a group must have at least one member`,
-    ],
-    [
-      { members: ["a", "b", "a"] },
-      `members.2 is "a", which is already a member: name each member once`,
-    ],
+    [{ members: undefined }, `members must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]`],
+    [{ members: "a" }, `members must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]`],
+    [{ members: [] }, `members is empty, but a group must have at least one member`],
+    [{ members: ["a", "b", "a"] }, `members.2 is "a", which is already a member: name each member once`],
     [
       { members: ["a", "smtp-stack"] },
       `members.1 is "smtp-stack", which is the resource's own id: a group and its members need different ones`,
     ],
-    [
-      { listeningPorts: [25, 0] },
-      `listeningPorts.1 is 0, but must be ${portWords}`,
-    ],
-    [
-      { listeningPorts: ["25"] },
-      `listeningPorts.0 is "25", but must be ${portWords}`,
-    ],
+    [{ listeningPorts: [25, 0] }, `listeningPorts.1 is 0, but must be ${portWords}`],
+    [{ listeningPorts: ["25"] }, `listeningPorts.0 is "25", but must be ${portWords}`],
   ];
   for (const [inputs, ...reasons] of table)
     test(JSON.stringify(inputs), async () => {
-      assert.deepEqual(
-        await failures(resourceGroup, { ...group, ...inputs }),
-        reasons,
-      );
+      assert.deepEqual(await failures(resourceGroup, { ...group, ...inputs }), reasons);
     });
 
   test("an invalid member id", async () => {
-    const [reason] = await failures(resourceGroup, {
-      ...group,
-      members: ["a", "1"],
-    });
+    const [reason] = await failures(resourceGroup, { ...group, members: ["a", "1"] });
     assert.ok(reason?.startsWith(`members.1 is "1", but must be ${idWords}`));
   });
 });
@@ -277,14 +183,8 @@ describe("connection validation refuses", () => {
   const table: [more: Properties, ...reasons: string[]][] = [
     [{ hosts: [] }, "connection.hosts must contain at least one address"],
     [{ hosts: ["a b"] }, `connection.hosts.0 ${hostWords}`],
-    [
-      { hosts: ["192.0.2.11:22"] },
-      `connection.hosts.0 ${hostWords}; put the port in \`port\``,
-    ],
-    [
-      { hosts: ["root@node-01"] },
-      `connection.hosts.0 ${hostWords}; put the user name in \`user\``,
-    ],
+    [{ hosts: ["192.0.2.11:22"] }, `connection.hosts.0 ${hostWords}; put the port in \`port\``],
+    [{ hosts: ["root@node-01"] }, `connection.hosts.0 ${hostWords}; put the user name in \`user\``],
     [
       { hosts: ["[2001:db8::1]"] },
       `connection.hosts.0 ${hostWords}; write an IPv6 address without brackets, and the port in \`port\``,
@@ -292,56 +192,27 @@ describe("connection validation refuses", () => {
     [{ hosts: ["a", "b", "A"] }, `connection.hosts.2 "A" is listed twice`],
     [{ port: 0 }, "connection.port must be a port from 1 to 65535"],
     [{ port: "22" }, "connection.port must be a whole number from 1 to 65535"],
-    [
-      { user: "a b" },
-      "connection.user must be a login name without whitespace",
-    ],
-    [
-      { privateKey: "" },
-      "connection.privateKey must be the text of a private key",
-    ],
-    [
-      { agentSocketPath: "" },
-      "connection.agentSocketPath must be the path of an agent's socket",
-    ],
-    [
-      { hostKeys: { "192.0.2.11": "nonsense" } },
-      `connection.hostKeys.192.0.2.11 ${pinWords}`,
-    ],
+    [{ user: "a b" }, "connection.user must be a login name without whitespace"],
+    [{ privateKey: "" }, "connection.privateKey must be the text of a private key"],
+    [{ agentSocketPath: "" }, "connection.agentSocketPath must be the path of an agent's socket"],
+    [{ hostKeys: { "192.0.2.11": "nonsense" } }, `connection.hostKeys.192.0.2.11 ${pinWords}`],
     [
       { hostKeys: { "192.0.2.11": [] } },
       "connection.hostKeys.192.0.2.11 must contain at least one key line or fingerprint",
     ],
-    [
-      { pasword: secrets.password },
-      "connection.pasword is not an input of this resource: check the spelling",
-    ],
-    [
-      { proxy: { hosts: [] } },
-      "connection.proxy.hosts must contain at least one address",
-    ],
+    [{ pasword: secrets.password }, "connection.pasword is not an input of this resource: check the spelling"],
+    [{ proxy: { hosts: [] } }, "connection.proxy.hosts must contain at least one address"],
   ];
   for (const [more, ...reasons] of table)
     test(JSON.stringify(more), async () => {
-      assert.deepEqual(
-        await failures(floatingIp, {
-          ...ip,
-          connection: { ...connection, ...more },
-        }),
-        reasons,
-      );
+      assert.deepEqual(await failures(floatingIp, { ...ip, connection: { ...connection, ...more } }), reasons);
     });
 
   test("a pinned key for a host that is not in hosts", async () => {
     const fingerprint = `SHA256:${"A".repeat(43)}`;
     assert.deepEqual(
-      await failures(floatingIp, {
-        ...ip,
-        connection: { ...connection, hostKeys: { other: fingerprint } },
-      }),
-      [
-        `connection.hostKeys.other "other" is not in hosts (192.0.2.11, 192.0.2.12); use the same spelling as in hosts`,
-      ],
+      await failures(floatingIp, { ...ip, connection: { ...connection, hostKeys: { other: fingerprint } } }),
+      [`connection.hostKeys.other "other" is not in hosts (192.0.2.11, 192.0.2.12); use the same spelling as in hosts`],
     );
   });
 });
@@ -365,47 +236,30 @@ const wrongTypes: unknown[] = [
 
 test("refuses each connection field of the wrong type", async () => {
   for (const wrong of wrongTypes)
-    assert.equal(
-      (await failures(floatingIp, { ...ip, connection: wrong })).length,
-      1,
-      JSON.stringify(wrong),
-    );
+    assert.equal((await failures(floatingIp, { ...ip, connection: wrong })).length, 1, JSON.stringify(wrong));
 });
 
 test("no failure uses the validation library's default message", async () => {
   const reasons = (
     await Promise.all([
-      ...wrongTypes.map((wrong) =>
-        failures(floatingIp, { ...ip, connection: wrong }),
-      ),
+      ...wrongTypes.map((wrong) => failures(floatingIp, { ...ip, connection: wrong })),
       failures(resourceGroup, { ...group, listeningPorts: 25 }),
       failures(systemdResource, { ...service, followWrapper: "yes" }),
       ...["node-01 node-02", [], {}, { "node-01": ["1"] }].map((hosts) =>
-        failures(stonithDevice, {
-          ...{ connection, resourceId: "power", agent: "fence_some", hosts },
-        }),
+        failures(stonithDevice, { ...{ connection, resourceId: "power", agent: "fence_some", hosts } }),
       ),
       ...[
         { master: { submission: "n - y - - smtpd" } },
         { main: { mynetworks: "a\n b" } },
         { main: { "relay host": "x" } },
-      ].map((more) =>
-        failures(postfixConfiguration, {
-          ...{ connection, resourceId: "mail", ...more },
-        }),
-      ),
-      failures(floatingIp, {
-        ...ip,
-        meta: { "resource-stickiness": Infinity },
-      }),
+      ].map((more) => failures(postfixConfiguration, { ...{ connection, resourceId: "mail", ...more } })),
+      failures(floatingIp, { ...ip, meta: { "resource-stickiness": Infinity } }),
     ])
   ).flat();
   assert.ok(reasons.length >= wrongTypes.length + 10);
   assert.deepEqual(
     reasons.filter((reason) =>
-      /Invalid|Too small|Unrecognized|is a number, but must be a string, a number/.test(
-        reason,
-      ),
+      /Invalid|Too small|Unrecognized|is a number, but must be a string, a number/.test(reason),
     ),
     [],
   );
@@ -420,10 +274,7 @@ test("no failure contains a secret, whichever input is invalid", async () => {
     [secrets],
   ];
   for (const wrong of everything) {
-    const { failures: found } = await floatingIp.check(
-      {},
-      { ...ip, connection: wrong, ip: "x" },
-    );
+    const { failures: found } = await floatingIp.check({}, { ...ip, connection: wrong, ip: "x" });
     assert.ok(found.length > 0);
     assert.doesNotMatch(JSON.stringify(found), /SECRET/);
   }
@@ -450,31 +301,19 @@ describe("check accepts valid inputs, applies defaults and normalizes values", (
       group: "smtp-stack",
       adopt: "update",
     };
-    assert.deepEqual(await floatingIp.check({}, all), {
-      inputs: all,
-      failures: [],
-    });
+    assert.deepEqual(await floatingIp.check({}, all), { inputs: all, failures: [] });
   });
 
   test("SystemdResource", async () => {
-    assert.deepEqual(
-      await systemdResource.check(
-        {},
-        { ...service, unit: "postfix@-.service" },
-      ),
-      {
-        inputs: { ...service, unit: "postfix@-", monitorInterval: "30s" },
-        failures: [],
-      },
-    );
+    assert.deepEqual(await systemdResource.check({}, { ...service, unit: "postfix@-.service" }), {
+      inputs: { ...service, unit: "postfix@-", monitorInterval: "30s" },
+      failures: [],
+    });
   });
 
   test("ResourceGroup", async () => {
     const all = { ...group, listeningPorts: [25], meta: { priority: 10 } };
-    assert.deepEqual(await resourceGroup.check({}, all), {
-      inputs: all,
-      failures: [],
-    });
+    assert.deepEqual(await resourceGroup.check({}, all), { inputs: all, failures: [] });
   });
 });
 
@@ -497,34 +336,18 @@ test("skips inputs that equal the state, and validates all inputs if one changes
 });
 
 /** Every path to a value inside, the whole not counted. */
-function paths(
-  value: unknown,
-  at: (string | number)[] = [],
-): (string | number)[][] {
+function paths(value: unknown, at: (string | number)[] = []): (string | number)[][] {
   const here = at.length > 0 ? [at] : [];
-  if (Array.isArray(value))
-    return [
-      ...here,
-      ...value.flatMap((one, index) => paths(one, [...at, index])),
-    ];
+  if (Array.isArray(value)) return [...here, ...value.flatMap((one, index) => paths(one, [...at, index]))];
   if (typeof value === "object" && value !== null)
-    return [
-      ...here,
-      ...Object.entries(value).flatMap(([key, one]) =>
-        paths(one, [...at, key]),
-      ),
-    ];
+    return [...here, ...Object.entries(value).flatMap(([key, one]) => paths(one, [...at, key]))];
   return here;
 }
 
-function withUnknownAt<Value>(
-  value: Value,
-  path: readonly (string | number)[],
-): Value {
+function withUnknownAt<Value>(value: Value, path: readonly (string | number)[]): Value {
   const copy = structuredClone(value);
   let holder = copy as Record<string | number, unknown>;
-  for (const key of path.slice(0, -1))
-    holder = holder[key] as Record<string | number, unknown>;
+  for (const key of path.slice(0, -1)) holder = holder[key] as Record<string | number, unknown>;
   holder[path.at(-1)!] = unknown;
   return copy;
 }
@@ -539,13 +362,7 @@ const pinned = {
   knownHosts: "text",
   insecureIgnoreHostKey: false,
   sudo: true,
-  proxy: {
-    ...secrets,
-    hosts: ["jump"],
-    port: 22,
-    user: "root",
-    hostKeys: { jump: fingerprint },
-  },
+  proxy: { ...secrets, hosts: ["jump"], port: 22, user: "root", hostKeys: { jump: fingerprint } },
 };
 const complete = {
   floatingIp: {
@@ -572,12 +389,7 @@ const complete = {
     adopt: "update",
     rollback: false,
   },
-  resourceGroup: {
-    ...group,
-    connection: pinned,
-    meta: { priority: 1 },
-    listeningPorts: [25, 465],
-  },
+  resourceGroup: { ...group, connection: pinned, meta: { priority: 1 }, listeningPorts: [25, 465] },
 };
 const kinds = { floatingIp, systemdResource, resourceGroup };
 
@@ -587,24 +399,18 @@ for (const kind of ["floatingIp", "systemdResource", "resourceGroup"] as const)
     const all = paths(olds);
     assert.ok(all.length > 15);
     await fc.assert(
-      fc.asyncProperty(
-        fc.uniqueArray(fc.constantFrom(...all), { minLength: 1, maxLength: 4 }),
-        async (chosen) => {
-          // Deep ones first, so that each has its holder.
-          const news = [...chosen]
-            .sort((a, b) => b.length - a.length)
-            .reduce((value, path) => withUnknownAt(value, path), olds);
-          const { inputs, failures: found } = await kinds[kind].check(
-            olds,
-            news,
-          );
-          assert.deepEqual(found, []);
-          assert.deepEqual(inputs, news);
-          const diff = await kinds[kind].diff("id", olds, inputs);
-          assert.equal(diff.changes, true);
-          assert.deepEqual(diff.replaces, []);
-        },
-      ),
+      fc.asyncProperty(fc.uniqueArray(fc.constantFrom(...all), { minLength: 1, maxLength: 4 }), async (chosen) => {
+        // Deep ones first, so that each has its holder.
+        const news = [...chosen]
+          .sort((a, b) => b.length - a.length)
+          .reduce((value, path) => withUnknownAt(value, path), olds);
+        const { inputs, failures: found } = await kinds[kind].check(olds, news);
+        assert.deepEqual(found, []);
+        assert.deepEqual(inputs, news);
+        const diff = await kinds[kind].diff("id", olds, inputs);
+        assert.equal(diff.changes, true);
+        assert.deepEqual(diff.replaces, []);
+      }),
       { numRuns: 150 },
     );
   });
@@ -613,43 +419,27 @@ test("accepts a pinned key for a host whose address is unknown", async () => {
   assert.deepEqual(
     await failures(floatingIp, {
       ...ip,
-      connection: {
-        hosts: [unknown, "192.0.2.12"],
-        hostKeys: { "192.0.2.11": `SHA256:${"A".repeat(43)}` },
-      },
+      connection: { hosts: [unknown, "192.0.2.12"], hostKeys: { "192.0.2.11": `SHA256:${"A".repeat(43)}` } },
     }),
     [],
   );
 });
 
 test("reports an invalid input next to an unknown value", async () => {
-  assert.deepEqual(
-    await failures(floatingIp, { ...ip, ip: unknown, monitorInterval: "x" }),
-    [`monitorInterval is "x", but must be ${timeWords}`],
-  );
-  assert.deepEqual(
-    await failures(resourceGroup, {
-      ...group,
-      members: [unknown, "a", "a"],
-    }),
-    [`members.2 is "a", which is already a member: name each member once`],
-  );
+  assert.deepEqual(await failures(floatingIp, { ...ip, ip: unknown, monitorInterval: "x" }), [
+    `monitorInterval is "x", but must be ${timeWords}`,
+  ]);
+  assert.deepEqual(await failures(resourceGroup, { ...group, members: [unknown, "a", "a"] }), [
+    `members.2 is "a", which is already a member: name each member once`,
+  ]);
 });
 
 describe("diff", () => {
   // It looks at the cluster, to tell what will come of the change.
   before(() => newCluster());
 
-  const olds = {
-    ...complete.floatingIp,
-    ...{ activeNode: "node-01", __provider: "text" },
-  };
-  const table: [
-    name: string,
-    news: Properties,
-    changes: boolean,
-    replaces: string[],
-  ][] = [
+  const olds = { ...complete.floatingIp, ...{ activeNode: "node-01", __provider: "text" } };
+  const table: [name: string, news: Properties, changes: boolean, replaces: string[]][] = [
     ["nothing", {}, false, []],
     ["the provider's text", { __provider: "other" }, false, []],
     ["another id", { resourceId: "other" }, true, ["resourceId"]],
@@ -661,18 +451,11 @@ describe("diff", () => {
     ["another connection", { connection: { hosts: ["192.0.2.99"] } }, true, []],
     [
       "a connection's fields in another order",
-      {
-        connection: Object.fromEntries(Object.entries(pinned).reverse()),
-      },
+      { connection: Object.fromEntries(Object.entries(pinned).reverse()) },
       false,
       [],
     ],
-    [
-      "another id and another address",
-      { resourceId: "other", ip: "192.0.2.26" },
-      true,
-      ["resourceId"],
-    ],
+    ["another id and another address", { resourceId: "other", ip: "192.0.2.26" }, true, ["resourceId"]],
   ];
   test("a resource that the plugin created gets the serialized provider", async () => {
     const { __provider, ...made } = olds;
@@ -683,35 +466,32 @@ describe("diff", () => {
 
   for (const [name, more, changes, replaces] of table)
     test(name, async () => {
-      assert.deepEqual(
-        await floatingIp.diff("smtp_ip", olds, {
-          ...complete.floatingIp,
-          ...more,
-        }),
-        { changes, replaces, deleteBeforeReplace: true },
-      );
+      assert.deepEqual(await floatingIp.diff("smtp_ip", olds, { ...complete.floatingIp, ...more }), {
+        changes,
+        replaces,
+        deleteBeforeReplace: true,
+      });
     });
 
   test("members in another order", async () => {
-    assert.deepEqual(
-      await resourceGroup.diff("g", group, { ...group, members: ["b", "a"] }),
-      { changes: true, replaces: [], deleteBeforeReplace: true },
-    );
+    assert.deepEqual(await resourceGroup.diff("g", group, { ...group, members: ["b", "a"] }), {
+      changes: true,
+      replaces: [],
+      deleteBeforeReplace: true,
+    });
   });
 
   test("another unit", async () => {
-    assert.deepEqual(
-      await systemdResource.diff("s", service, { ...service, unit: "exim4" }),
-      { changes: true, replaces: [], deleteBeforeReplace: true },
-    );
+    assert.deepEqual(await systemdResource.diff("s", service, { ...service, unit: "exim4" }), {
+      changes: true,
+      replaces: [],
+      deleteBeforeReplace: true,
+    });
   });
 });
 
 test("a secret with an undefined value counts as omitted", async () => {
   const nothing = { privateKeyPassword: null, proxy: null };
-  const inputs = {
-    ...{ ...ip, nic: null },
-    connection: { ...connection, ...nothing },
-  };
+  const inputs = { ...{ ...ip, nic: null }, connection: { ...connection, ...nothing } };
   assert.deepEqual(await failures(floatingIp, inputs), []);
 });

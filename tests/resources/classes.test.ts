@@ -2,16 +2,8 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import {
-  FloatingIp,
-  LocationConstraint,
-  Tag,
-  type ConnectionArgs,
-} from "../../provider/src";
-import {
-  ManifestDecoder,
-  resourceInfoOf,
-} from "../../provider/src/manifest/codec";
+import { FloatingIp, LocationConstraint, Tag, type ConnectionArgs } from "../../provider/src";
+import { ManifestDecoder, resourceInfoOf } from "../../provider/src/manifest/codec";
 
 /** Installs Pulumi's mocks, and returns a map that collects the inputs of each registered resource by name. */
 function startProgram(isPreview = false): Map<string, Record<string, unknown>> {
@@ -27,26 +19,18 @@ function startProgram(isPreview = false): Map<string, Record<string, unknown>> {
   return registered;
 }
 
-const manifestOf = (inputs: Record<string, unknown>) =>
-  new ManifestDecoder().decode(inputs.__manifest);
+const manifestOf = (inputs: Record<string, unknown>) => new ManifestDecoder().decode(inputs.__manifest);
 
 afterEach(() => pulumi.runtime.disconnect());
 
-const ways: Record<string, (hosts: string[]) => pulumi.Input<ConnectionArgs>> =
-  {
-    "a plain one": (hosts) => ({ hosts }),
-    "one whose hosts come later": (hosts) => ({
-      hosts: hosts.map((host) => pulumi.output(host)),
-    }),
-    "one that another stack tells": (hosts) => ({
-      hosts: pulumi.output(
-        new Promise<string[]>((resolve) =>
-          setTimeout(() => resolve(hosts), 20 + 40 * Math.random()),
-        ),
-      ),
-    }),
-    "a secret": (hosts) => pulumi.secret({ hosts }),
-  };
+const ways: Record<string, (hosts: string[]) => pulumi.Input<ConnectionArgs>> = {
+  "a plain one": (hosts) => ({ hosts }),
+  "one whose hosts come later": (hosts) => ({ hosts: hosts.map((host) => pulumi.output(host)) }),
+  "one that another stack tells": (hosts) => ({
+    hosts: pulumi.output(new Promise<string[]>((resolve) => setTimeout(() => resolve(hosts), 20 + 40 * Math.random()))),
+  }),
+  "a secret": (hosts) => pulumi.secret({ hosts }),
+};
 
 for (const [way, connect] of Object.entries(ways))
   test(`a resource waits only for constraints of its own cluster when two clusters use its id; the connection is ${way}`, async () => {
@@ -55,11 +39,7 @@ for (const [way, connect] of Object.entries(ways))
     for (const [city, host] of Object.entries(clusters)) {
       const resourceId = `web ${way}`;
       const connection = connect([host]);
-      const web = new FloatingIp(`${city}-web`, {
-        connection,
-        resourceId,
-        ip: host,
-      });
+      const web = new FloatingIp(`${city}-web`, { connection, resourceId, ip: host });
       new LocationConstraint(`${city}-not-03`, {
         connection: connect([host, `${host}0`]),
         resource: web,
@@ -78,19 +58,14 @@ test("a second program in the same process inherits no declarations from the fir
   const run = async (node: string) => {
     const registered = startProgram(true);
     await pulumi.runtime.runInPulumiStack(async () => {
-      new FloatingIp("again", {
-        connection: { hosts: ["192.0.2.11"] },
-        ...{ ip: "192.0.2.25", prefers: node },
-      });
+      new FloatingIp("again", { connection: { hosts: ["192.0.2.11"] }, ...{ ip: "192.0.2.25", prefers: node } });
     });
     await pulumi.runtime.disconnect();
     return registered.get("again")!;
   };
   await run("node-01");
   const second = await run("node-02");
-  assert.deepEqual(manifestOf(second).constraints, {
-    again: ["location-again-node-02-INFINITY"],
-  });
+  assert.deepEqual(manifestOf(second).constraints, { again: ["location-again-node-02-INFINITY"] });
   assert.equal(resourceInfoOf(second).resourceCount, 2);
   assert.equal(resourceInfoOf(second).displayName, '"again"');
 });
@@ -117,17 +92,12 @@ test("the same host address behind different jump hosts counts as two clusters",
     ["paris", 26],
   ] as const)
     new FloatingIp(`${city}-vip`, {
-      connection: {
-        hosts: ["10.0.0.11"],
-        proxy: { hosts: [`bastion.${city}.example`] },
-      },
+      connection: { hosts: ["10.0.0.11"], proxy: { hosts: [`bastion.${city}.example`] } },
       ...{ resourceId: "vip", ip: `10.0.0.${last}`, avoids: `${city}-03` },
     });
   await pulumi.runtime.disconnect();
   const manifest = manifestOf(registered.get("paris-vip")!);
-  assert.deepEqual(manifest.constraints, {
-    vip: ["location-vip-paris-03--INFINITY"],
-  });
+  assert.deepEqual(manifest.constraints, { vip: ["location-vip-paris-03--INFINITY"] });
   assert.deepEqual(manifest.exclusiveValues, { vip: ["10.0.0.26"] });
 });
 
@@ -141,8 +111,5 @@ test("a constraint on a tag is listed in the manifest for each tagged resource",
   new LocationConstraint("away", { connection, resource: tag, ...away });
   await pulumi.runtime.disconnect();
   const told = manifestOf(registered.get("named")!).constraints!;
-  assert.deepEqual(
-    [told.named, told.theirs, told.other],
-    [["away"], ["away"], undefined],
-  );
+  assert.deepEqual([told.named, told.theirs, told.other], [["away"], ["away"], undefined]);
 });

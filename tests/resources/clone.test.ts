@@ -60,17 +60,9 @@ test("starts a clone after a refresh if an interrupted delete left it stopped", 
 test("refuses to replace a cloned resource, even if the clone's id changes too", async () => {
   const { connection } = await made();
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
-  const __manifest = encodeManifest({
-    constraints: { web: ["newer"], web2: ["newer"] },
-  });
-  for (const change of [
-    { agent: "ocf:heartbeat:apache" },
-    { resourceId: "web2" },
-  ]) {
-    const { failures } = await primitive.check(web, {
-      ...{ ...web, ...change },
-      __manifest,
-    });
+  const __manifest = encodeManifest({ constraints: { web: ["newer"], web2: ["newer"] } });
+  for (const change of [{ agent: "ocf:heartbeat:apache" }, { resourceId: "web2" }]) {
+    const { failures } = await primitive.check(web, { ...{ ...web, ...change }, __manifest });
     assert.match(
       failures.map(({ reason }) => reason).join("\n"),
       /web is in the clone web-clone, and cannot be replaced while it is cloned/,

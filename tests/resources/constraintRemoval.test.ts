@@ -15,20 +15,10 @@ function banned() {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   cluster.constraints = `<rsc_location id="ban" rsc="a" node="node-03" score="-INFINITY"/>`;
-  const state = {
-    ...{ connection, resourceId: "ban", resource: "a" },
-    ...{ node: "node-03", score: "-INFINITY" },
-  };
-  const resource = {
-    connection,
-    resourceId: "a",
-    agent: "ocf:heartbeat:Dummy",
-  };
+  const state = { ...{ connection, resourceId: "ban", resource: "a" }, ...{ node: "node-03", score: "-INFINITY" } };
+  const resource = { connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" };
   const holds = () =>
-    holdsIn(parseCib(cluster.cib())).map(
-      ({ purpose, resource, constraint }) =>
-        `${purpose} ${resource} ${constraint}`,
-    );
+    holdsIn(parseCib(cluster.cib())).map(({ purpose, resource, constraint }) => `${purpose} ${resource} ${constraint}`);
   const isInCib = () => cluster.constraints.includes(`id="ban"`);
   return { cluster, connection, state, resource, holds, isInCib };
 }
@@ -42,10 +32,7 @@ test("a constraint stays until its own resource is deleted, and the resource pre
   await locationConstraint.delete("ban", { ...state, ownResources: ["a"] });
   assert.ok(isInCib());
   assert.deepEqual(holds(), ["deleting a ban"]);
-  assert.match(
-    cluster.constraints,
-    new RegExp(`node="${cluster.runsOn("a")}" score="INFINITY"`),
-  );
+  assert.match(cluster.constraints, new RegExp(`node="${cluster.runsOn("a")}" score="INFINITY"`));
   await primitive.delete("a", resource);
   assert.equal(cluster.constraints, "");
   assert.equal(person.said, "");
@@ -69,22 +56,13 @@ test("without a record of ownership the constraint stays, with a warning and wit
   await locationConstraint.delete("ban", state);
   assert.ok(isInCib());
   assert.deepEqual(holds(), []);
-  assert.match(
-    person.said,
-    /ban: stays in the cluster until a is deleted.*"pcs constraint delete ban"/,
-  );
+  assert.match(person.said, /ban: stays in the cluster until a is deleted.*"pcs constraint delete ban"/);
 });
 
 test("a state of release 0.1 shows no change if the program owns the resource", async () => {
   const { state } = banned();
-  await locationConstraint.check(state, {
-    ...state,
-    ...inventory(["a", "ban"]),
-  });
-  assert.equal(
-    (await locationConstraint.diff("ban", state, state)).changes,
-    false,
-  );
+  await locationConstraint.check(state, { ...state, ...inventory(["a", "ban"]) });
+  assert.equal((await locationConstraint.diff("ban", state, state)).changes, false);
 });
 
 for (const [title, told] of [
@@ -94,17 +72,11 @@ for (const [title, told] of [
   test(`a state of release 0.1 is migrated without touching the cluster if the resource is ${title}`, async () => {
     const { cluster, state } = banned();
     await locationConstraint.check(state, { ...state, ...told });
-    assert.equal(
-      (await locationConstraint.diff("ban", state, state)).changes,
-      true,
-    );
+    assert.equal((await locationConstraint.diff("ban", state, state)).changes, true);
     const { outs } = await locationConstraint.update("ban", state, state);
     assert.deepEqual(outs.ownResources, []);
     assert.deepEqual(cluster.commits, []);
-    assert.equal(
-      (await locationConstraint.diff("ban", outs, state)).changes,
-      false,
-    );
+    assert.equal((await locationConstraint.diff("ban", outs, state)).changes, false);
   });
 
 test("a later run that declares the constraint again adopts it and removes the hold", async () => {

@@ -5,13 +5,6 @@ import { resourceTypes } from "../../provider/src/resources/registry";
 import { sessionFor } from "../support/deployment";
 
 /** Records a resource as if Pulumi had checked it. */
-export function declareResource(
-  connection: Connection,
-  typeName: string,
-  inputs: Record<string, unknown>,
-): void {
-  sessionFor(connection).program.add(
-    resourceTypes.get(typeName)!,
-    asInputs({ connection, ...inputs }),
-  );
+export function declareResource(connection: Connection, typeName: string, inputs: Record<string, unknown>): void {
+  sessionFor(connection).program.add(resourceTypes.get(typeName)!, asInputs({ connection, ...inputs }));
 }

@@ -4,10 +4,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
-import {
-  transactWithDependencies,
-  waitForDependencies,
-} from "../../provider/src/operations/dependencies";
+import { transactWithDependencies, waitForDependencies } from "../../provider/src/operations/dependencies";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
@@ -17,27 +14,18 @@ const make = (fake: FakeCluster, id: string) =>
   transact(
     handle(fake),
     id,
-    ({ cib }) =>
-      cib.primitives.has(id)
-        ? []
-        : [["resource", "create", id, "ocf:heartbeat:Dummy"]],
+    ({ cib }) => (cib.primitives.has(id) ? [] : [["resource", "create", id, "ocf:heartbeat:Dummy"]]),
     { makes: id },
   );
 
 const name = (fake: FakeCluster, id: string) =>
-  transactWithDependencies(
-    handle(fake),
-    `on-${id}`,
-    () => [["resource", "meta", id, "named=1"]],
-    {
-      makes: `on-${id}`,
-      needs: (cib) => [id].filter((one) => !cib.primitives.has(one)),
-      tooLate: (missing) => new PacemakerError("conflict", missing),
-    },
-  );
+  transactWithDependencies(handle(fake), `on-${id}`, () => [["resource", "meta", id, "named=1"]], {
+    makes: `on-${id}`,
+    needs: (cib) => [id].filter((one) => !cib.primitives.has(one)),
+    tooLate: (missing) => new PacemakerError("conflict", missing),
+  });
 
-const looks = ({ log }: FakeCluster): number =>
-  log.filter((line) => line.includes("cibadmin --query")).length;
+const looks = ({ log }: FakeCluster): number => log.filter((line) => line.includes("cibadmin --query")).length;
 
 /** Staging takes so long that who looks for what is missing would look several times. */
 function slow(): FakeCluster {
@@ -64,9 +52,7 @@ test("what somebody else makes is found", async () => {
   const made = name(fake, "b");
   await sleep(300);
   const other = sessionFor({ ...fake.connection, user: "other" }, fake.open);
-  await transact(other, "b", () => [
-    ["resource", "create", "b", "ocf:heartbeat:Dummy"],
-  ]);
+  await transact(other, "b", () => [["resource", "create", "b", "ocf:heartbeat:Dummy"]]);
   await made;
   assert.deepEqual(fake.commits.slice(1), [["resource meta b named=1"]]);
 });

@@ -13,16 +13,13 @@ const declared = (kind: string, state: Record<string, unknown>) => ({
 
 test("unfinished updates are reported with their nodes, also for file resources, which are not compared", async () => {
   const { connection } = newCluster();
-  const tag = resourceTypes.get("tag")!.normalize({
-    ...{ connection, resourceId: "t", resources: [] },
-  } as never) as object;
+  const tag = resourceTypes
+    .get("tag")!
+    .normalize({ ...{ connection, resourceId: "t", resources: [] } } as never) as object;
   const files = { connection, resourceId: "files" };
   const found = await detectDrift(sessionFor(connection).deployment, [
     declared("synchronizedFiles", { ...files, pendingNodes: ["node-03"] }),
-    declared("postfixConfiguration", {
-      ...files,
-      drift: { "node-02": { "/etc/postfix/main.cf": "differs" } },
-    }),
+    declared("postfixConfiguration", { ...files, drift: { "node-02": { "/etc/postfix/main.cf": "differs" } } }),
     declared("synchronizedFiles", { ...files, pendingNodes: [] }),
     declared("tag", { ...tag, incomplete: true }),
   ]);

@@ -24,10 +24,7 @@ function simulatedCluster() {
       if (boundary === undefined) return undefined;
       const { stdout } = await cluster.run(node, ["/usr/sbin/crm_mon"]);
       const sections = [`cib 0\n${cluster.cib()}`, `mon 0\n${stdout}`, "end 0"];
-      return {
-        ...{ code: 0, stderr: "" },
-        stdout: sections.map((text) => `${boundary} ${text}\n`).join(""),
-      };
+      return { ...{ code: 0, stderr: "" }, stdout: sections.map((text) => `${boundary} ${text}\n`).join("") };
     };
   return { cluster, connection, asked };
 }
@@ -40,10 +37,7 @@ const operation = (
 ): Operation => {
   const name = String(inputs.resourceId);
   const type = resourceTypes.get(typeName)!;
-  return {
-    ...{ urn: name, name, type, verb, inputs, isReplacement: false, after: [] },
-    ...more,
-  };
+  return { ...{ urn: name, name, type, verb, inputs, isReplacement: false, after: [] }, ...more };
 };
 
 test("does not check survives for a replaced group", async () => {
@@ -97,10 +91,7 @@ test("does not wait for a service whose unit file the program has yet to install
     ]);
     return results[1]!.outcome;
   };
-  assert.equal(
-    await outcomeWith({ previous: files("/etc/app") }),
-    "not looked at",
-  );
+  assert.equal(await outcomeWith({ previous: files("/etc/app") }), "not looked at");
   // It was there before, and is not now.
   assert.equal(await outcomeWith({ previous: files(unit) }), "refused");
 });
@@ -108,15 +99,10 @@ test("does not wait for a service whose unit file the program has yet to install
 test("a replaced resource does not wait for a constraint that is being deleted", async () => {
   const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create old ocf:heartbeat:Dummy");
-  const primitive = (resourceId: string) => ({
-    ...{ connection, resourceId, agent: "ocf:heartbeat:Dummy" },
-  });
+  const primitive = (resourceId: string) => ({ ...{ connection, resourceId, agent: "ocf:heartbeat:Dummy" } });
   const replaced = { urn: "p", isReplacement: true };
   const { results } = await dryRun(sessionFor(connection), [
-    operation("delete", "primitive", primitive("old"), {
-      ...replaced,
-      after: ["away"],
-    }),
+    operation("delete", "primitive", primitive("old"), { ...replaced, after: ["away"] }),
     operation("create", "primitive", primitive("new"), replaced),
     operation("delete", "locationConstraint", {
       ...{ connection, resourceId: "away", resource: "old" },
@@ -132,20 +118,11 @@ test(
   async () => {
     const { cluster, connection } = simulatedCluster();
     cluster.edit("resource create held ocf:heartbeat:IPaddr2 ip=192.0.2.8");
-    const address = (resourceId: string, ip: string) => ({
-      connection,
-      resourceId,
-      ip,
-      monitorInterval: "30s",
-    });
+    const address = (resourceId: string, ip: string) => ({ connection, resourceId, ip, monitorInterval: "30s" });
     const { results } = await dryRun(sessionFor(connection), [
       operation("same", "floatingIp", address("gone", "192.0.2.7")),
       operation("same", "floatingIp", address("held", "192.0.2.9")),
-      operation("create", "tag", {
-        connection,
-        resourceId: "t",
-        resources: ["gone"],
-      }),
+      operation("create", "tag", { connection, resourceId: "t", resources: ["gone"] }),
       operation("create", "floatingIp", address("taker", "192.0.2.8")),
     ]);
     assert.deepEqual(
@@ -176,18 +153,8 @@ test("an alert with secrets causes no disruption, and unknown Postfix settings m
   const postfix = { connection, resourceId: "mail", main: "[secret]" };
   const { results } = await dryRun(sessionFor(connection), [
     operation("same", "alert", { ...alert, options: "[secret]" }),
-    operation(
-      "update",
-      "alert",
-      { ...hiding, path: "/bin/false" },
-      { urn: "other", previous: hiding },
-    ),
-    operation(
-      "update",
-      "postfixConfiguration",
-      { ...postfix, main: unknownValue },
-      { previous: postfix },
-    ),
+    operation("update", "alert", { ...hiding, path: "/bin/false" }, { urn: "other", previous: hiding }),
+    operation("update", "postfixConfiguration", { ...postfix, main: unknownValue }, { previous: postfix }),
   ]);
   assert.deepEqual(
     results.map(({ outcome, unseen }) => [outcome, unseen]),
@@ -216,11 +183,7 @@ test("does not remove a setting that another resource now declares", async () =>
 
 test("takes survives from the program, ignoring deleted resources and other clusters", () => {
   const { connection } = newCluster();
-  const group = (
-    verb: Operation["verb"],
-    survives: unknown,
-    hosts = connection.hosts,
-  ) =>
+  const group = (verb: Operation["verb"], survives: unknown, hosts = connection.hosts) =>
     operation(verb, "resourceGroup", {
       ...{ connection: { ...connection, hosts }, resourceId: "g" },
       ...{ members: ["ip"], survives },
@@ -232,10 +195,7 @@ test("takes survives from the program, ignoring deleted resources and other clus
     group("same", 2, ["elsewhere"]),
   ];
   assert.equal(maxDeclaredNodeLosses(connection, none), 0);
-  assert.equal(
-    maxDeclaredNodeLosses(connection, [...none, group("same", 1)]),
-    1,
-  );
+  assert.equal(maxDeclaredNodeLosses(connection, [...none, group("same", 1)]), 1);
 });
 
 test("simulates a single change to a resource in one of the program's clones", async () => {
@@ -243,10 +203,7 @@ test("simulates a single change to a resource in one of the program's clones", a
   cluster.edit("resource create web ocf:heartbeat:nginx");
   await clone.create({ connection, resourceId: "web-clone", resource: "web" });
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
-  await primitive.check(web, {
-    ...web,
-    __manifest: encodeManifest({ constraints: { web: ["web-clone"] } }),
-  });
+  await primitive.check(web, { ...web, __manifest: encodeManifest({ constraints: { web: ["web-clone"] } }) });
   sessionFor(connection).cibCache.invalidate();
   const changed = { ...web, options: { port: "81" } };
   const { results } = await dryRun(sessionFor(connection), [
@@ -258,10 +215,7 @@ test("simulates a single change to a resource in one of the program's clones", a
 test("uses the cluster's current address in place of a secret address", async () => {
   const { cluster, connection, asked } = simulatedCluster();
   cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.9");
-  const vip = {
-    ...{ connection, resourceId: "vip", ip: "[secret]" },
-    monitorInterval: "30s",
-  };
+  const vip = { ...{ connection, resourceId: "vip", ip: "[secret]" }, monitorInterval: "30s" };
   const changed = { ...vip, meta: { priority: 1 } };
   const { results } = await dryRun(sessionFor(connection), [
     operation("update", "floatingIp", changed, { previous: vip }),
@@ -277,23 +231,11 @@ test("a resource type of a newer version is refused, also if it is unchanged", a
   const type = "pulumi-nodejs:dynamic/pacemaker:Bundle";
   const steps = ["create", "same", "delete"].map((op) => {
     const urn = `urn:pulumi:test::infra::${type}::${op}`;
-    const state = {
-      urn,
-      type,
-      inputs: { connection, resourceId: op },
-      outputs: { connection, resourceId: op },
-    };
-    return {
-      op,
-      urn,
-      ...(op !== "create" && { oldState: state }),
-      ...(op !== "delete" && { newState: state }),
-    };
+    const state = { urn, type, inputs: { connection, resourceId: op }, outputs: { connection, resourceId: op } };
+    return { op, urn, ...(op !== "create" && { oldState: state }), ...(op !== "delete" && { newState: state }) };
   });
   for (const step of steps) {
-    const { operations } = parsePulumiPreview(
-      JSON.stringify({ steps: [step] }),
-    );
+    const { operations } = parsePulumiPreview(JSON.stringify({ steps: [step] }));
     const { results } = await dryRun(sessionFor(connection), operations);
     assert.deepEqual(
       results.map(({ outcome, why }) => [outcome, why]),

@@ -23,9 +23,9 @@ test("the shared program declares every exported resource type", async () => {
     },
     call: () => ({}),
   });
-  const run = runInThisContext(
-    `(pacemaker, connection, ip, cidrNetmask) => {${everyTypeProgram("created")}}`,
-  ) as (...args: unknown[]) => void;
+  const run = runInThisContext(`(pacemaker, connection, ip, cidrNetmask) => {${everyTypeProgram("created")}}`) as (
+    ...args: unknown[]
+  ) => void;
   run(pacemaker, { hosts: ["node-01"] }, "192.0.2.25", 24);
   await pulumi.runtime.disconnect();
   assert.deepEqual([...declared].sort(), exportedTypes);

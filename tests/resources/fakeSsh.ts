@@ -14,10 +14,6 @@ export function newCluster(names?: readonly string[]) {
   const cluster = new FakeCluster(names);
   startRun((connection, address) => cluster.open(connection, address));
   count += 1;
-  const connection = {
-    ...cluster.connection,
-    user: `test-${count}`,
-    privateKey: "SECRET private key",
-  };
+  const connection = { ...cluster.connection, user: `test-${count}`, privateKey: "SECRET private key" };
   return { cluster, connection };
 }

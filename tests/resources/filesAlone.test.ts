@@ -8,8 +8,7 @@ import { sessionFor } from "../support/deployment";
 
 test("creating SynchronizedFiles does not require Pacemaker to run on any node", async () => {
   const { cluster, connection } = newCluster();
-  for (const node of cluster.nodes)
-    node.openFails = new PacemakerError("connect", "Pacemaker runs nowhere");
+  for (const node of cluster.nodes) node.openFails = new PacemakerError("connect", "Pacemaker runs nowhere");
   const files = createHandlers(sessionFor(connection).deployment, {
     ...resourceTypes.get("synchronizedFiles")!,
     apply: () => Promise.resolve({ existed: true, outputs: {} }),

@@ -4,31 +4,21 @@ import test, { afterEach, describe } from "node:test";
 import type { Effect } from "../../provider/src/preview/effects";
 import { parseCib } from "../../provider/src/model/cib";
 import { floatingIp, resourceGroup } from "../support/provider";
-import {
-  disruptionError,
-  effectiveDisruptionLimit,
-} from "../../provider/src/preview/disruption/error";
-import {
-  findViolations,
-  hasDisruptionLimit,
-} from "../../provider/src/preview/disruption/violations";
+import { disruptionError, effectiveDisruptionLimit } from "../../provider/src/preview/disruption/error";
+import { findViolations, hasDisruptionLimit } from "../../provider/src/preview/disruption/violations";
 import { findViolationsOfOthers } from "../../provider/src/preview/disruption/limits";
 import type { Operation } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
-const effect = (
-  resource: string,
-  what: Effect["what"],
-  from: string[] = ["node-01"],
-  to: string[] = from,
-): Effect => ({ resource, what, from, to });
+const effect = (resource: string, what: Effect["what"], from: string[] = ["node-01"], to: string[] = from): Effect => ({
+  resource,
+  what,
+  from,
+  to,
+});
 
-const change = (
-  resourceId: string,
-  inputs: object = {},
-  more: Partial<Operation> = {},
-): Operation => ({
+const change = (resourceId: string, inputs: object = {}, more: Partial<Operation> = {}): Operation => ({
   urn: resourceId,
   name: resourceId,
   type: resourceTypes.get("floatingIp")!,
@@ -88,11 +78,7 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
   test("counts effects on the resource and its members, whichever change causes them", async () => {
     const effects = [effect("web_ip", "restarts")];
     const group = { members: ["web_ip"], maxDisruption: "reload" };
-    const found = await findViolations(
-      [change("other"), change("web", group, { verb: "same" })],
-      effects,
-      unasked,
-    );
+    const found = await findViolations([change("other"), change("web", group, { verb: "same" })], effects, unasked);
     assert.deepEqual(found, [{ ids: ["web"], limit: "reload", effects }]);
   });
 
@@ -102,11 +88,7 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
       [
         change("a"),
         change("grp", { members: ["a"] }, { verb: "same" }),
-        change(
-          "grp-clone",
-          { resource: "grp", maxDisruption: "none" },
-          { verb: "same" },
-        ),
+        change("grp-clone", { resource: "grp", maxDisruption: "none" }, { verb: "same" }),
       ],
       effects,
       unasked,
@@ -118,16 +100,11 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
     const effects = [effect("theirs", "moves")];
     const gated = { maxDisruption: "reload" };
     // It alone changes.
-    assert.deepEqual(
-      await findViolations([change("a", gated)], effects, unasked),
-      [{ ids: ["a"], limit: "reload", effects }],
-    );
+    assert.deepEqual(await findViolations([change("a", gated)], effects, unasked), [
+      { ids: ["a"], limit: "reload", effects },
+    ]);
     const asked: string[][] = [];
-    const both = [
-      change("b"),
-      change("a", gated, { after: ["needed"] }),
-      change("needed"),
-    ];
+    const both = [change("b"), change("a", gated, { after: ["needed"] }), change("needed")];
     const judge = (alone: readonly Effect[]) =>
       findViolations(both, effects, (some) => {
         asked.push(some.map(({ urn }) => urn));
@@ -156,17 +133,12 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
   test("applies a limit in the program to a change of another resource", async () => {
     const { cluster, connection } = newCluster();
     const given = { connection, resourceId: "a", ip: "192.0.2.9" };
-    const limits = (all: Record<string, string>) => ({
-      ...{ ...given, __manifest: encodeManifest({ limits: all }) },
-    });
+    const limits = (all: Record<string, string>) => ({ ...{ ...given, __manifest: encodeManifest({ limits: all }) } });
     const { outs } = await floatingIp.create(given);
     const { epoch } = cluster.version;
     const news = { ...given, ip: "192.0.2.10" };
     await floatingIp.check(outs, limits({ a: "none", web: "reload" }));
-    for (const change of [
-      () => floatingIp.update("a", outs, news),
-      () => floatingIp.delete("a", outs),
-    ])
+    for (const change of [() => floatingIp.update("a", outs, news), () => floatingIp.delete("a", outs)])
       await assert.rejects(change, /the cluster's actions could not be/);
     // A resource that ignores all changes is not given the limits, and does not clear them.
     await floatingIp.check(outs, given);
@@ -188,12 +160,9 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
       ["db", "move"],
     ] as const;
     const found = (what: Effect["what"], resource: string, gone: string[]) =>
-      findViolationsOfOthers(
-        cib,
-        [...beside],
-        [effect(resource, what)],
-        gone,
-      ).map(({ ids, limit: most }) => `${ids.join()} ${most}`);
+      findViolationsOfOthers(cib, [...beside], [effect(resource, what)], gone).map(
+        ({ ids, limit: most }) => `${ids.join()} ${most}`,
+      );
     assert.deepEqual(found("restarts", "web_ip", []), ["web-clone reload"]);
     assert.deepEqual(found("reloads", "web_ip", []), []);
     assert.deepEqual(found("stops", "web_ip", ["web_ip"]), []);
@@ -209,19 +178,12 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
     );
     assert.deepEqual(
       failures.map(({ reason }) => reason),
-      [
-        `[validation] maxDisruption is "some", but must be one of "none", "reload", "restart", "move", "stop"`,
-      ],
+      [`[validation] maxDisruption is "some", but must be one of "none", "reload", "restart", "move", "stop"`],
     );
-    const group = await resourceGroup.check(
-      {},
-      { connection, resourceId: "a", members: ["b"], survives: 3 },
-    );
+    const group = await resourceGroup.check({}, { connection, resourceId: "a", members: ["b"], survives: 3 });
     assert.deepEqual(
       group.failures.map(({ reason }) => reason),
-      [
-        "[validation] survives is 3, but must be the number of nodes that may fail at the same time, 1 or 2",
-      ],
+      ["[validation] survives is 3, but must be the number of nodes that may fail at the same time, 1 or 2"],
     );
   });
 });

@@ -3,12 +3,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import * as provider from "../support/provider";
 import type { Handlers } from "../../provider/src/lifecycle/handlers";
-import {
-  goldens,
-  resourcesOf,
-  type Golden,
-  type GoldenResource,
-} from "../cluster/life/golden";
+import { goldens, resourcesOf, type Golden, type GoldenResource } from "../cluster/life/golden";
 import { readRecording, recordings } from "../cluster/life/golden/recording";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
@@ -33,21 +28,14 @@ function connected(golden: Pick<Golden, "name">) {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) {
     units.set("nginx", {});
-    units.set("postfix", {
-      Type: "oneshot",
-      RemainAfterExit: "yes",
-      Wants: "postfix@-.service",
-    });
+    units.set("postfix", { Type: "oneshot", RemainAfterExit: "yes", Wants: "postfix@-.service" });
     units.set("postfix@-", { WantedBy: "postfix.service" });
   }
   const here = (properties: Properties): Properties => {
     const known = properties.connection as { hosts: string[] };
     const pins = known.hosts.map((host) => [host, somePin]);
     const hostKeys: unknown = Object.fromEntries(pins);
-    return {
-      ...properties,
-      connection: { ...known, hostKeys, ...connection },
-    };
+    return { ...properties, connection: { ...known, hostKeys, ...connection } };
   };
   const resources = resourcesOf(golden).map((one) => ({
     ...one,
@@ -105,19 +93,11 @@ for (const golden of goldens)
         assert.deepEqual(checked, { inputs: own(inputs), failures: [] }, id);
         const diff = await handlers.diff(id, outputs, checked.inputs);
         const unfinished = golden.unfinished.includes(id);
-        assert.deepEqual(diff, {
-          changes: unfinished,
-          replaces: [],
-          deleteBeforeReplace: true,
-        });
+        assert.deepEqual(diff, { changes: unfinished, replaces: [], deleteBeforeReplace: true });
       }
       // Inputs that an earlier version accepted are also accepted for a new resource.
       for (const { id, handlers, inputs } of resources)
-        assert.deepEqual(
-          await handlers.check({}, inputs),
-          { inputs: own(inputs), failures: [] },
-          id,
-        );
+        assert.deepEqual(await handlers.check({}, inputs), { inputs: own(inputs), failures: [] }, id);
       assert.deepEqual(cluster.commits, []);
     });
 
@@ -134,8 +114,7 @@ for (const golden of goldens)
     test("is updated: unfinished resources are completed, and changed meta attributes are applied", async () => {
       const { cluster, resources } = await restored(golden);
       // Pulumi calls check first, which is how the provider learns what the program declares.
-      for (const { handlers, inputs } of resources)
-        await handlers.check(inputs, inputs);
+      for (const { handlers, inputs } of resources) await handlers.check(inputs, inputs);
       for (const { id, handlers, inputs, outputs } of resources) {
         const { outs } = await handlers.update(id, outputs, inputs);
         const unfinished = golden.unfinished.includes(id);
@@ -145,10 +124,7 @@ for (const golden of goldens)
       assert.deepEqual(cluster.commits, []);
       for (const { id, handlers, inputs, outputs } of resources) {
         const meta = { "failure-timeout": "5min" };
-        const { outs } = await handlers.update(id, outputs, {
-          ...inputs,
-          meta,
-        });
+        const { outs } = await handlers.update(id, outputs, { ...inputs, meta });
         assert.deepEqual(outs.meta, meta, id);
         const { meta: there } = cluster.group(id) ?? cluster.primitive(id)!;
         assert.deepEqual(there, meta, id);
@@ -157,8 +133,7 @@ for (const golden of goldens)
 
     test("is destroyed", async () => {
       const { cluster, resources } = await restored(golden);
-      for (const { id, handlers, outputs } of resources.reverse())
-        await handlers.delete(id, outputs);
+      for (const { id, handlers, outputs } of resources.reverse()) await handlers.delete(id, outputs);
       assert.deepEqual(cluster.resources, []);
     });
   });
@@ -182,9 +157,7 @@ for (const recording of recordings.map(readRecording))
 
     test("has inputs that the current schemas accept", () => {
       for (const resource of recorded()) {
-        const kind = [...resourceTypes.values()].find(
-          ({ name }) => name === providerNameOf(resource),
-        );
+        const kind = [...resourceTypes.values()].find(({ name }) => name === providerNameOf(resource));
         const parsed = kind!.schema.safeParse(own(resource.inputs));
         assert.equal(parsed.error, undefined, resource.id);
       }

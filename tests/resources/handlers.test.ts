@@ -6,17 +6,12 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { providerText } from "../../provider/src/sdk/providerText";
-import {
-  floatingIp,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import type { FakeCluster } from "../transaction/fakeCluster";
 import { PacemakerError } from "../../provider/src/common/errors";
 
 /** The one command by which all that wait for their group are started. */
-const unstaging = (...ids: string[]): string =>
-  releaseHeldStoppedCommands(ids)[0]!.join(" ");
+const unstaging = (...ids: string[]): string => releaseHeldStoppedCommands(ids)[0]!.join(" ");
 
 type Properties = Record<string, unknown>;
 type Setting = ReturnType<typeof newCluster>;
@@ -30,11 +25,7 @@ const person = listen();
 function mailCluster(): Setting {
   const setting = newCluster();
   for (const node of setting.cluster.nodes)
-    node.units.set("postfix", {
-      UnitFileState: "enabled",
-      ActiveState: "active",
-      WantedBy: "multi-user.target",
-    });
+    node.units.set("postfix", { UnitFileState: "enabled", ActiveState: "active", WantedBy: "multi-user.target" });
   return setting;
 }
 
@@ -55,12 +46,7 @@ const inputsOf = ({ connection }: Setting) => ({
     monitorInterval: "30s",
     group: "smtp-stack",
   },
-  group: {
-    connection,
-    resourceId: "smtp-stack",
-    members: ["smtp_ip", "smtp_service"],
-    listeningPorts: [25],
-  },
+  group: { connection, resourceId: "smtp-stack", members: ["smtp_ip", "smtp_service"], listeningPorts: [25] },
 });
 
 async function createAll(setting: Setting) {
@@ -76,13 +62,7 @@ async function createAll(setting: Setting) {
 async function errorOf(work: Promise<unknown>) {
   const error = await work.then(
     () => assert.fail("it succeeded"),
-    (
-      thrown: Error & {
-        id?: string;
-        properties?: Properties;
-        reasons?: string[];
-      },
-    ) => thrown,
+    (thrown: Error & { id?: string; properties?: Properties; reasons?: string[] }) => thrown,
   );
   assert.ok(error instanceof Error);
   assert.equal(error.stack, "");
@@ -103,11 +83,7 @@ function afterPush(cluster: FakeCluster, answer: (node: string) => never) {
 
 function holdsUndefined(value: unknown): boolean {
   if (value === undefined || typeof value === "function") return true;
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    Object.values(value).some(holdsUndefined)
-  );
+  return typeof value === "object" && value !== null && Object.values(value).some(holdsUndefined);
 }
 
 describe("create", () => {
@@ -131,10 +107,7 @@ describe("create", () => {
   test("a group member is staged: it is configured but not started", async () => {
     const setting = mailCluster();
     const { ip } = inputsOf(setting);
-    assert.deepEqual(await floatingIp.create({ ...ip, __provider: "text" }), {
-      id: "smtp_ip",
-      outs: ip,
-    });
+    assert.deepEqual(await floatingIp.create({ ...ip, __provider: "text" }), { id: "smtp_ip", outs: ip });
     assert.equal(setting.cluster.runsOn("smtp_ip"), undefined);
     assert.deepEqual(setting.cluster.primitive("smtp_ip")?.meta, {
       "target-role": "Stopped",
@@ -156,10 +129,7 @@ describe("create", () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { service, group } = await createAll(setting);
-    assert.deepEqual(group.outs, {
-      ...inputsOf(setting).group,
-      activeNode: "node-01",
-    });
+    assert.deepEqual(group.outs, { ...inputsOf(setting).group, activeNode: "node-01" });
     assert.equal(service.outs.registeredUnit, "postfix");
     assert.equal(cluster.runsOn("smtp_ip"), "node-01");
     assert.equal(cluster.runsOn("smtp_service"), "node-01");
@@ -204,9 +174,7 @@ describe("create", () => {
       assert.equal(node.units.get("postfix")?.ActiveState, "inactive");
       const lines = cluster.log;
       const disabled = lines.findIndex((line) =>
-        line.startsWith(
-          `${node.name}: /usr/bin/systemctl disable --now postfix.service`,
-        ),
+        line.startsWith(`${node.name}: /usr/bin/systemctl disable --now postfix.service`),
       );
       assert.ok(disabled >= 0);
       assert.ok(disabled < lines.findIndex((line) => line.includes("--patch")));
@@ -225,12 +193,8 @@ describe("create", () => {
   test("an address does not wait for a service whose unit cannot be stopped", async () => {
     const setting = mailCluster();
     const { ip, service } = inputsOf(setting);
-    setting.cluster.nodes[1]!.answer = (argv) =>
-      argv.includes("disable") ? failed(1, "Failed: busy") : undefined;
-    const [made, refused] = await Promise.allSettled([
-      floatingIp.create(ip),
-      systemdResource.create(service),
-    ]);
+    setting.cluster.nodes[1]!.answer = (argv) => (argv.includes("disable") ? failed(1, "Failed: busy") : undefined);
+    const [made, refused] = await Promise.allSettled([floatingIp.create(ip), systemdResource.create(service)]);
     assert.equal(made.status, "fulfilled");
     assert.equal(refused.status, "rejected");
     assert.ok(setting.cluster.primitive("smtp_ip"));
@@ -262,19 +226,12 @@ describe("create", () => {
         RemainAfterExit: "yes",
         Wants: "postfix@-.service",
       });
-      units.set("postfix@-", {
-        UnitFileState: "enabled-runtime",
-        ActiveState: "active",
-        WantedBy: "postfix.service",
-      });
+      units.set("postfix@-", { UnitFileState: "enabled-runtime", ActiveState: "active", WantedBy: "postfix.service" });
     }
     const { outs } = await systemdResource.create(inputsOf(setting).service);
     assert.equal(outs.registeredUnit, "postfix@-");
     assert.equal(outs.unit, "postfix");
-    assert.equal(
-      setting.cluster.primitive("smtp_service")?.agent,
-      "systemd:postfix@-",
-    );
+    assert.equal(setting.cluster.primitive("smtp_service")?.agent, "systemd:postfix@-");
     for (const { units } of setting.cluster.nodes) {
       assert.equal(units.get("postfix")?.UnitFileState, "disabled");
       assert.equal(units.get("postfix@-")?.ActiveState, "inactive");
@@ -284,9 +241,7 @@ describe("create", () => {
   test("changes nothing if one node lacks the unit", async () => {
     const setting = mailCluster();
     setting.cluster.node("node-03").units.clear();
-    const error = await errorOf(
-      systemdResource.create(inputsOf(setting).service),
-    );
+    const error = await errorOf(systemdResource.create(inputsOf(setting).service));
     assert.equal(
       error.message,
       `[cluster] smtp_service: there is no usable unit "postfix" on node-03 (LoadState=not-found). ` +
@@ -294,40 +249,26 @@ describe("create", () => {
         `Nothing was changed.`,
     );
     assert.ok(!("id" in error));
-    assert.equal(
-      setting.cluster.node("node-01").units.get("postfix")?.ActiveState,
-      "active",
-    );
+    assert.equal(setting.cluster.node("node-01").units.get("postfix")?.ActiveState, "active");
   });
 
   test("refuses a differing existing resource before stopping a unit, and stores no state", async () => {
     const setting = mailCluster();
-    setting.cluster.edit(
-      "resource create smtp_service systemd:exim4 op monitor interval=30s",
-    );
-    const error = await errorOf(
-      systemdResource.create(inputsOf(setting).service),
-    );
+    setting.cluster.edit("resource create smtp_service systemd:exim4 op monitor interval=30s");
+    const error = await errorOf(systemdResource.create(inputsOf(setting).service));
     assert.match(
       error.message,
       /^\[conflict\] smtp_service exists in the cluster and differs from what is declared:\n- its agent is systemd:exim4, but the program declares systemd:postfix\n/,
     );
     assert.ok(!("id" in error) && !("reasons" in error));
-    assert.equal(
-      setting.cluster.node("node-01").units.get("postfix")?.ActiveState,
-      "active",
-    );
+    assert.equal(setting.cluster.node("node-01").units.get("postfix")?.ActiveState, "active");
     assert.deepEqual(setting.cluster.commits, []);
   });
 
   test("the result does not depend on the order of the requests", async () => {
     const setting = mailCluster();
     const { ip, service, group } = inputsOf(setting);
-    await Promise.all([
-      resourceGroup.create(group),
-      systemdResource.create(service),
-      floatingIp.create(ip),
-    ]);
+    await Promise.all([resourceGroup.create(group), systemdResource.create(service), floatingIp.create(ip)]);
     const other = mailCluster();
     await createAll(other);
     const resources = ({ cluster }: { cluster: FakeCluster }) =>
@@ -342,14 +283,8 @@ describe("create", () => {
     await floatingIp.create(ip);
     await systemdResource.create(service);
     cluster.edit("resource meta smtp_service pulumi-staged=");
-    const { outs } = await resourceGroup.create({
-      ...group,
-      listeningPorts: undefined,
-    });
-    assert.equal(
-      cluster.primitive("smtp_service")?.meta["target-role"],
-      "Stopped",
-    );
+    const { outs } = await resourceGroup.create({ ...group, listeningPorts: undefined });
+    assert.equal(cluster.primitive("smtp_service")?.meta["target-role"], "Stopped");
     assert.equal(cluster.runsOn("smtp_ip"), "node-01");
     assert.match(person.said, /smtp_service is disabled by an operator/);
     assert.equal(outs.activeNode, "node-01");
@@ -380,20 +315,14 @@ describe("a start that fails", () => {
     await floatingIp.create(ip);
     await systemdResource.create(service);
     setting.cluster.startFails.add("smtp_service");
-    const error = await errorOf(
-      resourceGroup.create({ ...group, meta: undefined }),
-    );
+    const error = await errorOf(resourceGroup.create({ ...group, meta: undefined }));
     return { setting, group, error };
   }
 
   test("stores the group as incomplete with the cluster's error, and the next run continues", async () => {
     const { setting, group, error } = await failing();
     assert.equal(error.id, "smtp-stack");
-    assert.deepEqual(error.properties, {
-      ...group,
-      incomplete: true,
-      __provider: providerText("resourceGroup"),
-    });
+    assert.deepEqual(error.properties, { ...group, incomplete: true, __provider: providerText("resourceGroup") });
     assert.ok(!holdsUndefined(error.properties));
     assert.deepEqual(error.reasons, [error.message]);
     assert.match(
@@ -401,11 +330,7 @@ describe("a start that fails", () => {
       /smtp_service failed to start on node-02: not running, exit code 7; see "journalctl -u postfix" on node-02/,
     );
     setting.cluster.startFails.clear();
-    const { outs } = await resourceGroup.update(
-      "smtp-stack",
-      error.properties!,
-      group,
-    );
+    const { outs } = await resourceGroup.update("smtp-stack", error.properties!, group);
     assert.deepEqual(outs, { ...group, activeNode: "node-01" });
     assert.equal(setting.cluster.runsOn("smtp_service"), "node-01");
   });
@@ -417,10 +342,7 @@ describe("update", () => {
     const { group } = await createAll(setting);
     const before = setting.cluster.log.length;
     const connection = { hosts: ["192.0.2.99"], user: "other" };
-    const { outs } = await resourceGroup.update("smtp-stack", group.outs, {
-      ...inputsOf(setting).group,
-      connection,
-    });
+    const { outs } = await resourceGroup.update("smtp-stack", group.outs, { ...inputsOf(setting).group, connection });
     assert.deepEqual(outs, { ...group.outs, connection });
     assert.equal(setting.cluster.log.length, before);
   });
@@ -431,33 +353,15 @@ describe("update", () => {
     const { ip, service, group } = inputsOf(setting);
     const { epoch } = setting.cluster.version;
     assert.deepEqual(
-      (
-        await floatingIp.update(
-          "smtp_ip",
-          { ...states.ip.outs, incomplete: true },
-          ip,
-        )
-      ).outs,
+      (await floatingIp.update("smtp_ip", { ...states.ip.outs, incomplete: true }, ip)).outs,
       states.ip.outs,
     );
     assert.deepEqual(
-      (
-        await systemdResource.update(
-          "smtp_service",
-          { ...states.service.outs, incomplete: true },
-          service,
-        )
-      ).outs,
+      (await systemdResource.update("smtp_service", { ...states.service.outs, incomplete: true }, service)).outs,
       states.service.outs,
     );
     assert.deepEqual(
-      (
-        await resourceGroup.update(
-          "smtp-stack",
-          { ...states.group.outs, incomplete: true },
-          group,
-        )
-      ).outs,
+      (await resourceGroup.update("smtp-stack", { ...states.group.outs, incomplete: true }, group)).outs,
       states.group.outs,
     );
     assert.equal(setting.cluster.version.epoch, epoch);
@@ -474,9 +378,7 @@ describe("update", () => {
       throw new PacemakerError("rights", `${node} refuses`);
     });
     const changed = { ...inputs, unit: "exim4" };
-    const { properties, message } = await errorOf(
-      systemdResource.update(service.id, service.outs, changed),
-    );
+    const { properties, message } = await errorOf(systemdResource.update(service.id, service.outs, changed));
     assert.match(message, /left stopped: smtp_service\./);
     assert.equal(cluster.runsOn("smtp_service"), undefined);
 
@@ -491,13 +393,8 @@ describe("update", () => {
   test("of the address changes only the address", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
-    await floatingIp.update("smtp_ip", ip.outs, {
-      ...inputsOf(setting).ip,
-      ip: "192.0.2.26",
-    });
-    assert.deepEqual(setting.cluster.commits.at(-1), [
-      "resource update smtp_ip ip=192.0.2.26",
-    ]);
+    await floatingIp.update("smtp_ip", ip.outs, { ...inputsOf(setting).ip, ip: "192.0.2.26" });
+    assert.deepEqual(setting.cluster.commits.at(-1), ["resource update smtp_ip ip=192.0.2.26"]);
   });
 });
 
@@ -511,8 +408,7 @@ describe("an update of a running resource", () => {
     const change = floatingIp
       .update("smtp_ip", ip.outs, { ...inputsOf(setting).ip, cidrNetmask: 25 })
       .finally(() => (ended = true));
-    const looks = () =>
-      cluster.log.filter((line) => line.includes("crm_simulate")).length;
+    const looks = () => cluster.log.filter((line) => line.includes("crm_simulate")).length;
     while (looks() < 3) await sleep(10);
     assert.equal(ended, false);
     cluster.planned = "";
@@ -525,10 +421,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
   async function createWithout(setting: Setting) {
     const node = setting.cluster.node("node-03");
     node.online = false;
-    node.openFails = new PacemakerError(
-      "connect",
-      `${node.address}:22: no answer`,
-    );
+    node.openFails = new PacemakerError("connect", `${node.address}:22: no answer`);
     const { outs } = await systemdResource.create(inputsOf(setting).service);
     return { node, outs };
   }
@@ -536,11 +429,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
   test("is reported and recorded in the state, and the other nodes are processed", async () => {
     const setting = mailCluster();
     const { outs } = await createWithout(setting);
-    assert.deepEqual(outs, {
-      ...inputsOf(setting).service,
-      registeredUnit: "postfix",
-      pendingNodes: ["node-03"],
-    });
+    assert.deepEqual(outs, { ...inputsOf(setting).service, registeredUnit: "postfix", pendingNodes: ["node-03"] });
     assert.match(
       person.said,
       /smtp_service: its unit could not be stopped and disabled on node-03: offline\. Run "pulumi up" again when it is back\./,
@@ -595,11 +484,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
       WantedBy: "multi-user.target",
     });
     assert.equal(setting.cluster.version.epoch, epoch, "the CIB was changed");
-    const { changes } = await systemdResource.diff(
-      "smtp_service",
-      done.outs,
-      service,
-    );
+    const { changes } = await systemdResource.diff("smtp_service", done.outs, service);
     assert.equal(changes, false);
   });
 });
@@ -610,11 +495,7 @@ describe("read", () => {
     const { ip, service, group } = await createAll(setting);
     const inputs = inputsOf(setting);
     const { epoch } = setting.cluster.version;
-    assert.deepEqual(await floatingIp.read(ip.id, ip.outs), {
-      id: "smtp_ip",
-      props: ip.outs,
-      inputs: inputs.ip,
-    });
+    assert.deepEqual(await floatingIp.read(ip.id, ip.outs), { id: "smtp_ip", props: ip.outs, inputs: inputs.ip });
     assert.deepEqual(await systemdResource.read(service.id, service.outs), {
       id: "smtp_service",
       props: service.outs,
@@ -670,10 +551,7 @@ describe("read", () => {
       systemdResource.read(service.id, service.outs),
       resourceGroup.read(group.id, group.outs),
     ]);
-    assert.equal(
-      setting.cluster.log.filter((line) => line.includes("--query")).length,
-      1,
-    );
+    assert.equal(setting.cluster.log.filter((line) => line.includes("--query")).length, 1);
   });
 
   test("reports a deleted resource as missing", async () => {
@@ -688,18 +566,12 @@ describe("read", () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
     for (const node of setting.cluster.nodes) {
-      node.openFails = new PacemakerError(
-        "connect",
-        `${node.address}:22: no answer`,
-      );
+      node.openFails = new PacemakerError("connect", `${node.address}:22: no answer`);
       node.answer = () => {
         throw node.openFails;
       };
     }
-    for (const work of [
-      floatingIp.read(ip.id, ip.outs),
-      floatingIp.delete(ip.id, ip.outs),
-    ])
+    for (const work of [floatingIp.read(ip.id, ip.outs), floatingIp.delete(ip.id, ip.outs)])
       assert.match(
         (await errorOf(work)).message,
         /^\[connect\] none of the cluster's 3 hosts can be used:\n- 192\.0\.2\.11: 192\.0\.2\.11:22: no answer\n/,
@@ -732,9 +604,7 @@ describe("delete", () => {
     await systemdResource.delete(service.id, service.outs);
     await floatingIp.delete(ip.id, ip.outs);
     assert.deepEqual(cluster.commits.slice(-2), [
-      [
-        `cibadmin --delete --xpath /cib/configuration/resources/primitive[@id="smtp_service"]`,
-      ],
+      [`cibadmin --delete --xpath /cib/configuration/resources/primitive[@id="smtp_service"]`],
       ["tag update theirs remove smtp_ip", "resource delete smtp_ip"],
     ]);
   });
@@ -749,8 +619,7 @@ describe("delete", () => {
     const deletion = floatingIp.delete(ip.id, ip.outs).finally(() => {
       ended = true;
     });
-    const looks = () =>
-      cluster.log.filter((line) => line.includes("crm_simulate")).length;
+    const looks = () => cluster.log.filter((line) => line.includes("crm_simulate")).length;
     const before = looks();
     while (looks() < before + 3) await sleep(10);
     assert.equal(cluster.primitive("smtp_ip"), undefined);
@@ -772,10 +641,7 @@ describe("delete", () => {
     const setting = mailCluster();
     const { cluster } = setting;
     const { group } = await createAll(setting);
-    cluster.edit(
-      "resource create theirs systemd:chrony",
-      "resource group add smtp-stack --before smtp_ip theirs",
-    );
+    cluster.edit("resource create theirs systemd:chrony", "resource group add smtp-stack --before smtp_ip theirs");
     cluster.constraints = `<rsc_location id="away" rsc="smtp-stack" node="node-03" score="-5"/>`;
     person.said = "";
     await resourceGroup.delete(group.id, group.outs);
@@ -800,8 +666,7 @@ describe("delete", () => {
     let looks = 0;
     for (const node of cluster.nodes)
       node.answer = async (argv, options) => {
-        const isStopping =
-          cluster.primitive("smtp_ip")?.meta["target-role"] === "Stopped";
+        const isStopping = cluster.primitive("smtp_ip")?.meta["target-role"] === "Stopped";
         if (!argv[0]?.endsWith("crm_mon") || !isStopping) return undefined;
         const result = await cluster.run(node, argv, options);
         looks += 1;
@@ -826,8 +691,7 @@ describe("delete", () => {
     const { outs } = await floatingIp.create(alone);
     for (const node of cluster.nodes)
       node.answer = async (argv, options) => {
-        const hasStopped =
-          cluster.primitive("smtp_ip")?.meta["target-role"] === "Stopped";
+        const hasStopped = cluster.primitive("smtp_ip")?.meta["target-role"] === "Stopped";
         if (!argv[0]?.endsWith("crm_mon") || !hasStopped) return undefined;
         const result = await cluster.run(node, argv, options);
         cluster.edit("resource meta smtp_ip target-role= pulumi-staged=");
@@ -842,11 +706,7 @@ describe("delete", () => {
     const { cluster, connection } = newCluster();
     const { group, ...alone } = inputsOf({ cluster, connection }).ip;
     const { outs } = await floatingIp.create({ ...alone, group });
-    const made = await resourceGroup.create({
-      connection,
-      resourceId: group,
-      members: ["smtp_ip"],
-    });
+    const made = await resourceGroup.create({ connection, resourceId: group, members: ["smtp_ip"] });
     await floatingIp.update("smtp_ip", outs, alone);
     for (const node of cluster.nodes)
       node.answer = async (argv, options) => {
@@ -872,9 +732,7 @@ describe("delete", () => {
       const without = { connection, resourceId: id, members: ["smtp_ip"] };
       let state: Properties = group.outs;
       const change = async () =>
-        isDeleted
-          ? resourceGroup.delete(id, state)
-          : resourceGroup.update(id, state, without);
+        isDeleted ? resourceGroup.delete(id, state) : resourceGroup.update(id, state, without);
       // Every node is gone as soon as the member stands alone.
       for (const node of cluster.nodes)
         node.answer = () => {
@@ -910,10 +768,7 @@ describe("delete", () => {
   test("refuses a resource that is in a different group than declared", async () => {
     const setting = mailCluster();
     const { ip } = await createAll(setting);
-    setting.cluster.edit(
-      "resource group remove smtp-stack smtp_ip",
-      "resource group add theirs smtp_ip",
-    );
+    setting.cluster.edit("resource group remove smtp-stack smtp_ip", "resource group add theirs smtp_ip");
     const error = await errorOf(floatingIp.delete(ip.id, ip.outs));
     assert.equal(
       error.message,
@@ -930,8 +785,7 @@ test("no secret is in any command line, warning or error", async () => {
   setting.cluster.stopFails.add("smtp_service");
   const error = await errorOf(resourceGroup.delete(group.id, group.outs));
   await floatingIp.read(ip.id, ip.outs);
-  for (const text of [...setting.cluster.log, person.said, error.message])
-    assert.doesNotMatch(text, /SECRET/);
+  for (const text of [...setting.cluster.log, person.said, error.message]) assert.doesNotMatch(text, /SECRET/);
 });
 
 test("retries a failed resource only after it changes", async () => {
@@ -948,8 +802,7 @@ test("retries a failed resource only after it changes", async () => {
   cluster.startFails.delete("a");
   cluster.log.length = 0;
   await systemdResource.update("a", failure!.properties, given("120s"));
-  const at = (word: string) =>
-    cluster.log.findIndex((line) => line.includes(word));
+  const at = (word: string) => cluster.log.findIndex((line) => line.includes(word));
   assert.ok(at("--patch") >= 0);
   assert.ok(at("--cleanup") > at("--patch"), cluster.log.join("\n"));
   assert.ok(cluster.runsOn("a"));
@@ -957,9 +810,7 @@ test("retries a failed resource only after it changes", async () => {
 
 test("keeps the recorded failures of a running resource, which exclude it from those nodes", async () => {
   const { cluster, connection } = mailCluster();
-  const given = (monitorInterval: string) => ({
-    ...{ connection, resourceId: "a", unit: "postfix", monitorInterval },
-  });
+  const given = (monitorInterval: string) => ({ ...{ connection, resourceId: "a", unit: "postfix", monitorInterval } });
   const { outs } = await systemdResource.create(given("30s"));
   const failure = `<failure op_key="a_start_0" node="node-02" task="start" exitstatus="error" exitcode="1" status="complete"/>`;
   let looks = 0;
@@ -970,10 +821,7 @@ test("keeps the recorded failures of a running resource, which exclude it from t
       // Right after the change, it has stopped and not started yet.
       if (cluster.log.some((line) => line.includes("--patch"))) looks += 1;
       const text = stdout
-        .replace(
-          /(<resource id="a"[^>]* role=")Started/,
-          looks === 1 ? "$1Stopped" : "$&",
-        )
+        .replace(/(<resource id="a"[^>]* role=")Started/, looks === 1 ? "$1Stopped" : "$&")
         .replace("<failures/>", "")
         .replace("</pacemaker-result>", `<failures>${failure}</failures>$&`);
       return { ...rest, stdout: text };

@@ -20,11 +20,11 @@ export function userFolder(way: (typeof ways)[number]): string {
   if (way === "symlink") symlinkSync(repo, target);
   else {
     // Without scripts: a build here would change what other tests run.
-    const packed = execFileSync(
-      "npm",
-      ["pack", "--ignore-scripts", "--pack-destination", folder],
-      { cwd: repo, encoding: "utf8", stdio: "pipe" },
-    );
+    const packed = execFileSync("npm", ["pack", "--ignore-scripts", "--pack-destination", folder], {
+      cwd: repo,
+      encoding: "utf8",
+      stdio: "pipe",
+    });
     mkdirSync(target);
     execFileSync("tar", [
       "-xzf",
@@ -38,6 +38,4 @@ export function userFolder(way: (typeof ways)[number]): string {
 }
 
 /** The compiled provider that `require("pulumi-pacemaker/provider")` finds from here. */
-export const distribution = dirname(
-  require.resolve("pulumi-pacemaker/provider"),
-);
+export const distribution = dirname(require.resolve("pulumi-pacemaker/provider"));

@@ -40,10 +40,7 @@ describe("a program", () => {
   const refusal = { message: `web: connection.proxy ${tooDeep}.` };
   before(() =>
     pulumi.runtime.setMocks({
-      newResource: ({ name, inputs }) => ({
-        id: name,
-        state: inputs as object,
-      }),
+      newResource: ({ name, inputs }) => ({ id: name, state: inputs as object }),
       call: () => ({}),
     }),
   );
@@ -75,18 +72,13 @@ describe("a program", () => {
 describe("the plugin", () => {
   const provider = createProvider(startRun(), new PluginConfig());
   const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web";
-  const providerUrn =
-    "urn:pulumi:test::infra::pulumi:providers:pacemaker::default";
+  const providerUrn = "urn:pulumi:test::infra::pulumi:providers:pacemaker::default";
   const reason = `[validation] connection.proxy ${tooDeep}`;
   const refusal = { inputs: {}, failures: [{ property: "", reason }] };
   const secret = (value: unknown) => ({ ...wrapSecret(""), value });
 
   test("accepts 16 jump hosts in its configuration", async () => {
-    const { failures } = await provider.check!(
-      providerUrn,
-      {},
-      { connection: chainJson(16) },
-    );
+    const { failures } = await provider.check!(providerUrn, {}, { connection: chainJson(16) });
     assert.deepEqual(failures, []);
   });
 
@@ -94,33 +86,17 @@ describe("the plugin", () => {
     const chain = chainOf(count);
 
     test(`refuses ${count} jump hosts in an input, also inside a secret`, async () => {
-      for (const connection of [
-        chain,
-        secret(chain),
-        { ...chain, proxy: secret(chain.proxy) },
-      ])
-        assert.deepEqual(
-          await provider.check!(urn, {}, { ip, connection }),
-          refusal,
-        );
+      for (const connection of [chain, secret(chain), { ...chain, proxy: secret(chain.proxy) }])
+        assert.deepEqual(await provider.check!(urn, {}, { ip, connection }), refusal);
     });
 
     test(`refuses ${count} jump hosts in its configuration`, async () => {
-      for (const connection of [
-        chain,
-        chainJson(count),
-        secret(chainJson(count)),
-      ])
-        assert.deepEqual(
-          await provider.check!(providerUrn, {}, { connection }),
-          refusal,
-        );
+      for (const connection of [chain, chainJson(count), secret(chainJson(count))])
+        assert.deepEqual(await provider.check!(providerUrn, {}, { connection }), refusal);
     });
 
     test(`refuses ${count} jump hosts in a lookup`, async () => {
-      await assert.rejects(provider.read!("web", urn, { connection: chain }), {
-        message: reason,
-      });
+      await assert.rejects(provider.read!("web", urn, { connection: chain }), { message: reason });
     });
   }
 });
@@ -137,15 +113,10 @@ describe("the command line", () => {
   }
 
   const proxyJump = (count: number) =>
-    file(
-      `Host node\nProxyJump ${Array.from({ length: count }, (_, at) => `j${at}`).join(",")}\n`,
-    );
+    file(`Host node\nProxyJump ${Array.from({ length: count }, (_, at) => `j${at}`).join(",")}\n`);
 
   test("accepts 16 jump hosts", async () => {
-    assert.deepEqual(
-      await findConnection(cli, { connection: file(chainJson(16)) }),
-      chainOf(16),
-    );
+    assert.deepEqual(await findConnection(cli, { connection: file(chainJson(16)) }), chainOf(16));
     let host = await resolveHost("node", { file: proxyJump(16) });
     for (let count = 0; count < 16; count++) host = host.jump!;
     assert.deepEqual([host.alias, host.jump], ["j0", undefined]);
@@ -153,12 +124,9 @@ describe("the command line", () => {
 
   for (const count of tooMany) {
     test(`refuses ${count} jump hosts in --connection`, async () => {
-      await assert.rejects(
-        findConnection(cli, { connection: file(chainJson(count)) }),
-        {
-          message: `connection proxy: ${tooDeep}`,
-        },
-      );
+      await assert.rejects(findConnection(cli, { connection: file(chainJson(count)) }), {
+        message: `connection proxy: ${tooDeep}`,
+      });
     });
 
     test(`refuses ${count} jump hosts in ProxyJump`, async () => {

@@ -21,10 +21,7 @@ test("outside a preview, a resource's inputs hold its URN, and a group's or clon
   const dummy = (id: string, options?: pulumi.CustomResourceOptions) =>
     new Primitive(id, { connection, agent: "ocf:pacemaker:Dummy" }, options);
   const a = dummy("a", { retainOnDelete: true });
-  const web = new ResourceGroup("web", {
-    connection,
-    members: [a.resourceId, "b", "c"],
-  });
+  const web = new ResourceGroup("web", { connection, members: [a.resourceId, "b", "c"] });
   dummy("b", { protect: true });
   dummy("c");
   new Clone("web-clone", { connection, resource: web }, { protect: true });
@@ -33,12 +30,6 @@ test("outside a preview, a resource's inputs hold its URN, and a group's or clon
     resourceInfoOf(registered.get("a")!).urn,
     "urn:pulumi:stack::project::pulumi-nodejs:dynamic/pacemaker:Primitive::a",
   );
-  assert.deepEqual(registered.get("web")?.__kept, {
-    retained: ["a"],
-    protected: ["b"],
-  });
-  assert.deepEqual(registered.get("web-clone")?.__kept, {
-    retained: ["web"],
-    protected: [],
-  });
+  assert.deepEqual(registered.get("web")?.__kept, { retained: ["a"], protected: ["b"] });
+  assert.deepEqual(registered.get("web-clone")?.__kept, { retained: ["web"], protected: [] });
 });

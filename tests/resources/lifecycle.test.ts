@@ -18,9 +18,6 @@ describe("the resource type registry", () => {
   for (const { name, schema, inputNames } of resourceTypes.values())
     test(`lists the same inputs for ${name} as its schema`, () => {
       assert.ok(schema instanceof z.ZodObject);
-      assert.deepEqual(
-        [...inputNames].sort(),
-        Object.keys(schema.shape as object).sort(),
-      );
+      assert.deepEqual([...inputNames].sort(), Object.keys(schema.shape as object).sort());
     });
 });

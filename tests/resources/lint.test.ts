@@ -28,9 +28,7 @@ async function change(ignored?: string[], longestOutage?: string) {
   const { outs } = await resourceGroup.create(group);
   // The next run is another process.
   const later = { ...connection, user: `${connection.user}-later` };
-  const [old, asked] = [outs, { ...group, meta: { priority: 5 } }].map(
-    (one) => ({ ...one, connection: later }),
-  );
+  const [old, asked] = [outs, { ...group, meta: { priority: 5 } }].map((one) => ({ ...one, connection: later }));
   told = [];
   const { inputs, failures } = await resourceGroup.check(old!, {
     ...asked,

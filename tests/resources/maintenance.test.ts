@@ -6,11 +6,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import {
-  floatingIp,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
 
 const person = listen();
@@ -26,8 +22,7 @@ async function running(more: object = {}) {
   const { outs } = await floatingIp.create(inputs);
   sessionFor(connection).cibCache.invalidate();
   person.said = "";
-  const update = (changes: object) =>
-    floatingIp.update("vip", outs!, { ...inputs, ...changes });
+  const update = (changes: object) => floatingIp.update("vip", outs!, { ...inputs, ...changes });
   return { cluster, common, update };
 }
 
@@ -39,16 +34,8 @@ for (const [why, wayOut, hold] of [
     "pcs property set maintenance-mode=false",
     (cluster: Fake) => (cluster.maintenance = true),
   ],
-  [
-    "node-01 is in maintenance",
-    "pcs node unmaintenance node-01",
-    (cluster: Fake) => cluster.maintained.add("node-01"),
-  ],
-  [
-    "vip is unmanaged",
-    "pcs resource manage vip",
-    (cluster: Fake) => cluster.unmanaged.add("vip"),
-  ],
+  ["node-01 is in maintenance", "pcs node unmaintenance node-01", (cluster: Fake) => cluster.maintained.add("node-01")],
+  ["vip is unmanaged", "pcs resource manage vip", (cluster: Fake) => cluster.unmanaged.add("vip")],
 ] as const)
   describe(`while ${why}`, () => {
     test("a change of the address or netmask is refused, and the CIB is unchanged", async () => {
@@ -71,9 +58,7 @@ for (const [why, wayOut, hold] of [
       assert.equal(cluster.primitive("vip")?.options.arp_count, "3");
       assert.equal(outs!.activeNode, "node-01");
       assert.ok(
-        person.said.includes(
-          `The change is in the CIB, and takes effect after you run "${wayOut}".`,
-        ),
+        person.said.includes(`The change is in the CIB, and takes effect after you run "${wayOut}".`),
         person.said,
       );
     });
@@ -92,12 +77,7 @@ describe("in maintenance mode", () => {
   test("a new resource is created with a warning, can change its address, and starts after maintenance", async () => {
     const { cluster, common } = await running();
     cluster.maintenance = true;
-    const inputs = {
-      ...common,
-      resourceId: "next",
-      ip: "192.0.2.41",
-      rollback: true,
-    };
+    const inputs = { ...common, resourceId: "next", ip: "192.0.2.41", rollback: true };
     const { outs } = await floatingIp.create(inputs);
     assert.equal(outs!.activeNode, undefined);
     assert.equal(outs!.incomplete, undefined);
@@ -114,17 +94,9 @@ describe("in maintenance mode", () => {
       cluster.maintenance = true;
       const member = { ...common, group: "web" };
       await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });
-      await systemdResource.create({
-        ...member,
-        resourceId: "s",
-        unit: "nginx",
-      });
+      await systemdResource.create({ ...member, resourceId: "s", unit: "nginx" });
       await resourceGroup.create({
-        ...{
-          connection: common.connection,
-          resourceId: "web",
-          members: ["a", "s"],
-        },
+        ...{ connection: common.connection, resourceId: "web", members: ["a", "s"] },
         ...(standby && { standby }),
       });
       assert.ok(person.said.includes(`web: ${inMaintenanceMode}`), person.said);
@@ -138,9 +110,7 @@ describe("in maintenance mode", () => {
     cluster.maintenance = true;
     // The operator has taken the address off the node.
     cluster.node("node-01").answer = (argv) =>
-      argv.join(" ").includes("ip -json address")
-        ? { code: 0, stdout: "[]\n", stderr: "" }
-        : undefined;
+      argv.join(" ").includes("ip -json address") ? { code: 0, stdout: "[]\n", stderr: "" } : undefined;
     const { outs } = await update({ monitorInterval: "10s" });
     assert.equal(outs!.activeNode, "node-01");
     assert.match(
@@ -154,11 +124,7 @@ describe("in maintenance mode", () => {
     const member = { ...common, group: "web" };
     await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });
     await systemdResource.create({ ...member, resourceId: "s", unit: "nginx" });
-    const cold = {
-      connection: common.connection,
-      resourceId: "web",
-      members: ["a", "s"],
-    };
+    const cold = { connection: common.connection, resourceId: "web", members: ["a", "s"] };
     const { outs } = await resourceGroup.create({ ...cold, standby: "hot" });
     cluster.maintenance = true;
     sessionFor(common.connection).cibCache.invalidate();
@@ -180,8 +146,5 @@ test("a failed start is an error, although another member of the group is unmana
   cluster.unmanaged.add("a");
   cluster.startFails.add("b");
   await floatingIp.create({ ...member, resourceId: "b", ip: "192.0.2.42" });
-  await assert.rejects(
-    resourceGroup.update("web", outs!, { ...web, members: ["a", "b"] }),
-    /b failed to start/,
-  );
+  await assert.rejects(resourceGroup.update("web", outs!, { ...web, members: ["a", "b"] }), /b failed to start/);
 });

@@ -6,13 +6,7 @@ import { floatingIp, resourceGroup } from "../support/provider";
 test("in maintenance mode, replacing a running group member is refused, and the CIB is unchanged", async () => {
   const { cluster, connection } = newCluster();
   const member = (resourceId: string, last: number) =>
-    floatingIp.create({
-      connection,
-      resourceId,
-      ip: `192.0.2.${last}`,
-      monitorInterval: "30s",
-      group: "web",
-    });
+    floatingIp.create({ connection, resourceId, ip: `192.0.2.${last}`, monitorInterval: "30s", group: "web" });
   const web = { connection, resourceId: "web" };
   await member("a", 31);
   await member("b", 32);

@@ -2,12 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  floatingIp,
-  locationConstraint,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, locationConstraint, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
@@ -27,8 +22,7 @@ async function messageOf(work: Promise<unknown>): Promise<string> {
 /** A cluster with units, and what a program declares on it. */
 function setting() {
   const { cluster, connection } = newCluster();
-  for (const { units } of cluster.nodes)
-    for (const unit of ["nginx", "caddy"]) units.set(unit, {});
+  for (const { units } of cluster.nodes) for (const unit of ["nginx", "caddy"]) units.set(unit, {});
   let last = 30;
   const address = (id: string, more: Properties = {}) => ({
     connection,
@@ -64,15 +58,12 @@ async function made({ address, group }: Setting, ...ids: string[]) {
   return { members, web: await resourceGroup.create(group("web", ids)) };
 }
 
-const membersOf = ({ cluster }: Setting, id = "web") =>
-  cluster.group(id)?.members.map((member) => member.id);
+const membersOf = ({ cluster }: Setting, id = "web") => cluster.group(id)?.members.map((member) => member.id);
 
-const marksOf = ({ cluster }: Setting, id: string) =>
-  cluster.primitive(id)?.meta;
+const marksOf = ({ cluster }: Setting, id: string) => cluster.primitive(id)?.meta;
 
 /** Somebody else's address. */
-const makeVip = ({ cluster }: Setting): void =>
-  cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.77");
+const makeVip = ({ cluster }: Setting): void => cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.77");
 
 describe("deleting a group", () => {
   test("leaves undeclared members running", async () => {
@@ -91,11 +82,7 @@ describe("deleting a group", () => {
     makeVip(here);
     await floatingIp.create(here.address("own"));
     here.cluster.startFails.add("own");
-    await assert.rejects(
-      resourceGroup.create(
-        here.group("web", ["vip", "own"], { rollback: true }),
-      ),
-    );
+    await assert.rejects(resourceGroup.create(here.group("web", ["vip", "own"], { rollback: true })));
     assert.ok(here.cluster.runsOn("vip"));
   });
 
@@ -104,10 +91,7 @@ describe("deleting a group", () => {
     makeVip(here);
     const own = await floatingIp.create(here.address("own"));
     const web = await resourceGroup.create(here.group("web", ["vip", "own"]));
-    await floatingIp.update("own", own.outs as Properties, {
-      ...(own.outs as Properties),
-      group: undefined,
-    });
+    await floatingIp.update("own", own.outs as Properties, { ...(own.outs as Properties), group: undefined });
     here.cluster.startFails.add("own");
     await assert.rejects(resourceGroup.delete("web", web.outs as Properties));
     assert.ok(here.cluster.runsOn("vip"));
@@ -118,11 +102,7 @@ describe("deleting a group", () => {
     makeVip(here);
     await floatingIp.create(here.address("own"));
     const web = await resourceGroup.create(here.group("web", ["own", "vip"]));
-    await resourceGroup.update(
-      "web",
-      web.outs as Properties,
-      here.group("web", ["own"]),
-    );
+    await resourceGroup.update("web", web.outs as Properties, here.group("web", ["own"]));
     assert.ok(here.cluster.runsOn("vip"));
   });
 
@@ -136,11 +116,7 @@ describe("deleting a group", () => {
     const { outs } = await resourceGroup.create(both);
     await resourceGroup.update("web", outs, here.group("web", ["own"]));
     assert.ok(here.cluster.runsOn("alone"));
-    const again = await resourceGroup.update(
-      "web",
-      { ...outs, members: ["own"] },
-      both,
-    );
+    const again = await resourceGroup.update("web", { ...outs, members: ["own"] }, both);
     await resourceGroup.delete("web", again.outs as Properties);
     assert.ok(here.cluster.runsOn("alone"));
     assert.equal(here.cluster.runsOn("own"), undefined);
@@ -155,18 +131,12 @@ describe("deleting a group", () => {
       makeVip(here);
       const own = here.address("own");
       await floatingIp.create(own);
-      const { outs } = await resourceGroup.create(
-        here.group("web", ["own", "vip"]),
-      );
-      here.cluster.edit(
-        "resource group remove web vip",
-        "resource meta vip target-role=Stopped pulumi-staged=web",
-      );
+      const { outs } = await resourceGroup.create(here.group("web", ["own", "vip"]));
+      here.cluster.edit("resource group remove web vip", "resource meta vip target-role=Stopped pulumi-staged=web");
       sessionFor(own.connection).cibCache.invalidate();
       const { props } = await resourceGroup.read("web", outs);
       if (isDeleted) await resourceGroup.delete("web", props!);
-      else
-        await resourceGroup.update("web", props!, here.group("web", ["own"]));
+      else await resourceGroup.update("web", props!, here.group("web", ["own"]));
       assert.ok(here.cluster.runsOn("vip"), `deleted: ${isDeleted}`);
     }
   });
@@ -178,9 +148,7 @@ describe("deleting a group", () => {
     await floatingIp.check({}, inputs);
     await floatingIp.create(inputs);
     await floatingIp.create(here.address("own"));
-    const { outs } = await resourceGroup.create(
-      here.group("web", ["own", "alone"]),
-    );
+    const { outs } = await resourceGroup.create(here.group("web", ["own", "alone"]));
     const apart = {
       ...{ connection, resourceId: "apart", resource: "alone" },
       ...{ node: "node-03", score: "-INFINITY", __provider: "text" },
@@ -190,11 +158,7 @@ describe("deleting a group", () => {
     sessionFor(connection).cibCache.invalidate();
     sessionFor(connection).program.merge({ constraints: { alone: ["apart"] } });
     await locationConstraint.check(made!, apart);
-    await locationConstraint.diff(
-      "apart",
-      { ...made, __provider: "text" },
-      apart,
-    );
+    await locationConstraint.diff("apart", { ...made, __provider: "text" }, apart);
     await resourceGroup.update("web", outs, here.group("web", ["own"]));
     assert.ok(here.cluster.runsOn("alone"));
   });
@@ -204,29 +168,17 @@ describe("deleting a group", () => {
     const alone = here.address("alone", { group: undefined });
     const { outs: was } = await floatingIp.create(alone);
     await floatingIp.create(here.address("own"));
-    const { outs } = await resourceGroup.create(
-      here.group("web", ["own", "alone"]),
-    );
+    const { outs } = await resourceGroup.create(here.group("web", ["own", "alone"]));
     // As in a later run, which has asked about the group alone.
-    const connection = {
-      ...alone.connection,
-      user: `${alone.connection.user}-later`,
-    };
+    const connection = { ...alone.connection, user: `${alone.connection.user}-later` };
     await resourceGroup.update(
       "web",
       { ...outs, connection, foreign: undefined },
-      {
-        ...here.group("web", ["own"]),
-        connection,
-      },
+      { ...here.group("web", ["own"]), connection },
     );
     const same = { ...alone, connection };
     await floatingIp.check({ ...was, connection }, same);
-    const { changes } = await floatingIp.diff(
-      "alone",
-      { ...was, connection },
-      same,
-    );
+    const { changes } = await floatingIp.diff("alone", { ...was, connection }, same);
     assert.equal(changes, true);
     await floatingIp.update("alone", { ...was, connection }, same);
     assert.ok(here.cluster.runsOn("alone"));
@@ -238,12 +190,8 @@ describe("deleting a group", () => {
     await floatingIp.check({}, inputs);
     await floatingIp.create(inputs);
     await floatingIp.create(here.address("own"));
-    const { outs } = await resourceGroup.create(
-      here.group("web", ["own", "alone"]),
-    );
-    sessionFor(inputs.connection).program.merge({
-      constraints: { alone: ["apart"] },
-    });
+    const { outs } = await resourceGroup.create(here.group("web", ["own", "alone"]));
+    sessionFor(inputs.connection).program.merge({ constraints: { alone: ["apart"] } });
     await resourceGroup.update("web", outs, here.group("web", ["own"]));
     assert.equal(here.cluster.runsOn("alone"), undefined);
     await locationConstraint.create({
@@ -270,17 +218,11 @@ describe("a member that is Postfix, with mail in its queue", () => {
       node.units.set("postfix", {});
       node.answer = ([program, , script]) =>
         program === "/bin/sh" && script?.includes("queue_directory")
-          ? {
-              code: 0,
-              stdout: "folder /etc/postfix\nnow 1000\ndeferred 2\nend\n",
-              stderr: "",
-            }
+          ? { code: 0, stdout: "folder /etc/postfix\nnow 1000\ndeferred 2\nend\n", stderr: "" }
           : undefined;
     }
     await floatingIp.create(here.address("a"));
-    const s = await systemdResource.create(
-      here.service("s", { unit: "postfix" }),
-    );
+    const s = await systemdResource.create(here.service("s", { unit: "postfix" }));
     const web = await resourceGroup.create(here.group("web", ["a", "s"]));
     return { here, s, web };
   }
@@ -317,9 +259,7 @@ describe("a member that is Postfix, with mail in its queue", () => {
     const { connection } = s.outs as { connection: { user?: string } };
     const later = { ...connection, user: `${connection.user}-later` };
     assert.match(
-      await messageOf(
-        systemdResource.delete("s", { ...s.outs, connection: later }),
-      ),
+      await messageOf(systemdResource.delete("s", { ...s.outs, connection: later })),
       /queued mail would be left with no Postfix to deliver it/,
     );
     assert.ok(here.cluster.primitive("s"));
@@ -340,9 +280,7 @@ describe("a resource that was not running before", () => {
   test("is adopted with a warning", async () => {
     const here = setting();
     here.cluster.startFails.add("a");
-    here.cluster.edit(
-      "resource create a systemd:nginx op monitor interval=30s",
-    );
+    here.cluster.edit("resource create a systemd:nginx op monitor interval=30s");
     const inputs = here.service("a", { ...given, group: undefined });
     const { outs } = await systemdResource.create(inputs);
     assert.equal((outs as Properties).incomplete, undefined);
@@ -356,10 +294,7 @@ describe("a resource that was not running before", () => {
     for (const more of [{}, { adopt: "update" }]) {
       const here = setting();
       here.cluster.startFails.add("a");
-      if ("adopt" in more)
-        here.cluster.edit(
-          "resource create a systemd:caddy op monitor interval=30s",
-        );
+      if ("adopt" in more) here.cluster.edit("resource create a systemd:caddy op monitor interval=30s");
       const inputs = here.service("a", { ...more, group: undefined });
       await assert.rejects(systemdResource.create(inputs));
     }
@@ -373,8 +308,7 @@ describe("deleting a member", () => {
     let late: Promise<void> | undefined;
     for (const node of here.cluster.nodes)
       node.answer = () => {
-        if (!late && !here.cluster.primitive("b"))
-          late = floatingIp.delete("x", members.x!.outs);
+        if (!late && !here.cluster.primitive("b")) late = floatingIp.delete("x", members.x!.outs);
         return undefined;
       };
     await floatingIp.delete("b", members.b!.outs);
@@ -388,16 +322,10 @@ describe("a change of a member", () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     const moved = { ...members.b!.outs, group: "other" };
-    here.cluster.edit(
-      "resource group remove web b",
-      "resource meta b target-role=Stopped pulumi-staged=other",
-    );
+    here.cluster.edit("resource group remove web b", "resource meta b target-role=Stopped pulumi-staged=other");
     await floatingIp.update("b", moved, { ...moved, group: "web" });
     const same = here.group("web", ["a", "b"]);
-    assert.equal(
-      (await resourceGroup.diff("web", web.outs, same)).changes,
-      true,
-    );
+    assert.equal((await resourceGroup.diff("web", web.outs, same)).changes, true);
     await resourceGroup.update("web", web.outs, same);
     assert.ok(here.cluster.runsOn("b"));
   });
@@ -409,9 +337,7 @@ describe("a change of a member", () => {
       members: { b: await floatingIp.create(here.address("b")) },
     }));
     const grown = here.group("web", ["a", "b"]);
-    await assert.rejects(
-      resourceGroup.update("web", here.group("web", ["a"]), grown),
-    );
+    await assert.rejects(resourceGroup.update("web", here.group("web", ["a"]), grown));
     here.cluster.startFails.clear();
     here.cluster.log.length = 0;
     await floatingIp.update("b", members.b.outs as Properties, {
@@ -419,9 +345,7 @@ describe("a change of a member", () => {
       timeouts: { start: "40s" },
     });
     assert.ok(
-      here.cluster.log.some((line) =>
-        line.endsWith("--cleanup --resource b --force"),
-      ),
+      here.cluster.log.some((line) => line.endsWith("--cleanup --resource b --force")),
       here.cluster.log.join("\n"),
     );
   });
@@ -431,24 +355,13 @@ describe("a change of a member", () => {
     const { members, web } = await made(here, "a", "c", "b");
     const [, changed] = await Promise.all([
       floatingIp.delete("c", members.c!.outs),
-      floatingIp.update("a", members.a!.outs, {
-        ...members.a!.outs,
-        monitorInterval: "10s",
-      }),
+      floatingIp.update("a", members.a!.outs, { ...members.a!.outs, monitorInterval: "10s" }),
     ]);
     assert.equal(changed.outs.monitorInterval, "10s");
     await floatingIp.create(here.address("c2"));
-    await resourceGroup.update(
-      "web",
-      web.outs,
-      here.group("web", ["a", "c2", "b"]),
-    );
-    for (const id of ["a", "c2", "b"])
-      assert.equal(here.cluster.runsOn(id), here.cluster.runsOn("a"), id);
-    assert.match(
-      person.said,
-      /c: removing it stops the members that follow it in the group web: b\./,
-    );
+    await resourceGroup.update("web", web.outs, here.group("web", ["a", "c2", "b"]));
+    for (const id of ["a", "c2", "b"]) assert.equal(here.cluster.runsOn(id), here.cluster.runsOn("a"), id);
+    assert.match(person.said, /c: removing it stops the members that follow it in the group web: b\./);
   });
 
   test("that is permanently deleted restarts the members that had to stop", async () => {
@@ -468,20 +381,13 @@ describe("a change of a member", () => {
     const { cluster } = here;
     let looks = 0;
     cluster.startFails.add("b");
-    cluster.edit(
-      "resource meta b target-role=Stopped",
-      "resource meta b target-role=",
-    );
+    cluster.edit("resource meta b target-role=Stopped", "resource meta b target-role=");
     for (const node of cluster.nodes)
       node.answer = (argv) => {
-        if (argv[0]?.endsWith("crm_mon") && (looks += 1) === 8)
-          cluster.edit("resource delete b");
+        if (argv[0]?.endsWith("crm_mon") && (looks += 1) === 8) cluster.edit("resource delete b");
         return undefined;
       };
-    const { outs } = await floatingIp.update("a", members.a!.outs, {
-      ...members.a!.outs,
-      monitorInterval: "10s",
-    });
+    const { outs } = await floatingIp.update("a", members.a!.outs, { ...members.a!.outs, monitorInterval: "10s" });
     assert.equal(outs.monitorInterval, "10s");
   });
 
@@ -489,10 +395,7 @@ describe("a change of a member", () => {
     const here = setting();
     const { members } = await made(here, "a", "b");
     here.cluster.startFails.add("theirs");
-    here.cluster.edit(
-      "resource create theirs systemd:chrony",
-      "resource group add web theirs",
-    );
+    here.cluster.edit("resource create theirs systemd:chrony", "resource group add web theirs");
     const faster = { ...members.a!.outs, monitorInterval: "10s" };
     await floatingIp.update("a", members.a!.outs, faster);
     assert.match(
@@ -500,9 +403,7 @@ describe("a change of a member", () => {
       /a: theirs, a later member of the group web, was not running before the change either, so it is not waited for:\s+- theirs is Stopped/,
     );
     // A failure that the program's own change caused stays an error until it is fixed.
-    await messageOf(
-      floatingIp.update("a", { ...members.a!.outs, incomplete: true }, faster),
-    );
+    await messageOf(floatingIp.update("a", { ...members.a!.outs, incomplete: true }, faster));
   });
 
   test("is refused if someone deleted the member, and so is a change of its group", async () => {
@@ -510,23 +411,13 @@ describe("a change of a member", () => {
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit("resource delete b");
     assert.equal(
-      await messageOf(
-        floatingIp.update("b", members.b!.outs, {
-          ...members.b!.outs,
-          monitorInterval: "10s",
-        }),
-      ),
+      await messageOf(floatingIp.update("b", members.b!.outs, { ...members.b!.outs, monitorInterval: "10s" })),
       `[conflict] b was deleted by someone else. Run "pulumi up --refresh" to recreate it; its group then starts it in the ` +
         `correct order. Nothing was changed.`,
     );
     const commits = here.cluster.commits.length;
     assert.equal(
-      await messageOf(
-        resourceGroup.update("web", web.outs, {
-          ...web.outs,
-          meta: { priority: "1" },
-        }),
-      ),
+      await messageOf(resourceGroup.update("web", web.outs, { ...web.outs, meta: { priority: "1" } })),
       `[conflict] web: b was deleted by someone else. Run "pulumi up --refresh" to recreate it and start it at its position in ` +
         `the group. Nothing was changed.`,
     );
@@ -554,18 +445,12 @@ describe("a group that is refused", () => {
   test("stops nothing if another object has its id", async () => {
     const { cluster, service, address } = setting();
     await floatingIp.create(address("web", { group: undefined }));
-    cluster.nodes[1]!.units.set("nginx", {
-      ActiveState: "active",
-      UnitFileState: "enabled",
-    });
+    cluster.nodes[1]!.units.set("nginx", { ActiveState: "active", UnitFileState: "enabled" });
     assert.match(
       await messageOf(systemdResource.create(service("b"))),
       /^\[conflict\] b: the cluster's configuration already uses the id of its group, web, for a <primitive>/,
     );
-    assert.deepEqual(cluster.nodes[1]!.units.get("nginx"), {
-      ActiveState: "active",
-      UnitFileState: "enabled",
-    });
+    assert.deepEqual(cluster.nodes[1]!.units.get("nginx"), { ActiveState: "active", UnitFileState: "enabled" });
   });
 });
 
@@ -575,11 +460,7 @@ describe("a member that moves", () => {
     const { members, web } = await made(here, "a", "b");
     await floatingIp.create(here.address("x", { group: "other" }));
     const other = await resourceGroup.create(here.group("other", ["x"]));
-    const move = () =>
-      floatingIp.update("b", members.b!.outs, {
-        ...members.b!.outs,
-        group: "other",
-      });
+    const move = () => floatingIp.update("b", members.b!.outs, { ...members.b!.outs, group: "other" });
     return { here, members, web, other, move };
   }
 
@@ -589,11 +470,7 @@ describe("a member that moves", () => {
     assert.equal(here.cluster.runsOn("b"), here.cluster.runsOn("a"));
     assert.deepEqual(marksOf(here, "b"), { "pulumi-moves-to": "other" });
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
-    await resourceGroup.update(
-      "other",
-      other.outs,
-      here.group("other", ["x", "b"]),
-    );
+    await resourceGroup.update("other", other.outs, here.group("other", ["x", "b"]));
     assert.deepEqual(membersOf(here, "other"), ["x", "b"]);
     assert.deepEqual(marksOf(here, "b"), {});
     assert.equal(here.cluster.runsOn("b"), here.cluster.runsOn("x"));
@@ -603,11 +480,7 @@ describe("a member that moves", () => {
     const { here, web, other, move } = await moving();
     here.cluster.edit("resource meta b target-role=Stopped");
     await move();
-    await resourceGroup.update(
-      "other",
-      other.outs,
-      here.group("other", ["x", "b"]),
-    );
+    await resourceGroup.update("other", other.outs, here.group("other", ["x", "b"]));
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
     assert.deepEqual(membersOf(here, "other"), ["x", "b"]);
     assert.deepEqual(marksOf(here, "b"), { "target-role": "Stopped" });
@@ -630,10 +503,7 @@ describe("a member that moves", () => {
       const left = here.cluster.groupOf("b") === undefined;
       if (argv[0]?.endsWith("crm_mon") && left && !taken) {
         taken = true;
-        here.cluster.edit(
-          "resource group add other b",
-          "resource meta b target-role= pulumi-staged=",
-        );
+        here.cluster.edit("resource group add other b", "resource meta b target-role= pulumi-staged=");
       }
       return undefined;
     };
@@ -649,9 +519,7 @@ test("a disabled group stays disabled when it is replaced", async () => {
   here.cluster.edit("resource meta web target-role=Stopped");
   await resourceGroup.delete("web", web.outs);
   await resourceGroup.create(here.group("web", ["a", "b"]));
-  assert.deepEqual(here.cluster.group("web")?.meta, {
-    "target-role": "Stopped",
-  });
+  assert.deepEqual(here.cluster.group("web")?.meta, { "target-role": "Stopped" });
   for (const id of ["a", "b"]) assert.equal(here.cluster.runsOn(id), undefined);
 });
 
@@ -665,10 +533,7 @@ test("a recreated resource starts although its constraint was diffed earlier", a
   };
   here.cluster.constraints = `<rsc_location id="away" rsc="a" node="node-03" score="-INFINITY"/>`;
   here.cluster.edit("resource meta a priority=1");
-  await floatingIp.check(outs, {
-    ...a,
-    __manifest: encodeManifest({ constraints: { a: ["away"] } }),
-  });
+  await floatingIp.check(outs, { ...a, __manifest: encodeManifest({ constraints: { a: ["away"] } }) });
   const { changes } = await locationConstraint.diff("away", away, away);
   assert.equal(changes, false);
   await floatingIp.delete("a", outs);
@@ -685,10 +550,7 @@ test("a replaced resource starts although its constraint is never diffed", async
   const a = here.address("a", { group: undefined });
   const { outs } = await floatingIp.create(a);
   here.cluster.constraints = `<rsc_location id="away" rsc="a" node="node-03" score="-INFINITY"/>`;
-  await floatingIp.check(
-    {},
-    { ...a, __manifest: encodeManifest({ constraints: { a: ["away"] } }) },
-  );
+  await floatingIp.check({}, { ...a, __manifest: encodeManifest({ constraints: { a: ["away"] } }) });
   sessionFor(a.connection).cibCache.invalidate();
   await floatingIp.delete("a", outs);
   assert.equal(here.cluster.constraints, "");
@@ -700,12 +562,8 @@ test("a replaced resource starts although its constraint is never diffed", async
 test("a resource starts if the constraint that it waits for is removed from the program", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
-  const declare = (olds: object, more: object = {}) =>
-    floatingIp.check(olds as typeof a, { ...a, ...more });
-  await declare(
-    {},
-    { __manifest: encodeManifest({ constraints: { a: ["wrong"] } }) },
-  );
+  const declare = (olds: object, more: object = {}) => floatingIp.check(olds as typeof a, { ...a, ...more });
+  await declare({}, { __manifest: encodeManifest({ constraints: { a: ["wrong"] } }) });
   const { outs } = await floatingIp.create(a);
   assert.equal(here.cluster.runsOn("a"), undefined);
   const compare = () => floatingIp.diff("a", outs!, a);
@@ -721,10 +579,7 @@ test("a resource starts if the constraint that it waits for is removed from the 
 test("a missing constraint is checked only once", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
-  await floatingIp.check(
-    {},
-    { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) },
-  );
+  await floatingIp.check({}, { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) });
   let state = (await floatingIp.create(a)).outs!;
   await locationConstraint.create({
     ...{ connection: a.connection, resourceId: "c1", resource: "a" },
@@ -738,8 +593,7 @@ test("a missing constraint is checked only once", async () => {
     ];
     here.cluster.log.length = 0;
     await floatingIp.check(news, news);
-    if ((await floatingIp.diff("a", olds, news)).changes)
-      state = (await floatingIp.update("a", olds, news)).outs!;
+    if ((await floatingIp.diff("a", olds, news)).changes) state = (await floatingIp.update("a", olds, news)).outs!;
   }
   assert.deepEqual(here.cluster.log, []);
 });
@@ -747,10 +601,7 @@ test("a missing constraint is checked only once", async () => {
 test("a refresh without a program finds no change in a resource that has a constraint", async () => {
   const here = setting();
   const a = here.address("a", { group: undefined });
-  await floatingIp.check(
-    {},
-    { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) },
-  );
+  await floatingIp.check({}, { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) });
   const { outs } = await floatingIp.create(a);
   assert.deepEqual(outs!.waits, ["c1"]);
   // In a process of its own, which has the cluster in a handle of its own.
@@ -765,10 +616,7 @@ test("a refresh without a program finds no change in a resource that has a const
 test("repeating the delete of a member starts the members that were waiting for it", async () => {
   const here = setting();
   const { members } = await made(here, "a", "b", "c");
-  here.cluster.edit(
-    "resource delete b",
-    "resource meta c target-role=Stopped pulumi-staged=web",
-  );
+  here.cluster.edit("resource delete b", "resource meta c target-role=Stopped pulumi-staged=web");
   await floatingIp.delete("b", members.b!.outs);
   assert.ok(here.cluster.runsOn("c"));
 });
@@ -817,10 +665,7 @@ describe("a member that becomes a standalone resource", () => {
     assert.deepEqual(marksOf(here, "b"), {});
     assert.ok(here.cluster.runsOn("b"));
     assert.deepEqual(here.cluster.commits.slice(-2, -1), [
-      [
-        "resource group remove web b",
-        "resource meta b target-role=Stopped pulumi-staged=b",
-      ],
+      ["resource group remove web b", "resource meta b target-role=Stopped pulumi-staged=b"],
     ]);
   });
 
@@ -836,8 +681,7 @@ describe("a member that becomes a standalone resource", () => {
   test("is stopped in order and restarted if all members leave and the group is deleted", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
-    for (const id of ["a", "b"])
-      await floatingIp.update(id, members[id]!.outs, alone(members[id]!));
+    for (const id of ["a", "b"]) await floatingIp.update(id, members[id]!.outs, alone(members[id]!));
     await resourceGroup.delete("web", web.outs);
     assert.equal(here.cluster.group("web"), undefined);
     for (const id of ["a", "b"]) {
@@ -850,11 +694,9 @@ describe("a member that becomes a standalone resource", () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
     here.cluster.edit("resource meta web target-role=Stopped");
-    for (const id of ["a", "b"])
-      await floatingIp.update(id, members[id]!.outs, alone(members[id]!));
+    for (const id of ["a", "b"]) await floatingIp.update(id, members[id]!.outs, alone(members[id]!));
     await resourceGroup.delete("web", web.outs);
-    for (const id of ["a", "b"])
-      assert.deepEqual(marksOf(here, id), { "target-role": "Stopped" });
+    for (const id of ["a", "b"]) assert.deepEqual(marksOf(here, id), { "target-role": "Stopped" });
   });
 
   test("stays stopped if it leaves a disabled group that keeps other members", async () => {
@@ -879,10 +721,7 @@ describe("a member that becomes a standalone resource", () => {
   test("keeps running if it has its own target-role in the disabled group", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
-    here.cluster.edit(
-      "resource meta web target-role=Stopped",
-      "resource meta b target-role=Started",
-    );
+    here.cluster.edit("resource meta web target-role=Stopped", "resource meta b target-role=Started");
     await floatingIp.update("b", members.b!.outs, alone(members.b!));
     await resourceGroup.update("web", web.outs, here.group("web", ["a"]));
     assert.ok(here.cluster.runsOn("b"));
@@ -892,11 +731,7 @@ describe("a member that becomes a standalone resource", () => {
   test("leaves the group itself if the group is not updated", async () => {
     const here = setting();
     const { members } = await made(here, "a", "b");
-    const { outs } = await floatingIp.update(
-      "b",
-      members.b!.outs,
-      alone(members.b!),
-    );
+    const { outs } = await floatingIp.update("b", members.b!.outs, alone(members.b!));
     const found = await floatingIp.read("b", outs);
     assert.equal(found.props!.incomplete, true);
     const after = await floatingIp.update("b", found.props!, outs);
@@ -946,10 +781,7 @@ describe("a member that is recreated in an unchanged group", () => {
     const { here, unchanged } = await gone("b");
     await unchanged();
     here.cluster.startFails.add("b");
-    await assert.rejects(
-      floatingIp.create(here.address("b", { rollback: true })),
-      /b is no longer in the cluster/,
-    );
+    await assert.rejects(floatingIp.create(here.address("b", { rollback: true })), /b is no longer in the cluster/);
     assert.deepEqual(membersOf(here), ["a", "c"]);
     assert.ok(here.cluster.runsOn("c"));
   });
@@ -961,8 +793,7 @@ describe("a member that is recreated in an unchanged group", () => {
     assert.equal(here.cluster.runsOn("b"), undefined);
     await floatingIp.create(here.address("a"));
     assert.deepEqual(membersOf(here), ["a", "b", "c"]);
-    for (const id of ["a", "b", "c"])
-      assert.ok(here.cluster.runsOn(id), `${id} runs nowhere`);
+    for (const id of ["a", "b", "c"]) assert.ok(here.cluster.runsOn(id), `${id} runs nowhere`);
   });
 });
 
@@ -982,9 +813,7 @@ describe("a resource that was left stopped", () => {
 
   test("outside a group is found by a refresh and started by its update", async () => {
     const here = setting();
-    const { outs } = await floatingIp.create(
-      here.address("a", { group: undefined }),
-    );
+    const { outs } = await floatingIp.create(here.address("a", { group: undefined }));
     here.cluster.edit("resource meta a target-role=Stopped pulumi-staged=a");
     const found = await floatingIp.read("a", outs);
     assert.equal(found.props!.incomplete, true);
@@ -996,17 +825,10 @@ describe("a resource that was left stopped", () => {
   test("for a group constraint that is no longer declared is found by a refresh", async () => {
     const here = setting();
     const { web } = await made(here, "a", "b");
-    for (const id of ["a", "b"])
-      here.cluster.edit(
-        `resource meta ${id} target-role=Stopped pulumi-staged=away`,
-      );
+    for (const id of ["a", "b"]) here.cluster.edit(`resource meta ${id} target-role=Stopped pulumi-staged=away`);
     const found = await resourceGroup.read("web", web.outs);
     assert.equal(found.props!.incomplete, true);
-    await resourceGroup.update(
-      "web",
-      found.props!,
-      here.group("web", ["a", "b"]),
-    );
+    await resourceGroup.update("web", found.props!, here.group("web", ["a", "b"]));
     for (const id of ["a", "b"]) assert.ok(here.cluster.runsOn(id), id);
   });
 
@@ -1014,11 +836,7 @@ describe("a resource that was left stopped", () => {
     const here = setting();
     const { cluster, address } = here;
     const { members } = await made(here, "a", "b", "c");
-    await floatingIp.diff(
-      "a",
-      members.a!.outs,
-      address("a2", { group: "other" }),
-    );
+    await floatingIp.diff("a", members.a!.outs, address("a2", { group: "other" }));
     // The group's update removes the member while it is stopping.
     let isLet = false;
     for (const node of cluster.nodes)
@@ -1037,10 +855,7 @@ describe("a resource that was left stopped", () => {
   test("is started with the declared members even if it is undeclared", async () => {
     const here = setting();
     const { members, web } = await made(here, "a", "b");
-    here.cluster.edit(
-      "resource create theirs systemd:chrony",
-      "resource group add web theirs",
-    );
+    here.cluster.edit("resource create theirs systemd:chrony", "resource group add web theirs");
     const next = here.address("b2");
     await floatingIp.diff("b", members.b!.outs, next);
     await floatingIp.delete("b", members.b!.outs);
@@ -1057,11 +872,7 @@ describe("a change of unit", () => {
     const { cluster } = here;
     const ip = await floatingIp.create(here.address("a"));
     const service = await systemdResource.create(here.service("s", { group }));
-    const other = () =>
-      systemdResource.update("s", service.outs, {
-        ...service.outs,
-        unit: "caddy",
-      });
+    const other = () => systemdResource.update("s", service.outs, { ...service.outs, unit: "caddy" });
     return { here, cluster, ip, service, other };
   }
 
@@ -1088,17 +899,13 @@ describe("a change of unit", () => {
     await floatingIp.delete("a", ip.outs);
     await other();
     assert.ok(cluster.runsOn("s"));
-    assert.deepEqual(marksOf(here, "z"), {
-      "target-role": "Stopped",
-      "pulumi-staged": "web",
-    });
+    assert.deepEqual(marksOf(here, "z"), { "target-role": "Stopped", "pulumi-staged": "web" });
   });
 
   test("is completed after an interruption: the next update starts the stopped resources", async () => {
     const { here, cluster, service } = await nginx("web");
     await resourceGroup.create(here.group("web", ["s", "a"]));
-    for (const id of ["s", "a"])
-      cluster.edit(`resource meta ${id} target-role=Stopped pulumi-staged=s`);
+    for (const id of ["s", "a"]) cluster.edit(`resource meta ${id} target-role=Stopped pulumi-staged=s`);
     const found = await systemdResource.read("s", service.outs);
     assert.equal(found.props!.incomplete, true);
     await systemdResource.update("s", found.props!, service.outs);
@@ -1138,9 +945,7 @@ describe("a resource that an operator prevents from stopping", () => {
         `[conflict] b: b cannot be stopped, ${words}`,
       );
       assert.equal(
-        await messageOf(
-          resourceGroup.update("web", web.outs, here.group("web", ["a"])),
-        ),
+        await messageOf(resourceGroup.update("web", web.outs, here.group("web", ["a"]))),
         `[conflict] web: b cannot be stopped, ${words}`,
       );
       assert.equal(here.cluster.commits.length, commits);
@@ -1204,8 +1009,7 @@ test('adopt: "update" adopts a stack whose group has a different id', async () =
     "resource create b ocf:heartbeat:IPaddr2 ip=192.0.2.32 op monitor interval=30s",
     "resource group add byhand a b",
   );
-  for (const id of ["a", "b"])
-    await floatingIp.create(address(id, { group: "site", ...adopt }));
+  for (const id of ["a", "b"]) await floatingIp.create(address(id, { group: "site", ...adopt }));
   assert.ok(cluster.runsOn("a"));
   await resourceGroup.create(group("site", ["a", "b"], adopt));
   assert.deepEqual(membersOf(here, "site"), ["a", "b"]);

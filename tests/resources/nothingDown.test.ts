@@ -13,8 +13,7 @@ afterEach(() => mock.restoreAll());
 function setting() {
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes)
-    for (const unit of ["web", "other"])
-      units.set(unit, { UnitFileState: "enabled", ActiveState: "active" });
+    for (const unit of ["web", "other"]) units.set(unit, { UnitFileState: "enabled", ActiveState: "active" });
   const common = { connection, monitorInterval: "30s", group: "stack" };
   return {
     cluster,
@@ -24,19 +23,11 @@ function setting() {
 }
 
 const isAsItWas = ({ units }: FakeNode): boolean =>
-  units.get("web")?.ActiveState === "active" &&
-  units.get("web")?.UnitFileState === "enabled";
+  units.get("web")?.ActiveState === "active" && units.get("web")?.UnitFileState === "enabled";
 
-function answers(
-  node: FakeNode,
-  words: string,
-  answer: NonNullable<FakeNode["answer"]>,
-): void {
+function answers(node: FakeNode, words: string, answer: NonNullable<FakeNode["answer"]>): void {
   const before = node.answer;
-  node.answer = (argv, options) =>
-    argv.join(" ").includes(words)
-      ? answer(argv, options)
-      : before?.(argv, options);
+  node.answer = (argv, options) => (argv.join(" ").includes(words) ? answer(argv, options) : before?.(argv, options));
 }
 
 async function refused(work: Promise<unknown>): Promise<string> {
@@ -55,9 +46,7 @@ describe("a unit", () => {
   test("is not touched if no node can stage its registration", async () => {
     const { cluster, service } = setting();
     for (const node of cluster.nodes)
-      answers(node, "/bin/sh -s", () =>
-        failed(70, "mktemp: No space left on device\n"),
-      );
+      answers(node, "/bin/sh -s", () => failed(70, "mktemp: No space left on device\n"));
     const message = await refused(systemdResource.create(service));
     assert.match(message, /none of the nodes could prepare the change/);
     assert.deepEqual(changesOfUnits(cluster.log), []);
@@ -67,10 +56,7 @@ describe("a unit", () => {
     for (const order of [0, 1]) {
       const { cluster, service, address } = setting();
       cluster.refuses = { words: "IPaddr2", code: 1, text: "Error: no agent" };
-      const steps = [
-        () => floatingIp.create(address),
-        () => systemdResource.create(service),
-      ];
+      const steps = [() => floatingIp.create(address), () => systemdResource.create(service)];
       if (order === 1) steps.reverse();
       const messages = await Promise.all(steps.map((step) => refused(step())));
       assert.match(messages.join("\n"), /no agent/);
@@ -93,8 +79,7 @@ describe("a unit", () => {
     assert.deepEqual(changesOfUnits(cluster.log), []);
     assert.equal(cluster.primitive("service"), undefined);
     // Where nothing runs, nothing goes down.
-    for (const { units } of cluster.nodes)
-      units.set("web", { UnitFileState: "enabled", ActiveState: "inactive" });
+    for (const { units } of cluster.nodes) units.set("web", { UnitFileState: "enabled", ActiveState: "inactive" });
     await systemdResource.create(service);
     assert.equal(cluster.primitive("service")?.agent, "systemd:web");
   });
@@ -115,8 +100,7 @@ describe("a unit", () => {
 
   test("is restored if the cluster rejects the change", async () => {
     const { cluster, service } = setting();
-    for (const node of cluster.nodes)
-      answers(node, "--patch", () => failed(78, "invalid configuration"));
+    for (const node of cluster.nodes) answers(node, "--patch", () => failed(78, "invalid configuration"));
     const message = await refused(systemdResource.create(service));
     assert.match(message, /invalid configuration/);
     assert.match(
@@ -128,9 +112,7 @@ describe("a unit", () => {
 
   test("is restored on the other nodes if one node cannot stop it", async () => {
     const { cluster, service } = setting();
-    answers(cluster.node("node-02"), "disable --now", () =>
-      failed(1, "Access denied"),
-    );
+    answers(cluster.node("node-02"), "disable --now", () => failed(1, "Access denied"));
     const message = await refused(systemdResource.create(service));
     assert.match(message, /web on node-02 .* is still enabled after/);
     assert.deepEqual(cluster.nodes.map(isAsItWas), [true, true, true]);
@@ -139,21 +121,15 @@ describe("a unit", () => {
 
   test("that cannot be restored is reported with the command that restores it", async () => {
     const { cluster, service } = setting();
-    for (const node of cluster.nodes)
-      answers(node, "--patch", () => failed(78, "invalid configuration"));
-    for (const name of ["node-01", "node-03"])
-      answers(cluster.node(name), "enable --now", () => failed(1, "no"));
+    for (const node of cluster.nodes) answers(node, "--patch", () => failed(78, "invalid configuration"));
+    for (const name of ["node-01", "node-03"]) answers(cluster.node(name), "enable --now", () => failed(1, "no"));
     const message = await refused(systemdResource.create(service));
-    assert.match(
-      message,
-      /Run "systemctl enable --now web\.service" on node-01, node-03\.$/,
-    );
+    assert.match(message, /Run "systemctl enable --now web\.service" on node-01, node-03\.$/);
   });
 
   test("is not restored if it may have been registered", async () => {
     const { cluster, service } = setting();
-    for (const node of cluster.nodes)
-      answers(node, "--patch", () => failed(102, "no answer"));
+    for (const node of cluster.nodes) answers(node, "--patch", () => failed(102, "no answer"));
     const message = await refused(systemdResource.create(service));
     assert.match(message, /^\[unknown-outcome\]/);
     assert.match(
@@ -177,9 +153,7 @@ describe("a new unit for an existing resource", () => {
   test("is stopped only after Pacemaker has stopped the old unit", async () => {
     const { cluster, outs, changed } = await made();
     await systemdResource.update("service", outs, changed);
-    const steps = cluster.log.filter((line) =>
-      /--patch|systemctl (stop|disable)/.test(line),
-    );
+    const steps = cluster.log.filter((line) => /--patch|systemctl (stop|disable)/.test(line));
     assert.match(steps[0]!, /--patch/);
     assert.equal(steps.length, 5);
     assert.equal(cluster.primitive("service")?.agent, "systemd:other");
@@ -197,22 +171,15 @@ describe("a new unit for an existing resource", () => {
   test("is not registered if the old unit does not stop, and the stopped resources are reported", async () => {
     const { cluster, outs, changed } = await made();
     cluster.stopFails.add("service");
-    const message = await refused(
-      systemdResource.update("service", outs, changed),
-    );
+    const message = await refused(systemdResource.update("service", outs, changed));
     assert.match(message, /service could not be stopped and is blocked/);
-    assert.match(
-      message,
-      /These resources were stopped for this change and left stopped: service\./,
-    );
+    assert.match(message, /These resources were stopped for this change and left stopped: service\./);
   });
 
   test("that cannot be stopped on one node leaves the old unit running", async () => {
     const { cluster, outs, changed } = await made();
     answers(cluster.node("node-03"), "disable --now", () => failed(1, "no"));
-    const message = await refused(
-      systemdResource.update("service", outs, changed),
-    );
+    const message = await refused(systemdResource.update("service", outs, changed));
     assert.match(message, /other on node-03 .* is still enabled/);
     assert.equal(cluster.primitive("service")?.agent, "systemd:web");
     assert.deepEqual(cluster.primitive("service")?.meta, {});

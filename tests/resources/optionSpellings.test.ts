@@ -45,26 +45,17 @@ test("a refresh reports a different spelling of an option value as drift, and an
   const { outs } = await floatingIp.create(inputs({ flush_routes: "no" }));
   cluster.edit("resource update web flush_routes=false");
   // A different connection bypasses the cached CIB.
-  const state = {
-    ...outs,
-    connection: { ...(outs.connection as object), port: 22 },
-  };
+  const state = { ...outs, connection: { ...(outs.connection as object), port: 22 } };
   const { props } = await floatingIp.read("web", state);
   assert.deepEqual(props?.options, { flush_routes: "false" });
-  await floatingIp.update(
-    "web",
-    props!,
-    inputs({ flush_routes: "no" }, { connection: state.connection }),
-  );
+  await floatingIp.update("web", props!, inputs({ flush_routes: "no" }, { connection: state.connection }));
   assert.deepEqual(options(), { ip, flush_routes: "no" });
 });
 
 describe("a format 2 state with an option value that the CIB spells differently", () => {
   function upgraded() {
     const made = setUp();
-    made.cluster.edit(
-      `resource create web ${agent} ip=${ip} flush_routes=false op monitor interval=30s`,
-    );
+    made.cluster.edit(`resource create web ${agent} ip=${ip} flush_routes=false op monitor interval=30s`);
     return { ...made, state: made.inputs({ flush_routes: "no" }) };
   }
   const warning =
@@ -83,22 +74,14 @@ describe("a format 2 state with an option value that the CIB spells differently"
     const { inputs, options, state } = upgraded();
     let last = state;
     for (const priority of [1, 2])
-      ({ outs: last } = await floatingIp.update(
-        "web",
-        last,
-        inputs({ flush_routes: "no" }, { meta: { priority } }),
-      ));
+      ({ outs: last } = await floatingIp.update("web", last, inputs({ flush_routes: "no" }, { meta: { priority } })));
     assert.deepEqual(options(), { ip, flush_routes: "false" });
     assert.equal(person.said, warning.repeat(2));
   });
 
   test("writes a change of that option, and sets exactOptions", async () => {
     const { inputs, options, state } = upgraded();
-    const { outs } = await floatingIp.update(
-      "web",
-      state,
-      inputs({ flush_routes: "off" }),
-    );
+    const { outs } = await floatingIp.update("web", state, inputs({ flush_routes: "off" }));
     assert.deepEqual(options(), { ip, flush_routes: "off" });
     assert.equal(outs.exactOptions, true);
   });

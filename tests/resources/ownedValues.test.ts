@@ -2,11 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  clusterProperties,
-  nodeAttributes,
-  resourceDefaults,
-} from "../support/provider";
+import { clusterProperties, nodeAttributes, resourceDefaults } from "../support/provider";
 
 type Properties = Record<string, unknown>;
 
@@ -22,8 +18,7 @@ async function setBy(resourceId: string, before: Record<string, string>) {
     ...{ connection, resourceId: id, adopt: "update" },
     properties: value === undefined ? {} : { [name]: value },
   });
-  const declare = (inputs: Properties, olds: Properties = {}) =>
-    clusterProperties.check(olds, inputs);
+  const declare = (inputs: Properties, olds: Properties = {}) => clusterProperties.check(olds, inputs);
   const inputs = given(resourceId, "freeze");
   await declare(inputs);
   const { outs } = await clusterProperties.create(inputs);
@@ -36,18 +31,13 @@ describe("a property that moves from one resource of the program to another", ()
   for (const before of cases)
     for (const isFirst of [true, false])
       test(`gets back what stood there before the first (${before[name] ?? "nothing"}), ${isFirst ? "which changes first" : "which changes last"}`, async () => {
-        const { cluster, given, declare, inputs, state } = await setBy(
-          "one",
-          before,
-        );
+        const { cluster, given, declare, inputs, state } = await setBy("one", before);
         const [rest, other] = [given("one"), given("other", "freeze")];
         await declare(rest, inputs);
         await declare(other);
         const leave = () => clusterProperties.update("one", state, rest);
         const take = () => clusterProperties.create(other);
-        const changes = isFirst
-          ? [leave(), take()]
-          : [take(), leave()].reverse();
+        const changes = isFirst ? [leave(), take()] : [take(), leave()].reverse();
         const all = await Promise.all(changes);
         assert.equal(cluster.properties[name], "freeze");
         const taken = all[1]!.outs!;
@@ -74,10 +64,7 @@ test("what takes over too early to know what was there is told, where it matters
     [{}, true],
     [{ [name]: "freeze" }, false],
   ] as const) {
-    const { cluster, given, declare, inputs, state } = await setBy(
-      "one",
-      before,
-    );
+    const { cluster, given, declare, inputs, state } = await setBy("one", before);
     // Another process, in which the program has a resource of another name.
     await declare(given("one"), inputs);
     const next = given("next", "freeze");
@@ -106,10 +93,7 @@ test("an attribute of a node that moves so gets back what it had, too", async ()
   const { outs } = await nodeAttributes.create(one);
   await nodeAttributes.check(one, rest);
   await nodeAttributes.check({}, other);
-  const [taken] = await Promise.all([
-    nodeAttributes.create(other),
-    nodeAttributes.update("one", outs!, rest),
-  ]);
+  const [taken] = await Promise.all([nodeAttributes.create(other), nodeAttributes.update("one", outs!, rest)]);
   assert.equal(attributes.rack, "b");
   await nodeAttributes.delete("other", taken.outs!);
   assert.deepEqual(attributes, { rack: "a" });
@@ -119,8 +103,7 @@ test("a value that changes together with the resource's id is still ours", async
   const { cluster, connection } = newCluster();
   // Pacemaker says nothing of its own options.
   for (const node of cluster.nodes)
-    node.answer = (argv) =>
-      argv[1] === "-c" ? { code: 0, stdout: "", stderr: "" } : undefined;
+    node.answer = (argv) => (argv[1] === "-c" ? { code: 0, stdout: "", stderr: "" } : undefined);
   const given = (resourceId: string, value: string) => ({
     ...{ connection, resourceId, properties: { [name]: value } },
   });
@@ -161,9 +144,7 @@ test("nor is an attribute of a node refused that changes with it", async () => {
 
 test("an attribute goes, also where another resource declares a utilization of its name", async () => {
   const { cluster, connection } = newCluster();
-  const on = (resourceId: string, more: Properties) => ({
-    ...{ connection, resourceId, node: "node-01", ...more },
-  });
+  const on = (resourceId: string, more: Properties) => ({ ...{ connection, resourceId, node: "node-01", ...more } });
   const one = on("one", { attributes: { memory: "high" } });
   const rest = on("one", { attributes: {} });
   await nodeAttributes.check({}, one);
@@ -195,16 +176,12 @@ test("of what is replaced on a change, what is the same stays, and what is not c
   const { cluster, connection } = newCluster();
   // Pacemaker says nothing of its own options.
   for (const node of cluster.nodes)
-    node.answer = (argv) =>
-      argv[1] === "-c" ? { code: 0, stdout: "", stderr: "" } : undefined;
+    node.answer = (argv) => (argv[1] === "-c" ? { code: 0, stdout: "", stderr: "" } : undefined);
   const given = (more: Properties) => ({
     ...{ connection, resourceId: "one" },
     properties: { [name]: "freeze", ...more },
   });
-  const [olds, news] = [
-    given({ "cluster-delay": "50s" }),
-    given({ "cluster-delay": "70s" }),
-  ];
+  const [olds, news] = [given({ "cluster-delay": "50s" }), given({ "cluster-delay": "70s" })];
   await clusterProperties.check({}, olds);
   const { outs } = await clusterProperties.create(olds);
   const __resource = { replaceOnChanges: ["properties"] };
@@ -246,10 +223,7 @@ test("a set of defaults stays while it is made anew as it was", async () => {
       `<rsc_defaults><meta_attributes id="stay"><nvpair id="stay-1" name="resource-stickiness" value="100"/></meta_attributes>` +
         `</rsc_defaults></configuration>`,
     );
-  const inputs = {
-    ...{ connection, resourceId: "stay" },
-    values: { "resource-stickiness": 100 },
-  };
+  const inputs = { ...{ connection, resourceId: "stay" }, values: { "resource-stickiness": 100 } };
   await resourceDefaults.check({}, inputs);
   await resourceDefaults.delete("stay", { ...inputs, before: {} });
   const { outs } = await resourceDefaults.create(inputs);

@@ -4,14 +4,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../provider/src/common/errors";
-import {
-  alert,
-  floatingIp,
-  primitive,
-  stonithDevice,
-  systemdResource,
-  tag,
-} from "../support/provider";
+import { alert, floatingIp, primitive, stonithDevice, systemdResource, tag } from "../support/provider";
 import { recordReplacement } from "../../provider/src/lifecycle/replacements";
 import { sessionFor } from "../support/deployment";
 import { declareResource } from "./declare";
@@ -43,19 +36,13 @@ describe("check inspects the cluster", () => {
         return undefined;
       };
     const { failures } = await floatingIp.check({}, { connection, ...address });
-    assert.match(
-      failures[0]?.reason ?? person.said,
-      /^\[conflict\] web_ip exists in the cluster/,
-    );
+    assert.match(failures[0]?.reason ?? person.said, /^\[conflict\] web_ip exists in the cluster/);
   });
 
   test("a unit that is missing on one node is refused", async () => {
     const { cluster, connection } = newCluster();
     for (const node of cluster.nodes.slice(1)) node.units.set("demo", {});
-    const { failures } = await systemdResource.check(
-      {},
-      { connection, resourceId: "demo", unit: "demo" },
-    );
+    const { failures } = await systemdResource.check({}, { connection, resourceId: "demo", unit: "demo" });
     assert.match(
       failures[0]!.reason,
       /^\[cluster\] demo: there is no usable unit "demo" on node-01 \(LoadState=not-found\)/,
@@ -93,25 +80,18 @@ describe("check inspects the cluster", () => {
   test("unless only the connection changes", async () => {
     const { cluster, connection } = newCluster();
     const old = { ...address, monitorInterval: "30s" };
-    await floatingIp.check(
-      { ...old, connection: { ...connection, user: "other" } },
-      { ...old, connection },
-    );
+    await floatingIp.check({ ...old, connection: { ...connection, user: "other" } }, { ...old, connection });
     assert.deepEqual(cluster.log, []);
   });
 
   test("and warns once, without refusing anything, if the cluster is unreachable", async () => {
     const { cluster, connection } = newCluster();
-    for (const node of cluster.nodes)
-      node.openFails = new PacemakerError("connect", "nobody is there");
+    for (const node of cluster.nodes) node.openFails = new PacemakerError("connect", "nobody is there");
     for (const ip of ["192.0.2.80", "192.0.2.81"]) {
       const inputs = { connection, ...address, ip };
       assert.deepEqual((await floatingIp.check({}, inputs)).failures, []);
     }
-    assert.match(
-      person.said,
-      /^warning: cluster: could not check the declared resources against the cluster: /,
-    );
+    assert.match(person.said, /^warning: cluster: could not check the declared resources against the cluster: /);
     assert.equal(person.said.split("warning:").length, 2, person.said);
   });
 });
@@ -128,18 +108,13 @@ describe("the agent validates the options on every node", () => {
     const made = newCluster();
     for (const node of made.cluster.nodes)
       node.answer = (argv) =>
-        argv.includes("--validate") &&
-        argv.includes(`nic=${nic}`) &&
-        on.includes(node.name)
+        argv.includes("--validate") && argv.includes(`nic=${nic}`) && on.includes(node.name)
           ? {
               ...{ code: 6, stderr: "" },
-              stdout: refusal(
-                `Invalid interface name [${nic}]: Device "${nic}" does not exist.`,
-              ),
+              stdout: refusal(`Invalid interface name [${nic}]: Device "${nic}" does not exist.`),
             }
           : undefined;
-    const asked = () =>
-      made.cluster.log.filter((line) => line.includes("--validate"));
+    const asked = () => made.cluster.log.filter((line) => line.includes("--validate"));
     return { ...made, asked };
   }
 
@@ -160,30 +135,18 @@ describe("the agent validates the options on every node", () => {
 
   test("also when an existing resource changes", async () => {
     const { cluster, connection, asked } = without("eth9", ["node-03"]);
-    cluster.edit(
-      "resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth0 op monitor interval=30s",
-    );
-    const old = {
-      ...{ connection, ...address, nic: "eth0", monitorInterval: "30s" },
-    };
+    cluster.edit("resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth0 op monitor interval=30s");
+    const old = { ...{ connection, ...address, nic: "eth0", monitorInterval: "30s" } };
     const { failures } = await floatingIp.check(old, { ...old, nic: "eth9" });
-    assert.match(
-      failures[0]!.reason,
-      /would not be able to start it on node-03:/,
-    );
+    assert.match(failures[0]!.reason, /would not be able to start it on node-03:/);
     assert.ok(asked().length > 0);
   });
 
   test("but not for an unchanged resource whose interface has since broken", async () => {
     const { cluster, connection, asked } = without("eth9", ["node-03"]);
-    cluster.edit(
-      "resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth9 op monitor interval=30s",
-    );
+    cluster.edit("resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth9 op monitor interval=30s");
     const old = { connection, ...address, nic: "eth9", monitorInterval: "30s" };
-    const { failures } = await floatingIp.check(old, {
-      ...old,
-      monitorInterval: "10s",
-    });
+    const { failures } = await floatingIp.check(old, { ...old, monitorInterval: "10s" });
     assert.deepEqual(failures, []);
     assert.deepEqual(asked(), []);
   });
@@ -191,8 +154,7 @@ describe("the agent validates the options on every node", () => {
   test("but not for an interface that the program creates", async () => {
     const { connection } = without("eth0.10", ["node-01", "node-02"]);
     const inputs = { connection, ...address, nic: "eth0.10" };
-    const refusals = async () =>
-      (await floatingIp.check({}, inputs)).failures.length;
+    const refusals = async () => (await floatingIp.check({}, inputs)).failures.length;
     assert.equal(await refusals(), 1);
     declareResource(connection, "primitive", {
       ...{ resourceId: "vlan", agent: "ocf:heartbeat:iface-vlan" },
@@ -205,10 +167,7 @@ describe("the agent validates the options on every node", () => {
     const { cluster, connection } = without("eth9", ["node-03"]);
     const inputs = { connection, ...address, nic: "eth9", group: "web" };
     const { failures } = await floatingIp.check({}, inputs);
-    assert.match(
-      failures[0]!.reason,
-      /\("pcs constraint location 'regexp%\^web\$' avoids NODE"\)/,
-    );
+    assert.match(failures[0]!.reason, /\("pcs constraint location 'regexp%\^web\$' avoids NODE"\)/);
     // Of what will be, a pattern may speak already.
     const looks = [
       { named: 'rsc-pattern="^w.b$"', score: "-INFINITY", refused: 0 },
@@ -217,11 +176,7 @@ describe("the agent validates the options on every node", () => {
       { named: 'rsc="web"', score: "-100", refused: 1 },
     ];
     for (const [index, { named, score, refused }] of looks.entries()) {
-      if (index === 2)
-        cluster.edit(
-          "resource create other ocf:heartbeat:Dummy",
-          "resource group add web other",
-        );
+      if (index === 2) cluster.edit("resource create other ocf:heartbeat:Dummy", "resource group add web other");
       cluster.constraints = `<rsc_location id="ban" ${named} node="node-03" score="${score}"/>`;
       const user = `again-${index}`;
       const again = { ...inputs, connection: { ...connection, user } };
@@ -235,35 +190,20 @@ describe("the agent validates the options on every node", () => {
     for (const [index, ip] of ["192.0.2.81", "198.51.100.1"].entries())
       await floatingIp.check(
         {},
-        {
-          ...{ connection, resourceId: `ip-${index}`, ip },
-          ...{ nic: "eth0", cidrNetmask: 24 },
-        },
+        { ...{ connection, resourceId: `ip-${index}`, ip }, ...{ nic: "eth0", cidrNetmask: 24 } },
       );
     assert.equal(asked().length, 3);
-    await floatingIp.check(
-      {},
-      { connection, resourceId: "ip-3", ip: "192.0.2.90", cidrNetmask: 24 },
-    );
-    await floatingIp.check(
-      {},
-      { connection, resourceId: "ip-4", ip: "192.0.2.91", cidrNetmask: 24 },
-    );
+    await floatingIp.check({}, { connection, resourceId: "ip-3", ip: "192.0.2.90", cidrNetmask: 24 });
+    await floatingIp.check({}, { connection, resourceId: "ip-4", ip: "192.0.2.91", cidrNetmask: 24 });
     assert.equal(asked().length, 6);
   });
 
   test("and an unreachable node causes a warning, not a refusal", async () => {
     const { cluster, connection } = without("eth9", ["node-03"]);
-    cluster.node("node-03").openFails = new PacemakerError(
-      "connect",
-      "nobody is there",
-    );
+    cluster.node("node-03").openFails = new PacemakerError("connect", "nobody is there");
     const inputs = { connection, ...address, nic: "eth9" };
     assert.deepEqual((await floatingIp.check({}, inputs)).failures, []);
-    assert.match(
-      person.said,
-      /web_ip: could not check whether it can start on node-03: no response over SSH/,
-    );
+    assert.match(person.said, /web_ip: could not check whether it can start on node-03: no response over SSH/);
   });
 });
 
@@ -272,44 +212,26 @@ test("accepts a missing file that the program installs on the nodes", async () =
   let isThere = false;
   for (const node of cluster.nodes)
     node.answer = ([program, flag]) =>
-      program === "/usr/bin/test"
-        ? { code: isThere && flag === "-e" ? 0 : 1, stdout: "", stderr: "" }
-        : undefined;
+      program === "/usr/bin/test" ? { code: isThere && flag === "-e" ? 0 : 1, stdout: "", stderr: "" } : undefined;
   const path = "/usr/local/bin/told";
   const reasons = async () => {
     const told = { connection, resourceId: "told", path };
     const app = { connection, resourceId: "app", unit: "app@one" };
-    const looked = [
-      await alert.check({}, told),
-      await systemdResource.check({}, { ...app, monitorInterval: "30s" }),
-    ];
+    const looked = [await alert.check({}, told), await systemdResource.check({}, { ...app, monitorInterval: "30s" })];
     return looked.map(({ failures }) => failures[0]?.reason ?? "");
   };
-  const refused = [
-    /is missing or not executable on/,
-    /there is no usable unit "app@one"/,
-  ];
-  const matches = (given: string[]) =>
-    given.forEach((reason, at) => assert.match(reason, refused[at]!));
+  const refused = [/is missing or not executable on/, /there is no usable unit "app@one"/];
+  const matches = (given: string[]) => given.forEach((reason, at) => assert.match(reason, refused[at]!));
   matches(await reasons());
-  const own = {
-    resourceId: "own",
-    files: { [path]: {}, "/etc/systemd/system/app@.service": {} },
-  };
+  const own = { resourceId: "own", files: { [path]: {}, "/etc/systemd/system/app@.service": {} } };
   declareResource(connection, "synchronizedFiles", own);
   assert.deepEqual(await reasons(), ["", ""]);
-  assert.match(
-    person.said,
-    /told: needs \S+told, which own must first copy to the nodes/,
-  );
+  assert.match(person.said, /told: needs \S+told, which own must first copy to the nodes/);
   // One node was offline when the others got it.
   isThere = true;
   const [, , late] = cluster.nodes;
   const { answer } = late!;
-  late!.answer = ([program]) =>
-    program === "/usr/bin/test"
-      ? { code: 1, stdout: "", stderr: "" }
-      : undefined;
+  late!.answer = ([program]) => (program === "/usr/bin/test" ? { code: 1, stdout: "", stderr: "" } : undefined);
   assert.deepEqual(await reasons(), ["", ""]);
   late!.answer = answer!;
   // Once it is there, it has to do.
@@ -325,25 +247,17 @@ test("adopts a deprecated option that the cluster has, and refuses a new one", a
   );
   const given = { agent: "fence_some", options: { ipaddr: "192.0.2.9" } };
   const refused = async (resourceId: string) =>
-    (await stonithDevice.check({}, { connection, resourceId, ...given }))
-      .failures;
+    (await stonithDevice.check({}, { connection, resourceId, ...given })).failures;
   assert.deepEqual(await refused("power"), []);
-  assert.match(
-    (await refused("other"))[0]!.reason,
-    /node-01: ipaddr is deprecated: use ip\n/,
-  );
+  assert.match((await refused("other"))[0]!.reason, /node-01: ipaddr is deprecated: use ip\n/);
 });
 
 test("validates all options of a recreated resource, regardless of the cluster's values", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create old ocf:heartbeat:Some gone=1");
   describeAgents(cluster, `<parameter name="other"/>`);
-  const inputs = {
-    ...{ connection, resourceId: "old", agent: "ocf:heartbeat:Some" },
-    options: { gone: "1" },
-  };
-  const refused = async () =>
-    (await primitive.check({}, inputs)).failures.map(({ reason }) => reason);
+  const inputs = { ...{ connection, resourceId: "old", agent: "ocf:heartbeat:Some" }, options: { gone: "1" } };
+  const refused = async () => (await primitive.check({}, inputs)).failures.map(({ reason }) => reason);
   assert.deepEqual(await refused(), []);
   recordReplacement(sessionFor(connection), inputs, inputs);
   assert.match((await refused())[0] ?? "", /gone is not a parameter/);
@@ -387,10 +301,7 @@ test("the order of a fencing device's nodes does not matter", async () => {
   cluster.edit(
     "resource create power stonith:fence_some pcmk_host_map=node-9:1;node-10:2 pcmk_host_list=node-9,node-10",
   );
-  const inputs = {
-    ...{ connection, resourceId: "power", agent: "fence_some" },
-    hosts: { "node-10": 2, "node-9": 1 },
-  };
+  const inputs = { ...{ connection, resourceId: "power", agent: "fence_some" }, hosts: { "node-10": 2, "node-9": 1 } };
   assert.deepEqual((await stonithDevice.check({}, inputs)).failures, []);
   const { outs } = await stonithDevice.create(inputs);
   const { props } = await stonithDevice.read!("power", outs!);
@@ -399,31 +310,17 @@ test("the order of a fencing device's nodes does not matter", async () => {
 
 test("a tag whose new id is in use is refused before the old tag is deleted", async () => {
   const { cluster, connection } = newCluster();
-  cluster.edit(
-    "resource create a ocf:heartbeat:Dummy",
-    "resource create b ocf:heartbeat:Dummy",
-  );
+  cluster.edit("resource create a ocf:heartbeat:Dummy", "resource create b ocf:heartbeat:Dummy");
   cluster.tags.set("old", ["a"]);
   cluster.tags.set("night", ["b"]);
-  const given = (resourceId: string) => ({
-    ...{ connection, resourceId, resources: ["a"] },
-  });
+  const given = (resourceId: string) => ({ ...{ connection, resourceId, resources: ["a"] } });
   const { failures } = await tag.check(given("old"), given("night"));
-  assert.match(
-    failures[0]?.reason ?? "",
-    /night exists in the cluster and differs/,
-  );
+  assert.match(failures[0]?.reason ?? "", /night exists in the cluster and differs/);
 });
 
 /** Each agent is installed on every node, and has these parameters. */
-function describeAgents(
-  { nodes }: ReturnType<typeof newCluster>["cluster"],
-  parameters: string,
-): void {
+function describeAgents({ nodes }: ReturnType<typeof newCluster>["cluster"], parameters: string): void {
   const stdout = `<resource-agent><parameters>${parameters}</parameters></resource-agent>`;
   for (const node of nodes)
-    node.answer = (argv) =>
-      argv.includes("--show-metadata")
-        ? { code: 0, stdout, stderr: "" }
-        : undefined;
+    node.answer = (argv) => (argv.includes("--show-metadata") ? { code: 0, stdout, stderr: "" } : undefined);
 }

@@ -6,28 +6,16 @@ import type { Effect } from "../../provider/src/preview/effects";
 import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { reportDryRun } from "../../provider/src/preview/messages";
-import type {
-  Operation,
-  Outcome,
-  OperationResult,
-} from "../../provider/src/preview/dryRun";
+import type { Operation, Outcome, OperationResult } from "../../provider/src/preview/dryRun";
 import { listen } from "./person";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const person = listen();
 
-const result = (
-  resourceId: string,
-  outcome: Outcome,
-  more: Partial<Operation> = {},
-): OperationResult => ({
+const result = (resourceId: string, outcome: Outcome, more: Partial<Operation> = {}): OperationResult => ({
   operation: {
-    ...{
-      urn: resourceId,
-      name: resourceId,
-      type: resourceTypes.get("primitive")!,
-    },
+    ...{ urn: resourceId, name: resourceId, type: resourceTypes.get("primitive")! },
     ...{ verb: "update", inputs: { resourceId }, isReplacement: false },
     after: [],
     ...more,
@@ -38,11 +26,7 @@ const result = (
 
 const same = (id: string) => result(id, "unchanged", { verb: "same" });
 
-const on = (
-  resource: string,
-  what: Effect["what"],
-  more: Partial<Effect> = {},
-): Effect => ({
+const on = (resource: string, what: Effect["what"], more: Partial<Effect> = {}): Effect => ({
   ...{ resource, what },
   from: what === "starts" ? [] : ["node-01"],
   to: what === "stops" ? [] : [what === "moves" ? "node-02" : "node-01"],
@@ -66,11 +50,7 @@ async function told(
   if (isUntold) cluster.preview.coversWholeProgram = true;
   const { fullXml: text, status } = await observe(cluster);
   const first = { text, status };
-  const shadow = {
-    initial: first,
-    now: () => first,
-    skippedCommands: [],
-  } as unknown as ShadowCluster;
+  const shadow = { initial: first, now: () => first, skippedCommands: [] } as unknown as ShadowCluster;
   const all = { shadow, results, stopped: new Map(Object.entries(stopped)) };
   await reportDryRun(cluster, all, effects, "");
   await reportDryRun(cluster, all, effects, "");
@@ -82,39 +62,24 @@ async function told(
 
 test("reports the effects of a single change in one sentence", async () => {
   assert.deepEqual(
-    await told(
-      [result("a", "changed"), same("b")],
-      [on("a", "restarts"), on("b", "restarts"), on("theirs", "moves")],
-    ),
-    [
-      "a: this change will restart a and b on node-01 and move theirs from node-01 to node-02.",
-    ],
+    await told([result("a", "changed"), same("b")], [on("a", "restarts"), on("b", "restarts"), on("theirs", "moves")]),
+    ["a: this change will restart a and b on node-01 and move theirs from node-01 to node-02."],
   );
 });
 
 test("does not repeat a change that was already simulated individually", async () => {
-  const results = [
-    result("a", "changed"),
-    result("n", "created", { verb: "create" }),
-  ];
-  assert.deepEqual(
-    await told(results, [on("a", "restarts"), on("n", "starts")], {}, false),
-    [
-      "n: is new, and starts on node-01.",
-      "in total, not counting deletions: a restarts on node-01; 1 start.",
-    ],
-  );
+  const results = [result("a", "changed"), result("n", "created", { verb: "create" })];
+  assert.deepEqual(await told(results, [on("a", "restarts"), on("n", "starts")], {}, false), [
+    "n: is new, and starts on node-01.",
+    "in total, not counting deletions: a restarts on node-01; 1 start.",
+  ]);
 });
 
 test("does not count a connection-only update as a second change", async () => {
   const previous = { resourceId: "b", connection: { hosts: ["old"] } };
-  assert.deepEqual(
-    await told(
-      [result("a", "changed"), result("b", "unchanged", { previous })],
-      [on("b", "stops")],
-    ),
-    ["a: this change will stop b on node-01."],
-  );
+  assert.deepEqual(await told([result("a", "changed"), result("b", "unchanged", { previous })], [on("b", "stops")]), [
+    "a: this change will stop b on node-01.",
+  ]);
 });
 
 test("uses the long form if another node may be chosen", async () => {
@@ -131,10 +96,7 @@ test("prints one line per resource for several changes, and includes undeclared 
     await told(
       [
         ...[result("a", "changed"), result("b", "changed"), same("c")],
-        ...[
-          same("d"),
-          result("g", "changed", { type: resourceTypes.get("resourceGroup")! }),
-        ],
+        ...[same("d"), result("g", "changed", { type: resourceTypes.get("resourceGroup")! })],
         result("old", "deleted", { ...replaced, verb: "delete" }),
         result("new", "created", { ...replaced, verb: "create" }),
       ],
@@ -161,10 +123,7 @@ test("the summary counts the program's resources if there are many, and names un
     [...ids, "theirs"].map((id) => on(id, "restarts")),
   );
   assert.equal(lines.length, 12);
-  assert.equal(
-    lines.at(-1),
-    "in total, not counting deletions: theirs restarts on node-01; 11 restarts.",
-  );
+  assert.equal(lines.at(-1), "in total, not counting deletions: theirs restarts on node-01; 11 restarts.");
 });
 
 test("does not report a refused or unsimulated change as having no effect", async () => {
@@ -176,9 +135,7 @@ test("does not report a refused or unsimulated change as having no effect", asyn
         result("b", "not looked at"),
         result("c", "changed"),
         result("same", "not reached", { verb: "same" }),
-        result("files", "not looked at", {
-          type: resourceTypes.get("synchronizedFiles")!,
-        }),
+        result("files", "not looked at", { type: resourceTypes.get("synchronizedFiles")! }),
         result("old", "refused", { ...replaced, verb: "delete" }),
         result("new", "not reached", { ...replaced, verb: "create" }),
       ],
@@ -194,15 +151,9 @@ test("does not report a refused or unsimulated change as having no effect", asyn
 });
 
 test("warns of a stopped resource only if it changes", async () => {
-  assert.deepEqual(
-    await told([result("a", "changed"), same("b")], [], {
-      a: ["a is banned"],
-      b: ["b is banned"],
-    }),
-    [
-      "a: this change will not stop, restart or move anything.",
-      "warning: a: would not run afterwards:",
-      "    a is banned",
-    ],
-  );
+  assert.deepEqual(await told([result("a", "changed"), same("b")], [], { a: ["a is banned"], b: ["b is banned"] }), [
+    "a: this change will not stop, restart or move anything.",
+    "warning: a: would not run afterwards:",
+    "    a is banned",
+  ]);
 });

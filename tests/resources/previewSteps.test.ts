@@ -5,14 +5,9 @@ import { parseResourceStates } from "../../provider/src/commands/stackState";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const type = (kind: string) => `pulumi-nodejs:dynamic/pacemaker:${kind}`;
-const urn = (kind: string, name: string) =>
-  `urn:pulumi:test::project::${type(kind)}::${name}`;
+const urn = (kind: string, name: string) => `urn:pulumi:test::project::${type(kind)}::${name}`;
 
-const state = (
-  kind: string,
-  name: string,
-  more: Record<string, unknown> = {},
-) => ({
+const state = (kind: string, name: string, more: Record<string, unknown> = {}) => ({
   ...{ urn: urn(kind, name), type: type(kind), custom: true },
   ...more,
 });
@@ -30,44 +25,26 @@ suite("parsing a Pulumi preview", () => {
         newState: state("FloatingIp", "ip", {
           inputs: { resourceId: "ip" },
           dependencies: ["other"],
-          propertyDependencies: {
-            group: [urn("ResourceGroup", "g")],
-            ip: null,
-          },
+          propertyDependencies: { group: [urn("ResourceGroup", "g")], ip: null },
         }),
       },
       {
         op: "same",
         urn: urn("ResourceGroup", "g"),
-        oldState: state("ResourceGroup", "g", {
-          inputs: { resourceId: "g" },
-          outputs: { activeNode: "node-01" },
-        }),
+        oldState: state("ResourceGroup", "g", { inputs: { resourceId: "g" }, outputs: { activeNode: "node-01" } }),
         newState: state("ResourceGroup", "g", { inputs: { resourceId: "g" } }),
       },
-      {
-        op: "refresh",
-        urn: urn("FloatingIp", "x"),
-        newState: state("FloatingIp", "x"),
-      },
+      { op: "refresh", urn: urn("FloatingIp", "x"), newState: state("FloatingIp", "x") },
     ]);
     assert.deepEqual(operations, [
       {
-        ...{
-          urn: urn("FloatingIp", "ip"),
-          name: "ip",
-          type: resourceTypes.get("floatingIp")!,
-        },
+        ...{ urn: urn("FloatingIp", "ip"), name: "ip", type: resourceTypes.get("floatingIp")! },
         ...{ verb: "create", inputs: { resourceId: "ip" } },
         isReplacement: false,
         after: ["other", urn("ResourceGroup", "g")],
       },
       {
-        ...{
-          urn: urn("ResourceGroup", "g"),
-          name: "g",
-          type: resourceTypes.get("resourceGroup")!,
-        },
+        ...{ urn: urn("ResourceGroup", "g"), name: "g", type: resourceTypes.get("resourceGroup")! },
         ...{ verb: "same", inputs: { resourceId: "g" } },
         previous: { resourceId: "g", activeNode: "node-01" },
         isReplacement: false,
@@ -81,10 +58,7 @@ suite("parsing a Pulumi preview", () => {
       {
         op: "delete",
         urn: urn("ResourceGroup", "g"),
-        oldState: state("ResourceGroup", "g", {
-          inputs: { resourceId: "g" },
-          dependencies: [urn("FloatingIp", "ip")],
-        }),
+        oldState: state("ResourceGroup", "g", { inputs: { resourceId: "g" }, dependencies: [urn("FloatingIp", "ip")] }),
       },
       {
         op: "delete-replaced",
@@ -142,24 +116,15 @@ suite("parsing a Pulumi preview", () => {
     };
     const step = { op: "replace", urn: urn("Primitive", "a"), ...states };
     const summary = (steps: unknown[]) =>
-      read(steps).operations.map(
-        ({ verb, inputs, previous, isReplacement }) => [
-          ...[verb, inputs.agent, previous, isReplacement],
-        ],
-      );
+      read(steps).operations.map(({ verb, inputs, previous, isReplacement }) => [
+        ...[verb, inputs.agent, previous, isReplacement],
+      ]);
     const both = [
       ["delete", "old", undefined, true],
       ["create", "new", undefined, true],
     ];
     assert.deepEqual(summary([step]), both);
-    assert.deepEqual(
-      summary([
-        { ...step, op: "delete-replaced" },
-        step,
-        { ...step, op: "create-replacement" },
-      ]),
-      both,
-    );
+    assert.deepEqual(summary([{ ...step, op: "delete-replaced" }, step, { ...step, op: "create-replacement" }]), both);
   });
 
   test("takes unchanged resources from the stack's state if the preview omits them", () => {
@@ -171,17 +136,10 @@ suite("parsing a Pulumi preview", () => {
       ...{ oldState: old(name), newState: old(name) },
     });
     const text = JSON.stringify({
-      steps: [
-        { op: "same", urn: root },
-        step("update", "changed"),
-        step("refresh", "refreshed"),
-      ],
+      steps: [{ op: "same", urn: root }, step("update", "changed"), step("refresh", "refreshed")],
       changeSummary: { same: 3, update: 1 },
     });
-    const password = {
-      "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
-      ciphertext: "v1:abc",
-    };
+    const password = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270", ciphertext: "v1:abc" };
     const known = parseResourceStates(
       JSON.stringify({
         deployment: {
@@ -212,19 +170,12 @@ suite("parsing a Pulumi preview", () => {
     );
     const inputs = { resourceId: "kept", options: { password: "[secret]" } };
     assert.deepEqual(operations.at(-1), {
-      ...{
-        urn: urn("Primitive", "kept"),
-        name: "kept",
-        type: resourceTypes.get("primitive")!,
-      },
+      ...{ urn: urn("Primitive", "kept"), name: "kept", type: resourceTypes.get("primitive")! },
       ...{ verb: "same", inputs, isReplacement: false },
       previous: { ...inputs, activeNode: "node-01" },
       after: [urn("Primitive", "changed")],
     });
-    const elsewhere = known.map((one) => ({
-      ...one,
-      urn: one.urn.replace(":test::", ":other::"),
-    }));
+    const elsewhere = known.map((one) => ({ ...one, urn: one.urn.replace(":test::", ":other::") }));
     for (const useless of [[], elsewhere])
       assert.throws(
         () => parsePulumiPreview(text, useless),
@@ -245,35 +196,20 @@ suite("parsing a Pulumi preview", () => {
     );
     assert.deepEqual(read([], null).errors, []);
     assert.throws(() => parsePulumiPreview("nothing"), SyntaxError);
-    assert.throws(
-      () => parsePulumiPreview(`{"steps": 3}`),
-      /it is not in the format of "pulumi preview --json"/,
-    );
+    assert.throws(() => parsePulumiPreview(`{"steps": 3}`), /it is not in the format of "pulumi preview --json"/);
   });
 
   test("does not count a resource that an alias renames twice", () => {
     const root = "urn:pulumi:test::project::pulumi:pulumi:Stack::project-test";
-    const [before, now] = ["old", "new"].map((name) =>
-      state("Primitive", name, { inputs: { resourceId: "a" } }),
-    );
+    const [before, now] = ["old", "new"].map((name) => state("Primitive", name, { inputs: { resourceId: "a" } }));
     const steps = [
       { op: "same", urn: root },
-      {
-        ...{ op: "update", urn: urn("Primitive", "new") },
-        ...{ oldState: before, newState: now },
-      },
+      { ...{ op: "update", urn: urn("Primitive", "new") }, ...{ oldState: before, newState: now } },
     ];
     const known = parseResourceStates(
-      JSON.stringify({
-        deployment: {
-          resources: [{ urn: root, type: "pulumi:pulumi:Stack" }, before],
-        },
-      }),
+      JSON.stringify({ deployment: { resources: [{ urn: root, type: "pulumi:pulumi:Stack" }, before] } }),
     );
-    const { operations } = parsePulumiPreview(
-      JSON.stringify({ steps, changeSummary: { same: 2, update: 1 } }),
-      known,
-    );
+    const { operations } = parsePulumiPreview(JSON.stringify({ steps, changeSummary: { same: 2, update: 1 } }), known);
     assert.deepEqual(
       operations.map(({ name, verb }) => [name, verb]),
       [["new", "update"]],

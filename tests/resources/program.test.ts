@@ -32,12 +32,7 @@ function declarations() {
     monitorInterval: "30s",
     group: "web",
   });
-  return {
-    cluster,
-    a: address("a", 31),
-    b: address("b", 32),
-    web: { connection, resourceId: "web", members: ["a"] },
-  };
+  return { cluster, a: address("a", 31), b: address("b", 32), web: { connection, resourceId: "web", members: ["a"] } };
 }
 
 for (const order of [
@@ -98,27 +93,18 @@ test("warns in each run of a waiting member whose group is not declared", async 
 });
 
 test("refuses a clone of a single-node resource, whichever is checked last", async () => {
-  const asked = async (
-    ...declared: [kind: typeof primitive, inputs: object, olds?: object][]
-  ) => {
+  const asked = async (...declared: [kind: typeof primitive, inputs: object, olds?: object][]) => {
     const { connection } = newCluster();
     const said: string[] = [];
     for (const [kind, inputs, olds = {}] of declared) {
       const given = { connection, ...inputs };
       const had = { connection, ...olds };
-      const { failures } = await kind.check(
-        (Object.keys(olds).length > 0 ? had : {}) as never,
-        given as never,
-      );
+      const { failures } = await kind.check((Object.keys(olds).length > 0 ? had : {}) as never, given as never);
       said.push(...failures.map(({ reason }) => reason));
     }
     return said;
   };
-  const address = {
-    resourceId: "ip",
-    ip: "192.0.2.31",
-    monitorInterval: "30s",
-  };
+  const address = { resourceId: "ip", ip: "192.0.2.31", monitorInterval: "30s" };
   const unit = { resourceId: "web", unit: "nginx", monitorInterval: "30s" };
   const group = { resourceId: "all", members: ["a", "ip"] };
   const of = (resource: string) => ({ resourceId: "many", resource });
@@ -151,12 +137,7 @@ test("refuses two resources of any type with one id, but not a repeated check of
   const common = { connection, resourceId: "demo" };
   const dummy = { ...common, agent: "ocf:pacemaker:Dummy" };
   const unit = { ...common, unit: "nginx" };
-  const reasons = async (
-    kind: typeof primitive,
-    inputs: object,
-    name: string,
-    olds: object = inputs,
-  ) => {
+  const reasons = async (kind: typeof primitive, inputs: object, name: string, olds: object = inputs) => {
     const given = { ...inputs, __resource: { displayName: name } };
     const { failures } = await kind.check(olds as never, given as never);
     return failures.map(({ reason }) => reason);
@@ -167,14 +148,8 @@ test("refuses two resources of any type with one id, but not a repeated check of
     `[validation] demo: two resources of this program have this id, ${names}, and each would undo the other. Give one of ` +
       `them a different resourceId, or remove one.`,
   ];
-  assert.deepEqual(
-    await reasons(primitive, dummy, '"b"'),
-    refused('Primitive "a" and Primitive "b"'),
-  );
-  assert.deepEqual(
-    await reasons(systemdResource, unit, '"a"', {}),
-    refused('Primitive "a" and SystemdResource "a"'),
-  );
+  assert.deepEqual(await reasons(primitive, dummy, '"b"'), refused('Primitive "a" and Primitive "b"'));
+  assert.deepEqual(await reasons(systemdResource, unit, '"a"', {}), refused('Primitive "a" and SystemdResource "a"'));
   // What is the id of nothing in the configuration may be anything's, but once of its kind.
   const properties = { ...common, properties: { "no-quorum-policy": "stop" } };
   assert.deepEqual(await reasons(clusterProperties, properties, '"a"'), []);
@@ -192,18 +167,9 @@ test("refuses two resources of any type with one id, but not a repeated check of
 
 test("knows a referenced resource of the program before it is checked, and does not store that in the state", async () => {
   const { connection } = newCluster();
-  const constraint = {
-    connection,
-    resourceId: "c",
-    resource: "spool",
-    node: "node-01",
-    score: "5",
-  };
+  const constraint = { connection, resourceId: "c", resource: "spool", node: "node-01", score: "5" };
   assert.deepEqual(
-    await locationConstraint.check(
-      {},
-      { ...constraint, __manifest: encodeManifest({ declaredIds: ["spool"] }) },
-    ),
+    await locationConstraint.check({}, { ...constraint, __manifest: encodeManifest({ declaredIds: ["spool"] }) }),
     { inputs: constraint, failures: [] },
   );
   const { program } = sessionFor(connection);

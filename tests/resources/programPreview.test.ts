@@ -7,18 +7,12 @@ import { listen } from "./person";
 const person = listen();
 
 /** The in-memory cluster cannot simulate, so each attempted simulation produces a warning. */
-const rehearsals = () =>
-  person.said.match(/the effects of the whole program cannot be predicted/g)
-    ?.length ?? 0;
+const rehearsals = () => person.said.match(/the effects of the whole program cannot be predicted/g)?.length ?? 0;
 
 test("simulates the whole program after its last resource is checked, if there is something to report", async () => {
   const { cluster, connection } = newCluster();
   const common = { connection, monitorInterval: "30s" };
-  const inputs = [1, 2, 3].map((last) => ({
-    ...common,
-    resourceId: `ip${last}`,
-    ip: `192.0.2.${last}`,
-  }));
+  const inputs = [1, 2, 3].map((last) => ({ ...common, resourceId: `ip${last}`, ip: `192.0.2.${last}` }));
   const made = await floatingIp.create(inputs[0]!);
   const later = { ...connection, user: `${connection.user}-later` };
   for (const one of [...inputs, made.outs]) one.connection = later;

@@ -21,8 +21,7 @@ type Values = Record<string, string>;
 /** A CIB with these properties. The default is the feature set of Pacemaker 3.0.2. */
 function cibOf(values: Values, featureSet = "3.20.5") {
   const pairs = Object.entries(values).map(
-    ([name, value]) =>
-      `<nvpair id="p-${name}" name="${name}" value="${value}"/>`,
+    ([name, value]) => `<nvpair id="p-${name}" name="${name}" value="${value}"/>`,
   );
   return parseCib(
     cibWith("")
@@ -43,10 +42,7 @@ test("if both names of a property are set, the new name takes precedence from Pa
     ["3.20.5", { "fencing-enabled": "false" }],
     ["3.20.10", { "fencing-enabled": "false" }],
   ] as const)
-    assert.deepEqual(
-      parsePlacement(cibOf(both, featureSet).text).properties,
-      expected,
-    );
+    assert.deepEqual(parsePlacement(cibOf(both, featureSet).text).properties, expected);
 });
 
 describe("lint", () => {
@@ -57,11 +53,7 @@ describe("lint", () => {
     });
 
   test("reports fencing-enabled=false, and uses that name in the suggested command", () => {
-    const [found] = remarks(
-      "no-fencing",
-      { "fencing-enabled": "false" },
-      device(),
-    );
+    const [found] = remarks("no-fencing", { "fencing-enabled": "false" }, device());
     assert.match(found!.why, /\(fencing-enabled=false\)/);
     assert.equal(found!.command, "pcs property set fencing-enabled=true");
   });
@@ -69,23 +61,13 @@ describe("lint", () => {
   test("reports no unfenced node while fencing is off", () => {
     const forOne = device({ pcmk_host_list: "node-01" });
     assert.equal(remarks("unfenced-node", {}, forOne).length, 2);
-    assert.deepEqual(
-      remarks("unfenced-node", { "fencing-enabled": "false" }, forOne),
-      [],
-    );
+    assert.deepEqual(remarks("unfenced-node", { "fencing-enabled": "false" }, forOne), []);
   });
 
   test("counts a watchdog with fencing-watchdog-timeout as fencing", () => {
     const watchdog = { "have-watchdog": "true" };
     assert.equal(remarks("no-fencing", watchdog, "").length, 1);
-    assert.deepEqual(
-      remarks(
-        "no-fencing",
-        { ...watchdog, "fencing-watchdog-timeout": "10s" },
-        "",
-      ),
-      [],
-    );
+    assert.deepEqual(remarks("no-fencing", { ...watchdog, "fencing-watchdog-timeout": "10s" }, ""), []);
   });
 });
 
@@ -105,9 +87,7 @@ test("adopt declares the property name that takes precedence, and reports the ov
     .sections.flatMap(({ declarations }) => declarations)
     .find(({ id }) => id === "properties");
   assert.deepEqual(found?.inputs, { properties: { "fencing-enabled": false } });
-  assert.deepEqual(found.left, [
-    "stonith-enabled, which fencing-enabled overrides",
-  ]);
+  assert.deepEqual(found.left, ["stonith-enabled, which fencing-enabled overrides"]);
 });
 
 describe("ClusterProperties", () => {
@@ -116,32 +96,21 @@ describe("ClusterProperties", () => {
     const { cluster, connection } = newCluster();
     for (const node of cluster.nodes)
       node.answer = (argv) =>
-        argv.join(" ").includes("--list-options")
-          ? { code: 0, stdout: "", stderr: "" }
-          : undefined;
+        argv.join(" ").includes("--list-options") ? { code: 0, stdout: "", stderr: "" } : undefined;
     return connection;
   }
 
   test("warns of fencing-enabled=false", async () => {
     const connection = connect();
     const properties = { "fencing-enabled": false };
-    await clusterProperties.check(
-      {},
-      { connection, resourceId: "one", properties },
-    );
-    assert.match(
-      person.said,
-      /with fencing-enabled=false, a node that hangs is not fenced/,
-    );
+    await clusterProperties.check({}, { connection, resourceId: "one", properties });
+    assert.match(person.said, /with fencing-enabled=false, a node that hangs is not fenced/);
   });
 
   test("refuses a property that another resource declares under its other name", async () => {
     const connection = connect();
     const check = (resourceId: string, name: string) =>
-      clusterProperties.check(
-        {},
-        { connection, resourceId, properties: { [name]: true } },
-      );
+      clusterProperties.check({}, { connection, resourceId, properties: { [name]: true } });
     assert.deepEqual((await check("one", "stonith-enabled")).failures, []);
     const { failures } = await check("other", "fencing-enabled");
     assert.match(
@@ -150,12 +119,7 @@ describe("ClusterProperties", () => {
     );
   });
 
-  const plan = (
-    found: Values,
-    values: Values,
-    adopts = false,
-    owned?: Values,
-  ) =>
+  const plan = (found: Values, values: Values, adopts = false, owned?: Values) =>
     planClusterProperties(
       cibOf(found),
       { what: "ours", values, adopts },
@@ -163,46 +127,26 @@ describe("ClusterProperties", () => {
     ).commands.map((command) => command.join(" "));
 
   test("refuses an old name that the new one would override", () => {
-    assert.throws(
-      () =>
-        plan(
-          { "fencing-enabled": "false" },
-          { "stonith-enabled": "true" },
-          true,
-        ),
-      {
-        message:
-          `ours: stonith-enabled=true would have no effect, because fencing-enabled=false overrides it. Both are names of one ` +
-          `property. Declare only fencing-enabled, or run "pcs property unset fencing-enabled". Nothing was changed.`,
-      },
-    );
+    assert.throws(() => plan({ "fencing-enabled": "false" }, { "stonith-enabled": "true" }, true), {
+      message:
+        `ours: stonith-enabled=true would have no effect, because fencing-enabled=false overrides it. Both are names of one ` +
+        `property. Declare only fencing-enabled, or run "pcs property unset fencing-enabled". Nothing was changed.`,
+    });
   });
 
   test("overrides an existing value under the old name only with adopt", () => {
-    const [found, values] = [
-      { "stonith-enabled": "false" },
-      { "fencing-enabled": "true" },
-    ];
+    const [found, values] = [{ "stonith-enabled": "false" }, { "fencing-enabled": "true" }];
     assert.throws(() => plan(found, values), {
       message:
         `ours: fencing-enabled=true would override stonith-enabled=false, which the cluster has. Both are names of one ` +
         `property. Change the program to that value, or set adopt to "update" to change the cluster. Nothing was changed.`,
     });
-    assert.deepEqual(plan(found, values, true), [
-      "property set fencing-enabled=true",
-    ]);
+    assert.deepEqual(plan(found, values, true), ["property set fencing-enabled=true"]);
   });
 
   test("switches between a property's two names with one pcs command", () => {
-    const [old, current] = [
-      { "stonith-enabled": "false" },
-      { "fencing-enabled": "true" },
-    ];
-    assert.deepEqual(plan(old, current, false, old), [
-      "property set fencing-enabled=true stonith-enabled=",
-    ]);
-    assert.deepEqual(plan(current, old, false, current), [
-      "property set stonith-enabled=false fencing-enabled=",
-    ]);
+    const [old, current] = [{ "stonith-enabled": "false" }, { "fencing-enabled": "true" }];
+    assert.deepEqual(plan(old, current, false, old), ["property set fencing-enabled=true stonith-enabled="]);
+    assert.deepEqual(plan(current, old, false, current), ["property set stonith-enabled=false fencing-enabled="]);
   });
 });

@@ -70,12 +70,10 @@ for (const way of ways)
     before(() => {
       folder = userFolder(way);
       writeFileSync(join(folder, "program.js"), program);
-      texts = JSON.parse(
-        execFileSync(process.execPath, ["program.js"], {
-          cwd: folder,
-          encoding: "utf8",
-        }),
-      ) as Record<string, string>;
+      texts = JSON.parse(execFileSync(process.execPath, ["program.js"], { cwd: folder, encoding: "utf8" })) as Record<
+        string,
+        string
+      >;
     });
     after(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -90,48 +88,24 @@ for (const way of ways)
   });
 
 test("every __provider text is under 1 KB", () => {
-  for (const kind of kinds)
-    assert.ok(
-      golden(kind).length < 1024,
-      `${kind}: ${golden(kind).length} bytes`,
-    );
+  for (const kind of kinds) assert.ok(golden(kind).length < 1024, `${kind}: ${golden(kind).length} bytes`);
 });
 
 interface Struct {
   toJavaScript(): Record<string, unknown>;
 }
 type Message = Record<string, (...values: unknown[]) => unknown>;
-type Client = Record<
-  string,
-  (
-    request: Message,
-    callback: (error: Error | null, response: Message) => void,
-  ) => void
->;
+type Client = Record<string, (request: Message, callback: (error: Error | null, response: Message) => void) => void>;
 
 /** Starts Pulumi's dynamic-provider process and calls it over gRPC, as the engine does. */
 describe("the real dynamic-provider process", () => {
-  const fromPulumi = createRequire(
-    require.resolve("@pulumi/pulumi/package.json"),
-  );
-  const grpc = fromPulumi("@grpc/grpc-js") as {
-    credentials: { createInsecure(): unknown };
+  const fromPulumi = createRequire(require.resolve("@pulumi/pulumi/package.json"));
+  const grpc = fromPulumi("@grpc/grpc-js") as { credentials: { createInsecure(): unknown } };
+  const { ResourceProviderClient } = fromPulumi("@pulumi/pulumi/proto/provider_grpc_pb") as {
+    ResourceProviderClient: new (address: string, credentials: unknown) => Client;
   };
-  const { ResourceProviderClient } = fromPulumi(
-    "@pulumi/pulumi/proto/provider_grpc_pb",
-  ) as {
-    ResourceProviderClient: new (
-      address: string,
-      credentials: unknown,
-    ) => Client;
-  };
-  const messages = fromPulumi("@pulumi/pulumi/proto/provider_pb") as Record<
-    string,
-    new () => Message
-  >;
-  const { Struct } = fromPulumi(
-    "google-protobuf/google/protobuf/struct_pb",
-  ) as {
+  const messages = fromPulumi("@pulumi/pulumi/proto/provider_pb") as Record<string, new () => Message>;
+  const { Struct } = fromPulumi("google-protobuf/google/protobuf/struct_pb") as {
     Struct: { fromJavaScript(value: unknown): Struct };
   };
 
@@ -142,24 +116,14 @@ describe("the real dynamic-provider process", () => {
 
   before(async () => {
     folder = userFolder("symlink");
-    child = spawn(
-      process.execPath,
-      [
-        join(repo, "node_modules/@pulumi/pulumi/cmd/dynamic-provider"),
-        "127.0.0.1:1",
-      ],
-      {
-        cwd: folder,
-        env: { ...process.env, HOME: folder, SSH_AUTH_SOCK: "" },
-        stdio: ["ignore", "pipe", "pipe"],
-      },
-    );
+    child = spawn(process.execPath, [join(repo, "node_modules/@pulumi/pulumi/cmd/dynamic-provider"), "127.0.0.1:1"], {
+      cwd: folder,
+      env: { ...process.env, HOME: folder, SSH_AUTH_SOCK: "" },
+      stdio: ["ignore", "pipe", "pipe"],
+    });
     child.stderr!.setEncoding("utf8").on("data", (text) => (stderr += text));
     const [port] = (await once(child.stdout!, "data")) as [Buffer];
-    client = new ResourceProviderClient(
-      `127.0.0.1:${port.toString().trim()}`,
-      grpc.credentials.createInsecure(),
-    );
+    client = new ResourceProviderClient(`127.0.0.1:${port.toString().trim()}`, grpc.credentials.createInsecure());
   });
   after(() => {
     (client as unknown as { close(): void }).close();
@@ -167,18 +131,10 @@ describe("the real dynamic-provider process", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const call = (
-    method: string,
-    request: Message,
-  ): Promise<{ error: Error | null; response: Message }> =>
-    new Promise((resolve) =>
-      client[method]!.call(client, request, (error, response) =>
-        resolve({ error, response }),
-      ),
-    );
+  const call = (method: string, request: Message): Promise<{ error: Error | null; response: Message }> =>
+    new Promise((resolve) => client[method]!.call(client, request, (error, response) => resolve({ error, response })));
 
-  const struct = (value: object): Struct =>
-    Struct.fromJavaScript({ ...value, __provider: golden("FloatingIp") });
+  const struct = (value: object): Struct => Struct.fromJavaScript({ ...value, __provider: golden("FloatingIp") });
 
   const inputs = {
     connection: { hosts: ["127.0.0.1"], port: 9, password: "SECRET" },
@@ -203,18 +159,11 @@ describe("the real dynamic-provider process", () => {
 
   test("check adds defaults, and reports an invalid input", async () => {
     assert.deepEqual(await check(inputs), {
-      inputs: {
-        ...inputs,
-        monitorInterval: "30s",
-        __provider: golden("FloatingIp"),
-      },
+      inputs: { ...inputs, monitorInterval: "30s", __provider: golden("FloatingIp") },
       failures: [],
     });
     assert.deepEqual((await check({ ...inputs, ip: "x" })).failures, [
-      [
-        "",
-        `[validation] ip is "x", but must be one IPv4 or IPv6 address without a prefix, such as "192.0.2.25"`,
-      ],
+      ["", `[validation] ip is "x", but must be one IPv4 or IPv6 address without a prefix, such as "192.0.2.25"`],
     ]);
   });
 
@@ -225,22 +174,14 @@ describe("the real dynamic-provider process", () => {
     request.setNews!(struct({ ...inputs, ...news }));
     const { error, response } = await call("diff", request);
     assert.equal(error, null);
-    return [
-      response.getChanges!(),
-      response.getReplacesList!(),
-      response.getDeletebeforereplace!(),
-    ];
+    return [response.getChanges!(), response.getReplacesList!(), response.getDeletebeforereplace!()];
   }
 
   test("diff reports no change for equal inputs, an update for ip, and a replacement for resourceId", async () => {
     const [none, some] = [1, 2];
     assert.deepEqual(await diff({}), [none, [], true]);
     assert.deepEqual(await diff({ ip: "192.0.2.26" }), [some, [], true]);
-    assert.deepEqual(await diff({ resourceId: "other" }), [
-      some,
-      ["resourceId"],
-      true,
-    ]);
+    assert.deepEqual(await diff({ resourceId: "other" }), [some, ["resourceId"], true]);
   });
 
   test("create and delete report a refused connection without a stack trace or a secret", async () => {
@@ -254,15 +195,10 @@ describe("the real dynamic-provider process", () => {
     const remove = new messages.DeleteRequest!();
     // The tests above have checked and diffed smtp_ip in this process, so the provider would keep that object.
     remove.setId!("old_ip");
-    remove.setProperties!(
-      struct({ ...inputs, resourceId: "old_ip", monitorInterval: "30s" }),
-    );
+    remove.setProperties!(struct({ ...inputs, resourceId: "old_ip", monitorInterval: "30s" }));
     const removed = await call("delete", remove);
     assert.match(removed.error?.message ?? "", /connection refused/);
     assert.doesNotMatch(stderr, /\n? +at .*\.js:\d+/, stderr);
-    assert.doesNotMatch(
-      stderr + String(created.error) + String(removed.error),
-      /SECRET/,
-    );
+    assert.doesNotMatch(stderr + String(created.error) + String(removed.error), /SECRET/);
   });
 });

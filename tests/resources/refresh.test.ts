@@ -2,23 +2,14 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test from "node:test";
 import assert from "node:assert/strict";
-import {
-  floatingIp,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 
 type Properties = Record<string, unknown>;
 
 const person = listen();
 
 const addressesOnly = (...ips: string[]) =>
-  JSON.stringify([
-    {
-      ifname: "eth0",
-      addr_info: ips.map((local) => ({ local, prefixlen: 24 })),
-    },
-  ]);
+  JSON.stringify([{ ifname: "eth0", addr_info: ips.map((local) => ({ local, prefixlen: 24 })) }]);
 
 /** Listening sockets in the format of /proc/net/tcp: 192.0.2.25:25 and 0.0.0.0:587. */
 const listeners =
@@ -56,20 +47,14 @@ async function made() {
   cluster.log.length = 0;
   const answer = (stdout: string) => {
     for (const node of cluster.nodes)
-      node.answer = (argv) =>
-        argv[0] === "/usr/bin/env"
-          ? { code: 0, stdout, stderr: "" }
-          : undefined;
+      node.answer = (argv) => (argv[0] === "/usr/bin/env" ? { code: 0, stdout, stderr: "" } : undefined);
   };
   return { cluster, mail, alone, answer };
 }
 
 test("a refresh without drift returns the same state, and runs one health check per active node", async () => {
   const { cluster, mail, alone } = await made();
-  const [group, address] = await Promise.all([
-    resourceGroup.read("mail", mail.outs),
-    floatingIp.read("c", alone.outs),
-  ]);
+  const [group, address] = await Promise.all([resourceGroup.read("mail", mail.outs), floatingIp.read("c", alone.outs)]);
   assert.deepEqual(group.props, mail.outs);
   assert.deepEqual(address.props, alone.outs);
   assert.equal(person.said, "");
@@ -80,13 +65,8 @@ test("a refresh without drift returns the same state, and runs one health check 
 
 test("a refresh warns of a port that is closed on one of a group's addresses, and the next diff reports a change", async () => {
   const { mail, answer } = await made();
-  answer(
-    `${addressesOnly("192.0.2.25", "192.0.2.26", "192.0.2.27")}\n\n${listeners}`,
-  );
-  const { props } = await resourceGroup.read("mail", {
-    ...mail.outs,
-    listeningPorts: [25, 587],
-  });
+  answer(`${addressesOnly("192.0.2.25", "192.0.2.26", "192.0.2.27")}\n\n${listeners}`);
+  const { props } = await resourceGroup.read("mail", { ...mail.outs, listeningPorts: [25, 587] });
   assert.match(
     person.said,
     /^warning: mail: is Started on node-0\d, but nothing listens on port 25 there at 192\.0\.2\.26: clients are refused\./,
@@ -100,9 +80,6 @@ test("a refresh warns of an address that is missing from its node, and marks the
   const { alone, answer } = await made();
   answer(`${addressesOnly("192.0.2.25")}\n\n${listeners}`);
   const { props } = await floatingIp.read("c", alone.outs);
-  assert.match(
-    person.said,
-    /^warning: c: is Started on node-0\d, but 192\.0\.2\.27 is not on any interface there/,
-  );
+  assert.match(person.said, /^warning: c: is Started on node-0\d, but 192\.0\.2\.27 is not on any interface there/);
   assert.equal(props?.incomplete, true);
 });

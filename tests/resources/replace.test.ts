@@ -7,14 +7,7 @@ import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSl
 import { parseCib } from "../../provider/src/model/cib";
 import type { Connection } from "../../provider/src/common/connection";
 import { cibWith } from "../model/fixtures";
-import {
-  floatingIp,
-  locationConstraint,
-  primitive,
-  resourceGroup,
-  stonithLevel,
-  tag,
-} from "../support/provider";
+import { floatingIp, locationConstraint, primitive, resourceGroup, stonithLevel, tag } from "../support/provider";
 import { sessionFor, setUrn } from "../support/deployment";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
@@ -64,23 +57,15 @@ describe("a member that is deleted and created again", () => {
       await replace(id);
       runs(...ids);
       assert.deepEqual(membersIn(cluster), ids);
-      assert.equal(
-        cluster.cib().replace(/(epoch|num_updates)="\d+"/g, ""),
-        before,
-      );
+      assert.equal(cluster.cib().replace(/(epoch|num_updates)="\d+"/g, ""), before);
     });
 
   test("restores the group and its meta attributes if it was the only member", async () => {
-    const { cluster, replace, runs } = await made(["a"], {
-      meta: { priority: 3 },
-    });
+    const { cluster, replace, runs } = await made(["a"], { meta: { priority: 3 } });
     cluster.edit("resource meta web resource-stickiness=7");
     await replace("a");
     runs("a");
-    assert.deepEqual(cluster.group("web")?.meta, {
-      priority: "3",
-      "resource-stickiness": "7",
-    });
+    assert.deepEqual(cluster.group("web")?.meta, { priority: "3", "resource-stickiness": "7" });
   });
 
   for (const order of [
@@ -124,10 +109,7 @@ describe("a member that is deleted and created again", () => {
     await Promise.all(two.map((id) => floatingIp.delete(id, inputs(id))));
     const { length } = cluster.commits;
     const more = reserveBatchSlot(sessionFor(connection));
-    const making = [
-      floatingIp.create({ ...inputs("c"), group: "mail" }),
-      floatingIp.create(inputs("b")),
-    ];
+    const making = [floatingIp.create({ ...inputs("c"), group: "mail" }), floatingIp.create(inputs("b"))];
     setTimeout(() => more.end(), 200);
     await Promise.all(making);
     assert.equal(cluster.commits.length, length + 1);
@@ -142,10 +124,7 @@ describe("a member that is deleted and created again", () => {
     for (const id of both) await floatingIp.check({}, inputs(id));
     await Promise.all(both.map((id) => floatingIp.delete(id, inputs(id))));
     const more = reserveBatchSlot(sessionFor(connection));
-    const making = [
-      floatingIp.create(inputs("a")),
-      floatingIp.create({ ...inputs("b"), group: "mail" }),
-    ];
+    const making = [floatingIp.create(inputs("a")), floatingIp.create({ ...inputs("b"), group: "mail" })];
     setTimeout(() => more.end(), 200);
     await Promise.all(making);
     assert.equal(cluster.constraints.match(/id="cli-ban-web"/g)?.length, 1);
@@ -215,9 +194,7 @@ describe("a member that is deleted and created again", () => {
     cluster.edit("resource meta b target-role=Stopped");
     await replace("b");
     runs("a");
-    assert.deepEqual(cluster.primitive("b")?.meta, {
-      "target-role": "Stopped",
-    });
+    assert.deepEqual(cluster.primitive("b")?.meta, { "target-role": "Stopped" });
     await replace("a");
     runs("a");
     assert.deepEqual(membersIn(cluster), ids);
@@ -240,10 +217,7 @@ describe("a member that is deleted and created again", () => {
 // The CLI was killed in between, so the in-memory state of the deleting process is lost.
 test("a group with unchanged inputs has a diff if a member was recreated", async () => {
   const { cluster, inputs, outs, group, runs } = await made(["a", "b"]);
-  cluster.edit(
-    "resource meta b target-role=Stopped pulumi-staged=web",
-    "resource delete a",
-  );
+  cluster.edit("resource meta b target-role=Stopped pulumi-staged=web", "resource delete a");
   await floatingIp.create(inputs("a"));
   runs();
   assert.equal((await resourceGroup.diff("web", outs, group)).changes, true);
@@ -254,10 +228,7 @@ test("a group with unchanged inputs has a diff if a member was recreated", async
 
 test("a group whose id changes keeps its members", async () => {
   const { group, outs } = await made(["a", "b"]);
-  const { failures } = await resourceGroup.check(outs, {
-    ...group,
-    resourceId: "web2",
-  });
+  const { failures } = await resourceGroup.check(outs, { ...group, resourceId: "web2" });
   assert.deepEqual(failures, []);
 });
 
@@ -265,8 +236,7 @@ test("an object with unchanged inputs has a diff if it refers to a recreated res
   const { cluster, connection, replace } = await made(["a", "b"]);
   cluster.tags.set("night", ["a", "b"]);
   const inputs = { connection, resourceId: "night", resources: ["a", "b"] };
-  const compared = async () =>
-    (await tag.diff("night", inputs, inputs)).changes;
+  const compared = async () => (await tag.diff("night", inputs, inputs)).changes;
   assert.equal(await compared(), false);
   await replace("a");
   assert.equal(await compared(), true);
@@ -283,10 +253,7 @@ test("an object with unchanged inputs has a diff if it refers to a recreated gro
 
 test("a standalone resource that an operator disabled is recreated disabled", async () => {
   const { cluster, connection } = newCluster();
-  const inputs = {
-    ...{ connection, resourceId: "a", ip: "192.0.2.30" },
-    monitorInterval: "30s",
-  };
+  const inputs = { ...{ connection, resourceId: "a", ip: "192.0.2.30" }, monitorInterval: "30s" };
   await floatingIp.create(inputs);
   cluster.edit("resource meta a target-role=Stopped");
   await floatingIp.delete("a", inputs);
@@ -297,10 +264,7 @@ test("a standalone resource that an operator disabled is recreated disabled", as
 
 test("a disabled resource stays disabled when its id changes", async () => {
   const { cluster, connection } = newCluster();
-  const inputs = {
-    ...{ connection, resourceId: "a", ip: "192.0.2.30" },
-    monitorInterval: "30s",
-  };
+  const inputs = { ...{ connection, resourceId: "a", ip: "192.0.2.30" }, monitorInterval: "30s" };
   await floatingIp.create(inputs);
   cluster.edit("resource meta a target-role=Stopped");
   const next = { ...inputs, resourceId: "b" };
@@ -328,13 +292,10 @@ test("a fencing level, whose id is generated, has a diff if its device was recre
 test("a constraint on a tag has a diff if it was removed with the tag's last resource", async () => {
   const { connection } = newCluster();
   const both = ["a", "b"];
-  const text = cibWith(
-    both.map((id) => `<primitive id="${id}" class="ocf" type="x"/>`).join(""),
-    {
-      constraints: `<rsc_location id="ban" rsc="night" node="one" score="-INFINITY"/>`,
-      tags: `<tags><tag id="night"><obj_ref id="a"/><obj_ref id="b"/></tag></tags>`,
-    },
-  );
+  const text = cibWith(both.map((id) => `<primitive id="${id}" class="ocf" type="x"/>`).join(""), {
+    constraints: `<rsc_location id="ban" rsc="night" node="one" score="-INFINITY"/>`,
+    tags: `<tags><tag id="night"><obj_ref id="a"/><obj_ref id="b"/></tag></tags>`,
+  });
   const inputs = { resource: "night", node: "one", score: "-INFINITY" };
   const state = { connection, resourceId: "ban", ...inputs };
   const found = [];
@@ -399,10 +360,7 @@ test("recreating a constraint fails if a running resource then fails to start", 
   cluster.edit("resource meta a target-role=Stopped");
   cluster.startFails.add("a");
   cluster.edit("resource meta a target-role=");
-  await assert.rejects(
-    locationConstraint.create(news),
-    /a, which was running before the change, now fails to start/,
-  );
+  await assert.rejects(locationConstraint.create(news), /a, which was running before the change, now fails to start/);
 });
 
 describe("a placement that moves from one constraint to another", () => {
@@ -420,10 +378,7 @@ describe("a placement that moves from one constraint to another", () => {
     const [olds, news] = [on("one", "node-02"), on("one", "node-01")];
     const added = on("two", "node-02");
     await locationConstraint.create(olds);
-    const checked = [
-      await locationConstraint.check(olds, news),
-      await locationConstraint.check({}, added),
-    ];
+    const checked = [await locationConstraint.check(olds, news), await locationConstraint.check({}, added)];
     assert.deepEqual(
       checked.flatMap(({ failures }) => failures),
       [],
@@ -437,43 +392,27 @@ describe("a placement that moves from one constraint to another", () => {
     const one = on("one", "node-02");
     await locationConstraint.create(one);
     await locationConstraint.check(one, one);
-    const { failures } = await locationConstraint.check(
-      {},
-      on("two", "node-02"),
-    );
-    assert.match(
-      failures[0]?.reason ?? "",
-      /the cluster already has an equivalent constraint, one\./,
-    );
+    const { failures } = await locationConstraint.check({}, on("two", "node-02"));
+    assert.match(failures[0]?.reason ?? "", /the cluster already has an equivalent constraint, one\./);
   });
 });
 
 test("two fencing levels of a node may swap their numbers", async () => {
   const { cluster, connection } = newCluster();
-  cluster.edit(
-    "resource create ipmi stonith:fence_x",
-    "resource create pdu stonith:fence_x",
-  );
+  cluster.edit("resource create ipmi stonith:fence_x", "resource create pdu stonith:fence_x");
   const level = (id: string, index: number) =>
     `<fencing-level id="${id}-level" target="node-01" index="${index}" devices="${id}"/>`;
   const stdout = cluster
     .cib()
-    .replace(
-      "</configuration>",
-      `<fencing-topology>${level("ipmi", 1)}${level("pdu", 2)}</fencing-topology>$&`,
-    );
+    .replace("</configuration>", `<fencing-topology>${level("ipmi", 1)}${level("pdu", 2)}</fencing-topology>$&`);
   for (const node of cluster.nodes)
     node.answer = (argv) =>
-      argv[0]?.endsWith("cibadmin") && argv.includes("--query")
-        ? { code: 0, stdout, stderr: "" }
-        : undefined;
+      argv[0]?.endsWith("cibadmin") && argv.includes("--query") ? { code: 0, stdout, stderr: "" } : undefined;
   const declared = (id: string, index: number) => ({
     ...{ connection, resourceId: `${id}-level`, node: "node-01" },
     ...{ level: index, devices: [id] },
   });
-  const __manifest = encodeManifest({
-    declaredIds: ["ipmi-level", "pdu-level"],
-  });
+  const __manifest = encodeManifest({ declaredIds: ["ipmi-level", "pdu-level"] });
   const swapped = async (id: string, from: number, to: number) => {
     const news = { ...declared(id, to), __manifest };
     return (await stonithLevel.check(declared(id, from), news)).failures;
@@ -483,10 +422,7 @@ test("two fencing levels of a node may swap their numbers", async () => {
 });
 
 /** A constraint on a resource, as a state of release 0.1 has it. */
-async function bannedFrom(
-  connection: Connection,
-  { parent = "", name = "a-avoids-node-01", resource = "a" } = {},
-) {
+async function bannedFrom(connection: Connection, { parent = "", name = "a-avoids-node-01", resource = "a" } = {}) {
   const type = "pulumi-nodejs:dynamic/pacemaker:";
   const types = `${parent === "" ? "" : `${type}${parent}$`}${type}LocationConstraint`;
   const resourceId = `location-${resource}-node-01--INFINITY`;
@@ -500,9 +436,7 @@ async function bannedFrom(
 }
 
 describe("a constraint that was created with its resource", () => {
-  const own = (connection: Connection) => ({
-    ...{ connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" },
-  });
+  const own = (connection: Connection) => ({ ...{ connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" } });
   const withA = () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create a ocf:heartbeat:Dummy");
@@ -537,17 +471,12 @@ describe("a constraint that was created with its resource", () => {
 
   test("does not stay on a group that is left in the cluster for undeclared members", async () => {
     const { cluster, connection } = await made(["a", "b"]);
-    cluster.edit(
-      "resource create theirs ocf:heartbeat:Dummy",
-      "resource group add web theirs",
-    );
+    cluster.edit("resource create theirs ocf:heartbeat:Dummy", "resource group add web theirs");
     const group = { parent: "ResourceGroup", resource: "web" };
     const state = await bannedFrom(connection, group);
     await locationConstraint.delete(state.resourceId, state);
     const members = { members: ["a", "b"] };
-    await resourceGroup.delete("web", {
-      ...{ connection, resourceId: "web", ...members },
-    });
+    await resourceGroup.delete("web", { ...{ connection, resourceId: "web", ...members } });
     assert.deepEqual(
       cluster.group("web")?.members.map(({ id }) => id),
       ["theirs"],
@@ -562,10 +491,7 @@ test("constraints between an address and an undeclared clone are restored with t
   cluster.edit("resource clone ha");
   const tie = (id: string) =>
     `<rsc_colocation id="colocation-${id}-ha-clone-INFINITY" rsc="${id}" with-rsc="ha-clone" score="INFINITY"/>`;
-  const vip = {
-    ...{ connection, resourceId: "vip", ip: "192.0.2.77" },
-    monitorInterval: "30s",
-  };
+  const vip = { ...{ connection, resourceId: "vip", ip: "192.0.2.77" }, monitorInterval: "30s" };
   await floatingIp.create(vip);
   cluster.constraints = tie("vip") + tie("a");
   await floatingIp.check({}, vip);
@@ -574,8 +500,7 @@ test("constraints between an address and an undeclared clone are restored with t
   await replace("a");
   runs("a", "b");
   assert.deepEqual(membersIn(cluster), ["a", "b"]);
-  for (const id of ["vip", "a"])
-    assert.match(cluster.constraints, new RegExp(`"colocation-${id}-ha`));
+  for (const id of ["vip", "a"]) assert.match(cluster.constraints, new RegExp(`"colocation-${id}-ha`));
 });
 
 test("an operator's ban on a resource or its group still applies after a replacement", async () => {
@@ -593,8 +518,7 @@ test("an operator's ban on a resource or its group still applies after a replace
     assert.doesNotMatch(cluster.constraints, new RegExp(`rsc="${id}"`));
     await floatingIp.create(one);
   }
-  for (const id of ["a", "b", "web"])
-    assert.match(cluster.constraints, new RegExp(`rsc="${id}"`));
+  for (const id of ["a", "b", "web"]) assert.match(cluster.constraints, new RegExp(`rsc="${id}"`));
   // What goes for good takes it along.
   await floatingIp.delete("b", alone);
   assert.doesNotMatch(cluster.constraints, /rsc="b"/);
@@ -618,33 +542,20 @@ test("an operator's constraint between two resources is restored if both are rep
 
 test("the start of a resource is verified if its constraint was created first", async () => {
   const { cluster, connection } = newCluster();
-  const a = {
-    ...{ connection, resourceId: "a", ip: "192.0.2.41" },
-    monitorInterval: "30s",
-  };
+  const a = { ...{ connection, resourceId: "a", ip: "192.0.2.41" }, monitorInterval: "30s" };
   const on = (score: string) => ({
     ...{ connection, resource: "a", node: "node-01", score },
     resourceId: `location-a-node-01-${score}`,
   });
   await floatingIp.create(a);
   await locationConstraint.create(on("100"));
-  await floatingIp.check(
-    {},
-    {
-      ...a,
-      __manifest: encodeManifest({
-        constraints: { a: ["location-a-node-01-200"] },
-      }),
-    },
-  );
+  await floatingIp.check({}, { ...a, __manifest: encodeManifest({ constraints: { a: ["location-a-node-01-200"] } }) });
   await floatingIp.delete("a", a);
   cluster.startFails.add("a");
   await floatingIp.create(a);
   await locationConstraint.diff("x", on("100"), on("200"));
   await locationConstraint.delete("x", on("100"));
-  await assert.rejects(locationConstraint.create(on("200")), {
-    message: /a failed to start/,
-  });
+  await assert.rejects(locationConstraint.create(on("200")), { message: /a failed to start/ });
 });
 
 for (const atOnce of [true, false])
@@ -655,13 +566,10 @@ for (const atOnce of [true, false])
       ...{ monitorInterval: "30s", group: "web" },
     }));
     for (const one of both) await floatingIp.create(one);
-    await resourceGroup.create({
-      ...{ connection, resourceId: "web", members: ["a", "b"] },
-    });
+    await resourceGroup.create({ ...{ connection, resourceId: "web", members: ["a", "b"] } });
     cluster.constraints = `<rsc_location id="cli-ban-web" rsc="web" role="Started" node="node-03" score="-INFINITY"/>`;
     for (const one of both) await floatingIp.check({}, one);
-    const gone = (one: (typeof both)[0]) =>
-      floatingIp.delete(one.resourceId, one);
+    const gone = (one: (typeof both)[0]) => floatingIp.delete(one.resourceId, one);
     if (atOnce) await Promise.all(both.map(gone));
     else for (const one of both) await gone(one);
     await Promise.all(both.map((one) => floatingIp.create(one)));
@@ -670,26 +578,17 @@ for (const atOnce of [true, false])
 
 test("a change of an input in replaceOnChanges replaces the resource", async () => {
   const { connection } = newCluster();
-  const inputs = {
-    ...{ connection, resourceId: "a", ip: "192.0.2.30" },
-    monitorInterval: "30s",
-  };
+  const inputs = { ...{ connection, resourceId: "a", ip: "192.0.2.30" }, monitorInterval: "30s" };
   const next = { ...inputs, monitorInterval: "20s" };
   const replaces = async (...paths: string[]) => {
-    await floatingIp.check(inputs, {
-      ...next,
-      __resource: { replaceOnChanges: paths },
-    });
+    await floatingIp.check(inputs, { ...next, __resource: { replaceOnChanges: paths } });
     return (await floatingIp.diff("a", inputs, next)).replaces;
   };
   assert.deepEqual(await replaces("ip"), []);
   assert.deepEqual(await replaces("monitorInterval"), ["monitorInterval"]);
   assert.deepEqual(await replaces("*"), ["monitorInterval"]);
   // A change of one option does not count as a change of another.
-  const labelled = (iflabel: string) => ({
-    ...inputs,
-    options: { arp_count: "5", iflabel },
-  });
+  const labelled = (iflabel: string) => ({ ...inputs, options: { arp_count: "5", iflabel } });
   const [olds, news] = [labelled("1"), labelled("2")];
   const __resource = { replaceOnChanges: ["options.arp_count"] };
   await floatingIp.check(olds, { ...news, __resource });

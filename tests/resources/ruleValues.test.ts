@@ -7,12 +7,7 @@ import { locationConstraint, resourceDefaults } from "../support/provider";
 
 const person = listen();
 
-const night = {
-  resourceId: "night",
-  resource: "job",
-  rule: "date-spec hours=22-6",
-  score: "-INFINITY",
-};
+const night = { resourceId: "night", resource: "job", rule: "date-spec hours=22-6", score: "-INFINITY" };
 
 const mistake =
   "- hours=22-6 must go from the lower number to the higher one: to wrap around, write " +
@@ -31,9 +26,7 @@ function setUp(hasRule = false) {
 }
 
 const reasons = async (olds: object, news: object) =>
-  (await locationConstraint.check({ ...olds }, { ...news })).failures.map(
-    ({ reason }) => reason,
-  );
+  (await locationConstraint.check({ ...olds }, { ...news })).failures.map(({ reason }) => reason);
 
 test("a new rule with an invalid value is refused", async () => {
   assert.deepEqual(await reasons({}, setUp().inputs), [refusal]);
@@ -41,17 +34,13 @@ test("a new rule with an invalid value is refused", async () => {
 
 test("a new rule with an invalid value is refused even if no node is reachable", async () => {
   const { cluster, inputs } = setUp();
-  for (const node of cluster.nodes)
-    node.openFails = new PacemakerError("connect", "nobody is there");
+  for (const node of cluster.nodes) node.openFails = new PacemakerError("connect", "nobody is there");
   assert.deepEqual(await reasons({}, inputs), [refusal]);
 });
 
 test("a change from one invalid rule to another is refused", async () => {
   const { inputs } = setUp();
-  assert.deepEqual(
-    await reasons({ ...inputs, rule: "date-spec hours=23-6" }, inputs),
-    [refusal],
-  );
+  assert.deepEqual(await reasons({ ...inputs, rule: "date-spec hours=23-6" }, inputs), [refusal]);
 });
 
 test("an invalid rule in the state gets a warning, and no node is contacted", async () => {
@@ -64,13 +53,7 @@ test("an invalid rule in the state gets a warning, and no node is contacted", as
 test("a constraint with an invalid rule accepts a change of its score, and a corrected rule", async () => {
   const { inputs } = setUp(true);
   assert.deepEqual(await reasons(inputs, { ...inputs, score: "-5" }), []);
-  assert.deepEqual(
-    await reasons(inputs, {
-      ...inputs,
-      rule: "date-spec hours=22-23 OR date-spec hours=0-6",
-    }),
-    [],
-  );
+  assert.deepEqual(await reasons(inputs, { ...inputs, rule: "date-spec hours=22-23 OR date-spec hours=0-6" }), []);
 });
 
 test("an invalid rule in the CIB is adopted with a warning", async () => {
@@ -86,12 +69,7 @@ test("a rule nested 5,000 deep is refused with an error that states the nesting 
   ]);
   const { failures } = await resourceDefaults.check(
     {},
-    {
-      connection: inputs.connection,
-      resourceId: "deep",
-      values: { priority: 1 },
-      rule,
-    },
+    { connection: inputs.connection, resourceId: "deep", values: { priority: 1 }, rule },
   );
   assert.deepEqual(
     failures.map(({ reason }) => reason),

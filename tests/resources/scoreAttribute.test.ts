@@ -12,12 +12,7 @@ import { resourceTypes } from "../../provider/src/resources/registry";
 const kind = resourceTypes.get("locationConstraint")!;
 
 const inputs = (more: object) =>
-  kind.normalize({
-    connection: { hosts: ["localhost"] },
-    resourceId: "near",
-    resource: "app",
-    ...more,
-  });
+  kind.normalize({ connection: { hosts: ["localhost"] }, resourceId: "near", resource: "app", ...more });
 
 const fixed = { rule: "defined pingd" };
 const byAttribute = { ...fixed, scoreAttribute: "pingd" };
@@ -38,18 +33,14 @@ test("a rule gets a score attribute instead of the default score, and can change
   assert.doesNotMatch(created, / score=/);
   assert.equal(written(created, byAttribute), undefined);
   const withScore = written(created, fixed, byAttribute)!;
-  assert.equal(
-    withScore,
-    created.replace(`score-attribute="pingd"`, `score="INFINITY"`),
-  );
+  assert.equal(withScore, created.replace(`score-attribute="pingd"`, `score="INFINITY"`));
   assert.equal(written(withScore, byAttribute, fixed), created);
   // Drift: the score attribute was replaced with a score outside Pulumi.
   assert.equal(written(withScore, byAttribute, byAttribute), created);
 });
 
 test("scoreAttribute is refused together with score, and without a rule", () => {
-  const failures = (more: object) =>
-    schemaFailures(kind.schema, inputs(more)).map(({ reason }) => reason);
+  const failures = (more: object) => schemaFailures(kind.schema, inputs(more)).map(({ reason }) => reason);
   assert.deepEqual(failures(byAttribute), []);
   assert.deepEqual(failures({ ...byAttribute, score: "INFINITY" }), [
     "scoreAttribute cannot be combined with score: a rule has either a fixed score or a score attribute",

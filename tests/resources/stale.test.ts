@@ -33,8 +33,7 @@ async function failedOver() {
   cluster.node("node-01").online = false;
   cluster.settle();
   const later = { ...connection, user: `${connection.user}-later` };
-  for (const one of [...Object.values(inputs), member, web, lone])
-    one.connection = later;
+  for (const one of [...Object.values(inputs), member, web, lone]) one.connection = later;
   cluster.commits.length = 0;
   cluster.log.length = 0;
   told = [];
@@ -43,10 +42,7 @@ async function failedOver() {
 
 test("a run that does not query the cluster leaves the outputs unchanged", async () => {
   const { cluster, inputs, web, lone } = await failedOver();
-  const diffs = [
-    await resourceGroup.diff("web", web, inputs.web),
-    await floatingIp.diff("lone", lone, inputs.lone),
-  ];
+  const diffs = [await resourceGroup.diff("web", web, inputs.web), await floatingIp.diff("lone", lone, inputs.lone)];
   assert.deepEqual(
     diffs.map(({ changes }) => changes),
     [false, false],
@@ -61,23 +57,14 @@ test("a failover does not change the answer of diff, so a saved plan stays valid
   await floatingIp.update("web_ip", member, wanted);
   const { changes } = await resourceGroup.diff("web", web, inputs.web);
   assert.equal(changes, false);
-  assert.equal(
-    told.at(-1),
-    'warning: web: its output activeNode is out of date. "pulumi refresh" updates it.',
-  );
+  assert.equal(told.at(-1), 'warning: web: its output activeNode is out of date. "pulumi refresh" updates it.');
 });
 
 test("an update of the state alone stores the node that the run has seen, and does not touch the cluster", async () => {
   const { cluster, inputs, member, web } = await failedOver();
-  await floatingIp.update("web_ip", member, {
-    ...inputs.web_ip,
-    monitorInterval: "20s",
-  });
+  await floatingIp.update("web_ip", member, { ...inputs.web_ip, monitorInterval: "20s" });
   const commits = cluster.commits.length;
-  const { outs } = await resourceGroup.update("web", web, {
-    ...inputs.web,
-    rollback: true,
-  });
+  const { outs } = await resourceGroup.update("web", web, { ...inputs.web, rollback: true });
   assert.deepEqual(outs, { ...web, rollback: true, activeNode: "node-02" });
   assert.equal(cluster.commits.length, commits);
 });

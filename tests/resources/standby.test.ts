@@ -4,11 +4,7 @@ import { stopsSlowly } from "./slow";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
-import {
-  floatingIp,
-  resourceGroup,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
 
 const person = listen();
@@ -29,10 +25,7 @@ async function made() {
   const inputs = {
     ip: { ...common, resourceId: "ip", ip: "192.0.2.31" },
     service: { ...common, resourceId: "s", unit: "nginx", standby: "hot" },
-    group: {
-      ...{ connection, resourceId: "web" },
-      ...{ members: ["ip", "s"], standby: "hot" },
-    },
+    group: { ...{ connection, resourceId: "web" }, ...{ members: ["ip", "s"], standby: "hot" } },
   };
   const cold = { standby: undefined };
   const ip = await floatingIp.create(inputs.ip);
@@ -55,14 +48,8 @@ describe("a hot standby group", () => {
   test("keeps serving after its service is replaced by another", async () => {
     const { cluster, group, service, inputs } = await made();
     for (const { units } of cluster.nodes) units.set("httpd", {});
-    await systemdResource.create({
-      ...inputs.service,
-      ...{ resourceId: "t", unit: "httpd" },
-    });
-    await resourceGroup.update("web", group.outs, {
-      ...inputs.group,
-      members: ["ip", "t"],
-    });
+    await systemdResource.create({ ...inputs.service, ...{ resourceId: "t", unit: "httpd" } });
+    await resourceGroup.update("web", group.outs, { ...inputs.group, members: ["ip", "t"] });
     await systemdResource.delete("s", service.outs);
     assert.deepEqual(cluster.primitive("ip")?.meta, {});
     assert.ok(cluster.runsOn("ip"));
@@ -108,23 +95,16 @@ describe("a hot standby group", () => {
     const { cluster, ip, service, inputs } = await made();
     cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.40");
     cluster.constraints = `<rsc_colocation id="beside" rsc="vip" with-rsc="s-clone" score="INFINITY"/>${cluster.constraints}`;
-    const other = cluster.nodes.find(
-      ({ name }) => name !== cluster.runsOn("ip"),
-    )!;
+    const other = cluster.nodes.find(({ name }) => name !== cluster.runsOn("ip"))!;
     for (const node of cluster.nodes)
       node.answer = async (argv) => {
         if (argv[0] !== "/usr/sbin/crm_mon") return undefined;
         const said = await cluster.run(node, argv);
-        const stdout = said.stdout.replace(
-          /(<resource id="vip"[^>]*>\s*<node name=")[^"]*/g,
-          `$1${other.name}`,
-        );
+        const stdout = said.stdout.replace(/(<resource id="vip"[^>]*>\s*<node name=")[^"]*/g, `$1${other.name}`);
         assert.match(stdout, /id="vip"/);
         return { ...said, stdout };
       };
-    await systemdResource.update("s", service.outs, {
-      ...{ ...inputs.service, monitorInterval: "20s" },
-    });
+    await systemdResource.update("s", service.outs, { ...{ ...inputs.service, monitorInterval: "20s" } });
     await floatingIp.update("ip", ip.outs as object as typeof inputs.ip, {
       ...{ ...inputs.ip, monitorInterval: "20s" },
     });
@@ -138,9 +118,7 @@ describe("a hot standby group", () => {
     await systemdResource.diff("s", service.outs, next);
     await systemdResource.delete("s", service.outs);
     await systemdResource.create(next);
-    await resourceGroup.update("web", group.outs, {
-      ...{ ...inputs.group, members: ["ip", "t"] },
-    });
+    await resourceGroup.update("web", group.outs, { ...{ ...inputs.group, members: ["ip", "t"] } });
     assert.deepEqual(cluster.primitive("vip")?.meta, {});
     assert.ok(cluster.runsOn("ip"));
   });
@@ -164,10 +142,7 @@ describe("a hot standby group", () => {
 
   test("is started again after an interrupted delete", async () => {
     const { cluster, group, inputs } = await made();
-    for (const id of ["ip", "s"])
-      cluster.edit(
-        `resource meta ${id} target-role=Stopped pulumi-staged=${id}`,
-      );
+    for (const id of ["ip", "s"]) cluster.edit(`resource meta ${id} target-role=Stopped pulumi-staged=${id}`);
     const found = await resourceGroup.read("web", group.outs);
     assert.equal(found.props!.incomplete, true);
     await resourceGroup.update("web", found.props!, inputs.group);
@@ -207,15 +182,9 @@ describe("a hot standby group", () => {
 
   test("switches to cold and back to hot in one change each, leaving nothing behind", async () => {
     const { cluster, group, service, inputs, cold } = await made();
-    await systemdResource.update("s", service.outs, {
-      ...inputs.service,
-      ...cold,
-    });
+    await systemdResource.update("s", service.outs, { ...inputs.service, ...cold });
     const before = cluster.commits.length;
-    const there = await resourceGroup.update("web", group.outs, {
-      ...inputs.group,
-      ...cold,
-    });
+    const there = await resourceGroup.update("web", group.outs, { ...inputs.group, ...cold });
     // The second takes away what kept Pacemaker from stopping the one that serves.
     assert.equal(cluster.commits.length, before + 2);
     assert.match(
@@ -233,9 +202,7 @@ describe("a hot standby group", () => {
   test("is removed after all its members have stopped", async () => {
     const { cluster, group, service, ip } = await made();
     await resourceGroup.delete("web", group.outs);
-    const [stop, remove] = cluster.commits
-      .slice(-2)
-      .map((all) => all.join("\n"));
+    const [stop, remove] = cluster.commits.slice(-2).map((all) => all.join("\n"));
     assert.match(stop!, /resource meta ip target-role=Stopped/);
     assert.match(stop!, /resource meta s target-role=Stopped/);
     assert.match(remove!, /resource unclone s/);
@@ -250,13 +217,7 @@ describe("a hot standby group", () => {
     for (const { units } of cluster.nodes) units.set("nginx", {});
     cluster.edit("resource create s systemd:nginx", "resource clone s s-clone");
     const message = await messageOf(
-      systemdResource.create({
-        connection,
-        resourceId: "s",
-        unit: "nginx",
-        monitorInterval: "30s",
-        group: "web",
-      }),
+      systemdResource.create({ connection, resourceId: "s", unit: "nginx", monitorInterval: "30s", group: "web" }),
     );
     assert.match(message, /s is part of the clone s-clone/);
     assert.deepEqual(
@@ -267,8 +228,7 @@ describe("a hot standby group", () => {
 
   test("refuses a Postfix that needs the address, in preview and in create, and stops nothing", async () => {
     const { cluster, connection } = newCluster();
-    for (const { units } of cluster.nodes)
-      units.set("postfix", { ActiveState: "active", UnitFileState: "enabled" });
+    for (const { units } of cluster.nodes) units.set("postfix", { ActiveState: "active", UnitFileState: "enabled" });
     cluster.node("node-02").answer = (argv) =>
       argv[0] === "/usr/sbin/postconf" && argv[1] === "-x"
         ? { code: 0, stderr: "", stdout: "inet_interfaces = 192.0.2.31\n" }
@@ -278,10 +238,7 @@ describe("a hot standby group", () => {
       ...{ monitorInterval: "30s", group: "web", addresses: ["192.0.2.31"] },
     };
     const { failures } = await systemdResource.check({}, inputs);
-    const refusals = [
-      failures.map(({ reason }) => reason).join(),
-      await messageOf(systemdResource.create(inputs)),
-    ];
+    const refusals = [failures.map(({ reason }) => reason).join(), await messageOf(systemdResource.create(inputs))];
     for (const refusal of refusals)
       assert.match(
         refusal,
@@ -298,9 +255,7 @@ test("recreates its address with a single colocation constraint", async () => {
   const { cluster, inputs } = await made();
   await floatingIp.delete("ip", inputs.ip);
   await floatingIp.create(inputs.ip);
-  const bindings = cluster.constraints.match(
-    /id="colocation-ip-s-clone-INFINITY"/g,
-  );
+  const bindings = cluster.constraints.match(/id="colocation-ip-s-clone-INFINITY"/g);
   assert.equal(bindings?.length, 1);
 });
 
@@ -314,10 +269,7 @@ for (const order of [
     await floatingIp.delete("ip", ip.outs);
     const { length } = cluster.commits;
     const more = reserveBatchSlot(sessionFor(inputs.ip.connection));
-    const create = (id: string) =>
-      id === "s"
-        ? systemdResource.create(inputs.service)
-        : floatingIp.create(inputs.ip);
+    const create = (id: string) => (id === "s" ? systemdResource.create(inputs.service) : floatingIp.create(inputs.ip));
     const making = order.map(create);
     setTimeout(() => more.end(), 300);
     await Promise.all(making);

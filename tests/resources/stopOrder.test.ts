@@ -5,11 +5,7 @@ import { stopsSlowly } from "./slow";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  floatingIp,
-  orderConstraint,
-  systemdResource,
-} from "../support/provider";
+import { floatingIp, orderConstraint, systemdResource } from "../support/provider";
 
 listen();
 
@@ -31,16 +27,9 @@ async function made(...orders: [first: string, then: string][]) {
   }
   assert.equal(cluster.constraints, "");
   const isToStop = (id: string): boolean =>
-    cluster.commits
-      .flat()
-      .some((command) =>
-        command.startsWith(`resource meta ${id} target-role=Stopped`),
-      );
+    cluster.commits.flat().some((command) => command.startsWith(`resource meta ${id} target-role=Stopped`));
   const deleteBoth = async () => {
-    const deletions = [
-      floatingIp.delete("ip", ip),
-      systemdResource.delete("s", s),
-    ];
+    const deletions = [floatingIp.delete("ip", ip), systemdResource.delete("s", s)];
     const ended = await Promise.allSettled(deletions);
     return ended.map(({ status }) => status);
   };

@@ -11,17 +11,9 @@ const person = listen();
 function setting(units: Record<string, FakeUnit>, unit: string) {
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes)
-    for (const [name, found] of Object.entries(units))
-      node.units.set(name, { ...found });
-  const inputs = {
-    connection,
-    resourceId: "own",
-    unit,
-    monitorInterval: "30s",
-  };
-  const refusal = async (more = {}) =>
-    (await systemdResource.check({}, { ...inputs, ...more })).failures[0]
-      ?.reason;
+    for (const [name, found] of Object.entries(units)) node.units.set(name, { ...found });
+  const inputs = { connection, resourceId: "own", unit, monitorInterval: "30s" };
+  const refusal = async (more = {}) => (await systemdResource.check({}, { ...inputs, ...more })).failures[0]?.reason;
   return { cluster, inputs, refusal };
 }
 
@@ -39,22 +31,15 @@ test("an alias is registered and disabled under the unit's real name, even after
   assert.equal(outs.registeredUnit, "maria");
   assert.equal(cluster.primitive("own")?.agent, "systemd:maria");
   assert.ok(!cluster.log.some((line) => /disable.*mysqldemo/.test(line)));
-  assert.match(
-    person.said,
-    /own: its unit "mysqldemo" is an alias of maria\.service/,
-  );
+  assert.match(person.said, /own: its unit "mysqldemo" is an alias of maria\.service/);
 
   const read = await systemdResource.read("own", outs);
   assert.equal(read.inputs?.unit, "mysqldemo");
   const diff = await systemdResource.diff("own", read.props!, inputs);
   assert.equal(diff.changes, false);
 
-  for (const node of cluster.nodes)
-    node.units.get("maria")!.Names = "maria.service";
-  const updated = await systemdResource.update("own", outs, {
-    ...inputs,
-    monitorInterval: "20s",
-  });
+  for (const node of cluster.nodes) node.units.get("maria")!.Names = "maria.service";
+  const updated = await systemdResource.update("own", outs, { ...inputs, monitorInterval: "20s" });
   assert.equal(updated.outs.registeredUnit, "maria");
 });
 
@@ -72,9 +57,7 @@ test('a resource that uses an alias is adopted only with adopt: "update"', async
 
 test("a unit name with its suffix is the same unit, and is adopted unchanged", async () => {
   const { cluster, inputs } = setting({ demo: {} }, "demo");
-  cluster.edit(
-    "resource create own systemd:demo.service op monitor interval=30s",
-  );
+  cluster.edit("resource create own systemd:demo.service op monitor interval=30s");
   const { outs } = await systemdResource.create(inputs);
   assert.deepEqual(cluster.commits, []);
   assert.equal(outs.registeredUnit, "demo");
@@ -91,15 +74,11 @@ for (const [agent, unit, units] of [
   test(`preview and create refuse ${unit} if ${agent} already manages it`, async () => {
     const { cluster, inputs, refusal } = setting(units, unit);
     cluster.edit(`resource create other ${agent}`);
-    const words = new RegExp(
-      `^\\[conflict\\] own: the cluster's resource other already manages ${agent}\\.`,
-    );
+    const words = new RegExp(`^\\[conflict\\] own: the cluster's resource other already manages ${agent}\\.`);
     assert.match((await refusal())!, words);
     await assert.rejects(systemdResource.create(inputs), words);
     assert.deepEqual(cluster.commits, []);
-    assert.ok(
-      !cluster.log.some((line) => /systemctl (disable|stop)/.test(line)),
-    );
+    assert.ok(!cluster.log.some((line) => /systemctl (disable|stop)/.test(line)));
   });
 
 const wrapper = {
@@ -139,41 +118,26 @@ test("a wrapper with other instances is left running, and is refused if only it 
     /own: pg must not start pg@a at boot, but it is the only unit that starts pg@b\.service there/,
   );
   const own = { ...instance, WantedBy: "pg.service multi-user.target" };
-  const { cluster, inputs } = setting(
-    { pg: enabled, ...instances, "pg@b": own },
-    "pg@a",
-  );
+  const { cluster, inputs } = setting({ pg: enabled, ...instances, "pg@b": own }, "pg@a");
   await systemdResource.create(inputs);
   for (const { units } of cluster.nodes) {
     assert.equal(units.get("pg")!.UnitFileState, "disabled");
     assert.equal(units.get("pg")!.ActiveState, "active");
     assert.equal(units.get("pg@a")!.ActiveState, "inactive");
   }
-  assert.match(
-    person.said,
-    /own: pg is left running on node-01, node-02, node-03: pg@b\.service would stop with it/,
-  );
+  assert.match(person.said, /own: pg is left running on node-01, node-02, node-03: pg@b\.service would stop with it/);
 });
 
 test("refuses a stop that would also stop other running units, directly or indirectly", async () => {
   const units = {
     base: { ActiveState: "active", BoundBy: "middle.target" },
-    "middle.target": {
-      ActiveState: "active",
-      RequiredBy: "top.service off.service",
-    },
+    "middle.target": { ActiveState: "active", RequiredBy: "top.service off.service" },
     top: { ActiveState: "active" },
     off: {},
   };
   const { refusal } = setting(units, "base");
-  assert.match(
-    (await refusal())!,
-    /but then systemd would also stop top\.service there\./,
-  );
-  const idle = setting(
-    { ...units, base: { BoundBy: "middle.target" } },
-    "base",
-  );
+  assert.match((await refusal())!, /but then systemd would also stop top\.service there\./);
+  const idle = setting({ ...units, base: { BoundBy: "middle.target" } }, "base");
   assert.equal(await idle.refusal(), undefined);
 });
 
@@ -181,48 +145,31 @@ test("leaves a wrapper running if its helper would not restart with the instance
   const both = "pg@a.service helper.service";
   const { cluster, inputs } = setting(
     {
-      pg: {
-        ...{ ...wrapper, UnitFileState: "enabled" },
-        ...{ Wants: both, ConsistsOf: both },
-      },
+      pg: { ...{ ...wrapper, UnitFileState: "enabled" }, ...{ Wants: both, ConsistsOf: both } },
       "pg@a": instance,
       helper: { ActiveState: "active", WantedBy: "pg.service" },
     },
     "pg@a",
   );
   await systemdResource.create(inputs);
-  for (const { units } of cluster.nodes)
-    assert.equal(units.get("pg")!.ActiveState, "active");
-  assert.match(
-    person.said,
-    /pg is left running on .*: helper\.service would stop with it/,
-  );
+  for (const { units } of cluster.nodes) assert.equal(units.get("pg")!.ActiveState, "active");
+  assert.match(person.said, /pg is left running on .*: helper\.service would stop with it/);
 });
 
 test("accepts a helper that only the unit starts, because it restarts with the unit", async () => {
   const units = (more = {}) => ({
-    base: {
-      ...{ ActiveState: "active", Requires: "helper.service" },
-      BoundBy: "helper.service",
-    },
+    base: { ...{ ActiveState: "active", Requires: "helper.service" }, BoundBy: "helper.service" },
     helper: { ActiveState: "active", RequiredBy: "base.service", ...more },
   });
   assert.equal(await setting(units(), "base").refusal(), undefined);
   const wanted = units({ WantedBy: "multi-user.target" });
-  assert.match(
-    (await setting(wanted, "base").refusal())!,
-    /would also stop helper/,
-  );
+  assert.match((await setting(wanted, "base").refusal())!, /would also stop helper/);
 });
 
 test("accepts that a socket that triggers the unit stops with it", async () => {
   const { refusal } = setting(
     {
-      base: {
-        ActiveState: "active",
-        ConsistsOf: "base.socket",
-        TriggeredBy: "base.socket",
-      },
+      base: { ActiveState: "active", ConsistsOf: "base.socket", TriggeredBy: "base.socket" },
       "base.socket": { ActiveState: "active" },
     },
     "base",
@@ -262,8 +209,5 @@ test("warns of an unrelated service that starts the unit, and does not touch it"
   );
   await systemdResource.create(inputs);
   assert.equal(cluster.nodes[0]!.units.get("setup")!.UnitFileState, "enabled");
-  assert.match(
-    person.said,
-    /own: its unit can still be started by setup\.service on node-01, node-02, node-03/,
-  );
+  assert.match(person.said, /own: its unit can still be started by setup\.service on node-01, node-02, node-03/);
 });

@@ -12,18 +12,8 @@ const person = listen();
 function setting(names?: readonly string[]) {
   const { cluster, connection } = newCluster(names);
   for (const node of cluster.nodes)
-    node.units.set("postfix", {
-      UnitFileState: "enabled",
-      ActiveState: "active",
-      WantedBy: "multi-user.target",
-    });
-  const inputs = {
-    connection,
-    resourceId: "mail",
-    unit: "postfix",
-    monitorInterval: "30s",
-    group: "mail-stack",
-  };
+    node.units.set("postfix", { UnitFileState: "enabled", ActiveState: "active", WantedBy: "multi-user.target" });
+  const inputs = { connection, resourceId: "mail", unit: "postfix", monitorInterval: "30s", group: "mail-stack" };
   return { cluster, inputs };
 }
 
@@ -33,14 +23,9 @@ const isOff = (node: FakeNode | undefined): boolean => {
 };
 
 /** Its answers are its own, whatever the cluster's status says of it. */
-function answersOf(
-  node: FakeNode,
-  tool: string,
-  answer: () => ReturnType<typeof failed>,
-): void {
+function answersOf(node: FakeNode, tool: string, answer: () => ReturnType<typeof failed>): void {
   const before = node.answer;
-  node.answer = (argv, options) =>
-    argv[0] === tool ? answer() : before?.(argv, options);
+  node.answer = (argv, options) => (argv[0] === tool ? answer() : before?.(argv, options));
 }
 
 test("a partitioned node is not changed, and is processed later", async () => {
@@ -56,14 +41,8 @@ test("a node whose Pacemaker is down is processed immediately if SSH works", asy
   const { cluster, inputs } = setting();
   const third = cluster.nodes[2]!;
   third.online = false;
-  answersOf(third, "/usr/sbin/crm_node", () =>
-    failed(102, "Could not connect to controller\n"),
-  );
-  answersOf(third, "/bin/uname", () => ({
-    code: 0,
-    stdout: "node-03.example.org\n",
-    stderr: "",
-  }));
+  answersOf(third, "/usr/sbin/crm_node", () => failed(102, "Could not connect to controller\n"));
+  answersOf(third, "/bin/uname", () => ({ code: 0, stdout: "node-03.example.org\n", stderr: "" }));
   const { outs } = await systemdResource.create(inputs);
   assert.deepEqual(cluster.nodes.map(isOff), [true, true, true]);
   assert.equal(outs.pendingNodes, undefined);
@@ -74,11 +53,7 @@ test("a host without Pacemaker is not touched unless it is one of the offline no
   const third = cluster.nodes[2]!;
   third.online = false;
   answersOf(third, "/usr/sbin/crm_node", () => failed(102, "no controller\n"));
-  answersOf(third, "/bin/uname", () => ({
-    code: 0,
-    stdout: "somebody-else\n",
-    stderr: "",
-  }));
+  answersOf(third, "/bin/uname", () => ({ code: 0, stdout: "somebody-else\n", stderr: "" }));
   const { outs } = await systemdResource.create(inputs);
   assert.deepEqual(cluster.nodes.map(isOff), [true, true, false]);
   assert.deepEqual(outs.pendingNodes, ["node-03"]);
@@ -86,11 +61,7 @@ test("a host without Pacemaker is not touched unless it is one of the offline no
 
 test("a host that is a node of another cluster is refused before anything is touched", async () => {
   const { cluster, inputs } = setting();
-  answersOf(cluster.nodes[2]!, "/usr/sbin/crm_node", () => ({
-    code: 0,
-    stdout: "db-1\n",
-    stderr: "",
-  }));
+  answersOf(cluster.nodes[2]!, "/usr/sbin/crm_node", () => ({ code: 0, stdout: "db-1\n", stderr: "" }));
   await assert.rejects(systemdResource.create(inputs), {
     message:
       "[configuration] mail: 192.0.2.13:22 is the node db-1, but the cluster's only nodes are node-01, node-02, node-03. " +
@@ -127,15 +98,10 @@ test("checks the unit again if the connection is lost during systemctl", async (
 test("a SysV init script is disabled together with its links", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
-    node.units.set("postfix", {
-      UnitFileState: "generated",
-      ActiveState: "active",
-      WantedBy: "multi-user.target",
-    });
+    node.units.set("postfix", { UnitFileState: "generated", ActiveState: "active", WantedBy: "multi-user.target" });
     let links = true;
     node.answer = (argv, options) => {
-      if (argv.includes("is-enabled"))
-        return links ? { code: 0, stdout: "", stderr: "" } : failed(1, "");
+      if (argv.includes("is-enabled")) return links ? { code: 0, stdout: "", stderr: "" } : failed(1, "");
       if (argv.includes("disable")) {
         assert.equal(options.environment, undefined);
         links = false;
@@ -147,25 +113,14 @@ test("a SysV init script is disabled together with its links", async () => {
   }
   await systemdResource.create(inputs);
   for (const { name } of cluster.nodes)
-    assert.ok(
-      cluster.log.includes(
-        `${name}: /usr/bin/systemctl disable --now postfix.service`,
-      ),
-    );
+    assert.ok(cluster.log.includes(`${name}: /usr/bin/systemctl disable --now postfix.service`));
 });
 
 test("a unit that Podman generated is stopped but not disabled", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
-    node.units.set("postfix", {
-      UnitFileState: "generated",
-      ActiveState: "active",
-      WantedBy: "multi-user.target",
-    });
-    node.answer = (argv) =>
-      argv.includes("is-enabled")
-        ? { code: 0, stdout: "generated\n", stderr: "" }
-        : undefined;
+    node.units.set("postfix", { UnitFileState: "generated", ActiveState: "active", WantedBy: "multi-user.target" });
+    node.answer = (argv) => (argv.includes("is-enabled") ? { code: 0, stdout: "generated\n", stderr: "" } : undefined);
   }
   await systemdResource.create(inputs);
   const log = cluster.log.join("\n");
@@ -182,19 +137,12 @@ test("does not advise stopping a socket that the service requires", async () => 
         ...{ ...node.units.get("postfix"), ActiveState: "active" },
         TriggeredBy: "postfix.socket",
       });
-      node.units.set("postfix.socket", {
-        ...{ ActiveState: "active", UnitFileState },
-        RequiredBy: "postfix.service",
-      });
+      node.units.set("postfix.socket", { ...{ ActiveState: "active", UnitFileState }, RequiredBy: "postfix.service" });
     }
     const before = person.said.length;
     await systemdResource.create(inputs);
     const said = person.said.slice(before);
-    if (UnitFileState === "enabled")
-      assert.match(
-        said,
-        /"systemctl disable postfix\.socket" there to prevent this/,
-      );
+    if (UnitFileState === "enabled") assert.match(said, /"systemctl disable postfix\.socket" there to prevent this/);
     else assert.doesNotMatch(said, /postfix\.socket/);
   }
 });
@@ -202,10 +150,7 @@ test("does not advise stopping a socket that the service requires", async () => 
 test("warns of a socket that would start the service outside the cluster's control", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes.slice(0, 2)) {
-    node.units.set("postfix", {
-      ...node.units.get("postfix"),
-      TriggeredBy: "postfix.socket other.timer",
-    });
+    node.units.set("postfix", { ...node.units.get("postfix"), TriggeredBy: "postfix.socket other.timer" });
     node.units.set("postfix.socket", { ActiveState: "active" });
   }
   await systemdResource.create(inputs);
@@ -241,38 +186,25 @@ test("refuses a wrapper of several instances", async () => {
       Wants: "postfix@-.service postfix@out.service",
       ActiveState: "active",
     });
-  await assert.rejects(
-    systemdResource.create({ ...inputs, followWrapper: true }),
-    {
-      message:
-        '[cluster] mail: "postfix" on node-01 is an empty wrapper for several units: postfix@-, postfix@out. It would count as ' +
-        'running even if they failed, so set "unit" to the one that Pacemaker should run. Nothing was changed.',
-    },
-  );
+  await assert.rejects(systemdResource.create({ ...inputs, followWrapper: true }), {
+    message:
+      '[cluster] mail: "postfix" on node-01 is an empty wrapper for several units: postfix@-, postfix@out. It would count as ' +
+      'running even if they failed, so set "unit" to the one that Pacemaker should run. Nothing was changed.',
+  });
   assert.deepEqual(cluster.commits, []);
 });
 
 test("leaves a unit running on another node while an operator has made the resource unmanaged", async () => {
   const { cluster, inputs } = setting();
-  const { outs } = await systemdResource.create({
-    ...inputs,
-    group: undefined,
-  });
+  const { outs } = await systemdResource.create({ ...inputs, group: undefined });
   const [first, second] = cluster.nodes;
   first!.answer = async (argv, options) => {
     if (argv[0] !== "/usr/sbin/crm_mon") return undefined;
     const real = await cluster.run(first!, argv, options);
-    return {
-      ...real,
-      stdout: real.stdout.replaceAll('managed="true"', 'managed="false"'),
-    };
+    return { ...real, stdout: real.stdout.replaceAll('managed="true"', 'managed="false"') };
   };
   second!.units.get("postfix")!.ActiveState = "active";
-  await systemdResource.update("mail", outs, {
-    ...inputs,
-    group: undefined,
-    monitorInterval: "20s",
-  });
+  await systemdResource.update("mail", outs, { ...inputs, group: undefined, monitorInterval: "20s" });
   assert.equal(second!.units.get("postfix")!.ActiveState, "active");
   assert.match(
     person.said,
@@ -284,24 +216,18 @@ test("does not stop a service that the cluster moved while the nodes were inspec
   const { cluster, inputs } = setting();
   const alone = { ...inputs, group: undefined };
   const { outs } = await systemdResource.create(alone);
-  const from = cluster.nodes.find(
-    ({ name }) => name === cluster.runsOn("mail"),
-  )!;
+  const from = cluster.nodes.find(({ name }) => name === cluster.runsOn("mail"))!;
   const others = cluster.nodes.filter((node) => node !== from);
   for (const node of cluster.nodes)
     node.answer = (argv) => {
-      if (argv[0] !== "/usr/bin/systemctl" || cluster.standby.size > 0)
-        return undefined;
+      if (argv[0] !== "/usr/bin/systemctl" || cluster.standby.size > 0) return undefined;
       cluster.standby.add(from.name);
       cluster.settle();
       const now = others.find(({ name }) => name === cluster.runsOn("mail"))!;
       now.units.get("postfix")!.ActiveState = "active";
       return undefined;
     };
-  await systemdResource.update("mail", outs, {
-    ...alone,
-    monitorInterval: "20s",
-  });
+  await systemdResource.update("mail", outs, { ...alone, monitorInterval: "20s" });
   const now = cluster.node(cluster.runsOn("mail")!);
   assert.notEqual(now, from);
   assert.equal(now.units.get("postfix")!.ActiveState, "active");
@@ -321,10 +247,7 @@ test("setting followWrapper runs the instance instead of the wrapper", async () 
   const alone = { ...inputs, group: undefined };
   const { outs } = await systemdResource.create(alone);
   assert.equal(cluster.primitive("mail")?.agent, "systemd:postfix");
-  const updated = await systemdResource.update("mail", outs, {
-    ...alone,
-    followWrapper: true,
-  });
+  const updated = await systemdResource.update("mail", outs, { ...alone, followWrapper: true });
   assert.equal(cluster.primitive("mail")?.agent, "systemd:postfix@-");
   assert.equal(updated.outs.registeredUnit, "postfix@-");
 });
@@ -332,38 +255,25 @@ test("setting followWrapper runs the instance instead of the wrapper", async () 
 test("stores the wrapper's instance in the state even if it does not start", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
-    node.units.set("postfix", {
-      Type: "oneshot",
-      RemainAfterExit: "yes",
-      Wants: "postfix@-.service",
-    });
+    node.units.set("postfix", { Type: "oneshot", RemainAfterExit: "yes", Wants: "postfix@-.service" });
     node.units.set("postfix@-", {});
   }
   cluster.startFails.add("mail");
   const wanted = { ...inputs, group: undefined, followWrapper: true };
   await assert.rejects(
     systemdResource.create(wanted),
-    (error: { properties?: Record<string, unknown> }) =>
-      error.properties?.registeredUnit === "postfix@-",
+    (error: { properties?: Record<string, unknown> }) => error.properties?.registeredUnit === "postfix@-",
   );
 });
 
 test("an adopted wrapper is left unchanged, with a warning", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes) {
-    node.units.set("postfix", {
-      Type: "oneshot",
-      RemainAfterExit: "yes",
-      Wants: "postfix@-.service",
-    });
+    node.units.set("postfix", { Type: "oneshot", RemainAfterExit: "yes", Wants: "postfix@-.service" });
     node.units.set("postfix@-", {});
   }
   cluster.edit("resource create mail systemd:postfix op monitor interval=30s");
-  await systemdResource.create({
-    ...inputs,
-    group: undefined,
-    followWrapper: true,
-  });
+  await systemdResource.create({ ...inputs, group: undefined, followWrapper: true });
   assert.equal(cluster.primitive("mail")?.agent, "systemd:postfix");
   assert.match(
     person.said,
@@ -383,12 +293,8 @@ test("reports a new unit's effects on other units, and skips those queries once 
   }
   const alone = { ...inputs, group: undefined };
   const asked = (): number =>
-    cluster.log.filter((line) =>
-      /systemctl (cat|show --property=Id,ActiveState) /.test(line),
-    ).length;
-  const heard = (): number =>
-    person.said.split(/systemd stops rival\.service|disables helper\.service/)
-      .length - 1;
+    cluster.log.filter((line) => /systemctl (cat|show --property=Id,ActiveState) /.test(line)).length;
+  const heard = (): number => person.said.split(/systemd stops rival\.service|disables helper\.service/).length - 1;
 
   const { failures } = await systemdResource.check({}, alone);
   assert.deepEqual(failures, []);
@@ -443,8 +349,7 @@ test("does not disable a unit whose link cannot be restored", async () => {
 test("restarts a previously running unit when the creation is rolled back", async () => {
   const { cluster, inputs } = setting();
   const [first] = cluster.nodes;
-  for (const node of cluster.nodes.slice(1))
-    node.units.set("postfix", { UnitFileState: "disabled" });
+  for (const node of cluster.nodes.slice(1)) node.units.set("postfix", { UnitFileState: "disabled" });
   cluster.startFails.add("mail");
   await assert.rejects(
     systemdResource.create({ ...inputs, group: undefined, rollback: true }),
@@ -457,11 +362,7 @@ test("restarts a previously running unit when the creation is rolled back", asyn
 test("warns of a static unit that starts at every boot", async () => {
   const { cluster, inputs } = setting();
   for (const node of cluster.nodes)
-    node.units.set("postfix", {
-      UnitFileState: "static",
-      ActiveState: "active",
-      WantedBy: "multi-user.target",
-    });
+    node.units.set("postfix", { UnitFileState: "static", ActiveState: "active", WantedBy: "multi-user.target" });
   await systemdResource.check({}, inputs);
   assert.match(person.said, /postfix starts on node-01 at every boot, outside/);
 });

@@ -19,22 +19,16 @@ async function setting(greeting: string) {
   for (const node of cluster.nodes)
     node.answer = (argv) =>
       argv.includes("python3")
-        ? {
-            ...{ code: 0, stderr: "" },
-            stdout: JSON.stringify(dialogue(says.greeting)),
-          }
+        ? { ...{ code: 0, stderr: "" }, stdout: JSON.stringify(dialogue(says.greeting)) }
         : undefined;
   const address = {
     ...{ connection, resourceId: "smtp_ip", ip: "192.0.2.25" },
     ...{ monitorInterval: "30s", group: "smtp" },
   };
   const verify = { banner: "mail.example.org", from: ["passive"] };
-  const group = {
-    ...{ connection, resourceId: "smtp", members: ["smtp_ip"], verify },
-  };
+  const group = { ...{ connection, resourceId: "smtp", members: ["smtp_ip"], verify } };
   await floatingIp.create(address);
-  const talks = () =>
-    cluster.log.filter((line) => line.includes("python3")).length;
+  const talks = () => cluster.log.filter((line) => line.includes("python3")).length;
   return { cluster, says, address, group, talks };
 }
 
@@ -42,13 +36,9 @@ describe("verify", () => {
   test("checks the address of a started group from a passive node", async () => {
     const { cluster, group } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
-    const [talk, ...more] = cluster.log.filter((line) =>
-      line.includes("python3"),
-    );
+    const [talk, ...more] = cluster.log.filter((line) => line.includes("python3"));
     assert.deepEqual(more, []);
-    const { node, given } =
-      /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(talk ?? "")?.groups ??
-      assert.fail(talk);
+    const { node, given } = /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(talk ?? "")?.groups ?? assert.fail(talk);
     assert.notEqual(node, cluster.runsOn("smtp_ip"));
     assert.deepEqual(JSON.parse(given!), {
       ...{ address: "192.0.2.25", port: 25 },
@@ -66,9 +56,7 @@ describe("verify", () => {
   });
 
   test("checks again after a member changes, although the group is unchanged", async () => {
-    const { address, group, says, talks } = await setting(
-      "220 mail.example.org ESMTP",
-    );
+    const { address, group, says, talks } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
     const before = talks();
     says.greeting = "220 other.example.org ESMTP";
@@ -89,9 +77,6 @@ describe("verify", () => {
     says.greeting = "220 other.example.org ESMTP";
     const { props } = await resourceGroup.read("smtp", outs);
     assert.equal(props!.incomplete, true);
-    assert.match(
-      person.said,
-      /warning: smtp: is Started on node-01, but does not respond to an SMTP client/,
-    );
+    assert.match(person.said, /warning: smtp: is Started on node-01, but does not respond to an SMTP client/);
   });
 });

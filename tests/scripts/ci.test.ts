@@ -1,23 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import {
-  chmodSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { after, suite, test } from "node:test";
 import { REPO } from "../../scripts/cli/places";
 
 const folders: string[] = [];
-after(() =>
-  folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })),
-);
+after(() => folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
 
 const allGood: Record<string, string> = {
   "npm ci": "",
@@ -32,32 +22,20 @@ const allGood: Record<string, string> = {
 function runCi(
   change: Record<string, string> = {},
   env: NodeJS.ProcessEnv = {},
-): {
-  code: number | null;
-  lines: string[];
-} {
+): { code: number | null; lines: string[] } {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-ci-"));
   folders.push(root);
   const repo = join(root, "repo");
   const bin = join(root, "bin");
   mkdirSync(bin);
   cpSync(join(REPO, ".ci"), join(repo, ".ci"), { recursive: true });
-  const git = (...args: string[]): unknown =>
-    execFileSync("git", ["-C", repo, ...args], { stdio: "ignore" });
+  const git = (...args: string[]): unknown => execFileSync("git", ["-C", repo, ...args], { stdio: "ignore" });
   git("init");
   git("add", ".");
-  git(
-    ...["-c", "user.name=ci", "-c", "user.email=ci@example.org"],
-    ...["commit", "--message", "one"],
-  );
+  git(...["-c", "user.name=ci", "-c", "user.email=ci@example.org"], ...["commit", "--message", "one"]);
   for (const program of ["npm", "npx"]) {
-    const cases = Object.entries({ ...allGood, ...change }).map(
-      ([words, body]) => `"${words}"*) ${body || ":"} ;;`,
-    );
-    writeFileSync(
-      join(bin, program),
-      `#!/bin/sh\ncase "${program} $*" in\n${cases.join("\n")}\nesac\n`,
-    );
+    const cases = Object.entries({ ...allGood, ...change }).map(([words, body]) => `"${words}"*) ${body || ":"} ;;`);
+    writeFileSync(join(bin, program), `#!/bin/sh\ncase "${program} $*" in\n${cases.join("\n")}\nesac\n`);
     chmodSync(join(bin, program), 0o755);
   }
   symlinkSync(repo, join(root, "link"));
@@ -75,43 +53,21 @@ const closings: [string, Record<string, string>, string][] = [
   ["nothing fails", {}, "12 passed, 0 failed"],
   ["npm ci fails", { "npm ci": fails }, "0 passed, 1 failed"],
   ["the format is another", { "npx prettier": fails }, "12 passed, 1 failed"],
-  [
-    "types and lint fail",
-    { "npm run types": fails, "npm run lint": fails },
-    "12 passed, 2 failed",
-  ],
+  ["types and lint fail", { "npm run types": fails, "npm run lint": fails }, "12 passed, 2 failed"],
   [
     "tests fail, and lint",
-    {
-      "npm run lint": fails,
-      "npm test": 'echo "10 passed, 2 failed"; exit 1',
-    },
+    { "npm run lint": fails, "npm test": 'echo "10 passed, 2 failed"; exit 1' },
     "10 passed, 3 failed",
   ],
-  [
-    "a Python or shell file has a finding",
-    { "npm run lint:scripts": fails },
-    "12 passed, 1 failed",
-  ],
+  ["a Python or shell file has a finding", { "npm run lint:scripts": fails }, "12 passed, 1 failed"],
   ["the tests do not start", { "npm test": fails }, "0 passed, 1 failed"],
   ["the tests say nothing", { "npm test": "" }, "0 passed, 1 failed"],
-  [
-    "no test is found",
-    { "npm test": 'echo "0 passed, 0 failed"; exit 1' },
-    "0 passed, 1 failed",
-  ],
-  [
-    "a step leaves a file",
-    { "npm run types": "touch left" },
-    "12 passed, 1 failed",
-  ],
+  ["no test is found", { "npm test": 'echo "0 passed, 0 failed"; exit 1' }, "0 passed, 1 failed"],
+  ["a step leaves a file", { "npm run types": "touch left" }, "12 passed, 1 failed"],
 ];
 
 test("what lint says stands under its heading, although it runs beside other steps", () => {
-  const { lines } = runCi({
-    "npm run lint": "echo unused >&2; exit 3",
-    "npm run types": "sleep 0.2",
-  });
+  const { lines } = runCi({ "npm run lint": "echo unused >&2; exit 3", "npm run types": "sleep 0.2" });
   const at = lines.indexOf("unused");
   assert.match(lines[at - 1] ?? "", /^== lint: /, lines.join("\n"));
   assert.match(lines[at + 1] ?? "", /^== lint: FAILED with exit code 3/);
@@ -126,10 +82,7 @@ suite("the last line of .ci/run", () => {
     });
 
   const machines: [string, NodeJS.ProcessEnv, string?][] = [
-    [
-      "the checkout belongs to another user",
-      { GIT_TEST_ASSUME_DIFFERENT_OWNER: "1" },
-    ],
+    ["the checkout belongs to another user", { GIT_TEST_ASSUME_DIFFERENT_OWNER: "1" }],
     ["HOME cannot be written", { HOME: "/proc/none" }, '[ -w "$HOME" ]'],
     ["there is no room for temporary files", { TMPDIR: "/proc/none" }],
   ];

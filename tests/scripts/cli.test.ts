@@ -1,11 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "node:test";
@@ -17,31 +11,14 @@ import { offlineEnv, pathWith } from "../../scripts/cli/offline";
 import { parseDemo } from "../../scripts/demo/arguments";
 import { stackOn } from "../../scripts/demo/stack";
 import { cacheRoot, npxVersionDir } from "../../scripts/cli/places";
-import {
-  compareVersions,
-  parseVersion,
-  versionFits,
-} from "../../scripts/cli/version";
+import { compareVersions, parseVersion, versionFits } from "../../scripts/cli/version";
 
 suite("which Pulumi CLI fits", () => {
-  for (const version of [
-    "v3.216.0",
-    "3.259.0",
-    "v3.300.1\n",
-    "v3.259.0-alpha.1",
-  ]) {
-    test(`${JSON.stringify(version)} fits`, () =>
-      assert.equal(versionFits(version), true));
+  for (const version of ["v3.216.0", "3.259.0", "v3.300.1\n", "v3.259.0-alpha.1"]) {
+    test(`${JSON.stringify(version)} fits`, () => assert.equal(versionFits(version), true));
   }
-  for (const version of [
-    "v3.215.9",
-    "v2.300.0",
-    "v4.0.0",
-    "",
-    "warning: a new version",
-  ]) {
-    test(`${JSON.stringify(version)} does not`, () =>
-      assert.equal(versionFits(version), false));
+  for (const version of ["v3.215.9", "v2.300.0", "v4.0.0", "", "warning: a new version"]) {
+    test(`${JSON.stringify(version)} does not`, () => assert.equal(versionFits(version), false));
   }
 
   test("versions compare as numbers, missing ones as zero", () => {
@@ -112,31 +89,19 @@ suite("the CLI's places", () => {
   test("the cache follows PACEMAKER_CACHE, XDG_CACHE_HOME, HOME, in that order", () => {
     const all = { PACEMAKER_CACHE: "/c", XDG_CACHE_HOME: "/x", HOME: "/h" };
     assert.equal(cacheRoot(all), "/c");
-    assert.equal(
-      cacheRoot({ ...all, PACEMAKER_CACHE: "" }),
-      "/x/pulumi-pacemaker",
-    );
+    assert.equal(cacheRoot({ ...all, PACEMAKER_CACHE: "" }), "/x/pulumi-pacemaker");
     assert.equal(cacheRoot({ HOME: "/h" }), "/h/.cache/pulumi-pacemaker");
     assert.notEqual(cacheRoot({ HOME: "" }), ".cache/pulumi-pacemaker");
   });
 
   test("npx looks below PULUMI_HOME", () => {
-    assert.equal(
-      npxVersionDir("3.1.0", { HOME: "/h" }),
-      "/h/.pulumi/versions/3.1.0",
-    );
-    assert.equal(
-      npxVersionDir("3.1.0", { PULUMI_HOME: "/p" }),
-      "/p/versions/3.1.0",
-    );
+    assert.equal(npxVersionDir("3.1.0", { HOME: "/h" }), "/h/.pulumi/versions/3.1.0");
+    assert.equal(npxVersionDir("3.1.0", { PULUMI_HOME: "/p" }), "/p/versions/3.1.0");
   });
 
   test("an offline run keeps everything in its own folder", () => {
     const env = offlineEnv("/tmp/with space");
-    assert.equal(
-      env.PULUMI_BACKEND_URL,
-      "file:///tmp/with%20space?metadata=skip",
-    );
+    assert.equal(env.PULUMI_BACKEND_URL, "file:///tmp/with%20space?metadata=skip");
     assert.equal(env.PULUMI_HOME, "/tmp/with space/.pulumi-home");
     assert.equal(env.PULUMI_CONFIG_PASSPHRASE, "");
     assert.equal(pathWith("/cli", "/usr/bin:/bin"), "/cli:/usr/bin:/bin");
@@ -145,15 +110,9 @@ suite("the CLI's places", () => {
 });
 
 test("what npm has kept of the demo's options is not left out without a word", () => {
-  assert.throws(
-    () => parseDemo([], { npm_config_down: "true" }),
-    /npm run demo -- --down/,
-  );
+  assert.throws(() => parseDemo([], { npm_config_down: "true" }), /npm run demo -- --down/);
   assert.deepEqual(parseDemo([], {}), { verb: "tour" });
-  assert.throws(
-    () => parseDemo([], { npm_config_from_scratch: "true" }),
-    /-- --from-scratch/,
-  );
+  assert.throws(() => parseDemo([], { npm_config_from_scratch: "true" }), /-- --from-scratch/);
   assert.deepEqual(parseDemo(["--from-scratch", "--suite", "trixie"], {}), {
     verb: "tour",
     suite: "trixie",

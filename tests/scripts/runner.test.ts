@@ -1,25 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test, type TestContext } from "node:test";
 import { REPO } from "../../scripts/cli/places";
 import { isLaneLab } from "../../scripts/testing/lanes";
-import {
-  findTests,
-  select,
-  STANDARD_CLUSTER_TESTS,
-} from "../../scripts/testing/select";
+import { findTests, select, STANDARD_CLUSTER_TESTS } from "../../scripts/testing/select";
 import { summarize } from "../../scripts/testing/summary";
 import { isCI } from "../../scripts/testing/tally";
 
@@ -31,30 +19,19 @@ suite("the selection of test files", () => {
   test("is all fast tests and the standard cluster tests by default, and every test for test:all", () => {
     const cluster = STANDARD_CLUSTER_TESTS;
     assert.deepEqual(select(files, [], false), { fast, cluster });
-    assert.deepEqual(select(files, [], true), {
-      fast,
-      cluster: [rare, ...cluster],
-    });
+    assert.deepEqual(select(files, [], true), { fast, cluster: [rare, ...cluster] });
   });
 
   test("includes the tests on the file-backed cluster, after the standard cluster tests", () => {
     const config = "tests/cluster/config/tag.test.ts";
-    assert.deepEqual(select([config, ...files], [], false).cluster, [
-      ...STANDARD_CLUSTER_TESTS,
-      config,
-    ]);
+    assert.deepEqual(select([config, ...files], [], false).cluster, [...STANDARD_CLUSTER_TESTS, config]);
   });
 
   test("can be narrowed to a group, or to parts of paths", () => {
     assert.deepEqual(select(files, ["fast"], false), { fast, cluster: [] });
     assert.deepEqual(select(files, ["cluster"], false).fast, []);
-    assert.deepEqual(select(files, ["./tests/pcs", "rare"], false), {
-      fast: [fast[0]],
-      cluster: [rare],
-    });
-    assert.throws(() => select(files, ["cib", "typo"], false), {
-      message: 'No test file has "typo" in its path.',
-    });
+    assert.deepEqual(select(files, ["./tests/pcs", "rare"], false), { fast: [fast[0]], cluster: [rare] });
+    assert.throws(() => select(files, ["cib", "typo"], false), { message: 'No test file has "typo" in its path.' });
   });
 
   test("lists only existing files as standard cluster tests", () => {
@@ -96,8 +73,7 @@ function checkout(t: TestContext, tests: Record<string, string>) {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-runner-"));
   t.after(() => rmSync(root, { recursive: true, force: true }));
   const repo = join(root, "repo");
-  for (const folder of ["scripts", "lab"])
-    cpSync(join(REPO, folder), join(repo, folder), { recursive: true });
+  for (const folder of ["scripts", "lab"]) cpSync(join(REPO, folder), join(repo, folder), { recursive: true });
   symlinkSync(join(REPO, "node_modules"), join(repo, "node_modules"));
   mkdirSync(join(repo, "tests"));
   const log = join(root, "log");
@@ -122,26 +98,17 @@ function checkout(t: TestContext, tests: Record<string, string>) {
   git("init", "--quiet");
   commit();
 
-  async function run(
-    args: string[],
-    env: NodeJS.ProcessEnv = {},
-    interruptAt?: string,
-  ) {
+  async function run(args: string[], env: NodeJS.ProcessEnv = {}, interruptAt?: string) {
     writeFileSync(log, "");
-    const child = spawn(
-      process.execPath,
-      ["--import", "tsx", "scripts/test.ts", ...args],
-      {
-        cwd: repo,
-        env: { PATH: process.env.PATH, PACEMAKER_CACHE: root, ...env },
-      },
-    );
+    const child = spawn(process.execPath, ["--import", "tsx", "scripts/test.ts", ...args], {
+      cwd: repo,
+      env: { PATH: process.env.PATH, PACEMAKER_CACHE: root, ...env },
+    });
     let output = "";
     for (const stream of [child.stdout, child.stderr])
       stream.on("data", (text) => {
         output += text;
-        if (interruptAt && output.includes(interruptAt) && !child.killed)
-          child.kill("SIGINT");
+        if (interruptAt && output.includes(interruptAt) && !child.killed) child.kill("SIGINT");
       });
     const [code] = await once(child, "close");
     const started = readFileSync(log, "utf8").split("\n").filter(Boolean);
@@ -181,14 +148,11 @@ suite("npm test", () => {
     assert.equal(code, 1);
     const failed = /failed or skipped tests:\n([^]*?)\n\n/.exec(output)?.[1];
     assert.deepEqual(
-      [...(failed ?? "").matchAll(/(\w+)\.test\.ts: \d passed, 1 failed/g)].map(
-        ([, name]) => name,
-      ),
+      [...(failed ?? "").matchAll(/(\w+)\.test\.ts: \d passed, 1 failed/g)].map(([, name]) => name),
       ["assertion", "crash", "empty", "exits", "hook", "killed"],
       output,
     );
-    for (const text of ["wrong value", "at load", "left over"])
-      assert.ok(output.includes(text), output);
+    for (const text of ["wrong value", "at load", "left over"]) assert.ok(output.includes(text), output);
   });
 
   test("ends a file that hangs, and counts it as failed", (t) => {
@@ -201,16 +165,12 @@ suite("npm test", () => {
          onResult: ({ passed, failed }) => console.log({ passed, failed }),
        });`,
     );
-    const output = execFileSync(
-      process.execPath,
-      ["--import", "tsx", "short.ts"],
-      {
-        cwd: repo,
-        env: { PATH: process.env.PATH },
-        encoding: "utf8",
-        timeout: 60_000,
-      },
-    );
+    const output = execFileSync(process.execPath, ["--import", "tsx", "short.ts"], {
+      cwd: repo,
+      env: { PATH: process.env.PATH },
+      encoding: "utf8",
+      timeout: 60_000,
+    });
     assert.match(output, /timed out after 500ms/);
     assert.ok(output.includes("{ passed: 0, failed: 1 }"), output);
   });
@@ -223,14 +183,8 @@ suite("npm test", () => {
         await new Promise((done) => setTimeout(done, 10));
     });`;
     const { root, run } = checkout(t, { a: body, b: body, c: body });
-    const { started } = await run(["fast"], {
-      PACEMAKER_TEST_CLAIMS: root,
-      PACEMAKER_TEST_LANE: "x",
-    });
-    assert.deepEqual(
-      [...new Set(started)],
-      ["a", "b", "c", "lane-x1", "lane-x2"],
-    );
+    const { started } = await run(["fast"], { PACEMAKER_TEST_CLAIMS: root, PACEMAKER_TEST_LANE: "x" });
+    assert.deepEqual([...new Set(started)], ["a", "b", "c", "lane-x1", "lane-x2"]);
   });
 });
 
@@ -255,10 +209,7 @@ suite("npm run test:all", () => {
   });
 
   test("reruns a failed file, and still reports the earlier failure", async (t) => {
-    const { run } = checkout(t, {
-      a: passes,
-      b: `test("b", () => { if (process.env.FAIL) throw new Error("no"); });`,
-    });
+    const { run } = checkout(t, { a: passes, b: `test("b", () => { if (process.env.FAIL) throw new Error("no"); });` });
     assert.equal((await run(["--all"], { FAIL: "1" })).code, 1);
     const { started, closing, output } = await run(["--all"]);
     assert.deepEqual([started, closing], [["b"], "2 passed, 0 failed"]);

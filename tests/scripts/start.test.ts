@@ -1,14 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { after, before, suite, test } from "node:test";
@@ -48,22 +40,15 @@ suite("is node_modules what the lock file asks for?", () => {
 
   test("no, when one is missing, another version, or nothing is recorded", async () => {
     const { satisfies } = await import("../../scripts/start/fresh.mjs");
-    assert.equal(
-      satisfies(wanted, installed({ "node_modules/a": undefined })),
-      false,
-    );
-    assert.equal(
-      satisfies(wanted, installed({ "node_modules/a": { version: "1.0.1" } })),
-      false,
-    );
+    assert.equal(satisfies(wanted, installed({ "node_modules/a": undefined })), false);
+    assert.equal(satisfies(wanted, installed({ "node_modules/a": { version: "1.0.1" } })), false);
     assert.equal(satisfies(wanted, {}), false);
   });
 });
 
 suite("the provider's build", () => {
   test("is fresh until a source changes, and never without output", async () => {
-    const { isBuilt, markBuilt } =
-      await import("../../scripts/start/fresh.mjs");
+    const { isBuilt, markBuilt } = await import("../../scripts/start/fresh.mjs");
     mkdirSync(join(dir, "provider/src"), { recursive: true });
     mkdirSync(join(dir, "dist"), { recursive: true });
     mkdirSync(join(dir, "node_modules"));
@@ -82,8 +67,7 @@ suite("the provider's build", () => {
 
 suite("the links to the package in its own node_modules", () => {
   test("are created, and replace a link that points elsewhere", async () => {
-    const { isLinked, linkPackage } =
-      await import("../../scripts/start/link.mjs");
+    const { isLinked, linkPackage } = await import("../../scripts/start/link.mjs");
     const repo = realpathSync(mkdtempSync(join(dir, "linked-")));
     const command = join(repo, "bin/pulumi-pacemaker.js");
     mkdirSync(join(repo, "bin"));
@@ -93,14 +77,8 @@ suite("the links to the package in its own node_modules", () => {
     assert.equal(isLinked(repo), false);
     linkPackage(repo);
     assert.equal(isLinked(repo), true);
-    assert.equal(
-      realpathSync(join(repo, "node_modules/pulumi-pacemaker")),
-      repo,
-    );
-    assert.equal(
-      realpathSync(join(repo, "node_modules/.bin/pulumi-pacemaker")),
-      command,
-    );
+    assert.equal(realpathSync(join(repo, "node_modules/pulumi-pacemaker")), repo);
+    assert.equal(realpathSync(join(repo, "node_modules/.bin/pulumi-pacemaker")), command);
   });
 });
 
@@ -115,11 +93,7 @@ suite("the lock", () => {
           await new Promise((r) => setTimeout(r, 100));
           appendFileSync(${JSON.stringify(log)}, "out ");
         });`;
-      execFile(
-        process.execPath,
-        ["--input-type=module", "-e", script],
-        (error) => (error ? fail(error) : done()),
-      );
+      execFile(process.execPath, ["--input-type=module", "-e", script], (error) => (error ? fail(error) : done()));
     });
 
   test("lets one process in at a time, also past one that died in it", async () => {
@@ -148,34 +122,21 @@ suite("the lock", () => {
 });
 
 suite("node scripts/start.mjs", () => {
-  const start = (
-    ...args: string[]
-  ): Promise<{ code: unknown; stdout: string; stderr: string }> =>
+  const start = (...args: string[]): Promise<{ code: unknown; stdout: string; stderr: string }> =>
     startIn(process.env, ...args);
   const startIn = (
     env: NodeJS.ProcessEnv,
     ...args: string[]
   ): Promise<{ code: unknown; stdout: string; stderr: string }> =>
     new Promise((done) => {
-      execFile(
-        process.execPath,
-        [join(SCRIPTS, "start.mjs"), ...args],
-        { env },
-        (error, stdout, stderr) =>
-          done({
-            code: error ? (error.code ?? error.signal) : 0,
-            stdout,
-            stderr,
-          }),
+      execFile(process.execPath, [join(SCRIPTS, "start.mjs"), ...args], { env }, (error, stdout, stderr) =>
+        done({ code: error ? (error.code ?? error.signal) : 0, stdout, stderr }),
       );
     });
 
   test("passes arguments, output and the exit code", async () => {
     const file = join(dir, "echo.ts");
-    writeFileSync(
-      file,
-      "const a: string[] = process.argv.slice(2);\nconsole.log(a.join('|'));\nprocess.exit(7);\n",
-    );
+    writeFileSync(file, "const a: string[] = process.argv.slice(2);\nconsole.log(a.join('|'));\nprocess.exit(7);\n");
     const { code, stdout } = await start(file, "x y", "--z");
     assert.equal(code, 7);
     assert.equal(stdout, "x y|--z\n");
@@ -184,13 +145,9 @@ suite("node scripts/start.mjs", () => {
   test("finds root's programs after a plain su, and this machine past a proxy", async () => {
     const file = join(dir, "environment.ts");
     writeFileSync(file, "console.log(process.env.PATH, process.env.no_proxy);");
-    const seen = async (env: NodeJS.ProcessEnv): Promise<string> =>
-      (await startIn(env, file)).stdout;
+    const seen = async (env: NodeJS.ProcessEnv): Promise<string> => (await startIn(env, file)).stdout;
     const sbin = "/usr/local/sbin:/usr/sbin:/sbin";
-    assert.equal(
-      await seen({ PATH: "/usr/bin:/bin" }),
-      `/usr/bin:/bin:${sbin} 127.0.0.1,localhost\n`,
-    );
+    assert.equal(await seen({ PATH: "/usr/bin:/bin" }), `/usr/bin:/bin:${sbin} 127.0.0.1,localhost\n`);
     assert.equal(
       await seen({ PATH: `${sbin}:/bin`, NO_PROXY: "localhost,example.org" }),
       `${sbin}:/bin localhost,example.org,127.0.0.1\n`,
@@ -199,10 +156,7 @@ suite("node scripts/start.mjs", () => {
 
   test("ends as the program ends: by the same signal", async () => {
     const file = join(dir, "dies.ts");
-    writeFileSync(
-      file,
-      "process.kill(process.pid, 'SIGTERM');\nsetTimeout(() => {}, 5000);\n",
-    );
+    writeFileSync(file, "process.kill(process.pid, 'SIGTERM');\nsetTimeout(() => {}, 5000);\n");
     assert.equal((await start(file)).code, "SIGTERM");
   });
 

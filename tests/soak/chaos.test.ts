@@ -1,10 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import {
-  planRound,
-  programsAfter,
-  programsBefore,
-} from "../../soak/chaos/plan";
+import { planRound, programsAfter, programsBefore } from "../../soak/chaos/plan";
 import { idOf, stackNames, type StackState } from "../../soak/chaos/stacks";
 
 const seeds = 20;
@@ -35,8 +31,7 @@ describe("the rounds of chaos", () => {
   test("the same seed gives the same rounds, from any of them on", () => {
     const options = { seed: 7, nodes: 3 };
     let programs = programsBefore(1, options);
-    for (let number = 1; number <= 30; number += 1)
-      programs = programsAfter(planRound(number, programs, options));
+    for (let number = 1; number <= 30; number += 1) programs = programsAfter(planRound(number, programs, options));
     assert.deepEqual(programsBefore(31, options), programs);
   });
 });

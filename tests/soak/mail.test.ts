@@ -16,47 +16,28 @@ const sent = `=== Trying 192.0.2.25:25...
 
 describe("what became of an attempt", () => {
   for (const [what, text, wanted] of [
-    [
-      "taken",
-      `${sent}<~  250 2.0.0 Ok: queued as 1A2B\n ~> QUIT\n`,
-      "accepted",
-    ],
-    [
-      "refused at the end",
-      `${sent}<~* 451 4.3.0 Error\n ~> QUIT\n`,
-      "not taken",
-    ],
-    [
-      "reset",
-      `${sent}*** Remote host closed connection unexpectedly.\n`,
-      "unanswered",
-    ],
-    [
-      "refused before",
-      "<-  220 x\n -> RCPT TO:<x>\n<** 450 4.1.1 no\n",
-      "not taken",
-    ],
+    ["taken", `${sent}<~  250 2.0.0 Ok: queued as 1A2B\n ~> QUIT\n`, "accepted"],
+    ["refused at the end", `${sent}<~* 451 4.3.0 Error\n ~> QUIT\n`, "not taken"],
+    ["reset", `${sent}*** Remote host closed connection unexpectedly.\n`, "unanswered"],
+    ["refused before", "<-  220 x\n -> RCPT TO:<x>\n<** 450 4.1.1 no\n", "not taken"],
     ["not connected", "*** Error connecting to 192.0.2.25:25:\n", "not taken"],
   ] as const)
     test(`${what}: ${wanted}`, () => assert.equal(outcomeOf(text), wanted));
 });
 
 describe("where the messages are", () => {
-  const place = (
-    messageId: string,
-    node: string,
-    where: Place["where"],
-    queueId = `${node}-${where}`,
-  ): Place => ({ messageId, node, where, queueId });
+  const place = (messageId: string, node: string, where: Place["where"], queueId = `${node}-${where}`): Place => ({
+    messageId,
+    node,
+    where,
+    queueId,
+  });
 
   test("a delivery that was stopped before its queue file was deleted is no fault, and a second queue file is", () => {
     const wrongWith = (queueId: string) =>
       judge(
         [{ messageId: "<1>", attempts: ["accepted"] }],
-        [
-          place("<1>", "node-01", "mailbox", "A1"),
-          place("<1>", "node-01", "queue", queueId),
-        ],
+        [place("<1>", "node-01", "mailbox", "A1"), place("<1>", "node-01", "queue", queueId)],
       ).wrong.length;
     assert.deepEqual([wrongWith("A1"), wrongWith("B2")], [0, 1]);
   });
@@ -90,10 +71,7 @@ describe("where the messages are", () => {
         { messageId: "<twice>", attempts: ["not taken", "accepted"] },
         { messageId: "<never>", attempts: ["not taken"] },
       ],
-      [
-        place("<twice>", "node-01", "queue"),
-        place("<twice>", "node-02", "mailbox"),
-      ],
+      [place("<twice>", "node-01", "queue"), place("<twice>", "node-02", "mailbox")],
     );
     assert.deepEqual(wrong, [
       "<lost> was accepted, and is nowhere",

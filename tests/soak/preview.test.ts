@@ -11,61 +11,37 @@ describe("whether a preview was right", () => {
     ["nothing foreseen, nothing happened", {}, "agrees"],
     [
       "another node",
-      {
-        foreseen: [["web moves from node-01 to node-02"]],
-        happened: ["web moves from node-01 to node-03"],
-      },
+      { foreseen: [["web moves from node-01 to node-02"]], happened: ["web moves from node-01 to node-03"] },
       "differs",
     ],
     [
       "another node, which the preview has named too",
       {
-        foreseen: [
-          ["a starts on node-01", "a starts on node-02"],
-          ["web restarts on node-03"],
-        ],
+        foreseen: [["a starts on node-01", "a starts on node-02"], ["web restarts on node-03"]],
         happened: ["a starts on node-02", "web restarts on node-03"],
       },
       "agrees",
     ],
     [
       "what may stay where it is, and does",
-      {
-        foreseen: [["a moves from node-01 to node-02", ""]],
-        happened: [],
-      },
+      { foreseen: [["a moves from node-01 to node-02", ""]], happened: [] },
       "agrees",
     ],
     [
       "one thing more than was foreseen",
-      {
-        foreseen: [["a starts on node-01"]],
-        happened: ["a starts on node-01", "web restarts on node-03"],
-      },
+      { foreseen: [["a starts on node-01"]], happened: ["a starts on node-01", "web restarts on node-03"] },
       "differs",
     ],
     [
       "one thing less than was foreseen",
-      {
-        foreseen: [["a starts on node-01"], ["web restarts on node-03"]],
-        happened: ["a starts on node-01"],
-      },
+      { foreseen: [["a starts on node-01"], ["web restarts on node-03"]], happened: ["a starts on node-01"] },
       "differs",
     ],
     ["a failure that nobody spoke of", { failed: true }, "differs"],
-    [
-      "a failure since something is blocked",
-      { failed: true, foreseen: [["web is blocked on node-03"]] },
-      "agrees",
-    ],
-    [
-      "a failure that was foreseen",
-      { failed: true, warned: ["web is refused: ..."] },
-      "agrees",
-    ],
+    ["a failure since something is blocked", { failed: true, foreseen: [["web is blocked on node-03"]] }, "agrees"],
+    ["a failure that was foreseen", { failed: true, warned: ["web is refused: ..."] }, "agrees"],
   ] as const)
-    test(`${what}: ${wanted}`, () =>
-      assert.equal(judge({ ...told, ...differences }), wanted));
+    test(`${what}: ${wanted}`, () => assert.equal(judge({ ...told, ...differences }), wanted));
 
   test("is counted by kind of change, and by what was done by hand", () => {
     const round = { operations: ["create a_ip1", "create a_s2"], hands: [] };
@@ -73,10 +49,7 @@ describe("whether a preview was right", () => {
       tally([
         { verdict: "agrees", round },
         { verdict: "differs", round },
-        {
-          verdict: "agrees",
-          round: { operations: ["update a_ip1"], hands: [{ kind: "standby" }] },
-        },
+        { verdict: "agrees", round: { operations: ["update a_ip1"], hands: [{ kind: "standby" }] } },
       ]),
       [
         ["create", "1 of 2"],
@@ -93,8 +66,7 @@ test("each round changes something, and hands touch what is there", () => {
     for (let number = 1; number <= 100; number += 1) {
       const round = planRound(seed, number, state, 3);
       assert.ok(round.operations.length > 0);
-      for (const { resource } of round.hands)
-        assert.ok(topsOf(state).includes(resource));
+      for (const { resource } of round.hands) assert.ok(topsOf(state).includes(resource));
       ({ state } = round);
     }
   }

@@ -33,9 +33,7 @@ const targetRole = (id: string, role: string): string =>
 
 /** Each step is a list of commands. The cluster settles after each command. */
 const steps = {
-  create: [
-    `cibadmin --modify --scope configuration --xml-text '${configuration}'`,
-  ],
+  create: [`cibadmin --modify --scope configuration --xml-text '${configuration}'`],
   grant: ["crm_ticket --ticket east --grant --force"],
   failover: [
     "crm_ticket --ticket east --revoke --force",
@@ -43,10 +41,7 @@ const steps = {
     "crm_standby --node node-02 --delete",
   ],
   "remove-ticket-constraint": [remove("p_job_ticket")],
-  "disable-and-enable": [
-    targetRole("p_job", "Stopped"),
-    targetRole("p_job", "Started"),
-  ],
+  "disable-and-enable": [targetRole("p_job", "Stopped"), targetRole("p_job", "Started")],
   "replace-agent": [
     targetRole("p_fs", "Stopped"),
     remove("p_web_with", "p_web_after", "p_fs_with", "p_fs_after"),
@@ -62,14 +57,7 @@ async function main(name: string): Promise<void> {
   mkdirSync(folder, { recursive: true });
   for (const [step, commands] of Object.entries(steps)) {
     const logs = await watchLogs(lab);
-    for (const command of commands)
-      await onNode(
-        lab,
-        dc,
-        "/bin/sh",
-        "-ec",
-        `${command}; crm_resource --wait`,
-      );
+    for (const command of commands) await onNode(lab, dc, "/bin/sh", "-ec", `${command}; crm_resource --wait`);
     const text = (await logs())[lab.nodes.findIndex((one) => one.name === dc)]!;
     writeFileSync(join(folder, `${step}.txt`), text);
   }

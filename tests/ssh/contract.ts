@@ -24,18 +24,9 @@ export interface Node {
  *
  * @param reads whether every command is marked as read-only, and runs in a read session
  */
-export function contract(
-  name: string,
-  start: (authorized: string[]) => Promise<Node>,
-  reads = false,
-): void {
+export function contract(name: string, start: (authorized: string[]) => Promise<Node>, reads = false): void {
   describe(name, () => {
-    const pool = createPool({
-      ...SHORT,
-      tcp: 5_000,
-      ready: 10_000,
-      exitStatusGrace: 5_000,
-    });
+    const pool = createPool({ ...SHORT, tcp: 5_000, ready: 10_000, exitStatusGrace: 5_000 });
     if (reads) pool.readInSessions();
     const identity = makeKey();
     let node: Node;
@@ -62,33 +53,21 @@ export function contract(
       });
     const open = async (more: Partial<Connection> = {}): Promise<Host> => {
       const host = await pool.openHost(connection(more), address);
-      return {
-        ...host,
-        exec: (argv, options) => host.exec(argv, { reads, ...options }),
-      };
+      return { ...host, exec: (argv, options) => host.exec(argv, { reads, ...options }) };
     };
 
     test("passes a command's input, and returns its exit code and output", async () => {
       const host = await open();
       assert.equal(host.address, address);
-      assert.deepEqual(
-        await host.exec(["sh", "-c", "cat; echo wrong >&2; exit 3"], {
-          stdin: "grüße\n",
-        }),
-        {
-          code: 3,
-          stdout: "grüße\n",
-          stderr: "wrong\n",
-        },
-      );
+      assert.deepEqual(await host.exec(["sh", "-c", "cat; echo wrong >&2; exit 3"], { stdin: "grüße\n" }), {
+        code: 3,
+        stdout: "grüße\n",
+        stderr: "wrong\n",
+      });
     });
 
     test("closes stdin for a command without input", async () => {
-      assert.deepEqual(await (await open()).exec(["cat"]), {
-        code: 0,
-        stdout: "",
-        stderr: "",
-      });
+      assert.deepEqual(await (await open()).exec(["cat"]), { code: 0, stdout: "", stderr: "" });
     });
 
     test("returns a result for a missing command", async () => {
@@ -96,17 +75,11 @@ export function contract(
     });
 
     test("returns 128 plus the signal number for a command that a signal ends", async () => {
-      assert.equal(
-        (await (await open()).exec(["sh", "-c", "kill -TERM $$"])).code,
-        143,
-      );
+      assert.equal((await (await open()).exec(["sh", "-c", "kill -TERM $$"])).code, 143);
     });
 
     test("messages are in English", async () => {
-      assert.equal(
-        (await (await open()).exec(["sh", "-c", "echo $LC_ALL"])).stdout,
-        "C\n",
-      );
+      assert.equal((await (await open()).exec(["sh", "-c", "echo $LC_ALL"])).stdout, "C\n");
     });
 
     test("transfers 1 MiB of input and output", async () => {
@@ -117,23 +90,14 @@ export function contract(
     });
 
     test("ignores input that the command does not read", async () => {
-      assert.equal(
-        (await (await open()).exec(["true"], { stdin: "x".repeat(4_000_000) }))
-          .code,
-        0,
-      );
+      assert.equal((await (await open()).exec(["true"], { stdin: "x".repeat(4_000_000) })).code, 0);
     });
 
     test("passes every argument unchanged", async () => {
       const host = await open();
       const args = fc.array(
-        fc
-          .string({ unit: "binary" })
-          .map((text) => Buffer.from(text.replaceAll("\0", "")).toString()),
-        {
-          minLength: 1,
-          maxLength: 50,
-        },
+        fc.string({ unit: "binary" }).map((text) => Buffer.from(text.replaceAll("\0", "")).toString()),
+        { minLength: 1, maxLength: 50 },
       );
       const hostile = [
         "",
@@ -165,13 +129,9 @@ export function contract(
     test("100 concurrent commands share a connection, and each gets its own result", async () => {
       const before = wire.count();
       const hosts = await Promise.all(
-        Array.from({ length: 100 }, () =>
-          open({ hostKeys: { [address]: node.hostKey.public } }),
-        ),
+        Array.from({ length: 100 }, () => open({ hostKeys: { [address]: node.hostKey.public } })),
       );
-      const results = await Promise.all(
-        hosts.map((host, index) => host.exec(["echo", String(index)])),
-      );
+      const results = await Promise.all(hosts.map((host, index) => host.exec(["echo", String(index)])));
       assert.deepEqual(
         results.map(({ stdout }) => stdout),
         results.map((_, index) => `${index}\n`),
@@ -181,10 +141,7 @@ export function contract(
 
     test("stops a command on the node at its timeout", async () => {
       const host = await open();
-      const error = await refused(
-        host.exec(["sleep", "7.25"], { timeoutSeconds: 0.3 }),
-        "timeout",
-      );
+      const error = await refused(host.exec(["sleep", "7.25"], { timeoutSeconds: 0.3 }), "timeout");
       assert.equal(
         error.message,
         `127.0.0.1:${wire.port}: sleep 7.25 did not finish within 0.3 s and was stopped on the node. Is the node overloaded?`,
@@ -193,16 +150,11 @@ export function contract(
     });
 
     test("returns a command's own exit code 124, which Pacemaker uses for a timeout, as a result", async () => {
-      assert.equal(
-        (await (await open()).exec(["sh", "-c", "exit 124"])).code,
-        124,
-      );
+      assert.equal((await (await open()).exec(["sh", "-c", "exit 124"])).code, 124);
     });
 
     test("a process left behind does not hold the command open", async () => {
-      const { code, stdout } = await (
-        await open()
-      ).exec(["sh", "-c", "sleep 2 & echo started"]);
+      const { code, stdout } = await (await open()).exec(["sh", "-c", "sleep 2 & echo started"]);
       assert.deepEqual({ code, stdout }, { code: 0, stdout: "started\n" });
     });
 
@@ -233,31 +185,19 @@ export function contract(
     test("a changed host key is refused, and the message says so", async () => {
       const other = makeKey();
       const knownHosts = `[127.0.0.1]:${wire.port} ${other.public}\n`;
-      const error = await refused(
-        open({ hostKeys: undefined, knownHosts }),
-        "trust",
-      );
+      const error = await refused(open({ hostKeys: undefined, knownHosts }), "trust");
       assert.match(
         error.message,
         /the host key has changed: .* knownHosts line 1 contains a different ssh-ed25519 key/,
       );
-      const pinned = await refused(
-        open({ hostKeys: { [address]: other.fingerprint } }),
-        "trust",
-      );
-      assert.match(
-        pinned.message,
-        /the host key does not match the pinned key/,
-      );
+      const pinned = await refused(open({ hostKeys: { [address]: other.fingerprint } }), "trust");
+      assert.match(pinned.message, /the host key does not match the pinned key/);
     });
 
     test("a key that is not authorized is refused, tried once and never again", async () => {
       const stranger = makeKey();
       const tries = wire.count();
-      const error = await refused(
-        open({ privateKey: stranger.private }),
-        "auth",
-      );
+      const error = await refused(open({ privateKey: stranger.private }), "auth");
       assert.match(
         error.message,
         /login as "\w+" refused\. Tried: publickey \(privateKey, ssh-ed25519\)\. The server allows: publickey/,
@@ -268,22 +208,11 @@ export function contract(
 
     test("an encrypted key works only with its passphrase", async () => {
       const privateKey = encrypted.private;
-      await (
-        await open({ privateKey, privateKeyPassword: "open sesame" })
-      ).exec(["true"]);
+      await (await open({ privateKey, privateKeyPassword: "open sesame" })).exec(["true"]);
       const without = await refused(open({ privateKey }), "configuration");
-      assert.match(
-        without.message,
-        /privateKey is encrypted\. Set `privateKeyPassword`/,
-      );
-      const wrong = await refused(
-        open({ privateKey, privateKeyPassword: "hunter2" }),
-        "configuration",
-      );
-      assert.match(
-        wrong.message,
-        /privateKeyPassword does not decrypt privateKey/,
-      );
+      assert.match(without.message, /privateKey is encrypted\. Set `privateKeyPassword`/);
+      const wrong = await refused(open({ privateKey, privateKeyPassword: "hunter2" }), "configuration");
+      assert.match(wrong.message, /privateKeyPassword does not decrypt privateKey/);
       assert.doesNotMatch(wrong.message, /hunter2/);
     });
 
@@ -294,20 +223,10 @@ export function contract(
       try {
         await once(agent.stdout, "data");
         const env = { ...process.env, SSH_AUTH_SOCK: agentSocketPath };
-        for (const key of [
-          ...Array.from({ length: 7 }, () => makeKey()),
-          identity,
-        ]) {
-          run(
-            "env",
-            [`SSH_AUTH_SOCK=${env.SSH_AUTH_SOCK}`, "ssh-add", "-q", "-"],
-            key.private,
-          );
+        for (const key of [...Array.from({ length: 7 }, () => makeKey()), identity]) {
+          run("env", [`SSH_AUTH_SOCK=${env.SSH_AUTH_SOCK}`, "ssh-add", "-q", "-"], key.private);
         }
-        const host = await open({
-          privateKey: identity.public,
-          agentSocketPath,
-        });
+        const host = await open({ privateKey: identity.public, agentSocketPath });
         assert.equal((await host.exec(["true"])).code, 0);
       } finally {
         agent.kill();
@@ -317,14 +236,8 @@ export function contract(
 
     test("a missing agent is mentioned when the login fails", async () => {
       const privateKey = makeKey().private;
-      const error = await refused(
-        open({ privateKey, agentSocketPath: "/no/agent" }),
-        "auth",
-      );
-      assert.match(
-        error.message,
-        /Tried: publickey \(privateKey, .*\), publickey \(agent\)\..* Note: the ssh agent: /,
-      );
+      const error = await refused(open({ privateKey, agentSocketPath: "/no/agent" }), "auth");
+      assert.match(error.message, /Tried: publickey \(privateKey, .*\), publickey \(agent\)\..* Note: the ssh agent: /);
     });
 
     test("a connection cut during a command leaves its outcome unknown; the next one runs", async () => {

@@ -9,14 +9,7 @@ import type { Connection } from "../../provider/src/common/connection";
 import { createAgentClient } from "../../provider/src/ssh/agent";
 import type { SshTimeouts } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
-import {
-  answer,
-  listen,
-  relay,
-  startFake,
-  type Fake,
-  type FakeOptions,
-} from "./fake";
+import { answer, listen, relay, startFake, type Fake, type FakeOptions } from "./fake";
 import { makeKey, run, scratch } from "./keys";
 import { connectionTo, refused, SHORT, until } from "./support";
 
@@ -28,10 +21,7 @@ async function withFake(
   options: FakeOptions,
   body: (world: {
     fake: Fake;
-    open: (
-      more?: Partial<Connection>,
-      host?: string,
-    ) => ReturnType<ReturnType<typeof createPool>["openHost"]>;
+    open: (more?: Partial<Connection>, host?: string) => ReturnType<ReturnType<typeof createPool>["openHost"]>;
   }) => Promise<void>,
   bounds: Partial<SshTimeouts> = {},
 ): Promise<void> {
@@ -39,11 +29,7 @@ async function withFake(
   const pool = createPool({ ...SHORT, ...bounds });
   const open = (more: Partial<Connection> = {}, host = address) =>
     pool.openHost(
-      connectionTo(fake.port, {
-        password: PASSWORD,
-        hostKeys: { [address]: fake.hostKey.fingerprint },
-        ...more,
-      }),
+      connectionTo(fake.port, { password: PASSWORD, hostKeys: { [address]: fake.hostKey.fingerprint }, ...more }),
       host,
     );
   try {
@@ -63,22 +49,15 @@ async function refusalFrom(
   const pool = createPool({ ...SHORT, ready: 300, ...bounds });
   const connection = connectionTo(listener.port, { password: PASSWORD });
   try {
-    const { message } = await refused(
-      pool.openHost(connection, address),
-      "connect",
-    );
-    return {
-      message: message.replaceAll(String(listener.port), "PORT"),
-      connections: listener.count(),
-    };
+    const { message } = await refused(pool.openHost(connection, address), "connect");
+    return { message: message.replaceAll(String(listener.port), "PORT"), connections: listener.count() };
   } finally {
     await pool.closeAll();
     await listener.stop();
   }
 }
 
-const JOURNAL =
-  "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.";
+const JOURNAL = "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.";
 
 describe("before the login", () => {
   test("connection refused", async () => {
@@ -86,10 +65,7 @@ describe("before the login", () => {
     await new Promise<void>((resolve) => server.listen(0, address, resolve));
     const { port } = server.address() as AddressInfo;
     await new Promise((resolve) => server.close(resolve));
-    const open = createPool(SHORT).openHost(
-      connectionTo(port, { password: PASSWORD }),
-      address,
-    );
+    const open = createPool(SHORT).openHost(connectionTo(port, { password: PASSWORD }), address);
     assert.equal(
       (await refused(open, "connect")).message,
       `127.0.0.1:${port}: connection refused (ECONNREFUSED). Is sshd running there, and is this its port?`,
@@ -97,19 +73,10 @@ describe("before the login", () => {
   });
 
   test("no such host", async () => {
-    const connection = connectionTo(22, {
-      hosts: ["no-such-host.invalid"],
-      password: PASSWORD,
-    });
-    const open = createPool({ ...SHORT, tcp: 5_000 }).openHost(
-      connection,
-      "no-such-host.invalid",
-    );
+    const connection = connectionTo(22, { hosts: ["no-such-host.invalid"], password: PASSWORD });
+    const open = createPool({ ...SHORT, tcp: 5_000 }).openHost(connection, "no-such-host.invalid");
     const { message, host } = await refused(open, "connect");
-    assert.match(
-      message,
-      /^no-such-host\.invalid:22: (no such host|the name cannot be resolved now) \(E/,
-    );
+    assert.match(message, /^no-such-host\.invalid:22: (no such host|the name cannot be resolved now) \(E/);
     assert.equal(host, "no-such-host.invalid");
   });
 
@@ -135,10 +102,7 @@ describe("before the login", () => {
   });
 
   test("a server that repeatedly closes the connection at once", async () => {
-    const { message, connections } = await refusalFrom(
-      (socket) => socket.end(),
-      { reconnectDelays: [10, 10] },
-    );
+    const { message, connections } = await refusalFrom((socket) => socket.end(), { reconnectDelays: [10, 10] });
     assert.equal(
       message,
       "127.0.0.1:PORT: the node closed the connection during banner. sshd does so when too many logins are under way " +
@@ -148,9 +112,7 @@ describe("before the login", () => {
   });
 
   test("a server that closes the connection after a message", async () => {
-    const { message } = await refusalFrom((socket) =>
-      socket.end("Not allowed at this time\r\n"),
-    );
+    const { message } = await refusalFrom((socket) => socket.end("Not allowed at this time\r\n"));
     assert.match(
       message,
       /closed the connection during banner, saying "Not allowed at this time"\. .*\(MaxStartups\), or .*\(PerSourcePenalties\); in that case, wait a minute\. /,
@@ -158,47 +120,27 @@ describe("before the login", () => {
   });
 
   test("a server that resets", async () => {
-    const { message, connections } = await refusalFrom(
-      (socket) => socket.resetAndDestroy(),
-      { reconnectDelays: [10] },
-    );
-    assert.match(
-      message,
-      /the connection was reset( during banner)? \(ECONNRESET\)\. /,
-    );
+    const { message, connections } = await refusalFrom((socket) => socket.resetAndDestroy(), { reconnectDelays: [10] });
+    assert.match(message, /the connection was reset( during banner)? \(ECONNRESET\)\. /);
     assert.equal(connections, 2);
   });
 
   test("a server that closes the connection after its banner without an error", async () => {
-    const { message, connections } = await refusalFrom(
-      (socket) => socket.end("SSH-2.0-Fake\r\n"),
-      { reconnectDelays: [10] },
-    );
-    assert.equal(
-      message,
-      `127.0.0.1:PORT: the node closed the connection during key exchange. ${JOURNAL}`,
-    );
+    const { message, connections } = await refusalFrom((socket) => socket.end("SSH-2.0-Fake\r\n"), {
+      reconnectDelays: [10],
+    });
+    assert.equal(message, `127.0.0.1:PORT: the node closed the connection during key exchange. ${JOURNAL}`);
     assert.equal(connections, 1);
   });
 
   test("a server that stops responding after its banner", async () => {
-    const { message } = await refusalFrom((socket) =>
-      socket.write("SSH-2.0-Fake\r\n"),
-    );
-    assert.equal(
-      message,
-      `127.0.0.1:PORT: the ssh key exchange did not finish within 0.3 s. ${JOURNAL}`,
-    );
+    const { message } = await refusalFrom((socket) => socket.write("SSH-2.0-Fake\r\n"));
+    assert.equal(message, `127.0.0.1:PORT: the ssh key exchange did not finish within 0.3 s. ${JOURNAL}`);
   });
 
   test("a server that is not sshd", async () => {
-    const { message } = await refusalFrom((socket) =>
-      socket.write("HTTP/1.1 400 Bad Request\r\n\r\nSSH-9.9-x\r\n"),
-    );
-    assert.match(
-      message,
-      /^127\.0\.0\.1:PORT: .*(Is sshd listening on that port|sshd's journal)/,
-    );
+    const { message } = await refusalFrom((socket) => socket.write("HTTP/1.1 400 Bad Request\r\n\r\nSSH-9.9-x\r\n"));
+    assert.match(message, /^127\.0\.0\.1:PORT: .*(Is sshd listening on that port|sshd's journal)/);
   });
 
   test("recovers from a temporary connection drop", async () => {
@@ -207,19 +149,14 @@ describe("before the login", () => {
       const onward = await relay(fake.port);
       const front = await listen((socket) => {
         if (drops-- > 0) return void socket.end();
-        const through = new (
-          socket.constructor as typeof import("node:net").Socket
-        )();
+        const through = new (socket.constructor as typeof import("node:net").Socket)();
         through.connect(onward.port, address);
         socket.pipe(through).pipe(socket);
         through.on("error", () => {});
       });
       const pool = createPool({ ...SHORT, reconnectDelays: [10] });
       const hostKeys = { [address]: fake.hostKey.fingerprint };
-      await pool.openHost(
-        connectionTo(front.port, { password: PASSWORD, hostKeys }),
-        address,
-      );
+      await pool.openHost(connectionTo(front.port, { password: PASSWORD, hostKeys }), address);
       await pool.closeAll();
       await front.stop();
       await onward.stop();
@@ -227,18 +164,15 @@ describe("before the login", () => {
   });
 
   test("no common algorithm", async () => {
-    await withFake(
-      { config: { algorithms: { kex: ["diffie-hellman-group14-sha1"] } } },
-      async ({ open, fake }) => {
-        const { message } = await refused(open(), "configuration");
-        assert.equal(
-          message,
-          `127.0.0.1:${fake.port}: the ssh key exchange failed: Handshake failed: no matching key exchange algorithm. The ` +
-            "node's sshd and this program share no algorithm, or the server on that port is not a working ssh server; compare with " +
-            "`ssh -vv`.",
-        );
-      },
-    );
+    await withFake({ config: { algorithms: { kex: ["diffie-hellman-group14-sha1"] } } }, async ({ open, fake }) => {
+      const { message } = await refused(open(), "configuration");
+      assert.equal(
+        message,
+        `127.0.0.1:${fake.port}: the ssh key exchange failed: Handshake failed: no matching key exchange algorithm. The ` +
+          "node's sshd and this program share no algorithm, or the server on that port is not a working ssh server; compare with " +
+          "`ssh -vv`.",
+      );
+    });
   });
 });
 
@@ -247,10 +181,7 @@ describe("login", () => {
     await withFake({}, async ({ open, fake }) => {
       // An empty password is an unset variable.
       await refused(open({ password: "" }), "configuration");
-      const { message } = await refused(
-        open({ password: undefined }),
-        "configuration",
-      );
+      const { message } = await refused(open({ password: undefined }), "configuration");
       assert.equal(
         message,
         `127.0.0.1:${fake.port}: no login credentials. Set \`privateKey\`, \`agentSocketPath\` (or SSH_AUTH_SOCK) or ` +
@@ -264,10 +195,7 @@ describe("login", () => {
     await withFake(
       { methods: ["password", "keyboard-interactive"] },
       async ({ open, fake }) => {
-        const { message } = await refused(
-          open({ password: "hunter2" }),
-          "auth",
-        );
+        const { message } = await refused(open({ password: "hunter2" }), "auth");
         assert.equal(
           message,
           `127.0.0.1:${fake.port}: login as "root" refused. Tried: password. The server allows: password, keyboard-interactive. ` +
@@ -285,8 +213,7 @@ describe("login", () => {
 
   test("keyboard-interactive gets the password where password is not allowed", async () => {
     const onAuth: FakeOptions["onAuth"] = (context) => {
-      if (context.method !== "keyboard-interactive")
-        return context.reject(["keyboard-interactive"]);
+      if (context.method !== "keyboard-interactive") return context.reject(["keyboard-interactive"]);
       context.prompt([{ prompt: "Password: ", echo: false }], (answers) =>
         answers[0] === PASSWORD ? context.accept() : context.reject(),
       );
@@ -299,10 +226,7 @@ describe("login", () => {
       assert.match(message, /Tried: keyboard-interactive\./);
       assert.doesNotMatch(message, /hunter2/);
       await refused(open(wrong), "auth");
-      assert.deepEqual(fake.attempts.slice(before), [
-        "none root",
-        "keyboard-interactive root",
-      ]);
+      assert.deepEqual(fake.attempts.slice(before), ["none root", "keyboard-interactive root"]);
     });
   });
 
@@ -314,25 +238,15 @@ describe("login", () => {
         ...{ host: "127.0.0.2", port: fake.port },
       });
       const hosts = [address, "127.0.0.2"];
-      const hostKeys = {
-        [address]: fake.hostKey.public,
-        "127.0.0.2": second.hostKey.public,
-      };
+      const hostKeys = { [address]: fake.hostKey.public, "127.0.0.2": second.hostKey.public };
       const how = { hosts, hostKeys, password: "hunter2" };
       // At the same time, as all hosts of a cluster are asked.
-      const [first, other] = await Promise.all([
-        refused(open(how), "auth"),
-        refused(open(how, "127.0.0.2"), "auth"),
-      ]);
+      const [first, other] = await Promise.all([refused(open(how), "auth"), refused(open(how, "127.0.0.2"), "auth")]);
       assert.deepEqual(
-        [...fake.attempts, ...second.attempts].filter((one) =>
-          one.startsWith("password"),
-        ),
+        [...fake.attempts, ...second.attempts].filter((one) => one.startsWith("password")),
         ["password root"],
       );
-      const [told, by] = fake.attempts.includes("password root")
-        ? [other, address]
-        : [first, "127.0.0.2"];
+      const [told, by] = fake.attempts.includes("password root") ? [other, address] : [first, "127.0.0.2"];
       assert.match(
         told.message,
         new RegExp(
@@ -354,19 +268,11 @@ describe("login", () => {
     const agent = spawn("ssh-agent", ["-D", "-a", socket]);
     try {
       await once(agent.stdout, "data");
-      run(
-        "env",
-        [`SSH_AUTH_SOCK=${socket}`, "ssh-add", "-q", "-"],
-        makeKey().private,
-      );
+      run("env", [`SSH_AUTH_SOCK=${socket}`, "ssh-add", "-q", "-"], makeKey().private);
       const all = ["publickey", "password", "keyboard-interactive"];
       await withFake({ authorized: [], methods: all }, async ({ open }) => {
         const { message } = await refused(
-          open({
-            privateKey: makeKey().private,
-            agentSocketPath: socket,
-            password: "hunter2",
-          }),
+          open({ privateKey: makeKey().private, agentSocketPath: socket, password: "hunter2" }),
           "auth",
         );
         // The password goes to the server once, whatever the method.
@@ -402,17 +308,12 @@ describe("login", () => {
         if (!context.signature) return context.accept();
         return context.reject(["password"], true);
       }
-      if (context.method === "password" && context.password === PASSWORD)
-        return context.accept();
+      if (context.method === "password" && context.password === PASSWORD) return context.accept();
       context.reject(["publickey"]);
     };
     await withFake({ onAuth }, async ({ open, fake }) => {
       await open({ privateKey: key.private });
-      assert.deepEqual(fake.attempts, [
-        "none root",
-        "publickey root",
-        "password root",
-      ]);
+      assert.deepEqual(fake.attempts, ["none root", "publickey root", "password root"]);
     });
   });
 
@@ -432,10 +333,7 @@ describe("login", () => {
       { onAuth: () => {} },
       async ({ open, fake }) => {
         const { message } = await refused(open(), "connect");
-        assert.equal(
-          message,
-          `127.0.0.1:${fake.port}: the login did not finish within 0.3 s. ${JOURNAL}`,
-        );
+        assert.equal(message, `127.0.0.1:${fake.port}: the login did not finish within 0.3 s. ${JOURNAL}`);
       },
       { ready: 300 },
     );
@@ -452,14 +350,8 @@ describe("login", () => {
       await withFake(
         { authorized: [], methods: ["publickey"] },
         async ({ open }) => {
-          const { message } = await refused(
-            open({ agentSocketPath, password: undefined }),
-            "connect",
-          );
-          assert.match(
-            message,
-            /The ssh agent may be waiting for a PIN or a touch/,
-          );
+          const { message } = await refused(open({ agentSocketPath, password: undefined }), "connect");
+          assert.match(message, /The ssh agent may be waiting for a PIN or a touch/);
         },
         { ready: 1500 },
       );
@@ -479,8 +371,8 @@ describe("login", () => {
     try {
       await once(server, "listening");
       const stream = await new Promise<unknown>((resolve, reject) =>
-        createAgentClient(path, undefined, () => undefined).getStream!(
-          (error, found) => (error ? reject(error) : resolve(found)),
+        createAgentClient(path, undefined, () => undefined).getStream!((error, found) =>
+          error ? reject(error) : resolve(found),
         ),
       );
       const { _handle } = stream as { _handle: { hasRef(): boolean } };
@@ -496,18 +388,11 @@ describe("login", () => {
   test("a server that disconnects after too many keys", async () => {
     const onAuth: FakeOptions["onAuth"] = (context, connection) => {
       if (context.method === "none") return context.reject(["publickey"]);
-      const protocol = (
-        connection as unknown as {
-          _protocol: { disconnect(reason: number): void };
-        }
-      )._protocol;
+      const protocol = (connection as unknown as { _protocol: { disconnect(reason: number): void } })._protocol;
       protocol.disconnect(2);
     };
     await withFake({ onAuth }, async ({ open }) => {
-      const { message } = await refused(
-        open({ privateKey: makeKey().private }),
-        "auth",
-      );
+      const { message } = await refused(open({ privateKey: makeKey().private }), "auth");
       assert.match(message, /The server disconnected: /);
     });
   });
@@ -528,11 +413,7 @@ describe("login", () => {
     };
     try {
       await once(agent.stdout, "data");
-      run(
-        "env",
-        [`SSH_AUTH_SOCK=${agentSocketPath}`, "ssh-add", "-q", "-"],
-        makeKey().private,
-      );
+      run("env", [`SSH_AUTH_SOCK=${agentSocketPath}`, "ssh-add", "-q", "-"], makeKey().private);
       await withFake({ onAuth }, async ({ open }) => {
         await open({ agentSocketPath, password: PASSWORD });
       });
@@ -573,10 +454,7 @@ describe("login", () => {
   test("keys that cannot be read", async () => {
     await withFake({}, async ({ open }) => {
       const cases: [string, RegExp][] = [
-        [
-          "~/.ssh/id_ed25519",
-          /privateKey contains a path\. Give the file's contents/,
-        ],
+        ["~/.ssh/id_ed25519", /privateKey contains a path\. Give the file's contents/],
         [
           "-----BEGIN PRIVATE KEY-----\nMC4=\n-----END PRIVATE KEY-----\n",
           /privateKey \(PKCS#8\) does not contain a readable RSA, EC or Ed25519 key\./,
@@ -620,48 +498,31 @@ describe("commands", () => {
         command.endsWith("0") ? 600 : 10,
       );
     };
-    await withFake(
-      { onExec, onSession: () => open < 1 && ++open > 0 },
-      async ({ open: openHost, fake }) => {
-        const host = await openHost();
-        const words = ["0", "1", "2", "3", "4", "5"];
-        const results = await Promise.all(
-          words.map((word) => host.exec(["echo", word])),
-        );
-        assert.deepEqual(
-          results.map(({ stdout }) => stdout),
-          words,
-        );
-        assert.equal(fake.commands.length, words.length);
-      },
-    );
+    await withFake({ onExec, onSession: () => open < 1 && ++open > 0 }, async ({ open: openHost, fake }) => {
+      const host = await openHost();
+      const words = ["0", "1", "2", "3", "4", "5"];
+      const results = await Promise.all(words.map((word) => host.exec(["echo", word])));
+      assert.deepEqual(
+        results.map(({ stdout }) => stdout),
+        words,
+      );
+      assert.equal(fake.commands.length, words.length);
+    });
   });
 
   test("reports that nothing ran if no session becomes free", async () => {
     await withFake({ onSession: () => false }, async ({ open, fake }) => {
-      const { message } = await refused(
-        (await open()).exec(["true"]),
-        "connect",
-      );
-      assert.match(
-        message,
-        /no free session for true within 0\.1 s \(.*\)\. Nothing ran\. Raise MaxSessions/,
-      );
+      const { message } = await refused((await open()).exec(["true"]), "connect");
+      assert.match(message, /no free session for true within 0\.1 s \(.*\)\. Nothing ran\. Raise MaxSessions/);
       assert.deepEqual(fake.commands, []);
     });
   });
 
   test("a server that refuses to run commands", async () => {
-    await withFake(
-      { onExec: (_command, _accept, reject) => reject() },
-      async ({ open }) => {
-        const { message } = await refused(
-          (await open()).exec(["true"]),
-          "configuration",
-        );
-        assert.match(message, /sshd refuses to run commands for "root"/);
-      },
-    );
+    await withFake({ onExec: (_command, _accept, reject) => reject() }, async ({ open }) => {
+      const { message } = await refused((await open()).exec(["true"]), "configuration");
+      assert.match(message, /sshd refuses to run commands for "root"/);
+    });
   });
 
   test("a command that ends by a signal", async () => {
@@ -676,32 +537,23 @@ describe("commands", () => {
   });
 
   test("a channel that closes without an exit status leaves the outcome unknown", async () => {
-    await withFake(
-      { onExec: (_command, accept) => accept().close() },
-      async ({ open }) => {
-        const { message } = await refused(
-          (await open()).exec(["pcs", "resource", "disable", "x"]),
-          "unknown-outcome",
-        );
-        assert.match(
-          message,
-          /pcs resource disable x was sent; whether it took effect is unknown\. Run this again: it checks the current state and applies the remaining changes\.$/,
-        );
-      },
-    );
+    await withFake({ onExec: (_command, accept) => accept().close() }, async ({ open }) => {
+      const { message } = await refused((await open()).exec(["pcs", "resource", "disable", "x"]), "unknown-outcome");
+      assert.match(
+        message,
+        /pcs resource disable x was sent; whether it took effect is unknown\. Run this again: it checks the current state and applies the remaining changes\.$/,
+      );
+    });
   });
 
   test("reports that a command may have run if the connection is lost before its start is confirmed", async () => {
     const world: { fake?: Fake } = {};
-    await withFake(
-      { onExec: () => world.fake?.cut() },
-      async ({ open, fake }) => {
-        world.fake = fake;
-        const host = await open();
-        await refused(host.exec(["true"]), "unknown-outcome");
-        assert.equal(fake.commands.length, 1);
-      },
-    );
+    await withFake({ onExec: () => world.fake?.cut() }, async ({ open, fake }) => {
+      world.fake = fake;
+      const host = await open();
+      await refused(host.exec(["true"]), "unknown-outcome");
+      assert.equal(fake.commands.length, 1);
+    });
   });
 
   test("a command without an exit status has an unknown outcome, and the next one uses a new connection", async () => {
@@ -711,10 +563,7 @@ describe("commands", () => {
     };
     await withFake({ onExec }, async ({ open, fake }) => {
       const host = await open();
-      const { message } = await refused(
-        host.exec(["hang"], { timeoutSeconds: 0.1 }),
-        "unknown-outcome",
-      );
+      const { message } = await refused(host.exec(["hang"], { timeoutSeconds: 0.1 }), "unknown-outcome");
       assert.equal(
         message,
         `127.0.0.1:${fake.port}: hang was sent, but did not return an exit status within 1.4 s; it may still be running, and whether ` +
@@ -751,23 +600,14 @@ describe("commands", () => {
       async ({ open, fake }) => {
         const host = await open();
         const command = refused(host.exec(["true"]), "unknown-outcome");
-        const read = refused(
-          host.exec(["cat", "x"], { reads: true }),
-          "connect",
-        );
-        await until(
-          "the commands have arrived",
-          () => fake.commands.length === 2,
-        );
+        const read = refused(host.exec(["cat", "x"], { reads: true }), "connect");
+        await until("the commands have arrived", () => fake.commands.length === 2);
         const since = performance.now();
         fake.freeze();
         const { message } = await command;
         const took = performance.now() - since;
         assert.ok(took > 500, `given up after ${took} ms already`);
-        assert.match(
-          message,
-          /the connection was lost \(three keepalives were not answered\) after/,
-        );
+        assert.match(message, /the connection was lost \(three keepalives were not answered\) after/);
         assert.equal(
           (await read).message,
           `127.0.0.1:${fake.port}: the connection was lost (three keepalives were not answered) during the read-only command cat x. ` +
@@ -818,36 +658,24 @@ describe("commands", () => {
       assert.equal(stdout, "read");
       assert.equal(fake.commands.length, 2);
       world.cuts = 2;
-      const error = await refused(
-        host.exec(["cat", "x"], { reads: true }),
-        "connect",
-      );
-      assert.match(
-        error.message,
-        /the connection was lost.* during the read-only command cat x\./,
-      );
+      const error = await refused(host.exec(["cat", "x"], { reads: true }), "connect");
+      assert.match(error.message, /the connection was lost.* during the read-only command cat x\./);
       assert.equal(fake.commands.length, 4);
     });
   });
 
   test("a read-only command without an exit status times out", async () => {
-    await withFake(
-      { onExec: (_command, accept) => void accept() },
-      async ({ open, fake }) => {
-        const { message } = await refused(
-          (await open()).exec(["cat", "x"], {
-            reads: true,
-            timeoutSeconds: 0.1,
-          }),
-          "timeout",
-        );
-        assert.equal(
-          message,
-          `127.0.0.1:${fake.port}: the read-only command cat x did not return an exit status within 1.4 s. Is the node ` +
-            "overloaded?",
-        );
-      },
-    );
+    await withFake({ onExec: (_command, accept) => void accept() }, async ({ open, fake }) => {
+      const { message } = await refused(
+        (await open()).exec(["cat", "x"], { reads: true, timeoutSeconds: 0.1 }),
+        "timeout",
+      );
+      assert.equal(
+        message,
+        `127.0.0.1:${fake.port}: the read-only command cat x did not return an exit status within 1.4 s. Is the node ` +
+          "overloaded?",
+      );
+    });
   });
 
   test("keeps the connection to a node that answers keepalives", async () => {
@@ -880,10 +708,7 @@ describe("commands", () => {
       { onExec },
       async ({ open }) => {
         const { code, stdout } = await (await open()).exec(["cat", "x"]);
-        assert.deepEqual(
-          { code, stdout },
-          { code: 0, stdout: "part ".repeat(8) },
-        );
+        assert.deepEqual({ code, stdout }, { code: 0, stdout: "part ".repeat(8) });
       },
       { outputDrain: 200 },
     );
@@ -937,25 +762,15 @@ describe("commands", () => {
 
   test("stops a command with endless output", async () => {
     await withFake({}, async ({ open }) => {
-      const { message } = await refused(
-        (await open()).exec(["yes"]),
-        "unknown-outcome",
-      );
+      const { message } = await refused((await open()).exec(["yes"]), "unknown-outcome");
       assert.match(message, /yes printed more than 16 MiB and was stopped/);
-      const read = await refused(
-        (await open()).exec(["yes"], { reads: true }),
-        "configuration",
-      );
-      assert.match(
-        read.message,
-        /the read-only command yes printed more than 16 MiB and was stopped\./,
-      );
+      const read = await refused((await open()).exec(["yes"], { reads: true }), "configuration");
+      assert.match(read.message, /the read-only command yes printed more than 16 MiB and was stopped\./);
     });
   });
 
   test("the command line sets an English locale and a timeout", async () => {
-    const onExec: FakeOptions["onExec"] = (_command, accept) =>
-      answer(accept(), 0);
+    const onExec: FakeOptions["onExec"] = (_command, accept) => answer(accept(), 0);
     await withFake({ onExec }, async ({ open, fake }) => {
       const host = await open();
       await host.exec(["/usr/sbin/pcs", "status", "xml"]);
@@ -966,10 +781,7 @@ describe("commands", () => {
         "env LC_ALL=C timeout -k 1 5 echo 'a b'",
         "env LC_ALL=C timeout -k 1 30 cibadmin -p",
       ]);
-      await assert.rejects(
-        host.exec(["true"], { timeoutSeconds: 0 }),
-        TypeError,
-      );
+      await assert.rejects(host.exec(["true"], { timeoutSeconds: 0 }), TypeError);
     });
   });
 });

@@ -25,11 +25,7 @@ export interface Listener {
   stop(): Promise<void>;
 }
 
-export async function listen(
-  onSocket: (socket: Socket) => void,
-  host = "127.0.0.1",
-  port = 0,
-): Promise<Listener> {
+export async function listen(onSocket: (socket: Socket) => void, host = "127.0.0.1", port = 0): Promise<Listener> {
   const sockets = new Set<Socket>();
   let count = 0;
   const server = createServer((socket) => {
@@ -81,11 +77,7 @@ export interface FakeOptions {
   /** Instead of the checks above. */
   onAuth?: (context: AuthContext, connection: ServerConnection) => void;
   /** Instead of running the command by a real sh. */
-  onExec?: (
-    command: string,
-    accept: () => ServerChannel,
-    reject: () => void,
-  ) => void;
+  onExec?: (command: string, accept: () => ServerChannel, reject: () => void) => void;
   /** Called for each session that is asked for; false refuses it, as sshd does beyond MaxSessions. */
   onSession?: () => boolean;
   /** Environment of the real commands, to put stand-ins for `sudo` and `id` in the PATH. */
@@ -131,74 +123,57 @@ export async function startFake(options: FakeOptions = {}): Promise<Fake> {
       case "password":
         return context.password === options.password;
       case "publickey": {
-        const key = keys.find((one) =>
-          one.getPublicSSH().equals(context.key.data),
-        );
+        const key = keys.find((one) => one.getPublicSSH().equals(context.key.data));
         if (!key) return false;
         if (!context.signature || !context.blob) return true;
-        return (
-          key.verify(context.blob, context.signature, context.hashAlgo) === true
-        );
+        return key.verify(context.blob, context.signature, context.hashAlgo) === true;
       }
       default:
         return false;
     }
   };
 
-  const server = new Server(
-    { ...options.config, hostKeys: hostKeys.map((key) => key.private) },
-    (connection) => {
-      connection.on("error", () => {});
-      connection.on("authentication", (context) => {
-        if (context.method !== "publickey" || !context.signature) {
-          attempts.push(`${context.method} ${context.username}`);
-        }
-        if (options.onAuth) return options.onAuth(context, connection);
-        if (check(context)) context.accept();
-        else context.reject(methods as never);
+  const server = new Server({ ...options.config, hostKeys: hostKeys.map((key) => key.private) }, (connection) => {
+    connection.on("error", () => {});
+    connection.on("authentication", (context) => {
+      if (context.method !== "publickey" || !context.signature) {
+        attempts.push(`${context.method} ${context.username}`);
+      }
+      if (options.onAuth) return options.onAuth(context, connection);
+      if (check(context)) context.accept();
+      else context.reject(methods as never);
+    });
+    connection.on("tcpip", (accept, reject, info) => {
+      if (options.forward === false) return reject();
+      const onward = connect(info.destPort, info.destIP);
+      onward.on("error", () => reject());
+      onward.once("connect", () => {
+        const channel = accept();
+        channel.on("error", () => {});
+        onward.removeAllListeners("error");
+        onward.on("error", () => channel.close());
+        onward.on("close", () => channel.close());
+        channel.on("close", () => onward.destroy());
+        channel.pipe(onward).pipe(channel);
       });
-      connection.on("tcpip", (accept, reject, info) => {
-        if (options.forward === false) return reject();
-        const onward = connect(info.destPort, info.destIP);
-        onward.on("error", () => reject());
-        onward.once("connect", () => {
-          const channel = accept();
-          channel.on("error", () => {});
-          onward.removeAllListeners("error");
-          onward.on("error", () => channel.close());
-          onward.on("close", () => channel.close());
-          channel.on("close", () => onward.destroy());
-          channel.pipe(onward).pipe(channel);
-        });
+    });
+    connection.on("session", (accept, reject) => {
+      if (options.onSession && !options.onSession()) return reject();
+      const session = accept();
+      session.on("exec", (acceptExec, rejectExec, { command }) => {
+        commands.push(command);
+        if (options.onExec) options.onExec(command, acceptExec, rejectExec);
+        else runReally(command, acceptExec(), options.env);
       });
-      connection.on("session", (accept, reject) => {
-        if (options.onSession && !options.onSession()) return reject();
-        const session = accept();
-        session.on("exec", (acceptExec, rejectExec, { command }) => {
-          commands.push(command);
-          if (options.onExec) options.onExec(command, acceptExec, rejectExec);
-          else runReally(command, acceptExec(), options.env);
-        });
-      });
-    },
-  );
-  const listener = await listen(
-    (socket) => server.injectSocket(socket),
-    options.host,
-    options.port,
-  );
+    });
+  });
+  const listener = await listen((socket) => server.injectSocket(socket), options.host, options.port);
   return { ...listener, hostKey: hostKeys[0] as KeyPair, attempts, commands };
 }
 
 /** What sshd does: the command line goes to a shell. */
-function runReally(
-  command: string,
-  channel: ServerChannel,
-  env?: NodeJS.ProcessEnv,
-): void {
-  const child = spawn("/bin/sh", ["-c", command], {
-    env: { ...process.env, ...env },
-  });
+function runReally(command: string, channel: ServerChannel, env?: NodeJS.ProcessEnv): void {
+  const child = spawn("/bin/sh", ["-c", command], { env: { ...process.env, ...env } });
   channel.on("error", () => {});
   child.stdin.on("error", () => {});
   channel.pipe(child.stdin);
@@ -217,12 +192,7 @@ function runReally(
 }
 
 /** Ends a command that the fake plays. */
-export function answer(
-  channel: ServerChannel,
-  code: number,
-  stdout = "",
-  stderr = "",
-): void {
+export function answer(channel: ServerChannel, code: number, stdout = "", stderr = ""): void {
   channel.resume();
   channel.stderr.write(stderr);
   channel.write(stdout);

@@ -39,10 +39,7 @@ for (const [format, key] of Object.entries(keys))
         ...(format.includes("encrypted") && { privateKeyPassword: passphrase }),
       };
       const endpoint = { host: "a", port: 22, user: "root", label: "a:22" };
-      const found = loadSshCredentials(
-        connection,
-        endpoint,
-      ).key?.getPublicSSH();
+      const found = loadSshCredentials(connection, endpoint).key?.getPublicSSH();
       assert.equal(found?.toString("base64"), key.public.split(" ")[1], way);
     }
   });
@@ -60,8 +57,5 @@ test("a trailing line break is removed from a password or passphrase, and an emp
       { host: "a", port: 22, user: "root", label: "a:22" },
     );
   assert.equal(open(`${passphrase}\n`).password, "secret");
-  assert.throws(
-    () => open(""),
-    /privateKey is encrypted\. Set `privateKeyPassword`/,
-  );
+  assert.throws(() => open(""), /privateKey is encrypted\. Set `privateKeyPassword`/);
 });

@@ -1,13 +1,9 @@
 import type { Connection } from "../../provider/src/common/connection";
 
 /** A connection through as many jump hosts, all the same. By default nothing listens there. */
-export function chainOf(
-  jumpHosts: number,
-  hop: Connection = { hosts: ["127.0.0.1"], port: 1 },
-): Connection {
+export function chainOf(jumpHosts: number, hop: Connection = { hosts: ["127.0.0.1"], port: 1 }): Connection {
   let connection = hop;
-  for (let count = 0; count < jumpHosts; count++)
-    connection = { ...hop, proxy: connection };
+  for (let count = 0; count < jumpHosts; count++) connection = { ...hop, proxy: connection };
   return connection;
 }
 

@@ -24,22 +24,14 @@ async function serverOffering(t: TestContext, ...algorithms: string[]) {
   writeFileSync(moduli, `20240101000000 2 6 100 2047 2 ${prime}\n`);
   const sshd = await startSshd({
     authorized: [key.public],
-    config: [
-      `KexAlgorithms ${algorithms.join(",")}`,
-      `ModuliFile ${moduli}`,
-      "LogLevel DEBUG1",
-    ],
+    config: [`KexAlgorithms ${algorithms.join(",")}`, `ModuliFile ${moduli}`, "LogLevel DEBUG1"],
   });
   t.after(() => sshd.stop());
   return sshd;
 }
 
 const connectionOf = (sshd: Sshd) =>
-  connectionTo(sshd.port, {
-    user: sshd.user,
-    privateKey: key.private,
-    hostKeys: { [address]: sshd.hostKey.public },
-  });
+  connectionTo(sshd.port, { user: sshd.user, privateKey: key.private, hostKeys: { [address]: sshd.hostKey.public } });
 
 async function logIn(t: TestContext, sshd: Sshd, jump?: Sshd) {
   const pool = createPool();
@@ -56,11 +48,7 @@ async function negotiated(sshd: Sshd) {
 
 const group16 = "diffie-hellman-group16-sha512";
 
-for (const fixed of [
-  "diffie-hellman-group14-sha256",
-  group16,
-  "diffie-hellman-group18-sha512",
-])
+for (const fixed of ["diffie-hellman-group14-sha256", group16, "diffie-hellman-group18-sha512"])
   test(`a login prefers ${fixed} to group exchange`, async (t) => {
     const sshd = await serverOffering(t, groupExchange, fixed);
     await logIn(t, sshd);

@@ -28,24 +28,16 @@ export function run(command: string, args: string[], input = ""): string {
 }
 
 /** A fresh key made by ssh-keygen. */
-export function makeKey(
-  type: "ed25519" | "rsa" | "ecdsa" = "ed25519",
-  passphrase = "",
-  more: string[] = [],
-): KeyPair {
+export function makeKey(type: "ed25519" | "rsa" | "ecdsa" = "ed25519", passphrase = "", more: string[] = []): KeyPair {
   const folder = scratch();
   try {
     const file = join(folder.path, "key");
-    run("ssh-keygen", [
-      ...["-q", "-t", type, "-N", passphrase, "-C", "", "-f", file],
-      ...more,
-    ]);
+    run("ssh-keygen", [...["-q", "-t", type, "-N", passphrase, "-C", "", "-f", file], ...more]);
     const line = readFileSync(`${file}.pub`, "utf8").trim();
     return {
       private: readFileSync(file, "utf8"),
       public: line.split(" ").slice(0, 2).join(" "),
-      fingerprint:
-        run("ssh-keygen", ["-lf", `${file}.pub`]).split(" ")[1] ?? "",
+      fingerprint: run("ssh-keygen", ["-lf", `${file}.pub`]).split(" ")[1] ?? "",
     };
   } finally {
     folder.remove();

@@ -8,10 +8,7 @@ import { makeKey } from "./keys";
 import { connectionTo, refused, SHORT } from "./support";
 
 /** The error kinds that the SSH transport raises. The others come from the cluster or from input validation. */
-type Kind = Exclude<
-  ErrorKind,
-  "validation" | "quorum" | "conflict" | "cluster"
->;
+type Kind = Exclude<ErrorKind, "validation" | "quorum" | "conflict" | "cluster">;
 
 interface Case {
   fake?: FakeOptions;
@@ -34,9 +31,7 @@ const cases: Record<Kind, Case> = {
   configuration: { connection: { privateKey: "nonsense" } },
   rights: { fake: { onExec: asDeploy }, connection: { user: "deploy" } },
   timeout: { fake: { onExec: timedOut } },
-  "unknown-outcome": {
-    fake: { onExec: (_command, accept) => accept().close() },
-  },
+  "unknown-outcome": { fake: { onExec: (_command, accept) => accept().close() } },
 };
 
 for (const [kind, { fake: options, connection }] of Object.entries(cases))
@@ -54,11 +49,7 @@ for (const [kind, { fake: options, connection }] of Object.entries(cases))
     const work = async () => {
       const host = await pool.openHost(how, "127.0.0.1");
       const rights = connection?.user ? "root" : "none";
-      await host.exec(["tool"], {
-        stdin: "s3cr3t-stdin",
-        timeoutSeconds: kind === "timeout" ? 0.1 : 5,
-        rights,
-      });
+      await host.exec(["tool"], { stdin: "s3cr3t-stdin", timeoutSeconds: kind === "timeout" ? 0.1 : 5, rights });
     };
     const error = await refused(work(), kind as Kind);
     assert.equal(error.name, "PacemakerError");

@@ -37,20 +37,13 @@ test("decides when sudo is needed", () => {
     ["cluster", other, false, false],
   ];
   for (const [rights, login, setting, expected] of table) {
-    assert.equal(
-      needsSudo(rights, login, setting),
-      expected,
-      `${rights} ${JSON.stringify(login)} ${setting}`,
-    );
+    assert.equal(needsSudo(rights, login, setting), expected, `${rights} ${JSON.stringify(login)} ${setting}`);
   }
 });
 
 test("sudo directly precedes the command, and either sudo or a wrapper enforces the timeout", () => {
   const argv = ["/usr/sbin/pcs", "status"];
-  assert.equal(
-    buildRemoteCommandLine(argv, "sudo", 29.5, 5),
-    "env LC_ALL=C sudo -n -T 30 -- /usr/sbin/pcs status",
-  );
+  assert.equal(buildRemoteCommandLine(argv, "sudo", 29.5, 5), "env LC_ALL=C sudo -n -T 30 -- /usr/sbin/pcs status");
   assert.equal(
     buildRemoteCommandLine(argv, "sudo timeout", 29.5, 5),
     "env LC_ALL=C sudo -n -- /usr/bin/timeout -k 5 29.5 /usr/sbin/pcs status",
@@ -59,65 +52,38 @@ test("sudo directly precedes the command, and either sudo or a wrapper enforces 
 
 test("environment variables precede the command, and none changes the language of its messages", () => {
   assert.equal(
-    buildRemoteCommandLine(
-      ["/usr/bin/systemctl", "stop", "a"],
-      "plain",
-      30,
-      5,
-      {
-        SYSTEMCTL_SKIP_SYSV: "1",
-        LC_ALL: "de_DE.UTF-8",
-      },
-    ),
+    buildRemoteCommandLine(["/usr/bin/systemctl", "stop", "a"], "plain", 30, 5, {
+      SYSTEMCTL_SKIP_SYSV: "1",
+      LC_ALL: "de_DE.UTF-8",
+    }),
     "env SYSTEMCTL_SKIP_SYSV=1 LC_ALL=C timeout -k 5 30 /usr/bin/systemctl stop a",
   );
 });
 
 test("parses the login user", () => {
   // csh rejects an argument that contains a line break, and prints "Unmatched".
-  assert.match(
-    buildRemoteCommandLine(LOGIN_USER_COMMAND, "plain", 10, 5),
-    /\n/,
-  );
+  assert.match(buildRemoteCommandLine(LOGIN_USER_COMMAND, "plain", 10, 5), /\n/);
   assert.deepEqual(parseLoginUser("pacemaker-login\n1000\nusers haclient\n"), {
     login: { uid: 1000, groups: ["users", "haclient"] },
     before: "",
   });
-  assert.equal(
-    parseLoginUser("hello\npacemaker-login\n0\nroot\n")?.before,
-    "hello\n",
-  );
-  assert.equal(
-    parseLoginUser("This account is currently not available.\n"),
-    undefined,
-  );
+  assert.equal(parseLoginUser("hello\npacemaker-login\n0\nroot\n")?.before, "hello\n");
+  assert.equal(parseLoginUser("This account is currently not available.\n"), undefined);
 });
 
 test("distinguishes sudo's refusals from similar output", () => {
   const password = "sudo: a password is required\n";
   assert.equal(parseSudoRefusal(1, "", password), "a password is required");
   assert.equal(
-    parseSudoRefusal(
-      1,
-      "",
-      "Sorry, user deploy is not allowed to execute '/usr/sbin/pcs' as root on node-01.\n",
-    ),
+    parseSudoRefusal(1, "", "Sorry, user deploy is not allowed to execute '/usr/sbin/pcs' as root on node-01.\n"),
     "Sorry, user deploy is not allowed to execute '/usr/sbin/pcs' as root on node-01.",
   );
   assert.equal(
-    parseSudoRefusal(
-      1,
-      "",
-      `sudo: unable to resolve host node-01: Name or service not known\n${password}`,
-    ),
+    parseSudoRefusal(1, "", `sudo: unable to resolve host node-01: Name or service not known\n${password}`),
     "a password is required",
   );
   assert.equal(
-    parseSudoRefusal(
-      1,
-      "",
-      "sudo: unable to resolve host node-01\nError: resource 'x' does not exist\n",
-    ),
+    parseSudoRefusal(1, "", "sudo: unable to resolve host node-01\nError: resource 'x' does not exist\n"),
     undefined,
   );
   for (const words of [
@@ -126,10 +92,7 @@ test("distinguishes sudo's refusals from similar output", () => {
     "sudo: sorry, you are not allowed set a command timeout\n",
     "sudo: account validation failure, is your account locked?\n",
   ])
-    assert.equal(
-      parseSudoRefusal(1, "", words),
-      words.trim().replace("sudo: ", ""),
-    );
+    assert.equal(parseSudoRefusal(1, "", words), words.trim().replace("sudo: ", ""));
   // Warnings, after which the command ran and ended by 1 itself.
   for (const words of [
     "sudo: setrlimit(RLIMIT_CORE): Operation not permitted\n",
@@ -145,32 +108,15 @@ test("distinguishes sudo's refusals from similar output", () => {
 });
 
 test("sudoers lines contain the whole command in sudoers syntax", () => {
-  assert.deepEqual(
-    sudoersLines(
-      "deploy",
-      ["/usr/bin/systemctl", "stop", "a:b,c@-.service"],
-      "",
-    ),
-    [
-      "Defaults:deploy user_command_timeouts",
-      "deploy ALL=(root) NOPASSWD: /usr/bin/systemctl stop a\\:b\\,c@-.service",
-    ],
-  );
-  assert.deepEqual(
-    sudoersLines(
-      "deploy",
-      ["/bin/x"],
-      "sorry, you must have a tty to run sudo",
-    ),
-    [
-      "Defaults:deploy !requiretty, user_command_timeouts",
-      'deploy ALL=(root) NOPASSWD: /bin/x ""',
-    ],
-  );
-  assert.equal(
-    sudoersLines("deploy", ["/bin/x", "a\nb"], "")[1],
-    "deploy ALL=(root) NOPASSWD: /bin/x",
-  );
+  assert.deepEqual(sudoersLines("deploy", ["/usr/bin/systemctl", "stop", "a:b,c@-.service"], ""), [
+    "Defaults:deploy user_command_timeouts",
+    "deploy ALL=(root) NOPASSWD: /usr/bin/systemctl stop a\\:b\\,c@-.service",
+  ]);
+  assert.deepEqual(sudoersLines("deploy", ["/bin/x"], "sorry, you must have a tty to run sudo"), [
+    "Defaults:deploy !requiretty, user_command_timeouts",
+    'deploy ALL=(root) NOPASSWD: /bin/x ""',
+  ]);
+  assert.equal(sudoersLines("deploy", ["/bin/x", "a\nb"], "")[1], "deploy ALL=(root) NOPASSWD: /bin/x");
 });
 
 test("recognizes a timeout only if the time has passed and the exit code is that of the enforcing program", () => {
@@ -196,12 +142,7 @@ describe("on a node", () => {
     chmodSync(join(folder.path, name), 0o755);
   };
   /** Logs in as a user of the stubs' making. Each name is a login of its own. */
-  const exec = async (
-    user: string,
-    argv: string[],
-    options?: ExecOptions,
-    sudo?: boolean,
-  ) => {
+  const exec = async (user: string, argv: string[], options?: ExecOptions, sudo?: boolean) => {
     const connection = connectionTo(fake.port, {
       user,
       sudo,
@@ -212,14 +153,8 @@ describe("on a node", () => {
   };
 
   before(async () => {
-    stub(
-      "id",
-      `case "$1" in -u) echo 1000 ;; *) echo users $GROUPS_STUB ;; esac`,
-    );
-    stub(
-      "sudo",
-      `[ "$1 $2 $3 $4" = "-n -T 30 --" ] || exit 9; shift 4; echo "by sudo: $*"`,
-    );
+    stub("id", `case "$1" in -u) echo 1000 ;; *) echo users $GROUPS_STUB ;; esac`);
+    stub("sudo", `[ "$1 $2 $3 $4" = "-n -T 30 --" ] || exit 9; shift 4; echo "by sudo: $*"`);
     fake = await startFake({
       onAuth: (context) => context.accept(),
       onSession: () => ++asked > 0,
@@ -247,14 +182,8 @@ describe("on a node", () => {
   });
 
   test("the connection's sudo setting forces or disables sudo", async () => {
-    assert.equal(
-      (await exec("deploy", ["echo", "a"], {}, true)).stdout,
-      "by sudo: echo a\n",
-    );
-    assert.equal(
-      (await exec("deploy", ["echo", "a"], { rights: "root" }, false)).stdout,
-      "a\n",
-    );
+    assert.equal((await exec("deploy", ["echo", "a"], {}, true)).stdout, "by sudo: echo a\n");
+    assert.equal((await exec("deploy", ["echo", "a"], { rights: "root" }, false)).stdout, "a\n");
   });
 
   test("enforces the timeout externally if sudo cannot, and checks that once per connection", async () => {
@@ -265,19 +194,13 @@ describe("on a node", () => {
        shift 2; exec "$@"`,
     );
     for (const word of ["a", "b"])
-      assert.equal(
-        (await exec("all", ["echo", word], { rights: "root" })).stdout,
-        `${word}\n`,
-      );
-    assert.deepEqual(
-      readFileSync(join(folder.path, "asked"), "utf8").split("\n"),
-      [
-        "-n -T 30 -- echo a",
-        "-n -- /usr/bin/timeout -k 1 30 echo a",
-        "-n -- /usr/bin/timeout -k 1 30 echo b",
-        "",
-      ],
-    );
+      assert.equal((await exec("all", ["echo", word], { rights: "root" })).stdout, `${word}\n`);
+    assert.deepEqual(readFileSync(join(folder.path, "asked"), "utf8").split("\n"), [
+      "-n -T 30 -- echo a",
+      "-n -- /usr/bin/timeout -k 1 30 echo a",
+      "-n -- /usr/bin/timeout -k 1 30 echo b",
+      "",
+    ]);
   });
 
   test("enforces the timeout externally for sudo-rs, whose rule needs no option", async () => {
@@ -290,18 +213,9 @@ describe("on a node", () => {
        shift 2; exec "$@"`,
     );
     const before = fake.commands.length;
-    assert.equal(
-      (await exec("rusty", ["echo", "a"], { rights: "root" })).stdout,
-      "a\n",
-    );
-    assert.equal(
-      fake.commands.at(-1),
-      "env LC_ALL=C timeout -k 1 30 sudo -n -- echo a",
-    );
-    const { message } = await refused(
-      exec("rusty", ["/bin/x", "y"], { rights: "root" }),
-      "rights",
-    );
+    assert.equal((await exec("rusty", ["echo", "a"], { rights: "root" })).stdout, "a\n");
+    assert.equal(fake.commands.at(-1), "env LC_ALL=C timeout -k 1 30 sudo -n -- echo a");
+    const { message } = await refused(exec("rusty", ["/bin/x", "y"], { rights: "root" }), "rights");
     assert.match(
       message,
       /I'm afraid I can't do that\. .* on every node:\n {2}rusty ALL=\(root\) NOPASSWD: \/bin\/x y\nor log in/,
@@ -312,10 +226,7 @@ describe("on a node", () => {
 
   test("sudo's refusal says what to add to sudoers", async () => {
     stub("sudo", `echo "sudo: a password is required" >&2; exit 1`);
-    const error = await refused(
-      exec("deploy", ["/usr/sbin/pcs", "status"], { rights: "root" }),
-      "rights",
-    );
+    const error = await refused(exec("deploy", ["/usr/sbin/pcs", "status"], { rights: "root" }), "rights");
     assert.equal(
       error.message,
       `127.0.0.1:${fake.port}: "deploy" may not run /usr/sbin/pcs as root: a password is required. To allow it, add these ` +
@@ -332,28 +243,13 @@ describe("on a node", () => {
 
   test("reports a login shell that prints output", async () => {
     stub("env", `echo "Welcome!"; exec /usr/bin/env "$@"`);
-    const error = await refused(
-      exec("chatty", ["true"], { rights: "root" }),
-      "configuration",
-    );
-    assert.match(
-      error.message,
-      /the login shell of "chatty" prints "Welcome!\\n" before every command's output/,
-    );
+    const error = await refused(exec("chatty", ["true"], { rights: "root" }), "configuration");
+    assert.match(error.message, /the login shell of "chatty" prints "Welcome!\\n" before every command's output/);
     const never = exec("chatty, no sudo", ["true"], { rights: "root" }, false);
-    assert.match(
-      (await refused(never, "configuration")).message,
-      /the login shell of "chatty, no sudo" prints/,
-    );
+    assert.match((await refused(never, "configuration")).message, /the login shell of "chatty, no sudo" prints/);
     stub("env", `echo "This account is currently not available."; exit 1`);
-    const nologin = await refused(
-      exec("nologin", ["true"], { rights: "root" }),
-      "configuration",
-    );
-    assert.match(
-      nologin.message,
-      /cannot determine the login user: `id` printed "This account is/,
-    );
+    const nologin = await refused(exec("nologin", ["true"], { rights: "root" }), "configuration");
+    assert.match(nologin.message, /cannot determine the login user: `id` printed "This account is/);
     stub("env", `exec /usr/bin/env "$@"`);
   });
 });

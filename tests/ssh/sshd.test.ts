@@ -1,12 +1,7 @@
 import test, { after, before, describe } from "node:test";
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import {
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  type RSAKeyPairOptions,
-} from "node:crypto";
+import { createPublicKey, generateKeyPairSync, type KeyObject, type RSAKeyPairOptions } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { Socket } from "node:net";
@@ -28,21 +23,11 @@ const pkcs8Keys = (["rsa", "ec", "ed25519"] as const).flatMap((type) =>
       modulusLength: 2048,
       namedCurve: "P-384",
       publicKeyEncoding: { type: "spki", format: "pem" },
-      privateKeyEncoding: {
-        type: "pkcs8",
-        format: "pem",
-        ...(passphrase && { cipher: "aes-256-cbc", passphrase }),
-      },
+      privateKeyEncoding: { type: "pkcs8", format: "pem", ...(passphrase && { cipher: "aes-256-cbc", passphrase }) },
     } as const;
-    const { privateKey, publicKey } = generateKeyPairSync(
-      type as "rsa",
-      options as RSAKeyPairOptions<"pem", "pem">,
-    );
+    const { privateKey, publicKey } = generateKeyPairSync(type as "rsa", options as RSAKeyPairOptions<"pem", "pem">);
     // ssh-keygen reads no Ed25519 key of this kind, public or private.
-    const line =
-      type === "ed25519"
-        ? ed25519Line(createPublicKey(publicKey))
-        : converted(publicKey);
+    const line = type === "ed25519" ? ed25519Line(createPublicKey(publicKey)) : converted(publicKey);
     return { type, passphrase, privateKey, line: line.trim() };
   }),
 );
@@ -91,10 +76,7 @@ describe("behaviour that needs a real sshd", () => {
       Object.entries(configs).map(async ([name, config]) => {
         const hostKey = name === "rsa" ? rsa : undefined;
         servers[name] = await startSshd({
-          authorized: [
-            identity.public,
-            ...(name === "plain" ? pkcs8Keys.map(({ line }) => line) : []),
-          ],
+          authorized: [identity.public, ...(name === "plain" ? pkcs8Keys.map(({ line }) => line) : [])],
           config,
           hostKey,
         });
@@ -106,8 +88,7 @@ describe("behaviour that needs a real sshd", () => {
     await Promise.all(Object.values(servers).map((server) => server.stop()));
     home.remove();
   });
-  const server = (name: keyof typeof configs): Sshd =>
-    servers[name] ?? assert.fail(name);
+  const server = (name: keyof typeof configs): Sshd => servers[name] ?? assert.fail(name);
   const to = (name: keyof typeof configs, more: Partial<Connection> = {}) => {
     const { port, user, hostKey } = server(name);
     return connectionTo(port, {
@@ -121,33 +102,20 @@ describe("behaviour that needs a real sshd", () => {
   test("private keys in PKCS#8 log in, encrypted or not", async () => {
     for (const { type, passphrase, privateKey, line } of pkcs8Keys) {
       assert.match(privateKey, /BEGIN (ENCRYPTED )?PRIVATE KEY/);
-      const how = (more: Partial<Connection>) =>
-        pool.openHost(to("plain", { privateKey, ...more }), address);
-      const host = await how(
-        passphrase ? { privateKeyPassword: passphrase } : {},
-      );
+      const how = (more: Partial<Connection>) => pool.openHost(to("plain", { privateKey, ...more }), address);
+      const host = await how(passphrase ? { privateKeyPassword: passphrase } : {});
       assert.equal((await host.exec(["true"])).code, 0, `${type} ${line}`);
       if (!passphrase) continue;
       const { message } = await refused(how({}), "configuration");
       assert.match(message, /privateKey is encrypted\./);
-      const wrong = await refused(
-        how({ privateKeyPassword: "hunter2" }),
-        "configuration",
-      );
+      const wrong = await refused(how({ privateKeyPassword: "hunter2" }), "configuration");
       assert.match(wrong.message, /does not decrypt privateKey\./);
     }
   });
 
   test("a jump through one sshd to another", async () => {
-    const host = await pool.openHost(
-      to("rsa", { proxy: to("plain") }),
-      address,
-    );
-    assert.equal(
-      (await host.exec(["cat"], { stdin: "x".repeat(1_000_000) })).stdout
-        .length,
-      1_000_000,
-    );
+    const host = await pool.openHost(to("rsa", { proxy: to("plain") }), address);
+    assert.equal((await host.exec(["cat"], { stdin: "x".repeat(1_000_000) })).stdout.length, 1_000_000);
   });
 
   test("a jump host that does not allow forwarding", async () => {
@@ -162,27 +130,14 @@ describe("behaviour that needs a real sshd", () => {
   });
 
   test("a jump host from which the node does not answer", async () => {
-    const connection = connectionTo(1, {
-      privateKey: identity.private,
-      proxy: to("plain"),
-    });
-    const { message } = await refused(
-      pool.openHost(connection, address),
-      "connect",
-    );
-    assert.match(
-      message,
-      /the jump host cannot reach it: .*Connection refused/,
-    );
+    const connection = connectionTo(1, { privateKey: identity.private, proxy: to("plain") });
+    const { message } = await refused(pool.openHost(connection, address), "connect");
+    assert.match(message, /the jump host cannot reach it: .*Connection refused/);
   });
 
   test("MaxSessions 1: commands at once wait for each other", async () => {
     const host = await pool.openHost(to("oneSession"), address);
-    const results = await Promise.all(
-      Array.from({ length: 4 }, (_, index) =>
-        host.exec(["echo", String(index)]),
-      ),
-    );
+    const results = await Promise.all(Array.from({ length: 4 }, (_, index) => host.exec(["echo", String(index)])));
     assert.deepEqual(
       results.map(({ stdout }) => stdout),
       ["0\n", "1\n", "2\n", "3\n"],
@@ -197,27 +152,17 @@ describe("behaviour that needs a real sshd", () => {
   });
 
   test("MaxStartups: dropped logins are retried", async () => {
-    const users = Array.from({ length: 4 }, (_, index) =>
-      to("oneLogin", { knownHosts: `# ${index}` }),
-    );
-    const hosts = await Promise.all(
-      users.map((connection) => pool.openHost(connection, address)),
-    );
+    const users = Array.from({ length: 4 }, (_, index) => to("oneLogin", { knownHosts: `# ${index}` }));
+    const hosts = await Promise.all(users.map((connection) => pool.openHost(connection, address)));
     assert.equal(hosts.length, 4);
   });
 
   test("sshd's default MaxStartups, with 25 concurrent logins and the default timeouts", async () => {
     const daily = createPool();
-    const connections = Array.from({ length: 25 }, (_, index) =>
-      to("plain", { knownHosts: `# ${index}` }),
-    );
-    const told = await Promise.allSettled(
-      connections.map((connection) => daily.openHost(connection, address)),
-    );
+    const connections = Array.from({ length: 25 }, (_, index) => to("plain", { knownHosts: `# ${index}` }));
+    const told = await Promise.allSettled(connections.map((connection) => daily.openHost(connection, address)));
     // More are under way at once than any program of ours has; who is dropped three times is told why.
-    for (const one of told)
-      if (one.status === "rejected")
-        assert.match(String(one.reason), /MaxStartups/);
+    for (const one of told) if (one.status === "rejected") assert.match(String(one.reason), /MaxStartups/);
     const through = told.filter(({ status }) => status === "fulfilled").length;
     assert.ok(through >= 20, `${through} of 25 came through`);
     await daily.closeAll();
@@ -234,10 +179,7 @@ describe("behaviour that needs a real sshd", () => {
     const host = await pool.openHost(to("plain"), address);
     const argv = ["yes", "flood-of-the-test"];
     await refused(host.exec(argv), "unknown-outcome");
-    await until(
-      "it has ended",
-      () => spawnSync("pgrep", ["-fx", argv.join(" ")]).status === 1,
-    );
+    await until("it has ended", () => spawnSync("pgrep", ["-fx", argv.join(" ")]).status === 1);
   });
 
   test("an answer does not wait for a full packet", async () => {
@@ -250,10 +192,7 @@ describe("behaviour that needs a real sshd", () => {
       return setNoDelay.call(this, on);
     };
     try {
-      const second = await pool.openHost(
-        to("plain", { knownHosts: "# again" }),
-        address,
-      );
+      const second = await pool.openHost(to("plain", { knownHosts: "# again" }), address);
       await Promise.all([host.exec(["true"]), second.exec(["true"])]);
     } finally {
       Socket.prototype.setNoDelay = setNoDelay;
@@ -264,14 +203,8 @@ describe("behaviour that needs a real sshd", () => {
   test("reports a real bash that prints output in ~/.bashrc", async () => {
     // As bash does it for sshd: it reads the file for each command, and prints before the command does.
     const host = await pool.openHost(to("chatty"), address);
-    const { message } = await refused(
-      host.exec(["true"], { rights: "root" }),
-      "configuration",
-    );
-    assert.match(
-      message,
-      /the login shell of "\w+" prints "Welcome!\\n" before every command's output/,
-    );
+    const { message } = await refused(host.exec(["true"], { rights: "root" }), "configuration");
+    assert.match(message, /the login shell of "\w+" prints "Welcome!\\n" before every command's output/);
   });
 
   test("more keys in the agent than sshd allows attempts", async () => {
@@ -281,28 +214,15 @@ describe("behaviour that needs a real sshd", () => {
     try {
       await once(agent.stdout, "data");
       for (let count = 0; count < 5; count++) {
-        run(
-          "env",
-          [`SSH_AUTH_SOCK=${agentSocketPath}`, "ssh-add", "-q", "-"],
-          makeKey().private,
-        );
+        run("env", [`SSH_AUTH_SOCK=${agentSocketPath}`, "ssh-add", "-q", "-"], makeKey().private);
       }
-      const connection = to("strict", {
-        privateKey: undefined,
-        agentSocketPath,
-      });
-      const { message } = await refused(
-        pool.openHost(connection, address),
-        "auth",
-      );
+      const connection = to("strict", { privateKey: undefined, agentSocketPath });
+      const { message } = await refused(pool.openHost(connection, address), "auth");
       assert.match(
         message,
         /Tried: publickey \(agent\)\. .*The server disconnected: Too many authentication failures\./,
       );
-      assert.match(
-        message,
-        /Each key in the ssh agent counts as a login attempt: set `privateKey`/,
-      );
+      assert.match(message, /Each key in the ssh agent counts as a login attempt: set `privateKey`/);
     } finally {
       agent.kill();
       folder.remove();
@@ -318,15 +238,9 @@ describe("behaviour that needs a real sshd", () => {
 
   test("a command that outlives its connection ends at its timeout", async () => {
     const way = await relay(server("plain").port);
-    const host = await pool.openHost(
-      { ...to("plain"), port: way.port },
-      address,
-    );
+    const host = await pool.openHost({ ...to("plain"), port: way.port }, address);
     const runs = () => spawnSync("pgrep", ["-f", "^sleep 9.125"]).status === 0;
-    const lost = refused(
-      host.exec(["sleep", "9.125"], { timeoutSeconds: 2 }),
-      "unknown-outcome",
-    );
+    const lost = refused(host.exec(["sleep", "9.125"], { timeoutSeconds: 2 }), "unknown-outcome");
     await until("it runs", runs);
     await way.stop();
     await lost;

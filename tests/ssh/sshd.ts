@@ -28,15 +28,12 @@ export async function startSshd(options: {
     );
   }
   // Where root runs it, it insists on this empty folder.
-  if (process.getuid?.() === 0)
-    mkdirSync("/run/sshd", { recursive: true, mode: 0o755 });
+  if (process.getuid?.() === 0) mkdirSync("/run/sshd", { recursive: true, mode: 0o755 });
   const folder = scratch();
   const hostKey = options.hostKey ?? makeKey();
   const file = (name: string) => join(folder.path, name);
   writeFileSync(file("host_key"), hostKey.private, { mode: 0o600 });
-  writeFileSync(file("authorized_keys"), options.authorized.join("\n") + "\n", {
-    mode: 0o644,
-  });
+  writeFileSync(file("authorized_keys"), options.authorized.join("\n") + "\n", { mode: 0o644 });
   // A user other than root must be able to read its keys.
   chmodSync(folder.path, 0o755);
   const port = await freePort();
@@ -57,9 +54,7 @@ export async function startSshd(options: {
       "",
     ].join("\n"),
   );
-  const child = spawn(PROGRAM, ["-D", "-e", "-f", file("config")], {
-    stdio: ["ignore", "ignore", "pipe"],
-  });
+  const child = spawn(PROGRAM, ["-D", "-e", "-f", file("config")], { stdio: ["ignore", "ignore", "pipe"] });
   // Also when a test breaks off without its `stop`.
   const kill = () => child.kill();
   process.once("exit", kill);
@@ -97,11 +92,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-async function untilListening(
-  port: number,
-  child: ChildProcess,
-  log: () => string,
-): Promise<void> {
+async function untilListening(port: number, child: ChildProcess, log: () => string): Promise<void> {
   const end = Date.now() + 5_000;
   while (Date.now() < end) {
     if (child.exitCode !== null) break;

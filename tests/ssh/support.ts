@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
 import type { Connection } from "../../provider/src/common/connection";
-import {
-  PacemakerError,
-  type ErrorKind,
-} from "../../provider/src/common/errors";
-import {
-  DEFAULT_SSH_TIMEOUTS,
-  type SshTimeouts,
-} from "../../provider/src/ssh/timeouts";
+import { PacemakerError, type ErrorKind } from "../../provider/src/common/errors";
+import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "../../provider/src/ssh/timeouts";
 
 /** Bounds that let a test of a wait end soon. */
 export const SHORT: SshTimeouts = {
@@ -22,32 +16,16 @@ export const SHORT: SshTimeouts = {
 };
 
 /** No test may use this machine's own agent or known_hosts by accident. */
-export function connectionTo(
-  port: number,
-  more: Partial<Connection> = {},
-): Connection {
-  return {
-    hosts: ["127.0.0.1"],
-    port,
-    user: "root",
-    knownHosts: "",
-    agentSocketPath: undefined,
-    ...more,
-  };
+export function connectionTo(port: number, more: Partial<Connection> = {}): Connection {
+  return { hosts: ["127.0.0.1"], port, user: "root", knownHosts: "", agentSocketPath: undefined, ...more };
 }
 
 /** Awaits a refusal of the given kind, and gives it. */
-export async function refused(
-  promise: Promise<unknown>,
-  kind: ErrorKind,
-): Promise<PacemakerError> {
+export async function refused(promise: Promise<unknown>, kind: ErrorKind): Promise<PacemakerError> {
   try {
     await promise;
   } catch (error) {
-    assert.ok(
-      error instanceof PacemakerError,
-      `not a PacemakerError: ${String((error as Error).stack)}`,
-    );
+    assert.ok(error instanceof PacemakerError, `not a PacemakerError: ${String((error as Error).stack)}`);
     assert.equal(error.kind, kind, error.message);
     return error;
   }
@@ -55,10 +33,7 @@ export async function refused(
 }
 
 /** Waits for a condition, at most two seconds. */
-export async function until(
-  what: string,
-  condition: () => boolean,
-): Promise<void> {
+export async function until(what: string, condition: () => boolean): Promise<void> {
   const end = Date.now() + 2_000;
   while (!condition()) {
     if (Date.now() > end) assert.fail(`waited 2 s in vain until ${what}`);

@@ -27,9 +27,7 @@ const cliPool = createPool();
 let sshd: Sshd;
 
 before(async () => {
-  sshd = await startSshd({
-    authorized: [good, security, putty, oldPutty].map((key) => key.public),
-  });
+  sshd = await startSshd({ authorized: [good, security, putty, oldPutty].map((key) => key.public) });
 });
 after(async () => {
   await pool.closeAll();
@@ -42,11 +40,7 @@ after(async () => {
 
 const open = (more: Partial<Connection>) =>
   pool.openHost(
-    connectionTo(sshd.port, {
-      user: sshd.user,
-      hostKeys: { [address]: sshd.hostKey.public },
-      ...more,
-    }),
+    connectionTo(sshd.port, { user: sshd.user, hostKeys: { [address]: sshd.hostKey.public }, ...more }),
     address,
   );
 
@@ -67,10 +61,7 @@ async function agentWith(t: TestContext, ...keys: { private: string }[]) {
   });
   await once(agent.stdout, "data");
   for (const key of keys)
-    execFileSync("ssh-add", ["-q", "-"], {
-      input: key.private,
-      env: { ...process.env, SSH_AUTH_SOCK: socket },
-    });
+    execFileSync("ssh-add", ["-q", "-"], { input: key.private, env: { ...process.env, SSH_AUTH_SOCK: socket } });
   return socket;
 }
 
@@ -114,23 +105,15 @@ describe("privateKey", () => {
 
   test("a jump host's security key is refused as a FIDO security key", async () => {
     const proxy = connectionTo(sshd.port, { privateKey: security.private });
-    await assert.rejects(
-      open({ privateKey: good.private, proxy }),
-      /is a FIDO security key/,
-    );
+    await assert.rejects(open({ privateKey: good.private, proxy }), /is a FIDO security key/);
   });
 });
 
 test("a security key in hostKeys is refused as a FIDO security key", () => {
-  const { error } = connectionSchema.safeParse({
-    hosts: [address],
-    hostKeys: { [address]: security.public },
-  });
+  const { error } = connectionSchema.safeParse({ hosts: [address], hostKeys: { [address]: security.public } });
   assert.deepEqual(
     error?.issues.map(({ message }) => message),
-    [
-      "is a FIDO security key (sk-), which is not supported; give the host's Ed25519, EC or RSA key",
-    ],
+    ["is a FIDO security key (sk-), which is not supported; give the host's Ed25519, EC or RSA key"],
   );
 });
 
@@ -141,25 +124,17 @@ describe("the ssh agent", () => {
   test("a refused login reports that the agent's security keys were not offered", async (t) => {
     for (const keys of [[security], [wrong, security]]) {
       const agentSocketPath = await agentWith(t, ...keys);
-      assert.match(
-        (await refused(open({ agentSocketPath }), "auth")).message,
-        note,
-      );
+      assert.match((await refused(open({ agentSocketPath }), "auth")).message, note);
     }
   });
 
   test("a refused login does not mention security keys if the agent has none", async (t) => {
     const agentSocketPath = await agentWith(t, wrong);
-    assert.doesNotMatch(
-      (await refused(open({ agentSocketPath }), "auth")).message,
-      /FIDO/,
-    );
+    assert.doesNotMatch((await refused(open({ agentSocketPath }), "auth")).message, /FIDO/);
   });
 
   test("a login succeeds with a supported key when the agent also has a security key", async (t) => {
-    const host = await open({
-      agentSocketPath: await agentWith(t, security, good),
-    });
+    const host = await open({ agentSocketPath: await agentWith(t, security, good) });
     assert.equal((await host.exec(["/bin/echo", "in"])).stdout, "in\n");
   });
 });
@@ -168,8 +143,7 @@ describe("the command line", () => {
   const securityFile = file("id_ed25519_sk", security.private);
   const puttyFile = file("key.ppk", putty.private);
   const securityReason = `${securityFile} is a FIDO security key (sk-ssh-ed25519@openssh.com), which is not supported.`;
-  const knownHosts = () =>
-    file("known_hosts", `[${address}]:${sshd.port} ${sshd.hostKey.public}\n`);
+  const knownHosts = () => file("known_hosts", `[${address}]:${sshd.port} ${sshd.hostKey.public}\n`);
 
   const config = (...lines: string[]) =>
     file(
@@ -184,16 +158,11 @@ describe("the command line", () => {
   async function lint(...args: string[]) {
     let text = "";
     const write = (more: string) => (text += more);
-    const code = await run(
-      ["lint", ...args],
-      { out: write, err: write },
-      cliPool,
-    );
+    const code = await run(["lint", ...args], { out: write, err: write }, cliPool);
     return { code, text };
   }
 
-  const withConfig = (...lines: string[]) =>
-    lint("--host", "a", "--ssh-config", config(...lines));
+  const withConfig = (...lines: string[]) => lint("--host", "a", "--ssh-config", config(...lines));
 
   test("--identity with a security key is refused as a FIDO security key", async () => {
     const { code, text } = await lint(
@@ -205,10 +174,7 @@ describe("the command line", () => {
   });
 
   test("if all identity files are unsupported, the error names each file and its key type", async () => {
-    const { code, text } = await withConfig(
-      `IdentityFile ${securityFile}`,
-      `IdentityFile ${puttyFile}`,
-    );
+    const { code, text } = await withConfig(`IdentityFile ${securityFile}`, `IdentityFile ${puttyFile}`);
     assert.equal(
       text.split("\n")[0],
       `pulumi-pacemaker: --ssh-config: there is no key for a. ${securityReason} ${puttyFile} is a PuTTY key (.ppk), ` +
@@ -219,13 +185,8 @@ describe("the command line", () => {
   });
 
   test("if the agent has only security keys, the error says that they are not supported", async (t) => {
-    const { text } = await withConfig(
-      `IdentityAgent ${await agentWith(t, security)}`,
-    );
-    assert.match(
-      text,
-      /there is no key for a\. The ssh agent's FIDO security keys \(sk-\) are not supported\./,
-    );
+    const { text } = await withConfig(`IdentityAgent ${await agentWith(t, security)}`);
+    assert.match(text, /there is no key for a\. The ssh agent's FIDO security keys \(sk-\) are not supported\./);
   });
 
   test("a skipped identity file is named if the other key is refused", async () => {
@@ -239,14 +200,8 @@ describe("the command line", () => {
   });
 
   test("an unsupported identity file is skipped if another key works", async () => {
-    const path = config(
-      `IdentityFile ${securityFile}`,
-      `IdentityFile ${file("good", good.private)}`,
-    );
-    const connection = await findConnection(createCli(cliPool), {
-      host: ["a"],
-      "ssh-config": path,
-    });
+    const path = config(`IdentityFile ${securityFile}`, `IdentityFile ${file("good", good.private)}`);
+    const connection = await findConnection(createCli(cliPool), { host: ["a"], "ssh-config": path });
     assert.equal(connection.privateKey, good.private);
   });
 });

@@ -22,15 +22,10 @@ const slowServer = `
 test("a host name with two addresses connects even if the working address is slow to accept", async (t) => {
   const worker = new Worker(slowServer, { eval: true });
   const [port] = (await once(worker, "message")) as [number];
-  const queued = Array.from({ length: 3 }, () =>
-    connect(port, "127.0.0.1").on("error", () => {}),
-  );
+  const queued = Array.from({ length: 3 }, () => connect(port, "127.0.0.1").on("error", () => {}));
   await once(queued[1]!, "connect");
   t.mock.method(dns, "lookup", (...all: unknown[]) => {
-    const found = ["127.0.0.1", "::1"].map((address, index) => ({
-      address,
-      family: index === 0 ? 4 : 6,
-    }));
+    const found = ["127.0.0.1", "::1"].map((address, index) => ({ address, family: index === 0 ? 4 : 6 }));
     process.nextTick(all.at(-1) as () => void, null, found);
   });
   const endpoint = { host: "node-01", port, user: "root", label: "node-01" };

@@ -6,8 +6,5 @@ import { createPool, type Pool } from "../../provider/src/ssh/pool";
 
 /** Creates the context of one command. A test that connects must close the pool. */
 export function createCli(pool: Pool = createPool()): Cli {
-  return {
-    pool,
-    deployment: new Deployment({ transport: pool, resourceTypes }),
-  };
+  return { pool, deployment: new Deployment({ transport: pool, resourceTypes }) };
 }

@@ -2,10 +2,7 @@
 import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
 import type { Connection } from "../../provider/src/common/connection";
 import type { MessageSink } from "../../provider/src/common/reporter";
-import {
-  createHandlers,
-  type Handlers,
-} from "../../provider/src/lifecycle/handlers";
+import { createHandlers, type Handlers } from "../../provider/src/lifecycle/handlers";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import type { ClusterSession } from "../../provider/src/session/clusterSession";
 import { Deployment } from "../../provider/src/session/deployment";
@@ -22,19 +19,13 @@ function create(openHost: OpenHost, sink?: MessageSink): Deployment {
 }
 
 /** Starts a new run, as a new provider process would: nothing of the previous run is remembered. */
-export function startRun(
-  open: OpenHost = current.open,
-  sink?: MessageSink,
-): Deployment {
+export function startRun(open: OpenHost = current.open, sink?: MessageSink): Deployment {
   current = { open, deployment: create(open, sink) };
   return current.deployment;
 }
 
 /** Returns the current run's session for a connection. A transport other than the current one starts a new run. */
-export function sessionFor(
-  connection: Connection,
-  open: OpenHost = current.open,
-): ClusterSession {
+export function sessionFor(connection: Connection, open: OpenHost = current.open): ClusterSession {
   if (open !== current.open) startRun(open);
   return current.deployment.session(connection);
 }
@@ -47,8 +38,7 @@ export function setUrn(properties: object, urn: string): void {
 /** Returns the handlers of a resource type. Each call goes to the run that is current at that time. */
 export function handlersOf(name: string): Handlers {
   const type = resourceTypes.get(name)!;
-  const bound = (properties: object) =>
-    createHandlers(current.deployment, type, urns.get(properties));
+  const bound = (properties: object) => createHandlers(current.deployment, type, urns.get(properties));
   return {
     check: (olds, news) => bound(news).check(olds, news),
     diff: (id, olds, news) => bound(news).diff(id, olds, news),

@@ -3,10 +3,7 @@ import assert from "node:assert/strict";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { inspectCluster } from "../../provider/src/diagnosis/inspectCluster";
 import { findNodeByName } from "../../provider/src/cluster/nodes/nodeSet";
-import {
-  PacemakerError,
-  type ErrorKind,
-} from "../../provider/src/common/errors";
+import { PacemakerError, type ErrorKind } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 
@@ -17,11 +14,7 @@ async function asked(fake: FakeCluster): Promise<string> {
   return (await observe(handle(fake))).member.node;
 }
 
-function answersMon(
-  node: FakeNode,
-  stdout: (text: string) => string,
-  fake: FakeCluster,
-) {
+function answersMon(node: FakeNode, stdout: (text: string) => string, fake: FakeCluster) {
   node.answer = async (argv, options) => {
     if (argv[0] !== "/usr/sbin/crm_mon") return undefined;
     const real = await fake.run(node, argv, options);
@@ -30,11 +23,7 @@ function answersMon(
 }
 
 function connectError(node: FakeNode, kind: ErrorKind = "connect") {
-  return new PacemakerError(
-    kind,
-    `${node.address}:22: ${kind} trouble.`,
-    node.address,
-  );
+  return new PacemakerError(kind, `${node.address}:22: ${kind} trouble.`, node.address);
 }
 
 test("queries only the first host", async () => {
@@ -60,8 +49,7 @@ test("tries the next host if crm_mon succeeds but finds no configuration", async
   for (const node of fake.nodes) answersMon(node, () => text, fake);
   await assert.rejects(observe(handle(fake)), {
     kind: "quorum",
-    message:
-      /Pacemaker does not answer on node-01 \(.*\): Could not connect to the CIB: Transport endpoint/,
+    message: /Pacemaker does not answer on node-01 \(.*\): Could not connect to the CIB: Transport endpoint/,
   });
 });
 
@@ -85,8 +73,7 @@ test("reads the designated controller's copy of the CIB", async () => {
   fake.log.length = 0;
   await asked(fake);
   const queries = () => fake.log.filter((line) => line.includes("cibadmin"));
-  const fromDc =
-    "node-01: /usr/sbin/cibadmin --query --node node-02 --timeout 10";
+  const fromDc = "node-01: /usr/sbin/cibadmin --query --node node-02 --timeout 10";
   assert.equal(queries().at(-1), fromDc, "after the one that was expected");
   fake.log.length = 0;
   await asked(fake);
@@ -147,22 +134,9 @@ test("a slow host is not waited for", async () => {
 });
 
 const partitions: [name: string, change: (text: string) => string][] = [
-  [
-    "without quorum",
-    (text) => text.replace(`with_quorum="true"`, `with_quorum="false"`),
-  ],
-  [
-    "without a designated controller",
-    (text) => text.replace(/<current_dc [^>]*>/, ""),
-  ],
-  [
-    "that is still joining",
-    (text) =>
-      text.replace(
-        /(<node name="node-01" [^>]*)pending="false"/,
-        `$1pending="true"`,
-      ),
-  ],
+  ["without quorum", (text) => text.replace(`with_quorum="true"`, `with_quorum="false"`)],
+  ["without a designated controller", (text) => text.replace(/<current_dc [^>]*>/, "")],
+  ["that is still joining", (text) => text.replace(/(<node name="node-01" [^>]*)pending="false"/, `$1pending="true"`)],
 ];
 for (const [name, change] of partitions)
   test(`a host ${name} is skipped`, async () => {
@@ -198,10 +172,7 @@ test("one error lists every host in the program's order, each with its own failu
   answersMon(two!, partitions[0]![1], fake);
   three!.answer = (argv) =>
     argv[0] === "/usr/sbin/crm_mon"
-      ? failed(
-          102,
-          "crm_mon: Connection to cluster failed: Transport endpoint is not connected\n",
-        )
+      ? failed(102, "crm_mon: Connection to cluster failed: Transport endpoint is not connected\n")
       : undefined;
   await assert.rejects(asked(fake), {
     name: "PacemakerError",
@@ -239,11 +210,7 @@ test("among several kinds of failure, the one that needs manual action determine
 test("reports the failure of a single host unchanged", async () => {
   const fake = new FakeCluster(["node-01"]);
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!, "trust");
-  await assert.rejects(asked(fake), {
-    kind: "trust",
-    message: "192.0.2.11:22: trust trouble.",
-    host: "192.0.2.11",
-  });
+  await assert.rejects(asked(fake), { kind: "trust", message: "192.0.2.11:22: trust trouble.", host: "192.0.2.11" });
 });
 
 test("the next query finds hosts that have recovered", async () => {
@@ -255,12 +222,7 @@ test("the next query finds hosts that have recovered", async () => {
   assert.equal((await observe(cluster)).member.node, "node-01");
 });
 
-const tools: [
-  code: number,
-  stderr: string,
-  kind: ErrorKind,
-  message: string,
-][] = [
+const tools: [code: number, stderr: string, kind: ErrorKind, message: string][] = [
   [
     4,
     "crm_node: Permission denied",
@@ -304,14 +266,8 @@ test("reports a login shell that prints extra output", async () => {
 
 test("a node is found by its name, and one that no host reaches is not", async () => {
   const fake = new FakeCluster();
-  const cluster = sessionFor(
-    { hosts: fake.connection.hosts.slice(0, 2) },
-    fake.open,
-  );
-  assert.equal(
-    (await findNodeByName(cluster, "node-02"))?.host.address,
-    "192.0.2.12",
-  );
+  const cluster = sessionFor({ hosts: fake.connection.hosts.slice(0, 2) }, fake.open);
+  assert.equal((await findNodeByName(cluster, "node-02"))?.host.address, "192.0.2.12");
   assert.equal(await findNodeByName(cluster, "node-03"), undefined);
 });
 
@@ -339,8 +295,7 @@ test("does not mistake a host of another cluster for a lost member", async () =>
   };
   third!.openFails = connectError(third!);
   const foreign = new FakeCluster(["db-1", "db-2", "db-3"]);
-  second!.answer = (argv, options) =>
-    foreign.run(foreign.nodes[0]!, argv, options);
+  second!.answer = (argv, options) => foreign.run(foreign.nodes[0]!, argv, options);
   await assert.rejects(asked(fake), (error: PacemakerError) => {
     assert.equal(error.kind, "configuration");
     assert.match(
@@ -352,9 +307,7 @@ test("does not mistake a host of another cluster for a lost member", async () =>
 });
 
 test("queries an unreachable cluster with many hosts only once", async () => {
-  const fake = new FakeCluster(
-    Array.from({ length: 9 }, (_, index) => `node-0${index + 1}`),
-  );
+  const fake = new FakeCluster(Array.from({ length: 9 }, (_, index) => `node-0${index + 1}`));
   for (const node of fake.nodes) {
     node.openTakes = 3000;
     node.openFails = connectError(node);

@@ -2,10 +2,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  recordChangeStart,
-  expectChange,
-} from "../../provider/src/cluster/transaction/batchWindow";
+import { recordChangeStart, expectChange } from "../../provider/src/cluster/transaction/batchWindow";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
@@ -14,9 +11,7 @@ const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 const make = (fake: FakeCluster, id: string) =>
   transact(handle(fake), id, ({ cib }) =>
-    cib.primitives.has(id)
-      ? []
-      : [["resource", "create", id, "ocf:heartbeat:Dummy"]],
+    cib.primitives.has(id) ? [] : [["resource", "create", id, "ocf:heartbeat:Dummy"]],
   );
 
 test("expected changes that start in quick succession share one transaction", async () => {

@@ -1,24 +1,12 @@
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import {
-  chmodSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
 import type { PacemakerError } from "../../provider/src/common/errors";
 import { parseXml } from "../../provider/src/model/xml";
-import type {
-  Exec,
-  ExecOptions,
-  ExecResult,
-  Host,
-} from "../../provider/src/ssh/exec";
+import type { Exec, ExecOptions, ExecResult, Host } from "../../provider/src/ssh/exec";
 
 type Values = Record<string, string>;
 
@@ -86,19 +74,12 @@ export interface FakeNode {
   /** As the configuration has them. */
   attributes: Values;
   /** Answers before the cluster does, or not. */
-  answer?: (
-    argv: readonly string[],
-    options: ExecOptions,
-  ) => ExecResult | undefined | Promise<ExecResult | undefined>;
+  answer?: (argv: readonly string[], options: ExecOptions) => ExecResult | undefined | Promise<ExecResult | undefined>;
 }
 
 const ok = (stdout = ""): ExecResult => ({ code: 0, stdout, stderr: "" });
 
-export const failed = (code: number, stderr: string): ExecResult => ({
-  code,
-  stdout: "",
-  stderr,
-});
+export const failed = (code: number, stderr: string): ExecResult => ({ code, stdout: "", stderr });
 
 /**
  * A cluster in memory: it keeps a configuration, takes versioned patches as cibadmin does, runs what is configured at
@@ -154,10 +135,7 @@ export class FakeCluster {
     const starts =
       this.startsNothing || this.maintenance
         ? []
-        : ids.map(
-            ([, id]) =>
-              `<rsc_action action="Start" resource="${id}" node="node-01"/>`,
-          );
+        : ids.map(([, id]) => `<rsc_action action="Start" resource="${id}" node="node-01"/>`);
     return `<pacemaker-result><cluster_status/><actions>${starts.join("")}</actions></pacemaker-result>\n`;
   }
 
@@ -185,14 +163,10 @@ export class FakeCluster {
     return this.nodes.find((node) => node.name === name)!;
   }
 
-  readonly open = async (
-    _connection: Connection,
-    address: string,
-  ): Promise<Host> => {
+  readonly open = async (_connection: Connection, address: string): Promise<Host> => {
     const node = this.nodes.find((one) => one.address === address);
     if (!node) throw new Error(`the test has no host ${address}`);
-    if (node.openTakes !== undefined)
-      await new Promise((resolve) => setTimeout(resolve, node.openTakes));
+    if (node.openTakes !== undefined) await new Promise((resolve) => setTimeout(resolve, node.openTakes));
     if (node.openFails) throw node.openFails;
     return { address, label: `${address}:22`, exec: this.execOn(node) };
   };
@@ -200,23 +174,19 @@ export class FakeCluster {
   primitive(id: string): FakePrimitive | undefined {
     for (const found of this.resources) {
       if (found.kind === "primitive" && found.id === id) return found;
-      const member =
-        found.kind === "group" && found.members.find((one) => one.id === id);
+      const member = found.kind === "group" && found.members.find((one) => one.id === id);
       if (member) return member;
     }
     return undefined;
   }
 
   group(id: string): FakeGroup | undefined {
-    return this.resources.find(
-      (found): found is FakeGroup => found.kind === "group" && found.id === id,
-    );
+    return this.resources.find((found): found is FakeGroup => found.kind === "group" && found.id === id);
   }
 
   groupOf(id: string): FakeGroup | undefined {
     return this.resources.find(
-      (found): found is FakeGroup =>
-        found.kind === "group" && found.members.some((one) => one.id === id),
+      (found): found is FakeGroup => found.kind === "group" && found.members.some((one) => one.id === id),
     );
   }
 
@@ -243,11 +213,7 @@ export class FakeCluster {
   }
 
   /** What the node would answer by itself. */
-  async run(
-    node: FakeNode,
-    argv: readonly string[],
-    { stdin = "" }: ExecOptions = {},
-  ): Promise<ExecResult> {
+  async run(node: FakeNode, argv: readonly string[], { stdin = "" }: ExecOptions = {}): Promise<ExecResult> {
     const [path = "", ...words] = argv;
     switch (path) {
       case "/usr/sbin/crm_node":
@@ -262,12 +228,9 @@ export class FakeCluster {
       case "/usr/sbin/crm_mon":
         return ok(this.crmMon());
       case "/usr/sbin/crmadmin":
-        return ok(
-          `Controller on ${this.dc} in state ${this.idle ? "S_IDLE" : "S_TRANSITION_ENGINE"}: ok\n`,
-        );
+        return ok(`Controller on ${this.dc} in state ${this.idle ? "S_IDLE" : "S_TRANSITION_ENGINE"}: ok\n`);
       case "/usr/sbin/crm_simulate":
-        if (words.includes("--xml-pipe") && words.includes("--show-scores"))
-          return ok(this.wouldStart(stdin ?? ""));
+        if (words.includes("--xml-pipe") && words.includes("--show-scores")) return ok(this.wouldStart(stdin ?? ""));
         return ok(
           // Without one of these it prints the status only.
           words.includes("--simulate") || words.includes("--run")
@@ -275,10 +238,7 @@ export class FakeCluster {
             : `<pacemaker-result><cluster_status/></pacemaker-result>\n`,
         );
       case "/usr/sbin/crm_resource":
-        this.forgetFailures(
-          words[words.indexOf("--resource") + 1] ?? "",
-          words.includes("--force"),
-        );
+        this.forgetFailures(words[words.indexOf("--resource") + 1] ?? "", words.includes("--force"));
         this.settle();
         return ok();
       case "/usr/sbin/cibadmin":
@@ -291,10 +251,7 @@ export class FakeCluster {
         return ok(
           [...node.units]
             .filter(([, { Alias }]) => Alias !== undefined)
-            .map(
-              ([name, { Alias }]) =>
-                `/lib/systemd/system/${name}.service:Alias=${Alias}\n`,
-            )
+            .map(([name, { Alias }]) => `/lib/systemd/system/${name}.service:Alias=${Alias}\n`)
             .join(""),
         );
       case "/usr/bin/env":
@@ -322,10 +279,7 @@ export class FakeCluster {
       `</nodes><resources>${this.resources.map(resourceXml).join("")}</resources>` +
       `<constraints>${this.constraints}</constraints><tags>` +
       [...this.tags]
-        .map(
-          ([id, named]) =>
-            `<tag id="${id}">${named.map((one) => `<obj_ref id="${one}"/>`).join("")}</tag>`,
-        )
+        .map(([id, named]) => `<tag id="${id}">${named.map((one) => `<obj_ref id="${one}"/>`).join("")}</tag>`)
         .join("") +
       `</tags></configuration>${this.memories()}</cib>\n`
     );
@@ -340,9 +294,7 @@ export class FakeCluster {
   /** The steps that crm_simulate foresees: only where it is to act them out does it print them. */
   private transition(): string {
     const last = this.nodes.at(-1)!.name;
-    const steps = this.remembered.map(
-      (id) => `<rsc_action resource="${id}" op="delete" node="${last}"/>`,
-    );
+    const steps = this.remembered.map((id) => `<rsc_action resource="${id}" op="delete" node="${last}"/>`);
     return `<transition>${steps.join("")}</transition>`;
   }
 
@@ -376,16 +328,12 @@ export class FakeCluster {
   private crmMon(): string {
     const failures = [
       ...[...this.startFailed].flatMap((id) =>
-        this.primitive(id)
-          ? this.nodes.map((node) => this.failure(id, "start", node.name, 7))
-          : [],
+        this.primitive(id) ? this.nodes.map((node) => this.failure(id, "start", node.name, 7)) : [],
       ),
       ...[...this.stopFails].flatMap((id) => {
         const found = this.primitive(id);
         const node = this.running.get(id);
-        return found && node && this.isStopped(found)
-          ? [this.failure(id, "stop", node, 1)]
-          : [];
+        return found && node && this.isStopped(found) ? [this.failure(id, "stop", node, 1)] : [];
       }),
     ];
     return (
@@ -425,17 +373,11 @@ export class FakeCluster {
   }
 
   private usable(): FakeNode[] {
-    return this.nodes.filter(
-      (node) => node.online && !this.standby.has(node.name),
-    );
+    return this.nodes.filter((node) => node.online && !this.standby.has(node.name));
   }
 
   private isHeld(id: string): boolean {
-    return (
-      this.maintenance ||
-      this.unmanaged.has(id) ||
-      this.maintained.has(this.running.get(id) ?? "")
-    );
+    return this.maintenance || this.unmanaged.has(id) || this.maintained.has(this.running.get(id) ?? "");
   }
 
   /** Starts and stops what the configuration says, at once. */
@@ -458,16 +400,13 @@ export class FakeCluster {
           continue;
         }
         up &&= !this.isStopped(one);
-        if (up && here === undefined && this.startFails.has(one.id))
-          this.startFailed.add(one.id);
+        if (up && here === undefined && this.startFails.has(one.id)) this.startFailed.add(one.id);
         up &&= !this.startFailed.has(one.id);
         if (up) this.running.set(one.id, home!);
-        else if (here === undefined || !this.stopFails.has(one.id))
-          this.running.delete(one.id);
+        else if (here === undefined || !this.stopFails.has(one.id)) this.running.delete(one.id);
       }
     });
-    for (const id of [...this.running.keys()])
-      if (!present.has(id)) this.running.delete(id);
+    for (const id of [...this.running.keys()]) if (!present.has(id)) this.running.delete(id);
   }
 
   private patch(stdin: string): ExecResult {
@@ -481,13 +420,8 @@ export class FakeCluster {
       Number(source.epoch) !== epoch ||
       Number(source.num_updates) !== numUpdates
     )
-      return failed(
-        103,
-        "Call cib_apply_diff failed (-205): Update was older than existing configuration",
-      );
-    const commands = root.children
-      .slice(1)
-      .map(({ attributes }) => decoded(attributes.argv ?? ""));
+      return failed(103, "Call cib_apply_diff failed (-205): Update was older than existing configuration");
+    const commands = root.children.slice(1).map(({ attributes }) => decoded(attributes.argv ?? ""));
     for (const command of commands) this.apply(command);
     this.version.epoch += 1;
     this.version.numUpdates = 0;
@@ -502,37 +436,23 @@ export class FakeCluster {
     const fail = (why: string): never => {
       throw new Error(`the fake cluster: ${argv.join(" ")}: ${why}`);
     };
-    const primitive = (id: string | undefined): FakePrimitive =>
-      this.primitive(id ?? "") ?? fail(`there is no ${id}`);
+    const primitive = (id: string | undefined): FakePrimitive => this.primitive(id ?? "") ?? fail(`there is no ${id}`);
     const detach = (found: FakePrimitive): void => {
       const group = this.groupOf(found.id);
       if (group) {
         group.members.splice(group.members.indexOf(found), 1);
-        if (group.members.length === 0)
-          this.resources.splice(this.resources.indexOf(group), 1);
+        if (group.members.length === 0) this.resources.splice(this.resources.indexOf(group), 1);
       } else this.resources.splice(this.resources.indexOf(found), 1);
     };
     if (topic === "cibadmin" && verb === "--delete-all") {
       const xpath = rest.at(-1)!;
       const quoted = (text: string, attribute: string) =>
-        [...text.matchAll(new RegExp(`@${attribute}="([^"]*)"`, "g"))].map(
-          ([, value]) => value!,
-        );
+        [...text.matchAll(new RegExp(`@${attribute}="([^"]*)"`, "g"))].map(([, value]) => value!);
       const [, ids = ""] = /^\/\/primitive\[([^\]]*)\]/.exec(xpath) ?? [];
-      for (const id of quoted(ids, "id"))
-        for (const name of quoted(xpath, "name"))
-          delete primitive(id).meta[name];
-      for (const id of /^\/\/constraints\/\*\[@id=/.test(xpath)
-        ? quoted(xpath, "id")
-        : [])
-        this.constraints = this.constraints.replace(
-          new RegExp(`<[^<]* id="${id}"[^<]*/>`),
-          "",
-        );
-    } else if (
-      topic === "cibadmin" &&
-      rest.some((word) => word.startsWith("/cib/configuration/constraints/"))
-    ) {
+      for (const id of quoted(ids, "id")) for (const name of quoted(xpath, "name")) delete primitive(id).meta[name];
+      for (const id of /^\/\/constraints\/\*\[@id=/.test(xpath) ? quoted(xpath, "id") : [])
+        this.constraints = this.constraints.replace(new RegExp(`<[^<]* id="${id}"[^<]*/>`), "");
+    } else if (topic === "cibadmin" && rest.some((word) => word.startsWith("/cib/configuration/constraints/"))) {
       const [, id] = / id="([^"]*)"/.exec(rest.at(-1) ?? "") ?? [];
       const old = new RegExp(`<[^<]* id="${id}"[^<]*/>`);
       if (!old.test(this.constraints)) fail(`there is no ${id}`);
@@ -550,9 +470,7 @@ export class FakeCluster {
       if (name === "op") {
         const { id, ...values } = attributes;
         Object.assign(this.operation(id ?? "") ?? fail("no op"), values);
-      } else
-        primitive(attributes.id).agent =
-          `${attributes.class}:${attributes.type}`;
+      } else primitive(attributes.id).agent = `${attributes.class}:${attributes.type}`;
     } else if (topic === "node") {
       assign(this.node(rest[0]!).attributes, rest.slice(1));
     } else if (topic === "property") {
@@ -569,40 +487,26 @@ export class FakeCluster {
     } else if (verb === "create") {
       const [id = "", agent = "", ...words] = rest;
       if (this.primitive(id)) fail("it exists");
-      const at = (word: string): number =>
-        words.includes(word) ? words.indexOf(word) : words.length;
-      const created: FakePrimitive = {
-        kind: "primitive",
-        id,
-        agent,
-        options: {},
-        meta: {},
-        operations: [],
-      };
+      const at = (word: string): number => (words.includes(word) ? words.indexOf(word) : words.length);
+      const created: FakePrimitive = { kind: "primitive", id, agent, options: {}, meta: {}, operations: [] };
       assign(created.options, words.slice(0, Math.min(at("op"), at("meta"))));
       assign(created.meta, words.slice(at("meta") + 1));
       for (const word of words.slice(at("op") + 1, at("meta")))
-        if (word.includes("="))
-          assign(created.operations.at(-1)!.attributes, [word]);
+        if (word.includes("=")) assign(created.operations.at(-1)!.attributes, [word]);
         else created.operations.push({ name: word, attributes: {} });
       this.resources.push(created);
     } else if (verb === "update") {
       const [id, ...words] = rest;
       const found = primitive(id);
       if (words[0] === "op") {
-        const operation = found.operations.find(
-          (one) => one.name === words[1],
-        ) ?? { name: words[1]!, attributes: {} };
-        if (!found.operations.includes(operation))
-          found.operations.push(operation);
+        const operation = found.operations.find((one) => one.name === words[1]) ?? { name: words[1]!, attributes: {} };
+        if (!found.operations.includes(operation)) found.operations.push(operation);
         operation.attributes = {};
         assign(operation.attributes, words.slice(2));
       } else assign(found.options, words);
     } else if (verb === "meta") {
       const [id = "", ...words] = rest;
-      const cloned = id.endsWith("-clone")
-        ? this.primitive(id.slice(0, -"-clone".length))?.clone
-        : undefined;
+      const cloned = id.endsWith("-clone") ? this.primitive(id.slice(0, -"-clone".length))?.clone : undefined;
       assign(cloned ?? (this.group(id) ?? primitive(id)).meta, words);
     } else if (verb === "clone") {
       primitive(rest[0]).clone = {};
@@ -624,11 +528,7 @@ export class FakeCluster {
       const ids = group.members.map((one) => one.id);
       const at = where[1] === undefined ? ids.length : ids.indexOf(where[1]);
       if (at < 0) fail(`${where[1]} is no member`);
-      group.members.splice(
-        at + (where[0] === "--after" ? 1 : 0),
-        0,
-        ...members,
-      );
+      group.members.splice(at + (where[0] === "--after" ? 1 : 0), 0, ...members);
     } else if (verb === "group" && rest[0] === "remove") {
       for (const id of rest.slice(2)) {
         const found = primitive(id);
@@ -653,12 +553,9 @@ export class FakeCluster {
   }
 
   private operation(id: string): Values | undefined {
-    const all = this.resources.flatMap((found) =>
-      found.kind === "group" ? found.members : [found],
-    );
+    const all = this.resources.flatMap((found) => (found.kind === "group" ? found.members : [found]));
     for (const found of all)
-      for (const operation of found.operations)
-        if (operationId(found, operation) === id) return operation.attributes;
+      for (const operation of found.operations) if (operationId(found, operation) === id) return operation.attributes;
     return undefined;
   }
 
@@ -671,16 +568,10 @@ export class FakeCluster {
     };
     const record = `printf '<command argv="%s"/>\\n' "$(printf '%s\\0' "$@" | base64 -w0)" >>"$file"\n`;
     const refuse = `case "$*" in *"$REFUSED"*) printf '%s\\n' "$REFUSAL" >&2; exit "$REFUSED_CODE";; esac\n`;
-    stub(
-      "pcs",
-      `[ "$1" = -f ] || exit 99\nfile=$2; shift 2\n${refuse}${record}`,
-    );
+    stub("pcs", `[ "$1" = -f ] || exit 99\nfile=$2; shift 2\n${refuse}${record}`);
     // What it reads is written down as if it had been an argument.
     const spelled = `left=$#\nwhile [ "$left" -gt 0 ]; do word=$1; shift; left=$((left - 1)); case $word in --xml-pipe) set -- "$@" --xml-text "$(cat)";; *) set -- "$@" "$word";; esac; done\n`;
-    stub(
-      "cibadmin",
-      `file=$CIB_file\n${spelled}set -- cibadmin "$@"\n${refuse}${record}`,
-    );
+    stub("cibadmin", `file=$CIB_file\n${spelled}set -- cibadmin "$@"\n${refuse}${record}`);
     stub(
       "crm_verify",
       `case "$2" in */old.xml) printf %s "$VERIFY_OLD"; exit "$VERIFY_OLD_CODE";; */reference.xml) printf %s "$VERIFY_REFERENCE"; exit 78;; *) printf %s "$VERIFY_NEW"; exit "$VERIFY_NEW_CODE";; esac\n`,
@@ -713,12 +604,8 @@ export class FakeCluster {
       VERIFY_NEW_CODE: String(this.verify.new.code),
     });
     if (existsSync(copy)) {
-      const recorded = readFileSync(copy, "utf8").matchAll(
-        /<command argv="([^"]*)"/g,
-      );
-      this.lookedAt.push(
-        [...recorded].map(([, argv]) => decoded(argv!).join(" ")),
-      );
+      const recorded = readFileSync(copy, "utf8").matchAll(/<command argv="([^"]*)"/g);
+      this.lookedAt.push([...recorded].map(([, argv]) => decoded(argv!).join(" ")));
       rmSync(copy);
     }
     return result;
@@ -727,8 +614,7 @@ export class FakeCluster {
   /** Of a member, crm_resource forgets those of its whole group, unless it is told to mean that one alone. */
   private forgetFailures(id: string, isForced: boolean): void {
     const members = this.groupOf(id)?.members.map((one) => one.id);
-    for (const one of (!isForced && members) || [id])
-      this.startFailed.delete(one);
+    for (const one of (!isForced && members) || [id]) this.startFailed.delete(one);
   }
 
   private systemctl(node: FakeNode, words: readonly string[]): ExecResult {
@@ -736,10 +622,10 @@ export class FakeCluster {
     const named = (word: string): [string, FakeUnit] => {
       const name = word.replace(/\.service$/, "");
       return (
-        [...node.units].find(
-          ([id, { Names = "" }]) =>
-            id === name || Names.split(" ").includes(word),
-        ) ?? [name, { LoadState: "not-found" }]
+        [...node.units].find(([id, { Names = "" }]) => id === name || Names.split(" ").includes(word)) ?? [
+          name,
+          { LoadState: "not-found" },
+        ]
       );
     };
     if (verb === "show")
@@ -774,10 +660,8 @@ export class FakeCluster {
     if (verb === "disable") unit.UnitFileState = "disabled";
     if (verb === "enable") unit.UnitFileState = "enabled";
     const isNow = words.includes("--now");
-    if (verb === "start" || (verb === "enable" && isNow))
-      unit.ActiveState = "active";
-    if (verb === "stop" || (verb === "disable" && isNow))
-      unit.ActiveState = "inactive";
+    if (verb === "start" || (verb === "enable" && isNow)) unit.ActiveState = "active";
+    if (verb === "stop" || (verb === "disable" && isNow)) unit.ActiveState = "inactive";
     return ok();
   }
 
@@ -791,9 +675,7 @@ export class FakeCluster {
   private listeners(node: FakeNode): string {
     const agents = this.onNode(node).map(({ agent }) => agent);
     const line = (unit: string, port: string): string =>
-      agents.some((agent) => agent.startsWith(`systemd:${unit}`))
-        ? `   1: 00000000:${port} 00000000:0000 0A\n`
-        : "";
+      agents.some((agent) => agent.startsWith(`systemd:${unit}`)) ? `   1: 00000000:${port} 00000000:0000 0A\n` : "";
     return (
       "  sl  local_address rem_address   st\n" +
       "   0: 00000000:0016 00000000:0000 0A\n" +
@@ -803,19 +685,14 @@ export class FakeCluster {
   }
 
   private addresses(node: FakeNode): string {
-    const held = this.onNode(node).filter((one) =>
-      one.agent.endsWith(":IPaddr2"),
-    );
+    const held = this.onNode(node).filter((one) => one.agent.endsWith(":IPaddr2"));
     return JSON.stringify([
       { ifname: "lo", addr_info: [{ local: "127.0.0.1", prefixlen: 8 }] },
       {
         ifname: "eth0",
         addr_info: [
           { local: node.address, prefixlen: 24 },
-          ...held.map(({ options }) => ({
-            local: options.ip,
-            prefixlen: Number(options.cidr_netmask ?? 24),
-          })),
+          ...held.map(({ options }) => ({ local: options.ip, prefixlen: Number(options.cidr_netmask ?? 24) })),
         ],
       },
     ]);
@@ -823,23 +700,12 @@ export class FakeCluster {
 }
 
 /** Runs the staging script in a real shell, with the stubs before all else in its PATH. */
-export function runScript(
-  script: string,
-  stubs: string,
-  env: NodeJS.ProcessEnv = {},
-): Promise<ExecResult> {
+export function runScript(script: string, stubs: string, env: NodeJS.ProcessEnv = {}): Promise<ExecResult> {
   const line = "PATH=/usr/sbin:/usr/bin:/sbin:/bin\n";
   if (!script.includes(line)) throw new Error("the script sets no PATH");
-  const child = spawn("/bin/sh", ["-s"], {
-    env: { PATH: process.env.PATH, TMPDIR: tmpdir(), ...env },
-  });
+  const child = spawn("/bin/sh", ["-s"], { env: { PATH: process.env.PATH, TMPDIR: tmpdir(), ...env } });
   child.stdin.on("error", () => undefined);
-  child.stdin.end(
-    script.replace(
-      line,
-      () => `PATH='${stubs}':/usr/sbin:/usr/bin:/sbin:/bin\n`,
-    ),
-  );
+  child.stdin.end(script.replace(line, () => `PATH='${stubs}':/usr/sbin:/usr/bin:/sbin:/bin\n`));
   let stdout = "";
   let stderr = "";
   child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
@@ -858,10 +724,7 @@ function decoded(argv: string): string[] {
 /** Sets name=value words; an empty value takes the name away. */
 function pairsXml(set: string, values: Values): string {
   return Object.entries(values)
-    .map(
-      ([name, value]) =>
-        `<nvpair id="${set}-${name}" name="${name}" value="${escape(value)}"/>`,
-    )
+    .map(([name, value]) => `<nvpair id="${set}-${name}" name="${name}" value="${escape(value)}"/>`)
     .join("");
 }
 
@@ -884,19 +747,13 @@ function pairs(owner: string, set: string, values: Values): string {
   return (
     `<${set} id="${owner}-${set}">` +
     entries
-      .map(
-        ([name, value]) =>
-          `<nvpair id="${owner}-${set}-${name}" name="${name}" value="${escape(value)}"/>`,
-      )
+      .map(([name, value]) => `<nvpair id="${owner}-${set}-${name}" name="${name}" value="${escape(value)}"/>`)
       .join("") +
     `</${set}>`
   );
 }
 
-function operationId(
-  { id }: FakePrimitive,
-  { name, attributes }: { name: string; attributes: Values },
-): string {
+function operationId({ id }: FakePrimitive, { name, attributes }: { name: string; attributes: Values }): string {
   return `${id}-${name}-interval-${attributes.interval ?? "0s"}`;
 }
 

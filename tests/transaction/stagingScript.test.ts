@@ -15,15 +15,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import {
-  parseStagingOutput,
-  buildStagingScript,
-} from "../../provider/src/cluster/transaction/stage";
-import {
-  addConstraint,
-  withSecrets,
-  type PcsCommand,
-} from "../../provider/src/pcs/commands";
+import { parseStagingOutput, buildStagingScript } from "../../provider/src/cluster/transaction/stage";
+import { addConstraint, withSecrets, type PcsCommand } from "../../provider/src/pcs/commands";
 import { fixture, suites } from "../model/fixtures";
 import { runScript } from "./fakeCluster";
 
@@ -55,10 +48,7 @@ const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 
 /** Runs the script, and returns the argument lists that pcs got. */
 async function stage(cib: string, commands: readonly PcsCommand[]) {
-  const result = await runScript(
-    buildStagingScript(cib, commands, boundary),
-    folder,
-  );
+  const result = await runScript(buildStagingScript(cib, commands, boundary), folder);
   const calls = readdirSync(folder).includes("argv")
     ? read("argv")
         .split("\n\0")
@@ -68,10 +58,8 @@ async function stage(cib: string, commands: readonly PcsCommand[]) {
   return { ...result, calls };
 }
 
-const outcome = (
-  { stdout, stderr }: { stdout: string; stderr: string },
-  commands: readonly PcsCommand[],
-) => parseStagingOutput(stdout + stderr, commands, boundary, "node-01");
+const outcome = ({ stdout, stderr }: { stdout: string; stderr: string }, commands: readonly PcsCommand[]) =>
+  parseStagingOutput(stdout + stderr, commands, boundary, "node-01");
 
 for (const suite of suites)
   test(`a real CIB of ${suite} reaches the node unchanged`, async () => {
@@ -147,20 +135,17 @@ test("arbitrary arguments reach pcs unchanged", async () => {
     { minLength: 1, maxLength: 4 },
   );
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(command, { minLength: 1, maxLength: 5 }),
-      async (commands) => {
-        writeFileSync(join(folder, "argv"), "");
-        const { calls } = await stage(
-          "<cib/>",
-          commands.map((words) => ["resource", ...words]),
-        );
-        assert.deepEqual(
-          calls.map((call) => call.slice(2)),
-          commands.map((words) => ["resource", ...words]),
-        );
-      },
-    ),
+    fc.asyncProperty(fc.array(command, { minLength: 1, maxLength: 5 }), async (commands) => {
+      writeFileSync(join(folder, "argv"), "");
+      const { calls } = await stage(
+        "<cib/>",
+        commands.map((words) => ["resource", ...words]),
+      );
+      assert.deepEqual(
+        calls.map((call) => call.slice(2)),
+        commands.map((words) => ["resource", ...words]),
+      );
+    }),
     { numRuns: 15 },
   );
 });
@@ -208,10 +193,7 @@ test("only the user can read the working directory", async () => {
 
 test("output that a login shell prints at exit does not become part of the diff", async () => {
   const result = await stage("<cib/>", []);
-  const noisy = {
-    stdout: `Welcome!\n${result.stdout}`,
-    stderr: "mesg: ttyname failed\n",
-  };
+  const noisy = { stdout: `Welcome!\n${result.stdout}`, stderr: "mesg: ttyname failed\n" };
   const staged = outcome(noisy, []);
   assert.ok("diff" in staged);
   assert.match(staged.diff, /^<diff\/>\n/);
@@ -234,28 +216,18 @@ test("crm_diff fails", async () => {
 });
 
 test("a truncated diff is not shown, because it may contain secrets", async () => {
-  stub(
-    "crm_diff",
-    `echo '<diff><nvpair name="password" value="open sesame"/>'; exit 1`,
-  );
+  stub("crm_diff", `echo '<diff><nvpair name="password" value="open sesame"/>'; exit 1`);
   const staged = outcome(await stage("<cib/>", []), []);
   assert.ok("isUnable" in staged);
   assert.doesNotMatch(staged.error.message, /open sesame/);
 });
 
 test("pcs is not installed", async () => {
-  const script = buildStagingScript(
-    "<cib/>",
-    [["resource", "x"]],
-    boundary,
-  ).replace(" pcs -f", " no-such-pcs -f");
+  const script = buildStagingScript("<cib/>", [["resource", "x"]], boundary).replace(" pcs -f", " no-such-pcs -f");
   const result = await runScript(script, folder);
   const staged = outcome(result, [["resource", "x"]]);
   assert.ok("isUnable" in staged);
-  assert.match(
-    staged.error.message,
-    /refused "pcs resource x" \(exit code 127\):\n.*no-such-pcs: .*not found/,
-  );
+  assert.match(staged.error.message, /refused "pcs resource x" \(exit code 127\):\n.*no-such-pcs: .*not found/);
 });
 
 /**
@@ -263,11 +235,7 @@ test("pcs is not installed", async () => {
  * what it is called with, fails at "bad", and dies at "dead".
  */
 function pythonPcs(): { python: string; lib: string } {
-  const found = spawnSync(
-    "python3",
-    ["-c", "import sys; print(sys.executable)"],
-    { encoding: "utf8" },
-  );
+  const found = spawnSync("python3", ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" });
   const python = (found.stdout ?? "").trim();
   const lib = join(folder, "lib");
   mkdirSync(join(lib, "pcs"), { recursive: true });
@@ -373,11 +341,7 @@ test("running all commands in one Python process", needsPython, async () => {
     ["one", "ü 'x' $(id)\n", ""],
     ["two", boundary.slice(1)],
   ];
-  const result = await runScript(
-    buildStagingScript("<cib/>\n", commands, boundary),
-    folder,
-    { PYTHONPATH: lib },
-  );
+  const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
   assert.equal(result.stderr, "");
   assert.equal(read("imports"), "once\n");
   assert.deepEqual(
@@ -397,18 +361,11 @@ test(
   async () => {
     const { lib } = pythonPcs();
     const commands = [["one"], ["bad"]];
-    const result = await runScript(
-      buildStagingScript("<cib/>\n", commands, boundary),
-      folder,
-      { PYTHONPATH: lib },
-    );
+    const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
     const staged = outcome(result, commands);
     assert.ok("refusedCommand" in staged);
     assert.equal(staged.refusedCommand, 1);
-    assert.match(
-      staged.error.message,
-      /refused "pcs bad" \(exit code 3\):\n {4}Error: no\nNothing was changed/,
-    );
+    assert.match(staged.error.message, /refused "pcs bad" \(exit code 3\):\n {4}Error: no\nNothing was changed/);
     assert.deepEqual(
       calls().map((argv) => argv[2]),
       ["one", "bad", "one", "bad"],
@@ -417,111 +374,68 @@ test(
   },
 );
 
-test(
-  "a runner that is killed during a later staging does not block the caller",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    const runner = randomBytes(12).toString("hex");
-    stub(
-      "timeout",
-      `/usr/bin/timeout "$@"; code=$?; [ "$code" -ne 124 ] || : >'${folder}/late'; exit "$code"`,
-    );
-    for (const words of [["one"], ["gone"]])
-      await runScript(
-        buildStagingScript("<cib/>\n", [words], boundary, runner),
-        ...([folder, { PYTHONPATH: lib }] as const),
-      );
-    assert.equal(read("new"), "<cib/>\ngone\n");
-    assert.equal(existsSync(join(folder, "late")), false);
-  },
-);
-
-test(
-  "the tools that only read, compare and write the file are not started",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    const commands = [
-      ["tools", "one"],
-      ["tools", "twö"],
-    ];
+test("a runner that is killed during a later staging does not block the caller", needsPython, async () => {
+  const { lib } = pythonPcs();
+  const runner = randomBytes(12).toString("hex");
+  stub("timeout", `/usr/bin/timeout "$@"; code=$?; [ "$code" -ne 124 ] || : >'${folder}/late'; exit "$code"`);
+  for (const words of [["one"], ["gone"]])
     await runScript(
-      buildStagingScript("<cib/>\n", commands, boundary),
-      folder,
-      {
-        PYTHONPATH: lib,
-      },
+      buildStagingScript("<cib/>\n", [words], boundary, runner),
+      ...([folder, { PYTHONPATH: lib }] as const),
     );
-    assert.equal(read("new"), "<cib/>\none\ntwö\n");
-    assert.deepEqual(read("tools").trimEnd().split("\n"), [
-      "/usr/sbin/crm_resource --show-metadata",
-      "/usr/sbin/crm_verify --xml-file",
-      "/usr/sbin/crm_verify --xml-file",
-    ]);
-  },
-);
+  assert.equal(read("new"), "<cib/>\ngone\n");
+  assert.equal(existsSync(join(folder, "late")), false);
+});
 
-test(
-  "those tools are not started for pcs's older commands either",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    const commands = [
-      ["older", "<a/>"],
-      ["older", "<ü/>"],
-    ];
-    const cib = `<cib epoch="1"><configuration b="c">\n<b/></configuration><status/></cib>\n`;
-    await runScript(buildStagingScript(cib, commands, boundary), folder, {
-      PYTHONPATH: lib,
-    });
-    assert.equal(
-      read("new"),
-      `<cib epoch="1"><configuration><ü/></configuration><status/></cib>\n`,
-    );
-    assert.deepEqual(read("tools").trimEnd().split("\n"), [
-      "cibadmin -Q",
-      "cibadmin -Q",
-    ]);
-  },
-);
+test("the tools that only read, compare and write the file are not started", needsPython, async () => {
+  const { lib } = pythonPcs();
+  const commands = [
+    ["tools", "one"],
+    ["tools", "twö"],
+  ];
+  await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
+  assert.equal(read("new"), "<cib/>\none\ntwö\n");
+  assert.deepEqual(read("tools").trimEnd().split("\n"), [
+    "/usr/sbin/crm_resource --show-metadata",
+    "/usr/sbin/crm_verify --xml-file",
+    "/usr/sbin/crm_verify --xml-file",
+  ]);
+});
 
-test(
-  "a replacement of anything but the whole configuration is left to the real tool",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    const cib = "<cib><configuration></configuration></cib>\n";
-    for (const [whole, command] of [
-      ["<cib/>\n", ["older", "<a/>"]],
-      [cib, ["older", "<a/>", "odd"]],
-    ] as const) {
-      await runScript(buildStagingScript(whole, [command], boundary), folder, {
-        PYTHONPATH: lib,
-      });
-      assert.equal(read("new"), whole);
-      assert.match(read("tools"), /^cibadmin --replace$/m);
-      rmSync(join(folder, "tools"));
-    }
-  },
-);
+test("those tools are not started for pcs's older commands either", needsPython, async () => {
+  const { lib } = pythonPcs();
+  const commands = [
+    ["older", "<a/>"],
+    ["older", "<ü/>"],
+  ];
+  const cib = `<cib epoch="1"><configuration b="c">\n<b/></configuration><status/></cib>\n`;
+  await runScript(buildStagingScript(cib, commands, boundary), folder, { PYTHONPATH: lib });
+  assert.equal(read("new"), `<cib epoch="1"><configuration><ü/></configuration><status/></cib>\n`);
+  assert.deepEqual(read("tools").trimEnd().split("\n"), ["cibadmin -Q", "cibadmin -Q"]);
+});
 
-test(
-  "a diff against another base is not written, and separate calls are used instead",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    const commands = [["tools", "one", "elsewhere"]];
-    const result = await runScript(
-      buildStagingScript("<cib/>\n", commands, boundary),
-      folder,
-      { PYTHONPATH: lib },
-    );
-    assert.equal(calls().length, 2);
-    // This ordinary call's own tools do nothing here.
-    assert.ok("refusedCommand" in outcome(result, commands));
-  },
-);
+test("a replacement of anything but the whole configuration is left to the real tool", needsPython, async () => {
+  const { lib } = pythonPcs();
+  const cib = "<cib><configuration></configuration></cib>\n";
+  for (const [whole, command] of [
+    ["<cib/>\n", ["older", "<a/>"]],
+    [cib, ["older", "<a/>", "odd"]],
+  ] as const) {
+    await runScript(buildStagingScript(whole, [command], boundary), folder, { PYTHONPATH: lib });
+    assert.equal(read("new"), whole);
+    assert.match(read("tools"), /^cibadmin --replace$/m);
+    rmSync(join(folder, "tools"));
+  }
+});
+
+test("a diff against another base is not written, and separate calls are used instead", needsPython, async () => {
+  const { lib } = pythonPcs();
+  const commands = [["tools", "one", "elsewhere"]];
+  const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
+  assert.equal(calls().length, 2);
+  // This ordinary call's own tools do nothing here.
+  assert.ok("refusedCommand" in outcome(result, commands));
+});
 
 test("a crm_verify warning is not a refusal, whatever the summary says", async () => {
   const isRefused = async (summary: string, withErrors: string) => {
@@ -530,10 +444,7 @@ test("a crm_verify warning is not a refusal, whatever the summary says", async (
       `case $2 in *new.xml) echo "${summary}" >&2; exit 78;; *reference.xml) echo "${withErrors}" >&2; exit 78;; esac`,
     );
     const commands = [["property", "set", "stonith-enabled=true"]];
-    const result = await runScript(
-      buildStagingScript("<cib/>\n", commands, boundary),
-      folder,
-    );
+    const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder);
     return "error" in outcome(result, commands);
   };
   // Pacemaker 2.1.5, 3.0.0 and 3.0.2.
@@ -542,10 +453,7 @@ test("a crm_verify warning is not a refusal, whatever the summary says", async (
       "crm_verify: Warnings found during check: config may not be valid",
       "crm_verify: Errors found during check: config not valid",
     ],
-    [
-      "Configuration invalid (with warnings)",
-      "Configuration invalid (with errors)",
-    ],
+    ["Configuration invalid (with warnings)", "Configuration invalid (with errors)"],
     ["Configuration may need attention", "Configuration invalid"],
   ] as const) {
     assert.equal(await isRefused(warnings, errors), false, warnings);
@@ -563,11 +471,7 @@ test(
       `echo "$2" | sed 's/.*\\///' >>'${folder}/verified'; case $2 in *old.xml|*reference.xml) ;; *) echo "error: no schema" >&2; exit 78;; esac`,
     );
     const commands = [["one"]];
-    const result = await runScript(
-      buildStagingScript("<cib/>\n", commands, boundary),
-      folder,
-      { PYTHONPATH: lib },
-    );
+    const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
     assert.deepEqual(
       calls().map((argv) => argv[2]),
       ["one", "one"],
@@ -592,11 +496,7 @@ test(
 test("a killed pcs does not count as a success", needsPython, async () => {
   const { lib } = pythonPcs();
   const commands = [["one"], ["dead"], ["three"]];
-  const result = await runScript(
-    buildStagingScript("<cib/>\n", commands, boundary),
-    folder,
-    { PYTHONPATH: lib },
-  );
+  const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
   const staged = outcome(result, commands);
   assert.ok("refusedCommand" in staged, JSON.stringify(staged));
   assert.equal(staged.refusedCommand, 1);
@@ -613,25 +513,15 @@ test("a pcs whose internal modules have moved", needsPython, async () => {
   assert.equal(read("calls"), "called\ncalled\n");
 });
 
-test(
-  "a truncated diff is staged again with separate calls, whose result is used",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    stub("crm_diff", `printf '<diff><change id="one'; exit 1`);
-    await runScript(
-      buildStagingScript("<cib/>\n", [["one"]], boundary),
-      folder,
-      {
-        PYTHONPATH: lib,
-      },
-    );
-    assert.deepEqual(
-      calls().map((argv) => argv[2]),
-      ["one", "one"],
-    );
-  },
-);
+test("a truncated diff is staged again with separate calls, whose result is used", needsPython, async () => {
+  const { lib } = pythonPcs();
+  stub("crm_diff", `printf '<diff><change id="one'; exit 1`);
+  await runScript(buildStagingScript("<cib/>\n", [["one"]], boundary), folder, { PYTHONPATH: lib });
+  assert.deepEqual(
+    calls().map((argv) => argv[2]),
+    ["one", "one"],
+  );
+});
 
 describe("possible secrets appear in no command line argument", () => {
   const canary = "canary-of-an-option";
@@ -642,10 +532,8 @@ describe("possible secrets appear in no command line argument", () => {
 
   /** Each tool keeps what it was called with, and cibadmin writes what it was given to read. */
   function keepArguments(): void {
-    const keep = (tool: string) =>
-      `printf '%s\n' "${tool} $*" >>'${folder}/arguments'`;
-    for (const tool of ["crm_resource", "stonith_admin", "crm_ticket"])
-      stub(tool, keep(tool));
+    const keep = (tool: string) => `printf '%s\n' "${tool} $*" >>'${folder}/arguments'`;
+    for (const tool of ["crm_resource", "stonith_admin", "crm_ticket"]) stub(tool, keep(tool));
     stub("cibadmin", `${keep("cibadmin")}; cat >>"$CIB_file"`);
   }
 
@@ -671,15 +559,9 @@ def main(argv):
   }
 
   const assertWithout = (): void => {
-    assert.equal(
-      read("new").trimEnd(),
-      `<cib/>\npasswd=${canary}\n<x secret="${canary}"/>`,
-    );
+    assert.equal(read("new").trimEnd(), `<cib/>\npasswd=${canary}\n<x secret="${canary}"/>`);
     const kept = read("arguments").trimEnd().split("\n");
-    assert.equal(
-      kept.filter((line) => line.startsWith("crm_ticket")).length,
-      1,
-    );
+    assert.equal(kept.filter((line) => line.startsWith("crm_ticket")).length, 1);
     for (const line of kept) {
       assert.ok(!line.includes(canary), line);
       assert.doesNotMatch(line, /--validate/);
@@ -706,22 +588,18 @@ def main(argv):
     assertWithout();
   });
 
-  test(
-    "when a command is refused and runs again as a separate call",
-    needsPython,
-    async () => {
-      keepArguments();
-      const env = checkingPcs();
-      stub("cibadmin", "echo no >&2; exit 1");
-      const script = buildStagingScript("<cib/>\n", commands, boundary);
-      const staged = outcome(await runScript(script, folder, env), commands);
-      assert.ok("refusedCommand" in staged);
-      assert.equal(staged.refusedCommand, 1);
-      const kept = read("arguments");
-      assert.equal(kept.match(/crm_ticket/g)?.length, 2, kept);
-      assert.ok(!kept.includes(canary), kept);
-    },
-  );
+  test("when a command is refused and runs again as a separate call", needsPython, async () => {
+    keepArguments();
+    const env = checkingPcs();
+    stub("cibadmin", "echo no >&2; exit 1");
+    const script = buildStagingScript("<cib/>\n", commands, boundary);
+    const staged = outcome(await runScript(script, folder, env), commands);
+    assert.ok("refusedCommand" in staged);
+    assert.equal(staged.refusedCommand, 1);
+    const kept = read("arguments");
+    assert.equal(kept.match(/crm_ticket/g)?.length, 2, kept);
+    assert.ok(!kept.includes(canary), kept);
+  });
 
   test("when pcs is not a Python program, nothing is started and the node is not used", async () => {
     keepArguments();
@@ -738,31 +616,17 @@ def main(argv):
   });
 });
 
-test(
-  "a runner directory that someone else created is not written to",
-  needsPython,
-  async () => {
-    const { lib } = pythonPcs();
-    const runner = randomBytes(12).toString("hex");
-    writeFileSync(join(folder, "victim"), "untouched\n");
-    // Somebody is faster than our mkdir.
-    stub(
-      "mkdir",
-      `/bin/mkdir "$1" && ln -s '${folder}/victim' "$1/requests"; exit 1`,
-    );
-    try {
-      const script = buildStagingScript(
-        "<cib/>\n",
-        [["one"]],
-        boundary,
-        runner,
-      );
-      await runScript(script, folder, { PYTHONPATH: lib });
-      assert.equal(read("victim"), "untouched\n");
-    } finally {
-      rmSync(join(tmpdir(), `pacemaker-${runner}`), {
-        ...{ recursive: true, force: true },
-      });
-    }
-  },
-);
+test("a runner directory that someone else created is not written to", needsPython, async () => {
+  const { lib } = pythonPcs();
+  const runner = randomBytes(12).toString("hex");
+  writeFileSync(join(folder, "victim"), "untouched\n");
+  // Somebody is faster than our mkdir.
+  stub("mkdir", `/bin/mkdir "$1" && ln -s '${folder}/victim' "$1/requests"; exit 1`);
+  try {
+    const script = buildStagingScript("<cib/>\n", [["one"]], boundary, runner);
+    await runScript(script, folder, { PYTHONPATH: lib });
+    assert.equal(read("victim"), "untouched\n");
+  } finally {
+    rmSync(join(tmpdir(), `pacemaker-${runner}`), { ...{ recursive: true, force: true } });
+  }
+});

@@ -2,10 +2,7 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
-import {
-  transact,
-  transactBlocked,
-} from "../../provider/src/cluster/transaction/transact";
+import { transact, transactBlocked } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { asResourceDeletion } from "../../provider/src/pcs/commands";
 import { FakeCluster } from "./fakeCluster";
@@ -32,14 +29,10 @@ function namer(fake: FakeCluster, id: string, makes = `on-${id}`) {
     handle(fake),
     makes,
     ({ cib }, coming) => {
-      if (!cib.primitives.has(id) && !coming.has(id))
-        throw new PacemakerError("conflict", `${makes} names ${id}`);
+      if (!cib.primitives.has(id) && !coming.has(id)) throw new PacemakerError("conflict", `${makes} names ${id}`);
       return [["resource", "meta", id, "named=1"]];
     },
-    {
-      makes,
-      needs: (cib) => [id].filter((one) => !cib.primitives.has(one)),
-    },
+    { makes, needs: (cib) => [id].filter((one) => !cib.primitives.has(one)) },
   );
 }
 
@@ -51,29 +44,20 @@ test("a blocked change follows its dependency in the same transaction, and the p
   const told: string[][] = [];
   const { applied: made } = namer(fake, "b");
   await Promise.all([make(fake, "b", told), made]);
-  assert.deepEqual(fake.commits, [
-    [`resource create b ${agent}`, "resource meta b named=1"],
-  ]);
+  assert.deepEqual(fake.commits, [[`resource create b ${agent}`, "resource meta b named=1"]]);
   assert.deepEqual(told, [["b", "on-b"]]);
 });
 
 test("a transitively blocked change joins the transaction, and a change with another dependency stays blocked", async () => {
   const fake = new FakeCluster();
   const other = namer(fake, "z");
-  const on = transactBlocked(
-    handle(fake),
-    "later",
-    () => [["resource", "meta", "b", "later=1"]],
-    { needs: ({ ids }) => ["on-b"].filter((id) => !ids.has(id)) },
-  );
+  const on = transactBlocked(handle(fake), "later", () => [["resource", "meta", "b", "later=1"]], {
+    needs: ({ ids }) => ["on-b"].filter((id) => !ids.has(id)),
+  });
   const first = namer(fake, "b");
   await Promise.all([make(fake, "b"), first.applied, on.applied]);
   assert.deepEqual(fake.commits, [
-    [
-      `resource create b ${agent}`,
-      "resource meta b named=1",
-      "resource meta b later=1",
-    ],
+    [`resource create b ${agent}`, "resource meta b named=1", "resource meta b later=1"],
   ]);
   other.giveUp(new Error("z never came"));
   await assert.rejects(other.applied, { message: "z never came" });
@@ -83,17 +67,12 @@ test("if pcs rejects a dependency, unrelated changes are committed, and the bloc
   const fake = new FakeCluster();
   fake.refuses = { words: "create b", code: 1, text: "Error: not b" };
   const { applied: made } = namer(fake, "b");
-  const [refused] = await Promise.allSettled([
-    make(fake, "b"),
-    make(fake, "c"),
-  ]);
+  const [refused] = await Promise.allSettled([make(fake, "b"), make(fake, "c")]);
   assert.equal(refused.status, "rejected");
   assert.deepEqual(fake.commits, [[`resource create c ${agent}`]]);
   fake.refuses = undefined;
   await Promise.all([make(fake, "b"), made]);
-  assert.deepEqual(fake.commits.slice(1), [
-    [`resource create b ${agent}`, "resource meta b named=1"],
-  ]);
+  assert.deepEqual(fake.commits.slice(1), [[`resource create b ${agent}`, "resource meta b named=1"]]);
 });
 
 test("if the plan of a dependency throws, other plans see neither it nor the blocked change in the batch", async () => {
@@ -147,18 +126,10 @@ test("deletions follow all other commands of a transaction, which may still refe
   const fake = new FakeCluster();
   await Promise.all([make(fake, "a"), make(fake, "b")]);
   const session = handle(fake);
-  const deletion = (id: string) =>
-    asResourceDeletion([["resource", "delete", id]]);
+  const deletion = (id: string) => asResourceDeletion([["resource", "delete", id]]);
   await Promise.all([
     transact(session, "delete b", () => deletion("b")),
-    transact(session, "delete a", () => [
-      ["resource", "meta", "b", "held=1"],
-      ...deletion("a"),
-    ]),
+    transact(session, "delete a", () => [["resource", "meta", "b", "held=1"], ...deletion("a")]),
   ]);
-  assert.deepEqual(fake.commits.at(-1), [
-    "resource meta b held=1",
-    "resource delete b",
-    "resource delete a",
-  ]);
+  assert.deepEqual(fake.commits.at(-1), ["resource meta b held=1", "resource delete b", "resource delete a"]);
 });

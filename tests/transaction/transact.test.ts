@@ -3,10 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import type { Plan } from "../../provider/src/cluster/transaction/changes";
-import {
-  waitForPush,
-  type Observation,
-} from "../../provider/src/cluster/cibReader";
+import { waitForPush, type Observation } from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
@@ -25,20 +22,13 @@ function withResource(): FakeCluster {
 const setOnA =
   (name: string, value = "1") =>
   ({ cib }: Observation): ReturnType<Plan> =>
-    cib.primitives.get("a")?.meta[name] === value
-      ? []
-      : [["resource", "meta", "a", `${name}=${value}`]];
+    cib.primitives.get("a")?.meta[name] === value ? [] : [["resource", "meta", "a", `${name}=${value}`]];
 
 /** How often a command was run. */
-const count = (fake: FakeCluster, words: string): number =>
-  fake.log.filter((line) => line.includes(words)).length;
+const count = (fake: FakeCluster, words: string): number => fake.log.filter((line) => line.includes(words)).length;
 
-function onPatch(
-  node: FakeNode,
-  answer: NonNullable<FakeNode["answer"]>,
-): void {
-  node.answer = (argv, options) =>
-    argv.includes("--patch") ? answer(argv, options) : undefined;
+function onPatch(node: FakeNode, answer: NonNullable<FakeNode["answer"]>): void {
+  node.answer = (argv, options) => (argv.includes("--patch") ? answer(argv, options) : undefined);
 }
 
 test("all commands of a plan arrive in one change", async () => {
@@ -49,9 +39,7 @@ test("all commands of a plan arrive in one change", async () => {
   ]);
   assert.equal(before.cib.version.epoch, 6);
   assert.equal(fake.version.epoch, 7);
-  assert.deepEqual(fake.commits, [
-    ["resource meta a x=1", "resource update a state=/run/a"],
-  ]);
+  assert.deepEqual(fake.commits, [["resource meta a x=1", "resource update a state=/run/a"]]);
   assert.equal(count(fake, "/bin/sh -s"), 1);
 });
 
@@ -87,11 +75,9 @@ test("only an accepted change wakes those who wait for a change", async () => {
   const fake = withResource();
   const cluster = handle(fake);
   let [disturbances, isWoken] = [3, false];
-  const woken = waitForPush(cluster, cluster.cibCache.pushCount, 60_000).then(
-    () => {
-      isWoken = true;
-    },
-  );
+  const woken = waitForPush(cluster, cluster.cibCache.pushCount, 60_000).then(() => {
+    isWoken = true;
+  });
   fake.beforePatch = () => {
     assert.equal(isWoken, false);
     if (disturbances-- > 0) fake.version.numUpdates += 1;
@@ -114,9 +100,7 @@ test("does not write again to a node that lost quorum during a change", async ()
     fake.version.numUpdates += 1;
     fake.quorate = false;
   };
-  await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
-    kind: "quorum",
-  });
+  await assert.rejects(transact(handle(fake), "change a", setOnA("x")), { kind: "quorum" });
   assert.equal(count(fake, "--patch"), 1);
   assert.equal(fake.commits.length, 0);
 });
@@ -145,11 +129,7 @@ test("plans again if the configuration has changed, and keeps both changes", asy
     return setOnA("x")(observation);
   });
   assert.deepEqual(seen, ["", "other-1", "other-1,other-0"]);
-  assert.deepEqual(fake.primitive("a")?.meta, {
-    "other-1": "1",
-    "other-0": "1",
-    x: "1",
-  });
+  assert.deepEqual(fake.primitive("a")?.meta, { "other-1": "1", "other-0": "1", x: "1" });
 });
 
 test("a higher admin_epoch counts as a configuration change", async () => {
@@ -181,19 +161,12 @@ test("continuous writes by others cause a conflict, and nothing is changed", asy
 test("a constantly changing status does not block the transaction forever", async () => {
   const fake = withResource();
   fake.beforePatch = () => (fake.version.numUpdates += 1);
-  await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
-    kind: "conflict",
-  });
+  await assert.rejects(transact(handle(fake), "change a", setOnA("x")), { kind: "conflict" });
   assert.ok(count(fake, "--patch") <= 500);
   assert.deepEqual(fake.commits, []);
 });
 
-const lost = () =>
-  new PacemakerError(
-    "unknown-outcome",
-    "the connection was lost",
-    "192.0.2.11",
-  );
+const lost = () => new PacemakerError("unknown-outcome", "the connection was lost", "192.0.2.11");
 
 test("does not repeat a push whose connection was lost after it was applied", async () => {
   const fake = withResource();
@@ -262,8 +235,7 @@ for (const [code, why] of [
 
 test("does not report a push that is lost with the whole cluster as a connection failure", async () => {
   const fake = withResource();
-  const away = (node: FakeNode) =>
-    new PacemakerError("connect", `${node.address}:22: away`, node.address);
+  const away = (node: FakeNode) => new PacemakerError("connect", `${node.address}:22: away`, node.address);
   for (const node of fake.nodes)
     onPatch(node, () => {
       for (const one of fake.nodes) {
@@ -274,33 +246,26 @@ test("does not report a push that is lost with the whole cluster as a connection
       }
       throw lost();
     });
-  await assert.rejects(
-    transact(handle(fake), "change a", setOnA("x")),
-    (error: PacemakerError) => {
-      assert.equal(error.kind, "unknown-outcome");
-      assert.match(
-        error.message,
-        /^the connection was lost\nThe outcome could not be checked: none of the cluster's 3 hosts can be used:\n/,
-      );
-      return true;
-    },
-  );
+  await assert.rejects(transact(handle(fake), "change a", setOnA("x")), (error: PacemakerError) => {
+    assert.equal(error.kind, "unknown-outcome");
+    assert.match(
+      error.message,
+      /^the connection was lost\nThe outcome could not be checked: none of the cluster's 3 hosts can be used:\n/,
+    );
+    return true;
+  });
 });
 
 test("the last member stages the change if staging hangs on the others", async () => {
   const fake = withResource();
   for (const node of fake.nodes.slice(0, 2))
     node.answer = (argv) => {
-      if (argv[0] === "/bin/sh")
-        throw new PacemakerError("timeout", "it did not end", node.address);
+      if (argv[0] === "/bin/sh") throw new PacemakerError("timeout", "it did not end", node.address);
       return undefined;
     };
   await transact(handle(fake), "change a", setOnA("x"));
   assert.equal(fake.commits.length, 1);
-  assert.match(
-    fake.log.filter((line) => line.includes("--patch")).join(),
-    /^node-03/,
-  );
+  assert.match(fake.log.filter((line) => line.includes("--patch")).join(), /^node-03/);
 });
 
 test("reports a refusal with the output of pcs, and changes nothing", async () => {
@@ -358,15 +323,9 @@ test("errors that the configuration already had do not block a change", async ()
 });
 
 test("an error that the change adds is refused, although the old CIB had warnings or errors", async () => {
-  for (const text of [
-    "crm_verify: Warnings found during check: config may not be valid\n",
-    "error: an old one\n",
-  ]) {
+  for (const text of ["crm_verify: Warnings found during check: config may not be valid\n", "error: an old one\n"]) {
     const fake = withResource();
-    fake.verify = {
-      old: { code: 78, text },
-      new: { code: 78, text: `error: a new one\n${text}` },
-    };
+    fake.verify = { old: { code: 78, text }, new: { code: 78, text: `error: a new one\n${text}` } };
     await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
       message:
         "crm_verify on node-01 rejected the changed configuration (exit code 78):\n" +
@@ -376,10 +335,7 @@ test("an error that the change adds is refused, although the old CIB had warning
   }
 });
 
-const full = failed(
-  70,
-  "mktemp: failed to create directory: No space left on device\n",
-);
+const full = failed(70, "mktemp: failed to create directory: No space left on device\n");
 
 function isFull(node: FakeNode): void {
   node.answer = (argv) => (argv[0] === "/bin/sh" ? full : undefined);
@@ -391,9 +347,7 @@ test("another node stages the change if one has no disk space", async () => {
   isFull(fake.nodes[1]!);
   await transact(handle(fake), "change a", setOnA("x"));
   assert.equal(fake.commits.length, 1);
-  assert.ok(
-    fake.log.includes("node-03: /usr/sbin/cibadmin --patch --xml-pipe"),
-  );
+  assert.ok(fake.log.includes("node-03: /usr/sbin/cibadmin --patch --xml-pipe"));
 });
 
 test("names each node if none has disk space for staging", async () => {
@@ -411,10 +365,7 @@ test("names each node if none has disk space for staging", async () => {
 });
 
 /** Something that is done before a change, and what became of it. */
-function prepared(
-  log: string[],
-  run: () => Promise<void> = () => Promise.resolve(),
-) {
+function prepared(log: string[], run: () => Promise<void> = () => Promise.resolve()) {
   return {
     run: () => {
       log.push("run");
@@ -449,9 +400,7 @@ test("another member pushes a change that could not be sent, and nothing is undo
   onPatch(fake.nodes[0]!, () => {
     throw new PacemakerError("connect", "gone", "192.0.2.11");
   });
-  await transact(handle(fake), "change a", setOnA("x"), {
-    preparation: prepared(log),
-  });
+  await transact(handle(fake), "change a", setOnA("x"), { preparation: prepared(log) });
   assert.equal(fake.primitive("a")?.meta.x, "1");
   assert.ok(!log.includes("undone"), log.join());
 });
@@ -513,9 +462,7 @@ test("only a cluster without resources may return to fencing without a device", 
     [withResource(), "", false],
   ] as const) {
     fake.verify.new = { code: 78, text };
-    const made = transact(handle(fake), "fencing", () => [
-      ["property", "set", `stonith-enabled=${value}`],
-    ]);
+    const made = transact(handle(fake), "fencing", () => [["property", "set", `stonith-enabled=${value}`]]);
     await (isMade ? made : assert.rejects(made, /crm_verify/));
   }
 });
@@ -526,10 +473,7 @@ test("does not prepare a refused or empty change", async () => {
   const preparation = prepared(log);
   await transact(handle(fake), "nothing", () => [], { preparation });
   fake.refuses = { words: "x=1", code: 1, text: "no" };
-  await assert.rejects(
-    transact(handle(fake), "change a", setOnA("x"), { preparation }),
-    /refused/,
-  );
+  await assert.rejects(transact(handle(fake), "change a", setOnA("x"), { preparation }), /refused/);
   assert.deepEqual(log, []);
 });
 
@@ -538,9 +482,7 @@ test("undoes the preparation of a change that is not applied", async () => {
   onPatch(fake.nodes[0]!, () => failed(78, "invalid"));
   const log: string[] = [];
   await assert.rejects(
-    transact(handle(fake), "change a", setOnA("x"), {
-      preparation: prepared(log),
-    }),
+    transact(handle(fake), "change a", setOnA("x"), { preparation: prepared(log) }),
     /invalid[^]*\nIt is as it was\.$/,
   );
   assert.deepEqual(log, ["run", "undone"]);
@@ -560,10 +502,7 @@ test("a failed preparation fails only its own change, not the others in the batc
 test("a slow preparation does not delay the other changes", async () => {
   const fake = withResource();
   let finish: (() => void) | undefined;
-  const preparation = prepared(
-    [],
-    () => new Promise((resolve) => (finish = resolve)),
-  );
+  const preparation = prepared([], () => new Promise((resolve) => (finish = resolve)));
   const slow = transact(handle(fake), "x", setOnA("x"), { preparation });
   await transact(handle(fake), "y", setOnA("y"));
   await transact(handle(fake), "z", setOnA("z"));
@@ -577,18 +516,12 @@ test("does not prepare a member while another member of its group is refused", a
   const fake = withResource();
   const log: string[] = [];
   fake.refuses = { words: "y=1", code: 1, text: "no" };
-  const member = () =>
-    transact(handle(fake), "x", setOnA("x"), {
-      preparation: prepared(log),
-      group: "web",
-    });
+  const member = () => transact(handle(fake), "x", setOnA("x"), { preparation: prepared(log), group: "web" });
   const first = member();
-  const partner = () =>
-    transact(handle(fake), "y", setOnA("y"), { group: "web" });
+  const partner = () => transact(handle(fake), "y", setOnA("y"), { group: "web" });
   const second = partner();
   await assert.rejects(second, /refused/);
-  const message =
-    /^x: y, another member of the group web, could not be created or updated/;
+  const message = /^x: y, another member of the group web, could not be created or updated/;
   await assert.rejects(first, { kind: "conflict", message });
   await assert.rejects(member(), { kind: "conflict", message });
   assert.deepEqual(log, []);
@@ -601,9 +534,7 @@ test("does not prepare a member while another member of its group is refused", a
 
 test("reports a refused patch with the output of cibadmin", async () => {
   const fake = withResource();
-  onPatch(fake.nodes[0]!, () =>
-    failed(4, "Call cib_apply_diff failed (-13): Permission denied\n"),
-  );
+  onPatch(fake.nodes[0]!, () => failed(4, "Call cib_apply_diff failed (-13): Permission denied\n"));
   await assert.rejects(transact(handle(fake), "change a", setOnA("x")), {
     kind: "rights",
     message:
@@ -634,9 +565,7 @@ test("batches concurrent changes into consecutive transactions, and loses none",
     if (argv.includes("--patch")) open -= 1;
     return undefined;
   };
-  await Promise.all(
-    names.map((name) => transact(handle(fake), name, setOnA(name))),
-  );
+  await Promise.all(names.map((name) => transact(handle(fake), name, setOnA(name))));
   assert.deepEqual(Object.keys(fake.primitive("a")!.meta).sort(), names.sort());
   assert.equal(fake.commits.flat().length, 12);
   assert.ok(fake.commits.length <= 2, `${fake.commits.length} transactions`);
@@ -646,9 +575,7 @@ test("only the change that pcs refuses fails in a batch, with its own error", as
   const fake = withResource();
   fake.refuses = { words: "x1=1", code: 1, text: "Error: not x1" };
   const results = await Promise.allSettled(
-    ["x0", "x1", "x2"].map((name) =>
-      transact(handle(fake), name, setOnA(name)),
-    ),
+    ["x0", "x1", "x2"].map((name) => transact(handle(fake), name, setOnA(name))),
   );
   assert.deepEqual(
     results.map((result) => result.status),
@@ -665,34 +592,25 @@ test("plans a change again if it is refused only because of another change in th
   const fake = withResource();
   fake.refuses = { words: "b=1", code: 1, text: "Error: not beside x" };
   const unlessX: Plan = (observation) =>
-    "x" in observation.cib.primitives.get("a")!.meta
-      ? []
-      : setOnA("b")(observation);
+    "x" in observation.cib.primitives.get("a")!.meta ? [] : setOnA("b")(observation);
   // The first is under way alone while the others gather.
   await Promise.all([
     transact(handle(fake), "under way", setOnA("first")),
     transact(handle(fake), "x", setOnA("x")),
     transact(handle(fake), "b unless x", unlessX),
   ]);
-  assert.deepEqual(Object.keys(fake.primitive("a")!.meta).sort(), [
-    "first",
-    "x",
-  ]);
+  assert.deepEqual(Object.keys(fake.primitive("a")!.meta).sort(), ["first", "x"]);
 });
 
 test("if crm_verify rejects a batch, applies the changes that it accepts individually", async () => {
   const fake = withResource();
   fake.nodes[0]!.answer = (argv, options) => {
     if (argv[0] === "/bin/sh")
-      fake.verify.new = options.stdin!.includes("x1=1")
-        ? { code: 78, text: "error: x1" }
-        : { code: 0, text: "" };
+      fake.verify.new = options.stdin!.includes("x1=1") ? { code: 78, text: "error: x1" } : { code: 0, text: "" };
     return undefined;
   };
   const results = await Promise.allSettled(
-    ["x0", "x1", "x2"].map((name) =>
-      transact(handle(fake), name, setOnA(name)),
-    ),
+    ["x0", "x1", "x2"].map((name) => transact(handle(fake), name, setOnA(name))),
   );
   assert.deepEqual(
     results.map((result) => result.status),
@@ -738,9 +656,7 @@ test("a ready change waits briefly for an announced one, and both are batched", 
   while (count(fake, "/bin/sh -s") === 0) await sleep(1);
   const second = transact(handle(fake), "y", setOnA("y"), { announcement });
   await Promise.all([first, second]);
-  assert.deepEqual(fake.commits, [
-    ["resource meta a x=1", "resource meta a y=1"],
-  ]);
+  assert.deepEqual(fake.commits, [["resource meta a x=1", "resource meta a y=1"]]);
 });
 
 test("an announced change that never arrives delays others only briefly, and only once", async () => {

@@ -10,8 +10,7 @@ import { fixture, suites } from "../model/fixtures";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 
-const old = (name: string) =>
-  readFileSync(join(__dirname, "fixtures/pacemaker-2.0.5", name), "utf8");
+const old = (name: string) => readFileSync(join(__dirname, "fixtures/pacemaker-2.0.5", name), "utf8");
 
 const ok = (stdout: string) => ({ code: 0, stdout, stderr: "" });
 
@@ -44,10 +43,7 @@ test("Pacemaker 2.0.5 is refused based on the first crm_mon status, without anot
 });
 
 test("with several hosts, the error names the version for each", async () => {
-  const { observed } = clusterWith(ok(old("mon.xml")), "", [
-    "node-01",
-    "node-02",
-  ]);
+  const { observed } = clusterWith(ok(old("mon.xml")), "", ["node-01", "node-02"]);
   await assert.rejects(observed, {
     kind: "configuration",
     message: /can be used:(\n- .* runs Pacemaker 2\.0\.5, .*){2}$/,
@@ -55,18 +51,12 @@ test("with several hosts, the error names the version for each", async () => {
 });
 
 test("Pacemaker 2.0.5 without a DC is refused based on crm_mon --version", async () => {
-  const { observed } = clusterWith(
-    ok(old("mon-no-dc.xml")),
-    old("version.txt"),
-  );
+  const { observed } = clusterWith(ok(old("mon-no-dc.xml")), old("version.txt"));
   await assert.rejects(observed, refusal("2.0.5"));
 });
 
 test("a newer node is refused while the DC runs 2.0.5", async () => {
-  const status = fixture("bookworm", "mon-started.xml").replace(
-    "2.1.5-a3f44794f94",
-    "2.0.5-ba59be7122",
-  );
+  const status = fixture("bookworm", "mon-started.xml").replace("2.1.5-a3f44794f94", "2.0.5-ba59be7122");
   await assert.rejects(clusterWith(ok(status)).observed, refusal("2.0.5"));
 });
 
@@ -84,24 +74,14 @@ for (const [version, code] of [
   });
 
 test("a crm_mon failure on a supported version is reported with its exit code and stderr", async () => {
-  const { observed } = clusterWith(
-    { code: 1, stdout: "", stderr: "broken" },
-    "Pacemaker 2.1.0\n",
-  );
-  await assert.rejects(observed, {
-    kind: "cluster",
-    message: /exit code 1:\n +broken/,
-  });
+  const { observed } = clusterWith({ code: 1, stdout: "", stderr: "broken" }, "Pacemaker 2.1.0\n");
+  await assert.rejects(observed, { kind: "cluster", message: /exit code 1:\n +broken/ });
 });
 
 const supported = {
-  ...Object.fromEntries(
-    suites.map((suite) => [suite, fixture(suite, "mon-started.xml")]),
-  ),
+  ...Object.fromEntries(suites.map((suite) => [suite, fixture(suite, "mon-started.xml")])),
   "2.1.0": old("mon.xml").replace('"2.3"', '"2.9"').replace("2.0.5", "2.1.0"),
-  "2.10.0": old("mon.xml")
-    .replace('"2.3"', '"2.100"')
-    .replace("2.0.5", "2.10.0"),
+  "2.10.0": old("mon.xml").replace('"2.3"', '"2.100"').replace("2.0.5", "2.10.0"),
 };
 for (const [name, status] of Object.entries(supported))
   test(`${name} is accepted without running crm_mon --version`, async () => {
@@ -114,21 +94,10 @@ for (const [name, status] of Object.entries(supported))
   });
 
 test("inspectFiles refuses Pacemaker 2.0.5 even while Pacemaker is stopped", async () => {
-  const looked = {
-    hostName: "node-01",
-    status: "",
-    version: old("version.txt"),
-  };
-  const host = {
-    address: "node-01",
-    label: "node-01",
-    exec: async () => ok(JSON.stringify(looked)),
-  };
+  const looked = { hostName: "node-01", status: "", version: old("version.txt") };
+  const host = { address: "node-01", label: "node-01", exec: async () => ok(JSON.stringify(looked)) };
   await assert.rejects(
-    inspectFiles(
-      { host, user: "root", resource: "files" },
-      { paths: [], texts: [], owners: [], reports: [] },
-    ),
+    inspectFiles({ host, user: "root", resource: "files" }, { paths: [], texts: [], owners: [], reports: [] }),
     refusal("2.0.5"),
   );
 });

@@ -3,16 +3,8 @@ import assert from "node:assert/strict";
 import { waitFor } from "../../provider/src/cluster/await/wait";
 import { waitForClone } from "../../provider/src/cluster/await/clone";
 import { waitForScheduledActions } from "../../provider/src/cluster/await/idle";
-import {
-  findCommonStartedNode,
-  waitForStart,
-} from "../../provider/src/cluster/await/start";
-import {
-  observe,
-  observeRecent,
-  observeShared,
-  observeStatus,
-} from "../../provider/src/cluster/cibReader";
+import { findCommonStartedNode, waitForStart } from "../../provider/src/cluster/await/start";
+import { observe, observeRecent, observeShared, observeStatus } from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../provider/src/pcs/commands";
 import { PacemakerError } from "../../provider/src/common/errors";
@@ -35,10 +27,7 @@ function withPending(pending: string): FakeCluster {
     node.answer = async (argv, options) => {
       if (!/crm_(mon|simulate)$/.test(argv[0]!)) return undefined;
       const real = await fake.run(node, argv, options);
-      const stdout = real.stdout.replace(
-        '<resource id="a"',
-        `$& pending="${pending}"`,
-      );
+      const stdout = real.stdout.replace('<resource id="a"', `$& pending="${pending}"`);
       return { ...real, stdout };
     };
   return fake;
@@ -49,9 +38,7 @@ const wait = {
   resources: ["a"],
   timeoutSeconds: 20,
   reached: (status: ClusterStatus) => status.resources.get("a")?.nodes[0],
-  explain: (): Diagnostic[] => [
-    { code: "unknown-reason", subject: "a", text: "a is Stopped" },
-  ],
+  explain: (): Diagnostic[] => [{ code: "unknown-reason", subject: "a", text: "a is Stopped" }],
 };
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
@@ -91,14 +78,10 @@ describe("waiting", { concurrency: true }, () => {
   });
 
   test("a pending monitor does not fail the wait for a running resource, but a pending start does", async () => {
-    const reached = (status: ClusterStatus) =>
-      findCommonStartedNode(status, ["a"]);
+    const reached = (status: ClusterStatus) => findCommonStartedNode(status, ["a"]);
     const running = handle(withPending("Monitoring"));
     assert.equal(await waitFor(running, { ...wait, reached }), "node-01");
-    await assert.rejects(
-      waitFor(handle(withPending("Starting")), { ...wait, reached }),
-      /has stopped trying/,
-    );
+    await assert.rejects(waitFor(handle(withPending("Starting")), { ...wait, reached }), /has stopped trying/);
   });
 
   test("does not wait for a resource that failed to start before a change of settings", async () => {
@@ -155,10 +138,7 @@ describe("waiting", { concurrency: true }, () => {
         if (!/crm_(mon|simulate)$/.test(argv[0]!)) return undefined;
         const real = await fake.run(node, argv, options);
         const stdout = real.stdout
-          .replace(
-            /<resource id="c"[^>]*><node name="node-03"\/><\/resource>/,
-            "",
-          )
+          .replace(/<resource id="c"[^>]*><node name="node-03"\/><\/resource>/, "")
           .replace("<failures>", `$&${failure}`);
         return { ...real, stdout };
       };
@@ -179,18 +159,14 @@ describe("waiting", { concurrency: true }, () => {
   test("does not time out for a running resource whose first monitor stays pending for minutes", async () => {
     const fake = withPending("Monitoring");
     fake.idle = false;
-    const reached = (status: ClusterStatus) =>
-      findCommonStartedNode(status, ["a"]);
+    const reached = (status: ClusterStatus) => findCommonStartedNode(status, ["a"]);
     const short = { ...wait, reached, timeoutSeconds: 0.3 };
     assert.equal(await waitFor(handle(fake), short), "node-01");
   });
 
   test("waits for a ping attribute that is not set yet", async () => {
     const fake = withResource();
-    fake.edit(
-      "resource meta a target-role=",
-      "resource create gateway ocf:pacemaker:ping dampen=2s",
-    );
+    fake.edit("resource meta a target-role=", "resource create gateway ocf:pacemaker:ping dampen=2s");
     fake.constraints =
       `<rsc_location id="l" rsc="a"><rule id="r" score="-INFINITY"><expression id="e" attribute="pingd" operation="not_defined"/>` +
       `</rule></rsc_location>`;
@@ -207,14 +183,10 @@ describe("waiting", { concurrency: true }, () => {
   test("ends at the timeout", async () => {
     const fake = withResource();
     fake.idle = false;
-    await assert.rejects(
-      waitFor(handle(fake), { ...wait, timeoutSeconds: 0.3 }),
-      {
-        kind: "timeout",
-        message:
-          "waited for a to start, but timed out after 0.3 s:\n- a is Stopped\nFix the cause and run this again.",
-      },
-    );
+    await assert.rejects(waitFor(handle(fake), { ...wait, timeoutSeconds: 0.3 }), {
+      kind: "timeout",
+      message: "waited for a to start, but timed out after 0.3 s:\n- a is Stopped\nFix the cause and run this again.",
+    });
   });
 
   test("a long wait prints progress with the current state", async (t) => {
@@ -222,12 +194,8 @@ describe("waiting", { concurrency: true }, () => {
     fake.idle = false;
     const told: string[] = [];
     t.mock.method(process.stderr, "write", (text: string) => told.push(text));
-    await assert.rejects(
-      waitFor(handle(fake), { ...wait, timeoutSeconds: 10.5 }),
-    );
-    assert.deepEqual(told, [
-      "still waiting for a to start (10 s of at most 10.5 s): a is Stopped\n",
-    ]);
+    await assert.rejects(waitFor(handle(fake), { ...wait, timeoutSeconds: 10.5 }));
+    assert.deepEqual(told, ["still waiting for a to start (10 s of at most 10.5 s): a is Stopped\n"]);
   });
 
   test("ends long before the timeout if the cluster is idle", async () => {
@@ -251,12 +219,7 @@ describe("waiting", { concurrency: true }, () => {
   test("a cluster that still plans something for the resource is waited for", async () => {
     const fake = withResource();
     fake.planned = `<rsc_action action="start" resource="a" node="node-02"/>`;
-    await assert.rejects(
-      waitFor(handle(fake), { ...wait, timeoutSeconds: 5 }),
-      {
-        kind: "timeout",
-      },
-    );
+    await assert.rejects(waitFor(handle(fake), { ...wait, timeoutSeconds: 5 }), { kind: "timeout" });
   });
 
   test("does not count a stopping resource as the result of the change, even if nothing is scheduled", async () => {
@@ -265,8 +228,7 @@ describe("waiting", { concurrency: true }, () => {
     // Pacemaker plans nothing while a stop is under way. It began after crm_mon had said "Started".
     let looks = 0;
     fake.nodes[0]!.answer = async (argv) => {
-      if (argv[0] !== "/usr/sbin/crm_simulate" || (looks += 1) > 2)
-        return undefined;
+      if (argv[0] !== "/usr/sbin/crm_simulate" || (looks += 1) > 2) return undefined;
       const role = looks === 1 ? "Stopping" : "Starting";
       const stdout =
         `<pacemaker-result><cluster_status><resources><resource id="a" role="${role}" active="true">` +
@@ -287,21 +249,13 @@ describe("waiting", { concurrency: true }, () => {
     fake.dc = "node-03";
     await waitFor(handle(fake), { ...wait, untilSettled: true });
     const asked = fake.log.findIndex((line) => line.includes("crm_simulate"));
-    assert.match(
-      fake.log[asked - 1]!,
-      /^node-01: .*cibadmin --query --node node-03/,
-    );
+    assert.match(fake.log[asked - 1]!, /^node-01: .*cibadmin --query --node node-03/);
   });
 
   test("a busy controller is waited for", async () => {
     const fake = withResource();
     fake.idle = false;
-    await assert.rejects(
-      waitFor(handle(fake), { ...wait, timeoutSeconds: 4 }),
-      {
-        kind: "timeout",
-      },
-    );
+    await assert.rejects(waitFor(handle(fake), { ...wait, timeoutSeconds: 4 }), { kind: "timeout" });
   });
 
   test("continues while there is briefly no designated controller", async () => {
@@ -348,34 +302,28 @@ describe("waiting", { concurrency: true }, () => {
 
   test("fails if the cluster cannot be reached", async () => {
     const fake = withResource();
-    for (const node of fake.nodes)
-      node.openFails = new PacemakerError("connect", `${node.address} is down`);
+    for (const node of fake.nodes) node.openFails = new PacemakerError("connect", `${node.address} is down`);
     await assert.rejects(waitFor(handle(fake), wait), { kind: "connect" });
   });
 });
 
 // This test runs separately, because the concurrent tests use the same clock.
-test(
-  "setting the clock back does not delay a poll",
-  { timeout: 10_000 },
-  async (t) => {
-    const cluster = handle(withResource());
-    await observeStatus(cluster);
-    const now = Date.now.bind(Date);
-    t.mock.method(Date, "now", () => now() - 3_600_000);
-    const started = performance.now();
-    await observeStatus(cluster);
-    assert.ok(performance.now() - started < 3000);
-  },
-);
+test("setting the clock back does not delay a poll", { timeout: 10_000 }, async (t) => {
+  const cluster = handle(withResource());
+  await observeStatus(cluster);
+  const now = Date.now.bind(Date);
+  t.mock.method(Date, "now", () => now() - 3_600_000);
+  const started = performance.now();
+  await observeStatus(cluster);
+  assert.ok(performance.now() - started < 3000);
+});
 
 // These tests run in sequence: all fakes have the same hosts, so a finished wait invalidates the others' observations.
 describe("shared observations", () => {
   test("one status query and one simulation serve all running resources while nothing has changed", async () => {
     const fake = new FakeCluster();
     const ids = ["a", "b", "c"];
-    for (const id of ids)
-      fake.edit(`resource create ${id} ocf:heartbeat:Dummy`);
+    for (const id of ids) fake.edit(`resource create ${id} ocf:heartbeat:Dummy`);
     // As long as the CIB of some hundred resources, which serves for seconds.
     fake.nodes[0]!.answer = async (argv, options) => {
       if (!argv.includes("--query")) return undefined;
@@ -388,11 +336,7 @@ describe("shared observations", () => {
       await new Promise((resolve) => setTimeout(resolve, 400));
     }
     for (const tool of ["crm_mon", "cibadmin", "crm_simulate"])
-      assert.equal(
-        fake.log.filter((line) => line.includes(tool)).length,
-        1,
-        tool,
-      );
+      assert.equal(fake.log.filter((line) => line.includes(tool)).length, 1, tool);
   });
 
   test("waits for a running resource that is about to restart, even if nothing was changed", async () => {

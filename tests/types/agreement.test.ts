@@ -16,15 +16,9 @@ interface Args {
 
 const colour = z.string();
 const size = z.number().optional();
-const parts = z
-  .record(z.string(), z.strictObject({ mode: z.string().default("0644") }))
-  .optional();
+const parts = z.record(z.string(), z.strictObject({ mode: z.string().default("0644") })).optional();
 
-const schema = inputsOf<Args>()({
-  colour,
-  size: z.number().default(7),
-  parts,
-});
+const schema = inputsOf<Args>()({ colour, size: z.number().default(7), parts });
 
 test("a schema that matches its interface has plain output types, and applies defaults at any depth", () => {
   const given = { colour: "red", parts: { one: {}, two: { mode: "0600" } } };

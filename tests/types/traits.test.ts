@@ -17,9 +17,7 @@ test("the classes, the registry and the provider have the same resource types", 
 
 test("each class has the traits of its resource type", () => {
   for (const [name, type] of resourceTypes) {
-    const facts = classFacts(
-      classes[typeNameToClassName(name) as keyof typeof classes],
-    );
+    const facts = classFacts(classes[typeNameToClassName(name) as keyof typeof classes]);
     assert.equal(facts?.traits, type.traits, name);
   }
 });

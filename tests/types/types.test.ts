@@ -190,8 +190,7 @@ const compilations = [
 
 function versionOf(compiler: string): string {
   const path = join(repo, "node_modules", compiler, "package.json");
-  return (JSON.parse(readFileSync(path, "utf8")) as { version: string })
-    .version;
+  return (JSON.parse(readFileSync(path, "utf8")) as { version: string }).version;
 }
 
 describe("a program compiles", { concurrency: 2 }, () => {
@@ -200,22 +199,15 @@ describe("a program compiles", { concurrency: 2 }, () => {
       const config = join(folder, `tsconfig-${index}.json`);
       writeFileSync(join(folder, "index.ts"), program);
       // TypeScript 6.0 still has the template's way of resolving, and wants to be told that one knows of its end.
-      const ending = compiler.endsWith("6.0")
-        ? { ignoreDeprecations: "6.0", types: ["node"] }
-        : {};
+      const ending = compiler.endsWith("6.0") ? { ignoreDeprecations: "6.0", types: ["node"] } : {};
       writeFileSync(
         config,
-        JSON.stringify({
-          compilerOptions: { ...options, ...ending, noEmit: true },
-          files: ["index.ts"],
-        }),
+        JSON.stringify({ compilerOptions: { ...options, ...ending, noEmit: true }, files: ["index.ts"] }),
       );
       const tsc = join(repo, "node_modules", compiler, "bin/tsc");
-      const { stdout } = await run(
-        process.execPath,
-        [tsc, "--project", config, "--pretty", "false"],
-        { cwd: folder },
-      ).catch((error: unknown) => error as { stdout: string });
+      const { stdout } = await run(process.execPath, [tsc, "--project", config, "--pretty", "false"], {
+        cwd: folder,
+      }).catch((error: unknown) => error as { stdout: string });
       assert.equal(stdout, "");
     });
 });
@@ -223,13 +215,7 @@ describe("a program compiles", { concurrency: 2 }, () => {
 /** What an editor proposes at the mark in a program. */
 async function proposed(compiler: string, marked: string): Promise<string[]> {
   const api = (await import(compiler)) as { default?: typeof ts } & typeof ts;
-  const {
-    createLanguageService,
-    ScriptSnapshot,
-    sys,
-    ModuleKind,
-    getDefaultLibFilePath,
-  } = api.default ?? api;
+  const { createLanguageService, ScriptSnapshot, sys, ModuleKind, getDefaultLibFilePath } = api.default ?? api;
   const path = join(folder, "edited.ts");
   const text = `import * as pacemaker from "pulumi-pacemaker";\n${marked}`;
   const service = createLanguageService({
@@ -241,8 +227,7 @@ async function proposed(compiler: string, marked: string): Promise<string[]> {
     getScriptFileNames: () => [path],
     getScriptVersion: () => "1",
     getScriptSnapshot: (file) => {
-      const found =
-        file === path ? text.replace("MARK", "") : sys.readFile(file);
+      const found = file === path ? text.replace("MARK", "") : sys.readFile(file);
       return found === undefined ? undefined : ScriptSnapshot.fromString(found);
     },
     getCurrentDirectory: () => folder,
@@ -253,11 +238,7 @@ async function proposed(compiler: string, marked: string): Promise<string[]> {
     getDirectories: sys.getDirectories,
     realpath: sys.realpath!,
   });
-  const found = service.getCompletionsAtPosition(
-    path,
-    text.indexOf("MARK"),
-    {},
-  );
+  const found = service.getCompletionsAtPosition(path, text.indexOf("MARK"), {});
   return (found?.entries ?? []).map(({ name }) => name);
 }
 
@@ -270,10 +251,7 @@ for (const compiler of ["typescript-5.4", "typescript", "typescript-6.0"])
     for (const name of ["device", "directory", "fstype", "trace_ra"])
       assert.ok(options.includes(name), `${name}: ${options.join(" ")}`);
     assert.ok(!options.includes("cidr_netmask"), options.join(" "));
-    const agents = await proposed(
-      compiler,
-      `new pacemaker.Primitive("p", { agent: "MARK" });`,
-    );
+    const agents = await proposed(compiler, `new pacemaker.Primitive("p", { agent: "MARK" });`);
     for (const name of ["ocf:heartbeat:Filesystem", "ocf:pacemaker:ping"])
       assert.ok(agents.includes(name), `${name}: ${agents.join(" ")}`);
   });
@@ -283,8 +261,7 @@ function reachable(root: string): { files: string[]; others: string[] } {
   const files = [root];
   const others = new Set<string>();
   for (const file of files) {
-    const { importedFiles, referencedFiles, typeReferenceDirectives } =
-      ts.preProcessFile(readFileSync(file, "utf8"));
+    const { importedFiles, referencedFiles, typeReferenceDirectives } = ts.preProcessFile(readFileSync(file, "utf8"));
     for (const { fileName } of [...importedFiles, ...referencedFiles]) {
       const path = `${join(dirname(file), fileName)}.d.ts`;
       if (!fileName.startsWith(".")) others.add(fileName);
@@ -299,20 +276,13 @@ test("the public types import nothing but Pulumi's", () => {
   const { files, others } = reachable(join(installed, "dist/index.d.ts"));
   assert.deepEqual(others, ["@pulumi/pulumi"]);
   for (const file of files)
-    assert.doesNotMatch(
-      readFileSync(file, "utf8"),
-      /zod|ssh2|saxes|\bNodeJS\b|\bBuffer\b/,
-      relative(installed, file),
-    );
+    assert.doesNotMatch(readFileSync(file, "utf8"), /zod|ssh2|saxes|\bNodeJS\b|\bBuffer\b/, relative(installed, file));
 });
 
 test("a program loads neither the transport nor the checks", async () => {
   const { stdout } = await run(
     process.execPath,
-    [
-      "-e",
-      `require("pulumi-pacemaker"); console.log(Object.keys(require.cache).join("\\n"))`,
-    ],
+    ["-e", `require("pulumi-pacemaker"); console.log(Object.keys(require.cache).join("\\n"))`],
     { cwd: folder },
   );
   assert.match(stdout, /smtpStack/);
@@ -322,10 +292,7 @@ test("a program loads neither the transport nor the checks", async () => {
 test("the package's own component can be wrapped for other languages", async () => {
   const wrapper = join(folder, "wrapper");
   await run("mkdir", [wrapper]);
-  writeFileSync(
-    join(wrapper, "tsconfig.json"),
-    JSON.stringify({ compilerOptions: classic, files: ["index.ts"] }),
-  );
+  writeFileSync(join(wrapper, "tsconfig.json"), JSON.stringify({ compilerOptions: classic, files: ["index.ts"] }));
   writeFileSync(
     join(wrapper, "index.ts"),
     `import * as pulumi from "@pulumi/pulumi";
@@ -345,25 +312,16 @@ export class Mail extends pulumi.ComponentResource {
     const { Analyzer } = require("@pulumi/pulumi/provider/experimental/analyzer");
     const found = new Analyzer(${JSON.stringify(wrapper)}, "mail", { name: "mail", version: "1.0.0" }, new Set(["Mail"])).analyze();
     console.log(JSON.stringify(found));`;
-  const { stdout } = await run(process.execPath, ["-e", analyze], {
-    cwd: folder,
-  });
+  const { stdout } = await run(process.execPath, ["-e", analyze], { cwd: folder });
   const { components, typeDefinitions } = JSON.parse(stdout) as {
     components: Record<string, { inputs: Record<string, unknown> }>;
     typeDefinitions: Record<string, { properties: Record<string, unknown> }>;
   };
   assert.deepEqual(components.Mail!.inputs, {
-    connection: {
-      $ref: "#/types/mail:index:ConnectionArgs",
-      optional: true,
-      description: "How to reach it.",
-    },
+    connection: { $ref: "#/types/mail:index:ConnectionArgs", optional: true, description: "How to reach it." },
   });
   const { properties } = typeDefinitions.ConnectionArgs!;
   for (const [name, property] of Object.entries(properties))
-    assert.ok(
-      (property as { description?: string }).description,
-      `${name} has no description`,
-    );
+    assert.ok((property as { description?: string }).description, `${name} has no description`);
   assert.ok("hosts" in properties && "proxy" in properties);
 });

@@ -43,60 +43,34 @@ interface FilteredValues {
 export function withoutAgentValues(values: Values): FilteredValues {
   return omitAgentValues(
     values,
-    Object.keys(values).filter((name) =>
-      agentValuePatterns.some((pattern) => pattern.test(name)),
-    ),
+    Object.keys(values).filter((name) => agentValuePatterns.some((pattern) => pattern.test(name))),
   );
 }
 
 /** Removes the measured attributes from a node's utilization if the cluster has a NodeUtilization resource. */
-export function withoutMeasuredNodeUtilization(
-  cib: Cib,
-  utilization: Values,
-): FilteredValues {
-  const isMeasured = [...cib.primitives.values()].some(
-    ({ agent }) => agent === "ocf:heartbeat:NodeUtilization",
-  );
-  return omitAgentValues(
-    utilization,
-    isMeasured
-      ? measurableAttributes.filter((name) => name in utilization)
-      : [],
-  );
+export function withoutMeasuredNodeUtilization(cib: Cib, utilization: Values): FilteredValues {
+  const isMeasured = [...cib.primitives.values()].some(({ agent }) => agent === "ocf:heartbeat:NodeUtilization");
+  return omitAgentValues(utilization, isMeasured ? measurableAttributes.filter((name) => name in utilization) : []);
 }
 
 /** Removes the attributes from a resource's utilization that its virtual machine agent sets or unsets automatically. */
-export function withoutMeasuredResourceUtilization(
-  { agent, options }: Primitive,
-  utilization: Values,
-): FilteredValues {
+export function withoutMeasuredResourceUtilization({ agent, options }: Primitive, utilization: Values): FilteredValues {
   const autosetDefault = autosetDefaults[agent];
   const isEnabled = (option: string, fallback = false): boolean =>
-    options[option] === undefined
-      ? fallback
-      : parseBoolean(options[option]) === true;
+    options[option] === undefined ? fallback : parseBoolean(options[option]) === true;
   const isSetByAgent = (name: string): boolean =>
-    isEnabled(`autoset_utilization_${name}`, autosetDefault) ||
-    isEnabled(`unset_utilization_${name}`);
+    isEnabled(`autoset_utilization_${name}`, autosetDefault) || isEnabled(`unset_utilization_${name}`);
   return omitAgentValues(
     utilization,
     autosetDefault === undefined
       ? []
-      : measurableAttributes.filter(
-          (name) => name in utilization && isSetByAgent(name),
-        ),
+      : measurableAttributes.filter((name) => name in utilization && isSetByAgent(name)),
   );
 }
 
-function omitAgentValues(
-  values: Values,
-  agentValueNames: readonly string[],
-): FilteredValues {
+function omitAgentValues(values: Values, agentValueNames: readonly string[]): FilteredValues {
   return {
     declarable: omit(values, ...agentValueNames),
-    left:
-      agentValueNames.length === 0
-        ? []
-        : [`${agentValueNames.join(", ")}, which a resource agent sets`],
+    left: agentValueNames.length === 0 ? [] : [`${agentValueNames.join(", ")}, which a resource agent sets`],
   };
 }

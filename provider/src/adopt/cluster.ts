@@ -5,11 +5,7 @@ import { PacemakerError } from "../common/errors";
 import { CorosyncConf } from "../model/corosync/conf";
 import { toOptionInputs } from "../model/corosync/options";
 import { versionedPrograms } from "../model/machine";
-import {
-  findDrift,
-  findUndeclaredOptions,
-  formatDrift,
-} from "../operations/formation/drift";
+import { findDrift, findUndeclaredOptions, formatDrift } from "../operations/formation/drift";
 import { planNodes, surveyCluster } from "../operations/formation/survey";
 import type { ClusterSpec } from "../plan/formation/spec";
 import type { ClusterSession } from "../session/clusterSession";
@@ -39,37 +35,21 @@ export async function adoptCluster(
   const [failure] = survey.failures.values();
   if (failure) throw failure;
   const nodes = await planNodes(survey);
-  const quorumDevice = device && {
-    connection: { hosts: [device.address] },
-    algorithm: device.algorithm,
-  };
-  const drift = findDrift(
-    { ...survey, spec: { ...spec, quorumDevice } },
-    conf,
-    nodes,
-  );
+  const quorumDevice = device && { connection: { hosts: [device.address] }, algorithm: device.algorithm };
+  const drift = findDrift({ ...survey, spec: { ...spec, quorumDevice } }, conf, nodes);
   const notes = device
-    ? [
-        `Complete the connection of the quorum device ${device.address} with its user, key and host key.`,
-      ]
+    ? [`Complete the connection of the quorum device ${device.address} with its user, key and host key.`]
     : [];
   return {
     declaration: {
       kind: "cluster",
       id: clusterName,
-      inputs: {
-        nodes,
-        ...options,
-        ...(quorumDevice && { quorumDevice }),
-        ...(!startOnBoot && { startOnBoot }),
-      },
+      inputs: { nodes, ...options, ...(quorumDevice && { quorumDevice }), ...(!startOnBoot && { startOnBoot }) },
       left: notes,
     },
     changes: [
       ...(Object.keys(drift).length > 0
-        ? [
-            `${clusterName} would be refused, because its nodes differ from the program:\n${formatDrift(drift)}`,
-          ]
+        ? [`${clusterName} would be refused, because its nodes differ from the program:\n${formatDrift(drift)}`]
         : []),
       ...notes,
     ],

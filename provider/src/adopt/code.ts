@@ -4,8 +4,7 @@
  * A TypeScript expression: source text that is printed verbatim (such as `mail.resourceId`), an array, or an object. In
  * an object, the key "..." stands for a spread, and undefined values are skipped.
  */
-export type Code =
-  string | readonly Code[] | { readonly [name: string]: Code | undefined };
+export type Code = string | readonly Code[] | { readonly [name: string]: Code | undefined };
 
 const printWidth = 80;
 
@@ -15,9 +14,7 @@ export function stringLiteral(text: string): string {
   const json = JSON.stringify(text)
     .replace(/\u2028/g, "\\u2028")
     .replace(/\u2029/g, "\\u2029");
-  return count('"') > count("'")
-    ? `'${json.slice(1, -1).replace(/\\"/g, '"').replace(/'/g, "\\'")}'`
-    : json;
+  return count('"') > count("'") ? `'${json.slice(1, -1).replace(/\\"/g, '"').replace(/'/g, "\\'")}'` : json;
 }
 
 /** Turns the text into `//` comments. Splits at every JavaScript line terminator, so no text can escape the comment. */
@@ -29,11 +26,7 @@ export function lineComment(text: string): string {
 }
 
 /** Prints `const VARIABLE = new CLASS(ARGUMENTS);`, or only the `new` expression if there is no variable. */
-export function printNewStatement(
-  variable: string | undefined,
-  className: string,
-  args: readonly Code[],
-): string {
+export function printNewStatement(variable: string | undefined, className: string, args: readonly Code[]): string {
   const start = `${variable === undefined ? "" : `const ${variable} = `}new ${className}(`;
   const flatArgs = args.map(printOneLine);
   const line = `${start}${flatArgs.join(", ")});`;
@@ -43,9 +36,7 @@ export function printNewStatement(
   const firstLine = `${start}${leadingArgs.map((arg) => `${printOneLine(arg)}, `).join("")}`;
   // Prettier "hugs" a final object or array: it opens on the line of the call, and only its content is indented.
   const isHugged =
-    typeof lastArg === "object" &&
-    leadingArgs.every((arg) => typeof arg === "string") &&
-    firstLine.length < printWidth;
+    typeof lastArg === "object" && leadingArgs.every((arg) => typeof arg === "string") && firstLine.length < printWidth;
   return isHugged
     ? `${firstLine}${printMultiline(lastArg, 0)});`
     : `${start}\n${args.map((arg) => `  ${printExpression(arg, 2, 2)},`).join("\n")}\n);`;
@@ -60,8 +51,7 @@ function printOneLine(code: Code): string | undefined {
         const text = printOneLine(value);
         return text && `${printKey(name)}${text}`;
       });
-  if (parts.includes(undefined) || (isList(code) && mustBreakArray(code)))
-    return undefined;
+  if (parts.includes(undefined) || (isList(code) && mustBreakArray(code))) return undefined;
   const inner = parts.join(", ");
   return isList(code) ? `[${inner}]` : inner === "" ? "{}" : `{ ${inner} }`;
 }
@@ -73,8 +63,7 @@ function printOneLine(code: Code): string | undefined {
  */
 function printExpression(code: Code, indent: number, column: number): string {
   const line = printOneLine(code);
-  return typeof code === "string" ||
-    (line !== undefined && column + line.length < printWidth)
+  return typeof code === "string" || (line !== undefined && column + line.length < printWidth)
     ? line!
     : printMultiline(code, indent);
 }
@@ -86,55 +75,33 @@ function printMultiline(code: Exclude<Code, string>, indent: number): string {
     ? code.map((element) => printExpression(element, innerIndent, innerIndent))
     : definedEntries(code).map(([name, value]) => {
         const key = printKey(name);
-        const text = printExpression(
-          value,
-          innerIndent,
-          innerIndent + key.length,
-        );
+        const text = printExpression(value, innerIndent, innerIndent + key.length);
         // Prettier moves a string that does not fit below its key, unless the key has fewer than five characters.
         const isTooLong =
-          /^["']/.test(text) &&
-          innerIndent + key.length + text.length >= printWidth &&
-          key.length >= "abcde: ".length;
-        return isTooLong
-          ? `${key.trimEnd()}\n${" ".repeat(innerIndent + 2)}${text}`
-          : `${key}${text}`;
+          /^["']/.test(text) && innerIndent + key.length + text.length >= printWidth && key.length >= "abcde: ".length;
+        return isTooLong ? `${key.trimEnd()}\n${" ".repeat(innerIndent + 2)}${text}` : `${key}${text}`;
       });
   const [open, close] = isList(code) ? "[]" : "{}";
-  return [
-    open,
-    ...lines.map((line) => `${" ".repeat(innerIndent)}${line},`),
-    `${" ".repeat(indent)}${close}`,
-  ].join("\n");
+  return [open, ...lines.map((line) => `${" ".repeat(innerIndent)}${line},`), `${" ".repeat(indent)}${close}`].join(
+    "\n",
+  );
 }
 
 const isList = (code: Code): code is readonly Code[] => Array.isArray(code);
 
-const definedEntries = (
-  code: Exclude<Code, string | readonly Code[]>,
-): [string, Code][] =>
-  Object.entries(code).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, value]],
-  );
+const definedEntries = (code: Exclude<Code, string | readonly Code[]>): [string, Code][] =>
+  Object.entries(code).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
 
 /** Returns the text before a value in an object literal: `key: `, quoted if necessary, or `...` for a spread. */
 const printKey = (name: string): string =>
-  name === "..."
-    ? name
-    : `${/^[A-Za-z_$][\w$]*$/.test(name) ? name : stringLiteral(name)}: `;
+  name === "..." ? name : `${/^[A-Za-z_$][\w$]*$/.test(name) ? name : stringLiteral(name)}: `;
 
 /**
  * Whether Prettier breaks this array even if it fits on one line. It does so for two or more arrays, or two or more
  * objects, that each have more than one element.
  */
 function mustBreakArray(list: readonly Code[]): boolean {
-  const isObject = (element: Code) =>
-    typeof element === "object" && !isList(element);
-  const count = (element: Code) =>
-    typeof element === "string" ? 0 : Object.keys(element).length;
-  return (
-    list.length > 1 &&
-    (list.every(isList) || list.every(isObject)) &&
-    list.every((element) => count(element) > 1)
-  );
+  const isObject = (element: Code) => typeof element === "object" && !isList(element);
+  const count = (element: Code) => (typeof element === "string" ? 0 : Object.keys(element).length);
+  return list.length > 1 && (list.every(isList) || list.every(isObject)) && list.every((element) => count(element) > 1);
 }

@@ -11,16 +11,8 @@ import {
   constraintDefaultsFor,
   resourceSetDefaults,
 } from "../plan/constraint";
-import {
-  constraintInputs,
-  declaredConstraint,
-  setInputs,
-} from "../resources/constraints/inputs";
-import {
-  isDeclaration,
-  type ConvertedObject,
-  type Inputs,
-} from "./declaration";
+import { constraintInputs, declaredConstraint, setInputs } from "../resources/constraints/inputs";
+import { isDeclaration, type ConvertedObject, type Inputs } from "./declaration";
 import { fitDeclaration } from "./fit";
 import { toTypedValue } from "../model/typedValues";
 
@@ -56,15 +48,12 @@ function convertConstraint(constraint: Constraint): ConvertedObject {
       id,
       why: "applies to several resources through a pattern or resource sets, but a LocationConstraint applies to only one",
     };
-  if (sets.some((set) => "id-ref" in set.attributes))
-    return { id, why: "refers to a set of another constraint" };
+  if (sets.some((set) => "id-ref" in set.attributes)) return { id, why: "refers to a set of another constraint" };
   const attributeNames = constraintInputs[kind].attributes;
   const { score, ...attributeInputs } = attributesToInputs(
     {
       // Old order constraints have a score instead of a kind.
-      ...(kind === "order"
-        ? { kind: constraintDefaultsFor(kind, attributes).kind }
-        : {}),
+      ...(kind === "order" ? { kind: constraintDefaultsFor(kind, attributes).kind } : {}),
       ...attributes,
       ...rule?.attributes,
     },
@@ -75,35 +64,26 @@ function convertConstraint(constraint: Constraint): ConvertedObject {
     ...attributeInputs,
     rule: rule && formatRule(rule),
     sets: sets.map((set) => ({
-      resources: children(set, "resource_ref").map(
-        (reference) => reference.attributes.id,
-      ),
+      resources: children(set, "resource_ref").map((reference) => reference.attributes.id),
       ...attributesToInputs(set.attributes, setInputs, resourceSetDefaults),
     })),
     // The LocationConstraint schema has no default score, so INFINITY would not be dropped with the other defaults.
     score: kind === "location" && score === "INFINITY" ? undefined : score,
   };
-  const declaration = fitDeclaration(id, [
-    { kind: `${kind}Constraint`, inputs },
-  ]);
+  const declaration = fitDeclaration(id, [{ kind: `${kind}Constraint`, inputs }]);
   if (!isDeclaration(declaration)) return declaration;
   const differences = constraintDifferences(
     constraint,
     declaredConstraint(kind, {
       // The SDK class defaults the score to INFINITY.
-      ...("score" in attributeNames && !("scoreAttribute" in declaration.inputs)
-        ? { score: "INFINITY" }
-        : {}),
+      ...("score" in attributeNames && !("scoreAttribute" in declaration.inputs) ? { score: "INFINITY" } : {}),
       ...declaration.inputs,
       resourceId: id,
     }),
   );
   return differences.length === 0
     ? declaration
-    : {
-        id,
-        why: `cannot be expressed exactly with the inputs of a constraint: ${differences.join("; ")}`,
-      };
+    : { id, why: `cannot be expressed exactly with the inputs of a constraint: ${differences.join("; ")}` };
 }
 
 /**
@@ -111,44 +91,21 @@ function convertConstraint(constraint: Constraint): ConvertedObject {
  *
  * @param attributeNames Maps each input name to its XML attribute name.
  */
-function attributesToInputs(
-  attributes: Values,
-  attributeNames: Values,
-  defaults: Values,
-): Inputs {
-  const attributeInputs = Object.entries(attributeNames).flatMap(
-    ([input, name]) => {
-      const value = attributes[name];
-      if (
-        value === undefined ||
-        isDefaultValue(attributes, name, value, defaults)
-      )
-        return [];
-      return [[input, toInputValue(name, value)] as const];
-    },
-  );
+function attributesToInputs(attributes: Values, attributeNames: Values, defaults: Values): Inputs {
+  const attributeInputs = Object.entries(attributeNames).flatMap(([input, name]) => {
+    const value = attributes[name];
+    if (value === undefined || isDefaultValue(attributes, name, value, defaults)) return [];
+    return [[input, toInputValue(name, value)] as const];
+  });
   return Object.fromEntries(attributeInputs);
 }
 
 /** Whether the attribute can be omitted because Pacemaker would assume the same value. */
-function isDefaultValue(
-  attributes: Values,
-  name: string,
-  value: string,
-  defaults: Values,
-): boolean {
+function isDefaultValue(attributes: Values, name: string, value: string, defaults: Values): boolean {
   const defaultValue = defaults[name];
-  if (
-    defaultValue === undefined ||
-    !sameConstraintAttribute(name, value, defaultValue)
-  )
-    return false;
+  if (defaultValue === undefined || !sameConstraintAttribute(name, value, defaultValue)) return false;
   const hasDefaultValue = (other: string) =>
-    sameConstraintAttribute(
-      other,
-      attributes[other] ?? defaults[other],
-      defaults[other]!,
-    );
+    sameConstraintAttribute(other, attributes[other] ?? defaults[other], defaults[other]!);
   // The defaults of then-action, loss-policy and symmetrical each depend on another attribute.
   if (name === "then-action") return hasDefaultValue("first-action");
   if (name === "loss-policy") return hasDefaultValue("rsc-role");
@@ -166,13 +123,7 @@ const canonicalKeywords = [
 
 /** Converts the value of an XML attribute to the type and spelling that its input expects. */
 function toInputValue(name: string, value: string): unknown {
-  if (["symmetrical", "sequential", "require-all"].includes(name))
-    return parseBoolean(value);
-  if (name === "score")
-    return toTypedValue(value.toUpperCase().replace(/^\+/, ""));
-  return (
-    canonicalKeywords.find((keyword) =>
-      sameConstraintAttribute(name, value, keyword),
-    ) ?? value
-  );
+  if (["symmetrical", "sequential", "require-all"].includes(name)) return parseBoolean(value);
+  if (name === "score") return toTypedValue(value.toUpperCase().replace(/^\+/, ""));
+  return canonicalKeywords.find((keyword) => sameConstraintAttribute(name, value, keyword)) ?? value;
 }

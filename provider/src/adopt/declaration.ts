@@ -28,8 +28,6 @@ export interface Undeclared {
 /** The result of converting one CIB object. */
 export type ConvertedObject = Declaration | Undeclared;
 
-export function isDeclaration(
-  converted: ConvertedObject,
-): converted is Declaration {
+export function isDeclaration(converted: ConvertedObject): converted is Declaration {
   return "kind" in converted;
 }

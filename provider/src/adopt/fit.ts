@@ -14,8 +14,7 @@ const connection = { hosts: ["localhost"] };
  * The inputs that are maps of Pacemaker attributes or agent options. A rejected entry can be dropped without affecting
  * the others.
  */
-const attributeMapInputs =
-  "options meta properties values attributes utilization".split(" ");
+const attributeMapInputs = "options meta properties values attributes utilization".split(" ");
 
 /**
  * Returns the declaration of a CIB object, or the reason why no resource type accepts it. Attributes that the schema
@@ -25,11 +24,7 @@ const attributeMapInputs =
  */
 export function fitDeclaration(
   id: string,
-  candidates: readonly {
-    readonly kind: string;
-    readonly inputs: Inputs;
-    readonly left?: readonly string[];
-  }[],
+  candidates: readonly { readonly kind: string; readonly inputs: Inputs; readonly left?: readonly string[] }[],
 ): ConvertedObject {
   let firstReason = "";
   for (const { kind, inputs, left = [] } of candidates) {
@@ -52,14 +47,11 @@ function fitToSchema(
 ): Declaration | { readonly why: string } {
   const { schema } = resourceTypes.get(kind)!;
   const { error } = schema.safeParse({ ...inputs, resourceId: id, connection });
-  if (!error)
-    return { kind, id, inputs: withoutDefaults(schema, inputs), left };
+  if (!error) return { kind, id, inputs: withoutDefaults(schema, inputs), left };
   const [issue] = error.issues;
   const path = (issue?.path ?? []).map(String);
   const note = `${path.join(".")} ${issue?.message}`.trim();
-  const isDroppable =
-    path.length > 1 &&
-    (path[0] === "operations" || attributeMapInputs.includes(path.at(-2)!));
+  const isDroppable = path.length > 1 && (path[0] === "operations" || attributeMapInputs.includes(path.at(-2)!));
   const remaining = isDroppable ? omitPath(inputs, path) : inputs;
   return isDeepStrictEqual(remaining, inputs)
     ? { why: note }
@@ -79,17 +71,9 @@ function withoutDefaults(schema: unknown, inputs: Inputs): Inputs {
 /** Returns a copy of the value without the entry at the path. */
 function omitPath(value: unknown, [first, ...rest]: readonly string[]): Inputs {
   const entries = Object.entries(value as Inputs).flatMap(([name, entry]) =>
-    name !== first
-      ? [[name, entry]]
-      : rest.length > 0
-        ? [[name, omitPath(entry, rest)]]
-        : [],
+    name !== first ? [[name, entry]] : rest.length > 0 ? [[name, omitPath(entry, rest)]] : [],
   );
-  return (
-    Array.isArray(value)
-      ? entries.map(([, entry]) => entry)
-      : Object.fromEntries(entries)
-  ) as Inputs;
+  return (Array.isArray(value) ? entries.map(([, entry]) => entry) : Object.fromEntries(entries)) as Inputs;
 }
 
 /** Recursively removes the properties whose value is undefined, an empty object or an empty array. */
@@ -101,12 +85,7 @@ function omitEmpty(value: unknown): unknown {
       .map(([name, entry]) => [name, omitEmpty(entry)] as const)
       .filter(
         ([, entry]) =>
-          entry !== undefined &&
-          !(
-            typeof entry === "object" &&
-            entry !== null &&
-            Object.keys(entry).length === 0
-          ),
+          entry !== undefined && !(typeof entry === "object" && entry !== null && Object.keys(entry).length === 0),
       ),
   );
 }

@@ -1,11 +1,7 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
-import {
-  healthCheckBanConstraint,
-  healthCheckAgent,
-  healthCheckDefaults,
-} from "../model/healthCheck";
+import { healthCheckBanConstraint, healthCheckAgent, healthCheckDefaults } from "../model/healthCheck";
 import { healthCheckOperations } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
@@ -23,11 +19,7 @@ export interface AdoptedHealthCheck {
 const defaults: Inputs = { ...healthCheckDefaults, port: 25 };
 
 /** Whether the declaration is the primitive that runs our health check agent. */
-export function isHealthCheckDeclaration({
-  kind,
-  id,
-  inputs,
-}: Declaration): boolean {
+export function isHealthCheckDeclaration({ kind, id, inputs }: Declaration): boolean {
   return kind === "primitive" && inputs.agent === healthCheckAgent(id);
 }
 
@@ -70,13 +62,9 @@ export function asHealthCheck(
     [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },
   };
-  const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) =>
-    isDeepStrictEqual(inputs, expected[id]),
-  );
+  const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) => isDeepStrictEqual(inputs, expected[id]));
   if (parts.length !== Object.keys(expected).length) return undefined;
-  const inputs = Object.entries(settings).filter(
-    ([name, value]) => value !== defaults[name],
-  );
+  const inputs = Object.entries(settings).filter(([name, value]) => value !== defaults[name]);
   return { id: check.id, inputs: Object.fromEntries(inputs), parts };
 }
 
@@ -100,38 +88,18 @@ const advisedTimeout = "60s";
 export function createHealthCheckAdjuster(
   declarations: readonly Declaration[],
 ): (declaration: Declaration) => Declaration {
-  const checkedServiceIds = new Set(
-    declarations.filter(isHealthCheckDeclaration).map(checkedServiceId),
-  );
+  const checkedServiceIds = new Set(declarations.filter(isHealthCheckDeclaration).map(checkedServiceId));
   return (declaration) => {
-    if (
-      declaration.kind === "systemdResource" &&
-      checkedServiceIds.has(declaration.id)
-    )
-      return {
-        ...declaration,
-        inputs: { ...declaration.inputs, reportCrashes: true },
-      };
-    if (
-      !isHealthCheckDeclaration(declaration) ||
-      declaration.inputs.operations === undefined
-    )
-      return declaration;
-    const operations = Object.entries(
-      declaration.inputs.operations as Record<string, Inputs>,
-    ).map(([name, operation]) => [
-      name,
-      name !== "monitor" && operation.timeout === advisedTimeout
-        ? omit(operation, "timeout")
-        : operation,
-    ]);
-    return {
-      ...declaration,
-      inputs: {
-        ...declaration.inputs,
-        operations: Object.fromEntries(operations),
-      },
-    };
+    if (declaration.kind === "systemdResource" && checkedServiceIds.has(declaration.id))
+      return { ...declaration, inputs: { ...declaration.inputs, reportCrashes: true } };
+    if (!isHealthCheckDeclaration(declaration) || declaration.inputs.operations === undefined) return declaration;
+    const operations = Object.entries(declaration.inputs.operations as Record<string, Inputs>).map(
+      ([name, operation]) => [
+        name,
+        name !== "monitor" && operation.timeout === advisedTimeout ? omit(operation, "timeout") : operation,
+      ],
+    );
+    return { ...declaration, inputs: { ...declaration.inputs, operations: Object.fromEntries(operations) } };
   };
 }
 
@@ -141,7 +109,5 @@ export function createHealthCheckAdjuster(
 export function withAgentFilesNote(declaration: Declaration): Declaration {
   const note =
     "its agent's files on the nodes, which are installed and removed only by the healthCheck input of an SmtpStack";
-  return isHealthCheckDeclaration(declaration)
-    ? { ...declaration, left: [...declaration.left, note] }
-    : declaration;
+  return isHealthCheckDeclaration(declaration) ? { ...declaration, left: [...declaration.left, note] } : declaration;
 }

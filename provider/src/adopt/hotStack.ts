@@ -2,11 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Cib } from "../model/cib";
 import { indexById } from "../model/lookup";
-import {
-  desiredStandbyConstraints,
-  hotStandbyCloneId,
-  matchesStandbyConstraint,
-} from "../model/hotStandby";
+import { desiredStandbyConstraints, hotStandbyCloneId, matchesStandbyConstraint } from "../model/hotStandby";
 import { primitiveUtilization } from "../plan/primitive";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import type { ConvertedObject } from "./declaration";
@@ -29,10 +25,7 @@ export interface HotStack {
  * Finds the clones whose ids, meta attributes and constraints match what an SmtpStack with `standby: "hot"` creates.
  * Each is declared as an address, a service and a hot-standby ResourceGroup, although the CIB has no such group.
  */
-export function findHotStacks(
-  cib: Cib,
-  agentActions: AgentActions,
-): HotStack[] {
+export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] {
   const constraintsById = indexById(cib.constraints);
   return [...cib.clones.values()].flatMap((cloneResource) => {
     const { id: clone, content, meta } = cloneResource;
@@ -48,50 +41,34 @@ export function findHotStacks(
       isDeepStrictEqual(toTypedValues(service.meta), hotStandbyMeta) &&
       Object.keys(address.meta).length === 0 &&
       bindings.every((binding) =>
-        constraintsById([binding.id]).some((constraint) =>
-          matchesStandbyConstraint(constraint, binding),
-        ),
+        constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding)),
       );
-    const [addressCandidate, serviceCandidate] = [address, service].map(
-      (primitive) => {
-        const candidate = asAddressOrService(cib, primitive, agentActions);
-        return (
-          candidate && {
-            ...candidate,
-            left: [
-              ...[...candidate.left, ...describeUndeclaredParts(primitive)],
-              ...Object.keys(primitiveUtilization(primitive)).map(
-                (name) => `utilization.${name}`,
-              ),
-            ],
-          }
-        );
-      },
-    );
+    const [addressCandidate, serviceCandidate] = [address, service].map((primitive) => {
+      const candidate = asAddressOrService(cib, primitive, agentActions);
+      return (
+        candidate && {
+          ...candidate,
+          left: [
+            ...[...candidate.left, ...describeUndeclaredParts(primitive)],
+            ...Object.keys(primitiveUtilization(primitive)).map((name) => `utilization.${name}`),
+          ],
+        }
+      );
+    });
     if (!matchesSmtpStack || !addressCandidate || !serviceCandidate) return [];
     const group = `${name}-stack`;
     const standby = "hot";
     const members = [address.id, content];
-    const hotInputs = {
-      meta: hotStandbyMeta,
-      addresses: [addressCandidate.inputs.ip],
-      standby,
-    };
+    const hotInputs = { meta: hotStandbyMeta, addresses: [addressCandidate.inputs.ip], standby };
     return [
       {
         ids: [...members, clone, ...bindings.map(({ id }) => id)],
         clone,
         declarations: [
           fitDeclaration(address.id, [withInputs(addressCandidate, { group })]),
-          fitDeclaration(content, [
-            withInputs(serviceCandidate, { group, ...hotInputs }),
-          ]),
+          fitDeclaration(content, [withInputs(serviceCandidate, { group, ...hotInputs })]),
           fitDeclaration(group, [
-            {
-              kind: "resourceGroup",
-              inputs: { members, standby },
-              left: describeUndeclaredParts(cloneResource),
-            },
+            { kind: "resourceGroup", inputs: { members, standby }, left: describeUndeclaredParts(cloneResource) },
           ]),
         ],
       },
@@ -99,7 +76,7 @@ export function findHotStacks(
   });
 }
 
-const withInputs = (
-  candidate: NonNullable<ReturnType<typeof asAddressOrService>>,
-  inputs: object,
-) => ({ ...candidate, inputs: { ...candidate.inputs, ...inputs } });
+const withInputs = (candidate: NonNullable<ReturnType<typeof asAddressOrService>>, inputs: object) => ({
+  ...candidate,
+  inputs: { ...candidate.inputs, ...inputs },
+});

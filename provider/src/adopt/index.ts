@@ -2,28 +2,14 @@
 import type { Cib } from "../model/cib";
 import { indexBy } from "../model/lookup";
 import { constraintDeclarations } from "./constraints";
-import {
-  isDeclaration,
-  type Declaration,
-  type ConvertedObject,
-  type Undeclared,
-} from "./declaration";
+import { isDeclaration, type Declaration, type ConvertedObject, type Undeclared } from "./declaration";
 import { createHealthCheckAdjuster } from "./healthCheck";
 import { findHotStacks } from "./hotStack";
 import type { AgentActions } from "./operations";
-import {
-  alertDeclarations,
-  roleDeclarations,
-  tagDeclarations,
-} from "./otherObjects";
+import { alertDeclarations, roleDeclarations, tagDeclarations } from "./otherObjects";
 import type { ProgramSection } from "./program";
 import { resourceDeclarations } from "./resources";
-import {
-  defaultsDeclarations,
-  levelDeclarations,
-  nodeDeclarations,
-  propertyDeclarations,
-} from "./settings";
+import { defaultsDeclarations, levelDeclarations, nodeDeclarations, propertyDeclarations } from "./settings";
 import { createSmtpStackAdjuster } from "./stack";
 
 /** The content of an adopted program, before it is printed. */
@@ -36,15 +22,10 @@ export interface AdoptedProgram {
 /** Converts every object in the CIB separately, and groups the results by the title of their program section. */
 export function convertObjects(cib: Cib, agentActions: AgentActions) {
   const resources = resourceDeclarations(cib, agentActions);
-  const isFenceDevice = (object: ConvertedObject) =>
-    isDeclaration(object) && object.kind === "stonithDevice";
+  const isFenceDevice = (object: ConvertedObject) => isDeclaration(object) && object.kind === "stonithDevice";
   return {
     Fencing: [...resources.filter(isFenceDevice), ...levelDeclarations(cib)],
-    "Settings of the cluster": [
-      ...propertyDeclarations(cib),
-      ...defaultsDeclarations(cib),
-      ...nodeDeclarations(cib),
-    ],
+    "Settings of the cluster": [...propertyDeclarations(cib), ...defaultsDeclarations(cib), ...nodeDeclarations(cib)],
     Resources: resources.filter((object) => !isFenceDevice(object)),
     Tags: tagDeclarations(cib),
     Constraints: constraintDeclarations(cib),
@@ -58,13 +39,8 @@ export function convertObjects(cib: Cib, agentActions: AgentActions) {
  * SmtpStack would give them, so that they can be printed as one component.
  */
 export function adoptCib(cib: Cib, agentActions: AgentActions): AdoptedProgram {
-  const hotStacksById = indexBy(
-    findHotStacks(cib, agentActions),
-    ({ ids }) => ids,
-  );
-  const mergeHotStacks = (
-    converted: readonly ConvertedObject[],
-  ): ConvertedObject[] =>
+  const hotStacksById = indexBy(findHotStacks(cib, agentActions), ({ ids }) => ids);
+  const mergeHotStacks = (converted: readonly ConvertedObject[]): ConvertedObject[] =>
     converted.flatMap((object) => {
       const [stack] = hotStacksById([object.id]);
       if (!stack) return [object];
@@ -85,14 +61,8 @@ export function adoptCib(cib: Cib, agentActions: AgentActions): AdoptedProgram {
       .flat()
       .filter((object): object is Undeclared => !isDeclaration(object)),
   };
-  const withChecksAdjusted = mapDeclarations(
-    program,
-    createHealthCheckAdjuster(allDeclarations(program)),
-  );
-  return mapDeclarations(
-    withChecksAdjusted,
-    createSmtpStackAdjuster(allDeclarations(withChecksAdjusted)),
-  );
+  const withChecksAdjusted = mapDeclarations(program, createHealthCheckAdjuster(allDeclarations(program)));
+  return mapDeclarations(withChecksAdjusted, createSmtpStackAdjuster(allDeclarations(withChecksAdjusted)));
 }
 
 export function allDeclarations({ sections }: AdoptedProgram): Declaration[] {
@@ -105,10 +75,7 @@ export function mapDeclarations(
   transform: (declaration: Declaration) => Declaration,
 ): AdoptedProgram {
   return {
-    sections: sections.map(({ title, declarations }) => ({
-      title,
-      declarations: declarations.map(transform),
-    })),
+    sections: sections.map(({ title, declarations }) => ({ title, declarations: declarations.map(transform) })),
     undeclared,
   };
 }
@@ -120,10 +87,7 @@ export function filterDeclarations(
   moreUndeclared: readonly Undeclared[] = [],
 ): AdoptedProgram {
   return {
-    sections: sections.map(({ title, declarations }) => ({
-      title,
-      declarations: declarations.filter(isKept),
-    })),
+    sections: sections.map(({ title, declarations }) => ({ title, declarations: declarations.filter(isKept) })),
     undeclared: [...undeclared, ...moreUndeclared],
   };
 }

@@ -18,9 +18,7 @@ export function camelCase(...words: readonly string[]): string {
   const name = parts
     .filter((part) => part !== "")
     .map((part, index) =>
-      index === 0
-        ? part.charAt(0).toLowerCase() + part.slice(1)
-        : part.charAt(0).toUpperCase() + part.slice(1),
+      index === 0 ? part.charAt(0).toLowerCase() + part.slice(1) : part.charAt(0).toUpperCase() + part.slice(1),
     )
     .join("");
   return /^[A-Za-z]/.test(name) ? name : `_${name}`;
@@ -30,9 +28,7 @@ export function camelCase(...words: readonly string[]): string {
  * Returns a function that allocates unique names. It picks the first unused candidate, or appends a number to the first
  * candidate if all are in use.
  */
-export function createNameAllocator(): (
-  ...candidates: readonly string[]
-) => string {
+export function createNameAllocator(): (...candidates: readonly string[]) => string {
   const usedNames = new Set(reservedNames);
   return (...candidates) => {
     let name = candidates.find((candidate) => !usedNames.has(candidate));

@@ -14,12 +14,7 @@ import {
   impliedOperationTimeout,
   withCheckLevel,
 } from "../plan/operations";
-import {
-  canonicalMonitorRole,
-  recurringMonitors,
-  sameRole,
-  findMonitor,
-} from "../plan/monitors";
+import { canonicalMonitorRole, recurringMonitors, sameRole, findMonitor } from "../plan/monitors";
 import type { Inputs } from "./declaration";
 import { describeOperationSets } from "./parts";
 import { toTypedValues } from "../model/typedValues";
@@ -35,10 +30,7 @@ interface OperationInputs {
 }
 
 /** Builds the `operations` input of a Primitive or a StonithDevice. */
-export function convertOperations(
-  primitive: Primitive,
-  agentActions: AgentActions,
-): OperationInputs {
+export function convertOperations(primitive: Primitive, agentActions: AgentActions): OperationInputs {
   const advised = advisedActions(primitive, agentActions);
   const monitors = recurringMonitors(primitive);
   // pcs writes none of the agent's monitors if one is declared, so the program declares all of them or none.
@@ -47,42 +39,23 @@ export function convertOperations(
     monitors.length === advised.filter(({ name }) => name === "monitor").length;
   // Of several operations with the same name (for monitors, the same role), only the first can be declared.
   const customized = primitive.operations.filter((operation) =>
-    monitors.includes(operation)
-      ? !hasAdvisedMonitors
-      : !isAdvised(operation, advised),
+    monitors.includes(operation) ? !hasAdvisedMonitors : !isAdvised(operation, advised),
   );
   const declared = customized.filter(
-    (operation) =>
-      findOperation(primitive, operation.name, operation.attributes.role)
-        ?.id === operation.id,
+    (operation) => findOperation(primitive, operation.name, operation.attributes.role)?.id === operation.id,
   );
   const inputForName = (name: string): Inputs | Inputs[] => {
-    const entries = declared
-      .filter((operation) => operation.name === name)
-      .map(toOperationInput);
+    const entries = declared.filter((operation) => operation.name === name).map(toOperationInput);
     return entries.length === 1 ? entries[0]! : entries;
   };
   return {
-    inputs: {
-      operations: Object.fromEntries(
-        declared.map(({ name }) => [name, inputForName(name)]),
-      ),
-    },
+    inputs: { operations: Object.fromEntries(declared.map(({ name }) => [name, inputForName(name)])) },
     left: [
-      ...customized
-        .filter((operation) => !declared.includes(operation))
-        .map(describeOperation),
+      ...customized.filter((operation) => !declared.includes(operation)).map(describeOperation),
       ...customized
         .map((operation) =>
           declared.includes(operation)
-            ? {
-                ...operation,
-                nested: withCheckLevel(
-                  operation.nested ?? [],
-                  operation.id,
-                  "",
-                ),
-              }
+            ? { ...operation, nested: withCheckLevel(operation.nested ?? [], operation.id, "") }
             : operation,
         )
         .flatMap(describeOperationSets),
@@ -103,21 +76,15 @@ export function convertMonitorAndTimeouts(
   const monitor = findMonitor(primitive);
   if (!monitor) return undefined;
   const advised = advisedActions(primitive, agentActions);
-  const supported = ["start", "stop", "monitor"].map((name) =>
-    findOperation(primitive, name),
-  );
+  const supported = ["start", "stop", "monitor"].map((name) => findOperation(primitive, name));
   const timeouts = supported.flatMap((operation) => {
     const timeout = operation?.attributes.timeout;
     if (!operation || timeout === undefined) return [];
     // A monitor that is created without a timeout gets the timeout from op_defaults, if one is set.
     const isDefault =
-      sameDuration(
-        timeout,
-        impliedOperationTimeout(primitive.agent, operation.name),
-      ) && !(operation.name === "monitor" && hasDefaultTimeout(cib));
-    return isDefault
-      ? []
-      : [[operation.name, durationWithUnit(timeout)] as const];
+      sameDuration(timeout, impliedOperationTimeout(primitive.agent, operation.name)) &&
+      !(operation.name === "monitor" && hasDefaultTimeout(cib));
+    return isDefault ? [] : [[operation.name, durationWithUnit(timeout)] as const];
   });
   const unsupported = primitive.operations.filter(
     (operation) =>
@@ -126,58 +93,33 @@ export function convertMonitorAndTimeouts(
         Object.keys(operation.attributes).some((name) => name !== "timeout")),
   );
   return {
-    inputs: {
-      monitorInterval: durationWithUnit(monitor.interval),
-      timeouts: Object.fromEntries(timeouts),
-    },
-    left: [
-      ...unsupported.map(describeOperation),
-      ...primitive.operations.flatMap(describeOperationSets),
-    ],
+    inputs: { monitorInterval: durationWithUnit(monitor.interval), timeouts: Object.fromEntries(timeouts) },
+    left: [...unsupported.map(describeOperation), ...primitive.operations.flatMap(describeOperationSets)],
   };
 }
 
 /** Whether any set in op_defaults has a timeout. */
 function hasDefaultTimeout(cib: Cib): boolean {
   const defaults = child(configurationOf(cib), "op_defaults");
-  return (
-    defaults !== undefined &&
-    [...descendants(defaults)].some(
-      ({ attributes }) => attributes.name === "timeout",
-    )
-  );
+  return defaults !== undefined && [...descendants(defaults)].some(({ attributes }) => attributes.name === "timeout");
 }
 
 /** Converts an operation to an entry of the `operations` input. */
-function toOperationInput({
-  interval,
-  attributes,
-  nested,
-}: ConfiguredOperation): Inputs {
+function toOperationInput({ interval, attributes, nested }: ConfiguredOperation): Inputs {
   const { timeout, role, ...others } = attributes;
   const level = checkLevelOf({ nested });
   return {
     ...(role === undefined ? {} : { role: canonicalMonitorRole(role) ?? role }),
-    ...((parseDuration(interval) ?? 0) > 0
-      ? { interval: durationWithUnit(interval) }
-      : {}),
+    ...((parseDuration(interval) ?? 0) > 0 ? { interval: durationWithUnit(interval) } : {}),
     ...(timeout === undefined ? {} : { timeout: durationWithUnit(timeout) }),
-    ...toTypedValues({
-      ...others,
-      ...(level === undefined ? {} : { [checkLevelAttribute]: level }),
-    }),
+    ...toTypedValues({ ...others, ...(level === undefined ? {} : { [checkLevelAttribute]: level }) }),
   };
 }
 
 /** Returns the actions of the agent that pcs writes as operations when it creates the resource. */
-function advisedActions(
-  { agent }: Primitive,
-  agentActions: AgentActions,
-): AgentAction[] {
+function advisedActions({ agent }: Primitive, agentActions: AgentActions): AgentAction[] {
   return (agentActions.get(agent) ?? []).filter(({ name }) =>
-    agent.startsWith("stonith:")
-      ? name === "monitor"
-      : !["meta-data", "status", "validate-all"].includes(name),
+    agent.startsWith("stonith:") ? name === "monitor" : !["meta-data", "status", "validate-all"].includes(name),
   );
 }
 
@@ -196,19 +138,14 @@ function isAdvised(
         action.name === name &&
         sameDuration(action.attributes.interval ?? defaultInterval, interval) &&
         sameDuration(action.attributes.timeout ?? "0s", timeout) &&
-        (action.attributes.depth ?? "0") ===
-          (checkLevelOf({ nested }) ?? "0") &&
+        (action.attributes.depth ?? "0") === (checkLevelOf({ nested }) ?? "0") &&
         sameRole(action.attributes.role, role),
     )
   );
 }
 
 /** Describes an operation for a note, such as "the operation start (interval=0s timeout=30s)". */
-function describeOperation({
-  name,
-  interval,
-  attributes,
-}: ConfiguredOperation): string {
+function describeOperation({ name, interval, attributes }: ConfiguredOperation): string {
   const settings = { interval, ...attributes };
   const pairs = Object.entries(settings).map((pair) => pair.join("="));
   return `the operation ${name} (${pairs.join(" ")})`;

@@ -11,18 +11,12 @@ import { describeUndeclaredAlertSets } from "./parts";
 import { containsSecret } from "../model/secrets";
 import { toTypedValues } from "../model/typedValues";
 
-const sectionElements = (
-  cib: Cib,
-  section: string,
-  name: string,
-): XmlElement[] => children(child(configurationOf(cib), section), name);
+const sectionElements = (cib: Cib, section: string, name: string): XmlElement[] =>
+  children(child(configurationOf(cib), section), name);
 
 export function tagDeclarations(cib: Cib): ConvertedObject[] {
-  return sectionElements(cib, "tags", "tag").map(
-    ({ attributes: { id = "" } }) =>
-      fitDeclaration(id, [
-        { kind: "tag", inputs: { resources: readTagResources(cib, id) } },
-      ]),
+  return sectionElements(cib, "tags", "tag").map(({ attributes: { id = "" } }) =>
+    fitDeclaration(id, [{ kind: "tag", inputs: { resources: readTagResources(cib, id) } }]),
   );
 }
 
@@ -30,11 +24,7 @@ export function alertDeclarations(cib: Cib): ConvertedObject[] {
   return sectionElements(cib, "alerts", "alert").map((element) => {
     const { id = "" } = element.attributes;
     const { path, recipients, ...alert } = readAlert(cib, id)!;
-    const commonInputs = ({
-      description,
-      options,
-      meta,
-    }: Omit<typeof alert, "id">) => ({
+    const commonInputs = ({ description, options, meta }: Omit<typeof alert, "id">) => ({
       description,
       options: toTypedValues(options),
       meta: toTypedValues(meta),
@@ -42,10 +32,7 @@ export function alertDeclarations(cib: Cib): ConvertedObject[] {
     const inputs = {
       path,
       ...commonInputs(alert),
-      recipients: recipients.map((recipient) => ({
-        value: recipient.value,
-        ...commonInputs(recipient),
-      })),
+      recipients: recipients.map((recipient) => ({ value: recipient.value, ...commonInputs(recipient) })),
     };
     const left = [
       ...(child(element, "select") ? ["its event filter (<select>)"] : []),
@@ -53,10 +40,7 @@ export function alertDeclarations(cib: Cib): ConvertedObject[] {
       ...children(element, "recipient").flatMap((recipient) => {
         const { id, value } = recipient.attributes;
         const name = containsSecret(value) ? id : value;
-        return describeUndeclaredAlertSets(
-          recipient,
-          ` of the recipient ${name}`,
-        );
+        return describeUndeclaredAlertSets(recipient, ` of the recipient ${name}`);
       }),
     ];
     return fitDeclaration(id, [{ kind: "alert", inputs, left }]);
@@ -69,20 +53,12 @@ export function roleDeclarations(cib: Cib): ConvertedObject[] {
     const { description, permissions, users, groups } = readAclRole(cib, id)!;
     const inputs = {
       description,
-      permissions: permissions.map(
-        ({ id: permissionId, ...permission }) => (
-          void permissionId,
-          permission
-        ),
-      ),
+      permissions: permissions.map(({ id: permissionId, ...permission }) => (void permissionId, permission)),
       users,
       groups,
     };
-    const hasAllPermissions =
-      permissions.length === children(element, "acl_permission").length;
-    const left = hasAllPermissions
-      ? []
-      : ["its permissions by element type (object-type)"];
+    const hasAllPermissions = permissions.length === children(element, "acl_permission").length;
+    const left = hasAllPermissions ? [] : ["its permissions by element type (object-type)"];
     return fitDeclaration(id, [{ kind: "aclRole", inputs, left }]);
   });
 }

@@ -1,10 +1,5 @@
 /** Prints the TypeScript source of an adopted program. */
-import {
-  lineComment,
-  printNewStatement,
-  stringLiteral,
-  type Code,
-} from "./code";
+import { lineComment, printNewStatement, stringLiteral, type Code } from "./code";
 import type { Declaration, Inputs, Undeclared } from "./declaration";
 import { camelCase, createNameAllocator } from "./names";
 import { isSecretInput } from "../model/secrets";
@@ -29,17 +24,13 @@ export interface ConfigSecret {
 }
 
 /** Inputs that refer to another object by its Pulumi resource. */
-const resourceReferenceInputs =
-  "resource withResource first then resources with after".split(" ");
+const resourceReferenceInputs = "resource withResource first then resources with after".split(" ");
 
 /** Inputs that refer to another object by its `resourceId` output. */
 const idReferenceInputs = "members devices reference id".split(" ");
 
 /** Inputs that hold free-form names and values. Nothing inside them is treated as a reference to another object. */
-const freeFormInputs =
-  "options meta properties values attributes utilization operations hosts timeouts".split(
-    " ",
-  );
+const freeFormInputs = "options meta properties values attributes utilization operations hosts timeouts".split(" ");
 
 /**
  * Returns the source text of the program.
@@ -54,23 +45,13 @@ export function printProgram(
   header: (secrets: readonly ConfigSecret[]) => string,
   cluster?: Declaration,
 ): string {
-  const statements = buildStatements(
-    sections.flatMap(({ declarations }) => declarations),
-  );
+  const statements = buildStatements(sections.flatMap(({ declarations }) => declarations));
   const secrets: ConfigSecret[] = [];
-  const printStatement = createStatementPrinter(
-    statements,
-    secrets,
-    cluster !== undefined,
-  );
+  const printStatement = createStatementPrinter(statements, secrets, cluster !== undefined);
   const sectionTexts = sections.flatMap(({ title, declarations }) => {
     const inSection = new Set(declarations);
-    const sectionStatements = statements.filter(({ parts }) =>
-      inSection.has(parts[0]!),
-    );
-    const blocks = splitIntoBlocks(sectionStatements).map((block) =>
-      block.map(printStatement).join("\n"),
-    );
+    const sectionStatements = statements.filter(({ parts }) => inSection.has(parts[0]!));
+    const blocks = splitIntoBlocks(sectionStatements).map((block) => block.map(printStatement).join("\n"));
     return blocks.length === 0 ? [] : [`// ${title}\n${blocks.join("\n\n")}`];
   });
   const hasSecrets = secrets.length > 0;
@@ -78,9 +59,7 @@ export function printProgram(
     ...(hasSecrets ? [`import * as pulumi from "@pulumi/pulumi";`] : []),
     `import * as pacemaker from "pulumi-pacemaker";`,
   ];
-  const undeclaredComments = undeclared.map(({ id, why }) =>
-    lineComment(`- ${id} ${why}`),
-  );
+  const undeclaredComments = undeclared.map(({ id, why }) => lineComment(`- ${id} ${why}`));
   return [
     lineComment(header(secrets)),
     imports.join("\n"),
@@ -88,11 +67,7 @@ export function printProgram(
     ...(cluster ? [printCluster(cluster)] : []),
     ...sectionTexts,
     ...(undeclaredComments.length > 0
-      ? [
-          ["// Not declared, and left unchanged:", ...undeclaredComments].join(
-            "\n",
-          ),
-        ]
+      ? [["// Not declared, and left unchanged:", ...undeclaredComments].join("\n")]
       : []),
     "",
   ]
@@ -107,12 +82,7 @@ function printCluster({ id, inputs, left }: Declaration): string {
     if (Array.isArray(value)) return value.map(toCode);
     if (typeof value === "string") return stringLiteral(value);
     if (typeof value !== "object") return String(value);
-    return Object.fromEntries(
-      Object.entries(value as Inputs).map(([key, field]) => [
-        key,
-        toCode(field),
-      ]),
-    );
+    return Object.fromEntries(Object.entries(value as Inputs).map(([key, field]) => [key, toCode(field)]));
   };
   const args = [stringLiteral(id), toCode(inputs)];
   return [
@@ -131,18 +101,14 @@ function splitIntoBlocks(statements: readonly Statement[]): Statement[][] {
   const ownerOf = ({ className, name, inputs }: Statement) =>
     inputs.group ?? (className === "Clone" ? inputs.resource : name);
   const statementCounts = new Map<unknown, number>();
-  for (const owner of statements.map(ownerOf))
-    statementCounts.set(owner, (statementCounts.get(owner) ?? 0) + 1);
+  for (const owner of statements.map(ownerOf)) statementCounts.set(owner, (statementCounts.get(owner) ?? 0) + 1);
   /** The names of the groups, clones and standalone resources in the last block. */
   const ownersInLastBlock = new Set<unknown>();
   for (const statement of statements) {
     const lastBlock = blocks.at(-1);
     const owner = ownerOf(statement);
-    const continuesStandaloneBlock =
-      ownersInLastBlock.size === lastBlock?.length &&
-      statementCounts.get(owner) === 1;
-    if (lastBlock && (ownersInLastBlock.has(owner) || continuesStandaloneBlock))
-      lastBlock.push(statement);
+    const continuesStandaloneBlock = ownersInLastBlock.size === lastBlock?.length && statementCounts.get(owner) === 1;
+    if (lastBlock && (ownersInLastBlock.has(owner) || continuesStandaloneBlock)) lastBlock.push(statement);
     else {
       blocks.push([statement]);
       ownersInLastBlock.clear();
@@ -162,9 +128,7 @@ function createStatementPrinter(
   hasCluster: boolean,
 ): (statement: Statement) => string {
   const allocateVariable = createNameAllocator();
-  const connection = hasCluster && {
-    connection: `${allocateVariable(clusterVariable)}.connection`,
-  };
+  const connection = hasCluster && { connection: `${allocateVariable(clusterVariable)}.connection` };
   const allocateConfigKey = createNameAllocator();
   const referencedIds = findReferencedIds(statements);
   /** Maps the CIB id of each object printed so far to the expression that refers to it, such as `mail.group`. */
@@ -177,12 +141,7 @@ function createStatementPrinter(
    * @param name The key under which the value is stored.
    * @param freeFormInput The name of the free-form input that contains the value, if any.
    */
-  const toCode = (
-    value: unknown,
-    statement: Statement,
-    name = "",
-    freeFormInput?: string,
-  ): Code => {
+  const toCode = (value: unknown, statement: Statement, name = "", freeFormInput?: string): Code => {
     if (Array.isArray(value))
       return value.map((element, index) =>
         toCode(
@@ -199,62 +158,35 @@ function createStatementPrinter(
       return Object.fromEntries(
         Object.entries(value as Inputs).map(([key, field]) => [
           key,
-          toCode(
-            field,
-            statement,
-            key,
-            freeFormInput ?? (freeFormInputs.includes(name) ? name : undefined),
-          ),
+          toCode(field, statement, key, freeFormInput ?? (freeFormInputs.includes(name) ? name : undefined)),
         ]),
       );
-    const reference =
-      freeFormInput === undefined
-        ? expressionsById.get(String(value))
-        : undefined;
-    if (reference !== undefined && resourceReferenceInputs.includes(name))
-      return reference;
-    if (reference !== undefined && idReferenceInputs.includes(name))
-      return `${reference}.resourceId`;
+    const reference = freeFormInput === undefined ? expressionsById.get(String(value)) : undefined;
+    if (reference !== undefined && resourceReferenceInputs.includes(name)) return reference;
+    if (reference !== undefined && idReferenceInputs.includes(name)) return `${reference}.resourceId`;
     if (name === "agent" && statement.isAnyAgent && freeFormInput === undefined)
       return `${stringLiteral(String(value))} as string`;
     if (!isSecretInput(name, value, freeFormInput))
       return typeof value === "string" ? stringLiteral(value) : String(value);
     const key = allocateConfigKey(camelCase(statement.name, name));
-    const isOption =
-      freeFormInput === "options" && statement.className !== "Alert";
+    const isOption = freeFormInput === "options" && statement.className !== "Alert";
     secrets.push({ key, id: statement.name, name, isOption });
     return `config.requireSecret(${stringLiteral(key)})`;
   };
 
   return (statement) => {
-    const {
-      className,
-      name,
-      inputs,
-      objects,
-      left,
-      dependsOn = [],
-    } = statement;
+    const { className, name, inputs, objects, left, dependsOn = [] } = statement;
     const args = [
       stringLiteral(name),
       { ...connection, ...(toCode(inputs, statement) as object) },
-      ...(dependsOn.length > 0
-        ? [{ dependsOn: dependsOn.map((id) => expressionsById.get(id)!) }]
-        : []),
+      ...(dependsOn.length > 0 ? [{ dependsOn: dependsOn.map((id) => expressionsById.get(id)!) }] : []),
     ];
-    const isReferenced = Object.keys(objects).some((id) =>
-      referencedIds.has(id),
-    );
-    const variable = isReferenced
-      ? allocateVariable(camelCase(name), camelCase(name, className))
-      : undefined;
+    const isReferenced = Object.keys(objects).some((id) => referencedIds.has(id));
+    const variable = isReferenced ? allocateVariable(camelCase(name), camelCase(name, className)) : undefined;
     if (variable !== undefined)
-      for (const [id, accessPath] of Object.entries(objects))
-        expressionsById.set(id, `${variable}${accessPath}`);
+      for (const [id, accessPath] of Object.entries(objects)) expressionsById.set(id, `${variable}${accessPath}`);
     return [
-      ...(left.length > 0
-        ? [lineComment(`Left unchanged: ${left.join("; ")}.`)]
-        : []),
+      ...(left.length > 0 ? [lineComment(`Left unchanged: ${left.join("; ")}.`)] : []),
       printNewStatement(variable, `pacemaker.${className}`, args),
     ].join("\n");
   };
@@ -270,10 +202,7 @@ function findReferencedIds(statements: readonly Statement[]): Set<string> {
       for (const [key, field] of Object.entries(value as Inputs)) {
         if (!freeFormInputs.includes(key)) visit(field, key);
       }
-    else if (
-      [...resourceReferenceInputs, ...idReferenceInputs].includes(name) &&
-      declaredIds.has(String(value))
-    )
+    else if ([...resourceReferenceInputs, ...idReferenceInputs].includes(name) && declaredIds.has(String(value)))
       referencedIds.add(String(value));
   };
   for (const { inputs, dependsOn = [], objects } of statements) {

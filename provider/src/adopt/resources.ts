@@ -8,11 +8,7 @@ import { primitiveUtilization } from "../plan/primitive";
 import { withoutMeasuredResourceUtilization } from "./agentValues";
 import type { ConvertedObject, Inputs } from "./declaration";
 import { fitDeclaration } from "./fit";
-import {
-  convertOperations,
-  convertMonitorAndTimeouts,
-  type AgentActions,
-} from "./operations";
+import { convertOperations, convertMonitorAndTimeouts, type AgentActions } from "./operations";
 import { describeOperatorSettings, describeUndeclaredParts } from "./parts";
 import { toTypedValue, toTypedValues } from "../model/typedValues";
 import { omit } from "./spelling";
@@ -21,14 +17,9 @@ import { omit } from "./spelling";
 const operatorMetaAttributes = ["target-role", "is-managed", "maintenance"];
 
 /** Converts all resources in CIB order. The members of a group or clone come before the group or clone itself. */
-export function resourceDeclarations(
-  cib: Cib,
-  agentActions: AgentActions,
-): ConvertedObject[] {
+export function resourceDeclarations(cib: Cib, agentActions: AgentActions): ConvertedObject[] {
   const resources = child(configurationOf(cib), "resources")?.children ?? [];
-  return resources.flatMap((element) =>
-    convertResourceElement(cib, element, agentActions),
-  );
+  return resources.flatMap((element) => convertResourceElement(cib, element, agentActions));
 }
 
 /** Converts one element of the CIB's resources section, preceded by the resources nested in it. */
@@ -39,9 +30,7 @@ function convertResourceElement(
 ): ConvertedObject[] {
   const convertChildren = () =>
     children.flatMap((element) =>
-      ["primitive", "group"].includes(element.name)
-        ? convertResourceElement(cib, element, agentActions)
-        : [],
+      ["primitive", "group"].includes(element.name) ? convertResourceElement(cib, element, agentActions) : [],
     );
   switch (name) {
     case "primitive":
@@ -59,42 +48,21 @@ function convertResourceElement(
         },
       ];
     default:
-      return [
-        {
-          id,
-          why: `is a <${name}> element, which no resource type can declare`,
-        },
-      ];
+      return [{ id, why: `is a <${name}> element, which no resource type can declare` }];
   }
 }
 
 /** Declares a primitive as a StonithDevice, FloatingIp or SystemdResource if possible, and as a Primitive otherwise. */
-function convertPrimitive(
-  cib: Cib,
-  primitive: Primitive,
-  agentActions: AgentActions,
-): ConvertedObject {
+function convertPrimitive(cib: Cib, primitive: Primitive, agentActions: AgentActions): ConvertedObject {
   const { id, agent, group, meta } = primitive;
-  if (agent === "ocf:pacemaker:remote" || "remote-node" in meta)
-    return { id, why: "defines a Pacemaker Remote node" };
+  if (agent === "ocf:pacemaker:remote" || "remote-node" in meta) return { id, why: "defines a Pacemaker Remote node" };
   const { declarable, left } = withoutOperatorMeta(primitive);
   const common = { group, meta: toTypedValues(declarable) };
-  if (agent.startsWith("stonith:"))
-    return convertFenceDevice(
-      primitive,
-      agentActions,
-      { meta: common.meta },
-      left,
-    );
+  if (agent.startsWith("stonith:")) return convertFenceDevice(primitive, agentActions, { meta: common.meta }, left);
   const operations = convertOperations(primitive, agentActions);
-  const utilization = withoutMeasuredResourceUtilization(
-    primitive,
-    primitiveUtilization(primitive),
-  );
+  const utilization = withoutMeasuredResourceUtilization(primitive, primitiveUtilization(primitive));
   // FloatingIp and SystemdResource assume that the resource runs on one node, so they cannot be cloned.
-  const specialized = primitive.parent
-    ? undefined
-    : asAddressOrService(cib, primitive, agentActions);
+  const specialized = primitive.parent ? undefined : asAddressOrService(cib, primitive, agentActions);
   return fitDeclaration(id, [
     ...(specialized
       ? [
@@ -103,9 +71,7 @@ function convertPrimitive(
             inputs: { ...specialized.inputs, ...common },
             left: [
               ...[...left, ...specialized.left],
-              ...Object.keys(utilization.declarable).map(
-                (name) => `utilization.${name}`,
-              ),
+              ...Object.keys(utilization.declarable).map((name) => `utilization.${name}`),
             ],
           },
         ]
@@ -133,11 +99,7 @@ export function asAddressOrService(
   primitive: Primitive,
   agentActions: AgentActions,
 ):
-  | {
-      readonly kind: "floatingIp" | "systemdResource";
-      readonly inputs: Inputs;
-      readonly left: readonly string[];
-    }
+  | { readonly kind: "floatingIp" | "systemdResource"; readonly inputs: Inputs; readonly left: readonly string[] }
   | undefined {
   const { agent, options } = primitive;
   const timing = convertMonitorAndTimeouts(cib, primitive, agentActions);
@@ -146,10 +108,7 @@ export function asAddressOrService(
     return {
       kind: "systemdResource",
       ...timing,
-      inputs: {
-        unit: shortUnitName(agent.slice("systemd:".length)),
-        ...timing.inputs,
-      },
+      inputs: { unit: shortUnitName(agent.slice("systemd:".length)), ...timing.inputs },
     };
   if (agent !== "ocf:heartbeat:IPaddr2") return undefined;
   const { ip, cidr_netmask: netmask, nic, ...otherOptions } = options;
@@ -158,10 +117,7 @@ export function asAddressOrService(
   return {
     kind: "floatingIp",
     ...timing,
-    inputs: {
-      ...{ ip, cidrNetmask, nic, options: toTypedValues(otherOptions) },
-      ...timing.inputs,
-    },
+    inputs: { ...{ ip, cidrNetmask, nic, options: toTypedValues(otherOptions) }, ...timing.inputs },
   };
 }
 
@@ -186,25 +142,17 @@ function convertFenceDevice(
   };
   const notes = [...left, ...operations.left];
   const hosts =
-    hostMap !== undefined
-      ? parseHostMap(hostMap)
-      : hostList?.split(/[\s,;]+/).filter((host) => host !== "");
+    hostMap !== undefined ? parseHostMap(hostMap) : hostList?.split(/[\s,;]+/).filter((host) => host !== "");
   return fitDeclaration(id, [
     {
       kind: "stonithDevice",
       inputs: { ...inputs, hosts },
-      left:
-        hostMap !== undefined && hostList !== undefined
-          ? [...notes, "options.pcmk_host_list"]
-          : notes,
+      left: hostMap !== undefined && hostList !== undefined ? [...notes, "options.pcmk_host_list"] : notes,
     },
     {
       kind: "stonithDevice",
       inputs,
-      left: [
-        ...notes,
-        "the nodes that it fences, which are written in a format that the hosts input does not accept",
-      ],
+      left: [...notes, "the nodes that it fences, which are written in a format that the hosts input does not accept"],
     },
   ]);
 }
@@ -233,14 +181,9 @@ function convertClone(clone: Clone): ConvertedObject {
   const { id, content } = clone;
   const { declarable, left } = withoutOperatorMeta(clone);
   const { promotable, "globally-unique": unique, ...otherMeta } = declarable;
-  const trueOrUndefined = (text = "") =>
-    parseBoolean(text) === true || undefined;
+  const trueOrUndefined = (text = "") => parseBoolean(text) === true || undefined;
   const inputs = {
-    ...{
-      resource: content,
-      promotable: trueOrUndefined(promotable),
-      unique: trueOrUndefined(unique),
-    },
+    ...{ resource: content, promotable: trueOrUndefined(promotable), unique: trueOrUndefined(unique) },
     meta: toTypedValues(otherMeta),
   };
   return fitDeclaration(id, [{ kind: "clone", inputs, left }]);
@@ -251,9 +194,6 @@ function withoutOperatorMeta(resource: Primitive | Group | Clone) {
   const { meta } = resource;
   return {
     declarable: omit(meta, ...operatorMetaAttributes),
-    left: [
-      ...describeOperatorSettings(meta, operatorMetaAttributes),
-      ...describeUndeclaredParts(resource),
-    ],
+    left: [...describeOperatorSettings(meta, operatorMetaAttributes), ...describeUndeclaredParts(resource)],
   };
 }

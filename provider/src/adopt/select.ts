@@ -1,10 +1,5 @@
 /** Narrows an adopted program to the ids given on the command line, and to the objects that belong with them. */
-import {
-  clonedPrimitives,
-  type Cib,
-  type Constraint,
-  type Reference,
-} from "../model/cib";
+import { clonedPrimitives, type Cib, type Constraint, type Reference } from "../model/cib";
 import { isHealthCheck } from "../model/healthCheck";
 import { indexBy, indexById } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
@@ -14,31 +9,19 @@ import type { Declaration, Undeclared } from "./declaration";
 /**
  * Returns the names by which the user can select the object: its id, and possibly the name of its node, owner or clone.
  */
-export function selectableNames(
-  object: Declaration | Undeclared,
-): readonly string[] {
-  if (!("kind" in object))
-    return object.owner === undefined ? [object.id] : [object.id, object.owner];
-  if (object.kind === "nodeAttributes")
-    return [object.id, String(object.inputs.node)];
+export function selectableNames(object: Declaration | Undeclared): readonly string[] {
+  if (!("kind" in object)) return object.owner === undefined ? [object.id] : [object.id, object.owner];
+  if (object.kind === "nodeAttributes") return [object.id, String(object.inputs.node)];
   // A hot-standby group exists in the CIB as a clone, so the clone's id selects it too.
   return object.inputs.standby === "hot" && object.kind === "resourceGroup"
-    ? [
-        object.id,
-        hotStandbyCloneId((object.inputs.members as string[]).at(-1)!),
-      ]
+    ? [object.id, hotStandbyCloneId((object.inputs.members as string[]).at(-1)!)]
     : [object.id];
 }
 
 /** Returns the ids that match no object of the program, declared or undeclared. */
-export function findUnknownIds(
-  { sections, undeclared }: AdoptedProgram,
-  ids: readonly string[],
-): string[] {
+export function findUnknownIds({ sections, undeclared }: AdoptedProgram, ids: readonly string[]): string[] {
   const known = new Set([
-    ...sections.flatMap(({ declarations }) =>
-      declarations.flatMap(selectableNames),
-    ),
+    ...sections.flatMap(({ declarations }) => declarations.flatMap(selectableNames)),
     ...undeclared.flatMap(selectableNames),
   ]);
   return ids.filter((id) => !known.has(id));
@@ -65,19 +48,13 @@ export function selectObjects(
   const hotStacks = sections
     .flatMap(({ declarations }) => declarations)
     .filter(({ kind, inputs }) => kind === "resourceGroup" && inputs.standby)
-    .map((group) => [
-      ...selectableNames(group),
-      ...(group.inputs.members as string[]),
-    ]);
+    .map((group) => [...selectableNames(group), ...(group.inputs.members as string[])]);
   const hotStacksById = indexBy(hotStacks, (stackIds) => stackIds);
-  const relatedIds = (id: string): readonly string[] =>
-    hotStacksById([id])[0] ?? resourceTreeIds(cib, id);
+  const relatedIds = (id: string): readonly string[] => hotStacksById([id])[0] ?? resourceTreeIds(cib, id);
   const requestedIds = ids.flatMap(relatedIds);
   const checkedStacks = [...cib.primitives.values()]
     .filter(isHealthCheck)
-    .map(({ id, options: { service = id } }) =>
-      [id, service].flatMap(relatedIds),
-    );
+    .map(({ id, options: { service = id } }) => [id, service].flatMap(relatedIds));
   const selectedIds = new Set([
     ...requestedIds,
     ...indexBy(checkedStacks, (stackIds) => stackIds)(requestedIds).flat(),
@@ -89,15 +66,9 @@ export function selectObjects(
     return referencedIds.length > 0 && referencedIds.every(isSelected);
   };
   return {
-    sections: sections.map(({ title, declarations }) => ({
-      title,
-      declarations: declarations.filter(shouldKeep),
-    })),
+    sections: sections.map(({ title, declarations }) => ({ title, declarations: declarations.filter(shouldKeep) })),
     undeclared: undeclared.filter((object) =>
-      [
-        ...selectableNames(object),
-        ...constrainedResources(cib, object.id),
-      ].some(isSelected),
+      [...selectableNames(object), ...constrainedResources(cib, object.id)].some(isSelected),
     ),
   };
 }
@@ -113,13 +84,8 @@ function resourceTreeIds(cib: Cib, id: string): string[] {
 }
 
 /** Returns the devices of a fencing level, or the resources of a constraint. Other declarations yield none. */
-function referencedResources(
-  cib: Cib,
-  { kind, id, inputs }: Declaration,
-): readonly string[] {
-  return kind === "stonithLevel"
-    ? (inputs.devices as string[])
-    : constrainedResources(cib, id);
+function referencedResources(cib: Cib, { kind, id, inputs }: Declaration): readonly string[] {
+  return kind === "stonithLevel" ? (inputs.devices as string[]) : constrainedResources(cib, id);
 }
 
 /** Returns the ids of the resources that a constraint refers to, or none if `id` is not a constraint. */
@@ -137,9 +103,7 @@ function constrainedResources(cib: Cib, id: string): readonly string[] {
  */
 function matchResourcePattern(cib: Cib, pattern: string): string[] {
   const isInverted = pattern.startsWith("!");
-  const ids = [cib.primitives, cib.groups, cib.clones].flatMap((resources) => [
-    ...resources.keys(),
-  ]);
+  const ids = [cib.primitives, cib.groups, cib.clones].flatMap((resources) => [...resources.keys()]);
   try {
     const expression = new RegExp(isInverted ? pattern.slice(1) : pattern);
     return ids.filter((id) => expression.test(id) !== isInverted);

@@ -2,28 +2,15 @@
  * Converts fencing levels, cluster properties, resource and operation defaults, and node attributes to declarations.
  */
 import type { Cib } from "../model/cib";
-import {
-  findProperty,
-  propertyNames,
-  withoutOverriddenProperties,
-} from "../model/propertyNames";
-import {
-  configurationOf,
-  nodeSettings,
-  propertySets,
-  unconditionalValues,
-  type SettingSet,
-} from "../model/settings";
+import { findProperty, propertyNames, withoutOverriddenProperties } from "../model/propertyNames";
+import { configurationOf, nodeSettings, propertySets, unconditionalValues, type SettingSet } from "../model/settings";
 import { child, children } from "../model/xml";
 import { findDefaultsSet, readDefaultsRule } from "../plan/defaults";
 import { nodeModes } from "../plan/nodeAttributes";
 import { readFencingLevels } from "../plan/stonithLevel";
 import { reservedClusterProperties } from "../resources/settings/clusterProperties";
 import { id as idSchema } from "../lifecycle/schema";
-import {
-  withoutAgentValues,
-  withoutMeasuredNodeUtilization,
-} from "./agentValues";
+import { withoutAgentValues, withoutMeasuredNodeUtilization } from "./agentValues";
 import type { ConvertedObject, Undeclared } from "./declaration";
 import { fitDeclaration } from "./fit";
 import { describeOperatorSettings } from "./parts";
@@ -36,53 +23,37 @@ const isValidId = (name: string): boolean => idSchema.safeParse(name).success;
 export function levelDeclarations(cib: Cib): ConvertedObject[] {
   return readFencingLevels(cib).map(({ id, target, level, devices }) => {
     const targetInputs =
-      "attribute" in target
-        ? { attribute: { name: target.attribute, value: target.value } }
-        : target;
+      "attribute" in target ? { attribute: { name: target.attribute, value: target.value } } : target;
     // The CIB id of a level is not descriptive, so name it after its node and number if that name is valid and free.
     const name = "node" in target ? `${target.node}-${level}` : id;
     const isFree = isValidId(name) && !cib.ids.has(name);
     const inputs = { ...targetInputs, level, devices };
-    return fitDeclaration(isFree ? name : id, [
-      { kind: "stonithLevel", inputs },
-    ]);
+    return fitDeclaration(isFree ? name : id, [{ kind: "stonithLevel", inputs }]);
   });
 }
 
 /** Properties that are never declared: those that Pacemaker writes, and maintenance-mode, which operators control. */
-const excludedProperties = [
-  ...Object.keys(reservedClusterProperties),
-  "maintenance-mode",
-];
+const excludedProperties = [...Object.keys(reservedClusterProperties), "maintenance-mode"];
 
 /** Declares the cluster properties as one ClusterProperties resource named "properties". */
 export function propertyDeclarations(cib: Cib): ConvertedObject[] {
   const sets = propertySets(cib);
   const configured = unconditionalValues(sets);
   const effective = withoutOverriddenProperties(configured, cib.text);
-  const agentFiltered = withoutAgentValues(
-    omit(effective, ...excludedProperties),
-  );
+  const agentFiltered = withoutAgentValues(omit(effective, ...excludedProperties));
   const ruleFiltered = withoutRuleBasedValues(sets, agentFiltered.declarable);
   const properties = toTypedValues(ruleFiltered.declarable);
   const left = [
     ...describeOperatorSettings(effective, ["maintenance-mode"]),
     ...Object.keys(omit(configured, ...Object.keys(effective))).map(
-      (name) =>
-        `${name}, which ${findProperty(effective, name).name} overrides`,
+      (name) => `${name}, which ${findProperty(effective, name).name} overrides`,
     ),
     ...agentFiltered.left,
     ...ruleFiltered.left,
   ];
   return [
-    ...declareOrReport(
-      left,
-      "properties",
-      Object.keys(properties).length > 0,
-      () =>
-        fitDeclaration("properties", [
-          { kind: "clusterProperties", inputs: { properties }, left },
-        ]),
+    ...declareOrReport(left, "properties", Object.keys(properties).length > 0, () =>
+      fitDeclaration("properties", [{ kind: "clusterProperties", inputs: { properties }, left }]),
     ),
     ...findUndeclarableSets(sets, "properties"),
   ];
@@ -91,20 +62,11 @@ export function propertyDeclarations(cib: Cib): ConvertedObject[] {
 /**
  * Removes the values that a set with a rule also defines. They cannot be declared, because one would hide the other.
  */
-function withoutRuleBasedValues(
-  sets: readonly SettingSet[],
-  values: Readonly<Record<string, string>>,
-) {
+function withoutRuleBasedValues(sets: readonly SettingSet[], values: Readonly<Record<string, string>>) {
   const names = Object.keys(values).filter((name) =>
-    sets.some(
-      (set) =>
-        set.isRuled && propertyNames(name).some((alias) => alias in set.values),
-    ),
+    sets.some((set) => set.isRuled && propertyNames(name).some((alias) => alias in set.values)),
   );
-  return {
-    declarable: omit(values, ...names),
-    left: names.map((name) => `${name}, which a rule sets too`),
-  };
+  return { declarable: omit(values, ...names), left: names.map((name) => `${name}, which a rule sets too`) };
 }
 
 /**
@@ -129,29 +91,19 @@ const defaultsSections = [
 /** Declares each non-empty set of meta attributes in rsc_defaults and op_defaults. */
 export function defaultsDeclarations(cib: Cib): ConvertedObject[] {
   return defaultsSections.flatMap(({ of, section, kind }) =>
-    (child(configurationOf(cib), section)?.children ?? []).flatMap(
-      ({ name, attributes, children: setChildren }) => {
-        const { id = "", "id-ref": referencedId, score } = attributes;
-        if (referencedId !== undefined)
-          return [referencedSet(referencedId, section)];
-        if (name !== "meta_attributes")
-          return [
-            {
-              id,
-              why: `is a <${name}> element, which no resource type can declare`,
-            },
-          ];
-        const set = findDefaultsSet(cib, of, id)!;
-        const inputs = {
-          values: toTypedValues(set.values),
-          rule: readDefaultsRule(set),
-          score: score === undefined ? undefined : toTypedValue(score),
-        };
-        return setChildren.length === 0
-          ? []
-          : [fitDeclaration(id, [{ kind, inputs }])];
-      },
-    ),
+    (child(configurationOf(cib), section)?.children ?? []).flatMap(({ name, attributes, children: setChildren }) => {
+      const { id = "", "id-ref": referencedId, score } = attributes;
+      if (referencedId !== undefined) return [referencedSet(referencedId, section)];
+      if (name !== "meta_attributes")
+        return [{ id, why: `is a <${name}> element, which no resource type can declare` }];
+      const set = findDefaultsSet(cib, of, id)!;
+      const inputs = {
+        values: toTypedValues(set.values),
+        rule: readDefaultsRule(set),
+        score: score === undefined ? undefined : toTypedValue(score),
+      };
+      return setChildren.length === 0 ? [] : [fitDeclaration(id, [{ kind, inputs }])];
+    }),
   );
 }
 
@@ -163,14 +115,8 @@ export function nodeDeclarations(cib: Cib): ConvertedObject[] {
       const { attributes, utilization } = nodeSettings(cib, node)!;
       const configured = unconditionalValues(attributes);
       const agentFiltered = withoutAgentValues(omit(configured, ...nodeModes));
-      const ruleFiltered = withoutRuleBasedValues(
-        attributes,
-        agentFiltered.declarable,
-      );
-      const capacity = withoutMeasuredNodeUtilization(
-        cib,
-        unconditionalValues(utilization),
-      );
+      const ruleFiltered = withoutRuleBasedValues(attributes, agentFiltered.declarable);
+      const capacity = withoutMeasuredNodeUtilization(cib, unconditionalValues(utilization));
       const inputs = {
         attributes: toTypedValues(ruleFiltered.declarable),
         utilization: toTypedValues(capacity.declarable),
@@ -181,16 +127,11 @@ export function nodeDeclarations(cib: Cib): ConvertedObject[] {
         ...ruleFiltered.left,
         ...capacity.left,
       ];
-      const hasValues = Object.values(inputs).some(
-        (values) => Object.keys(values).length > 0,
-      );
-      if (type !== "member" && type !== "normal")
-        return [{ id: node, why: "is a remote node" }];
+      const hasValues = Object.values(inputs).some((values) => Object.keys(values).length > 0);
+      if (type !== "member" && type !== "normal") return [{ id: node, why: "is a remote node" }];
       return [
         ...declareOrReport(left, node, hasValues, () =>
-          fitDeclaration(resourceNames.get(node)!, [
-            { kind: "nodeAttributes", inputs: { node, ...inputs }, left },
-          ]),
+          fitDeclaration(resourceNames.get(node)!, [{ kind: "nodeAttributes", inputs: { node, ...inputs }, left }]),
         ),
         ...findUndeclarableSets([...attributes, ...utilization], node),
       ];
@@ -202,9 +143,7 @@ export function nodeDeclarations(cib: Cib): ConvertedObject[] {
  * Chooses the name of each node's NodeAttributes resource. A node name that is not a valid id, for example because it
  * starts with a digit, is sanitized and prefixed with "node-".
  */
-function chooseNodeResourceNames(
-  nodes: readonly string[],
-): ReadonlyMap<string, string> {
+function chooseNodeResourceNames(nodes: readonly string[]): ReadonlyMap<string, string> {
   const names = new Map(nodes.filter(isValidId).map((node) => [node, node]));
   for (const node of nodes.filter((name) => !isValidId(name))) {
     let name = `node-${node.replace(/[^A-Za-z0-9_.-]/g, "-")}`;
@@ -215,17 +154,11 @@ function chooseNodeResourceNames(
 }
 
 /** Reports the attribute sets that cannot be declared: those with a rule, and id-ref references to another set. */
-function findUndeclarableSets(
-  sets: readonly SettingSet[],
-  owner: string,
-): Undeclared[] {
+function findUndeclarableSets(sets: readonly SettingSet[], owner: string): Undeclared[] {
   return sets.flatMap(({ id, isRuled, element }) => {
     const referencedId = element.attributes["id-ref"];
-    if (referencedId !== undefined)
-      return [{ ...referencedSet(referencedId, owner), owner }];
-    return isRuled
-      ? [{ id, why: "applies only while its rule matches", owner }]
-      : [];
+    if (referencedId !== undefined) return [{ ...referencedSet(referencedId, owner), owner }];
+    return isRuled ? [{ id, why: "applies only while its rule matches", owner }] : [];
   });
 }
 

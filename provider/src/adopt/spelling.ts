@@ -8,9 +8,7 @@ export function durationWithUnit(text: string): string {
   if (/^\d+$/.test(text)) return `${text}s`;
   const milliseconds = parseDuration(text);
   if (isPcsDuration(text) || milliseconds === undefined) return text;
-  return milliseconds % 1000 === 0
-    ? `${milliseconds / 1000}s`
-    : `${milliseconds}ms`;
+  return milliseconds % 1000 === 0 ? `${milliseconds / 1000}s` : `${milliseconds}ms`;
 }
 
 /** Returns a copy of `values` without the given keys. */
@@ -18,7 +16,5 @@ export function omit<Value>(
   values: Readonly<Record<string, Value>>,
   ...names: readonly string[]
 ): Record<string, Value> {
-  return Object.fromEntries(
-    Object.entries(values).filter(([name]) => !names.includes(name)),
-  );
+  return Object.fromEntries(Object.entries(values).filter(([name]) => !names.includes(name)));
 }

@@ -4,12 +4,7 @@ import { indexBy, indexById } from "../model/lookup";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { defaultMonitorInterval } from "../resources/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
-import {
-  asHealthCheck,
-  checkedServiceId,
-  isHealthCheckDeclaration,
-  type AdoptedHealthCheck,
-} from "./healthCheck";
+import { asHealthCheck, checkedServiceId, isHealthCheckDeclaration, type AdoptedHealthCheck } from "./healthCheck";
 
 /** An SmtpStack, and the separate declarations that it replaces. */
 export interface AdoptedSmtpStack {
@@ -28,8 +23,7 @@ export interface AdoptedSmtpStack {
 const defaultServiceInputs = { unit: "postfix", followWrapper: true };
 const defaultPorts = [25];
 
-const isPostfix = ({ inputs }: Declaration) =>
-  /^postfix(@|$)/.test(String(inputs.unit));
+const isPostfix = ({ inputs }: Declaration) => /^postfix(@|$)/.test(String(inputs.unit));
 
 /**
  * Returns a function that gives a service or group the inputs that an SmtpStack would give it (`unit`, `followWrapper`,
@@ -40,24 +34,15 @@ export function createSmtpStackAdjuster(
 ): (declaration: Declaration) => Declaration {
   const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
   const adjustedById = new Map(
-    findStackCandidates(declarations).flatMap(
-      ({ address, service, group, check }) => {
-        // If the cluster has several Postfix instances, each stack must name its unit.
-        const usesDefaultUnit =
-          hasSinglePostfix &&
-          ["postfix", "postfix@-"].includes(String(service.inputs.unit));
-        const parts = [
-          withInputs(
-            service,
-            usesDefaultUnit ? defaultServiceInputs : { followWrapper: false },
-          ),
-          withInputs(group, { listeningPorts: defaultPorts }),
-        ] as const;
-        return toSmtpStackInputs(address, ...parts, check)
-          ? parts.map((part) => [part.id, part] as const)
-          : [];
-      },
-    ),
+    findStackCandidates(declarations).flatMap(({ address, service, group, check }) => {
+      // If the cluster has several Postfix instances, each stack must name its unit.
+      const usesDefaultUnit = hasSinglePostfix && ["postfix", "postfix@-"].includes(String(service.inputs.unit));
+      const parts = [
+        withInputs(service, usesDefaultUnit ? defaultServiceInputs : { followWrapper: false }),
+        withInputs(group, { listeningPorts: defaultPorts }),
+      ] as const;
+      return toSmtpStackInputs(address, ...parts, check) ? parts.map((part) => [part.id, part] as const) : [];
+    }),
   );
   return (declaration) => {
     const adjusted = adjustedById.get(declaration.id);
@@ -71,64 +56,47 @@ const withInputs = (declaration: Declaration, inputs: Inputs): Declaration => ({
 });
 
 /** Finds the groups whose first member is a floating IP and that contain a Postfix service, whatever their ids are. */
-function findStackCandidates(declarations: readonly Declaration[]): (Pick<
-  AdoptedSmtpStack,
-  "address" | "service" | "group"
-> & {
-  readonly check: AdoptedHealthCheck | undefined;
-})[] {
+function findStackCandidates(
+  declarations: readonly Declaration[],
+): (Pick<AdoptedSmtpStack, "address" | "service" | "group"> & { readonly check: AdoptedHealthCheck | undefined })[] {
   const lookUpById = indexById(declarations);
-  const checksByService = indexBy(
-    declarations.filter(isHealthCheckDeclaration),
-    (check) => [checkedServiceId(check)],
-  );
+  const checksByService = indexBy(declarations.filter(isHealthCheckDeclaration), (check) => [checkedServiceId(check)]);
   return declarations.flatMap((group) => {
     if (group.kind !== "resourceGroup") return [];
     const members = (group.inputs.members as string[]).map((member) =>
-      lookUpById([member]).find(({ kind }) =>
-        ["floatingIp", "systemdResource"].includes(kind),
-      ),
+      lookUpById([member]).find(({ kind }) => ["floatingIp", "systemdResource"].includes(kind)),
     );
     const [address] = members;
     const service = members.find((member) => member && isPostfix(member));
     if (address?.kind !== "floatingIp" || !service) return [];
     const [checkPrimitive] = checksByService([service.id]);
-    const check =
-      checkPrimitive && asHealthCheck(checkPrimitive, address, lookUpById);
+    const check = checkPrimitive && asHealthCheck(checkPrimitive, address, lookUpById);
     return [{ address, service, group, check }];
   });
 }
 
 /** Returns an SmtpStack for each group whose declarations are exactly what that component would create. */
-export function findSmtpStacks(
-  declarations: readonly Declaration[],
-): AdoptedSmtpStack[] {
-  const groupIds = new Set(
-    declarations
-      .filter(({ kind }) => kind === "resourceGroup")
-      .map(({ id }) => id),
-  );
-  return findStackCandidates(declarations).flatMap(
-    ({ address, service, group, check }) => {
-      const inputs = toSmtpStackInputs(address, service, group, check);
-      if (!inputs) return [];
-      const baseName = group.id.replace(/(?<=.)-stack$/, "");
-      const name = groupIds.has(baseName) ? group.id : baseName;
-      const ids = {
-        ...(address.id === `${name}_ip` ? {} : { ip: address.id }),
-        ...(service.id === `${name}_service` ? {} : { service: service.id }),
-        ...(group.id === `${name}-stack` ? {} : { group: group.id }),
-        ...(!check || check.id === `${name}_check` ? {} : { check: check.id }),
-      };
-      return [
-        {
-          ...{ name, address, service, group },
-          inputs: Object.keys(ids).length > 0 ? { ...inputs, ids } : inputs,
-          parts: [address, service, group, ...(check?.parts ?? [])],
-        },
-      ];
-    },
-  );
+export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmtpStack[] {
+  const groupIds = new Set(declarations.filter(({ kind }) => kind === "resourceGroup").map(({ id }) => id));
+  return findStackCandidates(declarations).flatMap(({ address, service, group, check }) => {
+    const inputs = toSmtpStackInputs(address, service, group, check);
+    if (!inputs) return [];
+    const baseName = group.id.replace(/(?<=.)-stack$/, "");
+    const name = groupIds.has(baseName) ? group.id : baseName;
+    const ids = {
+      ...(address.id === `${name}_ip` ? {} : { ip: address.id }),
+      ...(service.id === `${name}_service` ? {} : { service: service.id }),
+      ...(group.id === `${name}-stack` ? {} : { group: group.id }),
+      ...(!check || check.id === `${name}_check` ? {} : { check: check.id }),
+    };
+    return [
+      {
+        ...{ name, address, service, group },
+        inputs: Object.keys(ids).length > 0 ? { ...inputs, ids } : inputs,
+        parts: [address, service, group, ...(check?.parts ?? [])],
+      },
+    ];
+  });
 }
 
 /**
@@ -140,26 +108,13 @@ function toSmtpStackInputs(
   group: Declaration,
   check: AdoptedHealthCheck | undefined,
 ): Inputs | undefined {
-  const {
-    ip,
-    cidrNetmask,
-    nic,
-    monitorInterval: addressInterval,
-    ...otherAddressInputs
-  } = address.inputs;
-  const {
-    unit,
-    followWrapper,
-    monitorInterval,
-    timeouts,
-    ...otherServiceInputs
-  } = service.inputs;
-  const { members, standby, listeningPorts, ...otherGroupInputs } =
-    group.inputs as {
-      members: readonly string[];
-      standby?: string;
-      listeningPorts?: readonly number[];
-    };
+  const { ip, cidrNetmask, nic, monitorInterval: addressInterval, ...otherAddressInputs } = address.inputs;
+  const { unit, followWrapper, monitorInterval, timeouts, ...otherServiceInputs } = service.inputs;
+  const { members, standby, listeningPorts, ...otherGroupInputs } = group.inputs as {
+    members: readonly string[];
+    standby?: string;
+    listeningPorts?: readonly number[];
+  };
   const common = { group: group.id };
   const serviceIndex = members.indexOf(service.id);
   const isExpressible =
@@ -168,9 +123,7 @@ function toSmtpStackInputs(
     isDeepStrictEqual(otherServiceInputs, {
       ...common,
       ...(check ? { reportCrashes: true } : {}),
-      ...(standby === undefined
-        ? {}
-        : { standby, meta: hotStandbyMeta, addresses: [ip] }),
+      ...(standby === undefined ? {} : { standby, meta: hotStandbyMeta, addresses: [ip] }),
     }) &&
     listeningPorts !== undefined &&
     isDeepStrictEqual(otherGroupInputs, {});
@@ -184,14 +137,9 @@ function toSmtpStackInputs(
       ...{ ip, cidrNetmask, nic },
       unit: followWrapper === true ? undefined : unit,
       ...{ standby, monitorInterval },
-      ipMonitorInterval:
-        addressInterval === monitorInterval
-          ? undefined
-          : (addressInterval ?? defaultMonitorInterval),
+      ipMonitorInterval: addressInterval === monitorInterval ? undefined : (addressInterval ?? defaultMonitorInterval),
       timeouts,
-      listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts)
-        ? undefined
-        : listeningPorts,
+      listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts) ? undefined : listeningPorts,
       members: extraMembers.length > 0 ? extraMembers : undefined,
       healthCheck: check?.inputs,
     }).filter(([, value]) => value !== undefined),

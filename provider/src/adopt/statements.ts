@@ -32,95 +32,56 @@ export interface Statement {
   readonly left: readonly string[];
 }
 
-export function buildStatements(
-  declarations: readonly Declaration[],
-): Statement[] {
-  return addHotStackDependencies(
-    addFenceDeviceDependencies(inlineConstraints(toStatements(declarations))),
-  );
+export function buildStatements(declarations: readonly Declaration[]): Statement[] {
+  return addHotStackDependencies(addFenceDeviceDependencies(inlineConstraints(toStatements(declarations))));
 }
 
 /**
  * Makes a statement that refers to the clone of a hot-standby SmtpStack depend on that stack's group. The clone has no
  * Pulumi resource that could be passed as an input, so there is no implicit dependency.
  */
-function addHotStackDependencies(
-  statements: readonly Statement[],
-): Statement[] {
+function addHotStackDependencies(statements: readonly Statement[]): Statement[] {
   const groupsByClone = new Map(
     statements
       .filter(({ inputs }) => inputs.standby === "hot")
       .flatMap(({ objects }) => {
-        const idAtPath = (accessPath: string) =>
-          Object.keys(objects).find((id) => objects[id] === accessPath);
+        const idAtPath = (accessPath: string) => Object.keys(objects).find((id) => objects[id] === accessPath);
         const [service, group] = [idAtPath(".service"), idAtPath(".group")];
-        return service === undefined || group === undefined
-          ? []
-          : [[hotStandbyCloneId(service), group] as const];
+        return service === undefined || group === undefined ? [] : [[hotStandbyCloneId(service), group] as const];
       }),
   );
   return statements.map((statement) => {
     const { resource, withResource, first, then } = statement.inputs;
-    const stackGroups = [resource, withResource, first, then].flatMap(
-      (id) => groupsByClone.get(String(id)) ?? [],
-    );
+    const stackGroups = [resource, withResource, first, then].flatMap((id) => groupsByClone.get(String(id)) ?? []);
     return stackGroups.length === 0
       ? statement
-      : {
-          ...statement,
-          dependsOn: [...(statement.dependsOn ?? []), ...new Set(stackGroups)],
-        };
+      : { ...statement, dependsOn: [...(statement.dependsOn ?? []), ...new Set(stackGroups)] };
   });
 }
 
 /** Makes the properties that enable fencing depend on all fence devices, because stonith-enabled requires a device. */
-function addFenceDeviceDependencies(
-  statements: readonly Statement[],
-): Statement[] {
-  const devices = statements
-    .filter(({ className }) => className === "StonithDevice")
-    .map(({ name }) => name);
+function addFenceDeviceDependencies(statements: readonly Statement[]): Statement[] {
+  const devices = statements.filter(({ className }) => className === "StonithDevice").map(({ name }) => name);
   return statements.map((statement) => {
     const { properties } = statement.inputs as { properties?: Inputs };
-    return propertyNames("stonith-enabled").some(
-      (name) => properties?.[name] === true,
-    )
+    return propertyNames("stonith-enabled").some((name) => properties?.[name] === true)
       ? { ...statement, dependsOn: devices }
       : statement;
   });
 }
 
-const capitalize = (word: string): string =>
-  word.charAt(0).toUpperCase() + word.slice(1);
+const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
 
 /** Resource types that have no CIB object to which another resource could refer. */
-const unreferenceableTypes = [
-  "clusterProperties",
-  "nodeAttributes",
-  "stonithLevel",
-];
+const unreferenceableTypes = ["clusterProperties", "nodeAttributes", "stonithLevel"];
 
 function resourceStatement(declaration: Declaration): Statement {
   const { kind, id, left } = declaration;
-  const { agent, options } = declaration.inputs as {
-    agent?: string;
-    options?: Inputs;
-  };
-  const typed =
-    kind === "primitive" && options !== undefined
-      ? makeOptionsCompile(String(agent), options)
-      : undefined;
-  const inputs = typed
-    ? { ...declaration.inputs, options: typed.options }
-    : declaration.inputs;
+  const { agent, options } = declaration.inputs as { agent?: string; options?: Inputs };
+  const typed = kind === "primitive" && options !== undefined ? makeOptionsCompile(String(agent), options) : undefined;
+  const inputs = typed ? { ...declaration.inputs, options: typed.options } : declaration.inputs;
   return {
-    ...{
-      className: capitalize(kind),
-      name: id,
-      inputs,
-      left,
-      parts: [declaration],
-    },
+    ...{ className: capitalize(kind), name: id, inputs, left, parts: [declaration] },
     objects: unreferenceableTypes.includes(kind) ? {} : { [id]: "" },
     isAnyAgent: typed?.isAnyAgent ?? false,
   };
@@ -130,48 +91,25 @@ function resourceStatement(declaration: Declaration): Statement {
  * Converts declarations to statements. The parts of an SmtpStack become one statement, at the position of its group.
  */
 function toStatements(declarations: readonly Declaration[]): Statement[] {
-  const stacksByPartId = indexBy(findSmtpStacks(declarations), ({ parts }) =>
-    parts.map(({ id }) => id),
-  );
+  const stacksByPartId = indexBy(findSmtpStacks(declarations), ({ parts }) => parts.map(({ id }) => id));
   return declarations.flatMap((declaration) => {
-    const stack = stacksByPartId([declaration.id]).find(({ parts }) =>
-      parts.includes(declaration),
-    );
+    const stack = stacksByPartId([declaration.id]).find(({ parts }) => parts.includes(declaration));
     // printProgram finds a statement's section by the identity of its first part, so keep the original object.
-    if (!stack)
-      return [
-        {
-          ...resourceStatement(withAgentFilesNote(declaration)),
-          parts: [declaration],
-        },
-      ];
+    if (!stack) return [{ ...resourceStatement(withAgentFilesNote(declaration)), parts: [declaration] }];
     return declaration === stack.group ? [smtpStackStatement(stack)] : [];
   });
 }
 
-function smtpStackStatement({
-  name,
-  inputs,
-  parts,
-  address,
-  service,
-  group,
-}: AdoptedSmtpStack): Statement {
+function smtpStackStatement({ name, inputs, parts, address, service, group }: AdoptedSmtpStack): Statement {
   return {
     ...{ className: "SmtpStack", name, inputs, parts },
-    objects: {
-      [address.id]: ".floatingIp",
-      [service.id]: ".service",
-      [group.id]: ".group",
-    },
+    objects: { [address.id]: ".floatingIp", [service.id]: ".service", [group.id]: ".group" },
     left: parts.flatMap(({ id, left }) => left.map((note) => `${id}: ${note}`)),
   };
 }
 
 /** The classes that have the inputs `prefers`, `avoids`, `with` and `after`. */
-const placeableClasses = [
-  ...["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"],
-];
+const placeableClasses = [...["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"]];
 
 /** A value of the input `prefers`, `avoids`, `with` or `after`, and the constraint that it would create. */
 interface Placement {
@@ -193,9 +131,7 @@ interface Placement {
 function inlineConstraints(statements: readonly Statement[]): Statement[] {
   const inlined = new Set<Statement>();
   const clonedIds = new Set(
-    statements
-      .filter(({ className }) => className === "Clone")
-      .map(({ inputs }) => inputs.resource),
+    statements.filter(({ className }) => className === "Clone").map(({ inputs }) => inputs.resource),
   );
   const constraintsOn = indexBy(statements, ({ inputs }) =>
     [inputs.resource, inputs.then].filter((id) => typeof id === "string"),
@@ -203,11 +139,7 @@ function inlineConstraints(statements: readonly Statement[]): Statement[] {
   /** The ids of the objects that earlier statements declare. */
   const declaredIds = new Set<string>();
   const addPlacementInputs = (statement: Statement): Statement => {
-    if (
-      !placeableClasses.includes(statement.className) ||
-      "group" in statement.inputs
-    )
-      return statement;
+    if (!placeableClasses.includes(statement.className) || "group" in statement.inputs) return statement;
     if (clonedIds.has(statement.name)) return statement;
     const inputs: Record<string, unknown[]> = {};
     /**
@@ -226,13 +158,9 @@ function inlineConstraints(statements: readonly Statement[]): Statement[] {
       (inputs[placement.input] ??= []).push(placement.value);
     }
     const placementInputs = Object.entries(inputs).map(
-      ([name, values]) =>
-        [name, values.length === 1 ? values[0] : values] as const,
+      ([name, values]) => [name, values.length === 1 ? values[0] : values] as const,
     );
-    return {
-      ...statement,
-      inputs: { ...statement.inputs, ...Object.fromEntries(placementInputs) },
-    };
+    return { ...statement, inputs: { ...statement.inputs, ...Object.fromEntries(placementInputs) } };
   };
   const placed = statements.map((original) => {
     const statement = addPlacementInputs(original);
@@ -251,45 +179,28 @@ function otherResourceId(placement: Placement | undefined): string | undefined {
 /**
  * Returns the input value on resource `id` that would create exactly this constraint, or undefined if there is none.
  */
-function toPlacement(
-  id: string,
-  { className, name, inputs, left }: Statement,
-): Placement | undefined {
+function toPlacement(id: string, { className, name, inputs, left }: Statement): Placement | undefined {
   const candidates = [
-    ...(className === "LocationConstraint"
-      ? locationPlacements(id, inputs)
-      : []),
-    ...(className === "ColocationConstraint"
-      ? colocationPlacements(id, inputs)
-      : []),
+    ...(className === "LocationConstraint" ? locationPlacements(id, inputs) : []),
+    ...(className === "ColocationConstraint" ? colocationPlacements(id, inputs) : []),
     ...(className === "OrderConstraint" ? orderPlacements(id, inputs) : []),
   ];
   return left.length > 0
     ? undefined
-    : candidates.find(
-        (candidate) =>
-          candidate.id === name && isDeepStrictEqual(candidate.inputs, inputs),
-      );
+    : candidates.find((candidate) => candidate.id === name && isDeepStrictEqual(candidate.inputs, inputs));
 }
 
 /** Returns the `prefers` or `avoids` value for a location constraint. A negative score means `avoids`. */
-function locationPlacements(
-  id: string,
-  { node, score = "INFINITY" }: Inputs,
-): Placement[] {
+function locationPlacements(id: string, { node, score = "INFINITY" }: Inputs): Placement[] {
   const scoreText = String(score);
   const magnitude = scoreText.replace(/^-/, "");
   const input = scoreText === magnitude ? "prefers" : "avoids";
   return [
     {
       ...{ input, target: String(node) },
-      value:
-        magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
+      value: magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
       id: `location-${id}-${String(node)}-${scoreText}`,
-      inputs: {
-        ...{ resource: id, node },
-        ...(scoreText === "INFINITY" ? {} : { score }),
-      },
+      inputs: { ...{ resource: id, node }, ...(scoreText === "INFINITY" ? {} : { score }) },
     },
   ];
 }
@@ -299,10 +210,7 @@ function colocationPlacements(
   id: string,
   { withResource, score = "INFINITY", withResourceRole: role }: Inputs,
 ): Placement[] {
-  const options = {
-    ...(score === "INFINITY" ? {} : { score }),
-    ...(role === undefined ? {} : { role }),
-  };
+  const options = { ...(score === "INFINITY" ? {} : { score }), ...(role === undefined ? {} : { role }) };
   return [
     {
       ...{ input: "with", target: String(withResource) },
@@ -318,14 +226,8 @@ function colocationPlacements(
 }
 
 /** Returns the `after` value for an order constraint. */
-function orderPlacements(
-  id: string,
-  { first, firstAction: action, kind }: Inputs,
-): Placement[] {
-  const options = {
-    ...(action === undefined ? {} : { action }),
-    ...(kind === undefined ? {} : { kind }),
-  };
+function orderPlacements(id: string, { first, firstAction: action, kind }: Inputs): Placement[] {
+  const options = { ...(action === undefined ? {} : { action }), ...(kind === undefined ? {} : { kind }) };
   return [
     {
       ...{ input: "after", target: String(first) },
@@ -333,9 +235,7 @@ function orderPlacements(
       id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
       inputs: {
         ...{ first, then: id },
-        ...(action === undefined
-          ? {}
-          : { firstAction: action, thenAction: "start" }),
+        ...(action === undefined ? {} : { firstAction: action, thenAction: "start" }),
         ...(kind === undefined ? {} : { kind }),
       },
     },
@@ -344,7 +244,5 @@ function orderPlacements(
 
 /** Returns the short form of a `with` or `after` value, just the resource, unless there are options. */
 function placementValue(resource: unknown, options: object): unknown {
-  return Object.keys(options).length === 0
-    ? resource
-    : { resource, ...options };
+  return Object.keys(options).length === 0 ? resource : { resource, ...options };
 }

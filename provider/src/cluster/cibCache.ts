@@ -25,10 +25,7 @@ export class CibCache {
   readonly scheduledActionReads = new SharedRead<SchedulerSnapshot>();
   readonly idleReads = new SharedRead<boolean>();
   /** By observation: the actions that the scheduler plans for it. */
-  readonly scheduledActions = new WeakMap<
-    Observation,
-    Promise<SchedulerSnapshot>
-  >();
+  readonly scheduledActions = new WeakMap<Observation, Promise<SchedulerSnapshot>>();
 
   /** @param snapshots shared with the caches of all other sessions to the same nodes */
   constructor(private readonly snapshots: Map<CibCache, Snapshot>) {}

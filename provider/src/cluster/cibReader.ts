@@ -3,34 +3,15 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { deferred } from "../common/deferred";
 import { PacemakerError } from "../common/errors";
-import {
-  isFencingDevice,
-  parseCib,
-  parseCibHeader,
-  type Cib,
-} from "../model/cib";
+import { isFencingDevice, parseCib, parseCibHeader, type Cib } from "../model/cib";
 import { toStonithCommand, type PcsCommand } from "../pcs/commands";
 import { dropOrphanHistory } from "../model/resourceHistory";
 import { versionedPatch } from "../model/patch";
-import {
-  parseSchedulerSnapshot,
-  type SchedulerSnapshot,
-} from "../model/simulatedActions";
+import { parseSchedulerSnapshot, type SchedulerSnapshot } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
-import {
-  withNodeFailover,
-  parseToolOutput,
-  runClusterCommand,
-  readStatus,
-  type ClusterNode,
-} from "./nodes/nodeSet";
+import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type ClusterNode } from "./nodes/nodeSet";
 import { commandError } from "./nodes/refusal";
-import {
-  parseStagingOutput,
-  buildStagingScript,
-  buildWarmUpScript,
-  type StagingResult,
-} from "./transaction/stage";
+import { parseStagingOutput, buildStagingScript, buildWarmUpScript, type StagingResult } from "./transaction/stage";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
 import { simulate } from "./simulate";
@@ -84,9 +65,7 @@ export async function observe(session: ClusterSession): Promise<Observation> {
  * A stale observation is safe for planning, because the compare-and-swap rejects a patch that is based on an old CIB.
  * If the plan is empty, another writer's change counts as having happened right after ours.
  */
-export async function observeRecent(
-  session: ClusterSession,
-): Promise<Observation> {
+export async function observeRecent(session: ClusterSession): Promise<Observation> {
   return observeCached(session, recentMaxAgeMs);
 }
 
@@ -94,31 +73,20 @@ export async function observeRecent(
  * Like `observe`, but reuses an observation for up to ten seconds, unless this process changes the CIB. Resources that
  * are read at about the same time therefore share one query.
  */
-export async function observeShared(
-  session: ClusterSession,
-): Promise<Observation> {
+export async function observeShared(session: ClusterSession): Promise<Observation> {
   return observeCached(session, sharedMaxAgeMs);
 }
 
 /** Returns the cached observation if it is fresh enough. Otherwise starts a new read and caches it. */
-function observeCached(
-  session: ClusterSession,
-  maxAgeMs: number,
-): Promise<Observation> {
+function observeCached(session: ClusterSession, maxAgeMs: number): Promise<Observation> {
   const { cibCache } = session;
   const cached = cibCache.snapshot;
   // Only this process changes a shadow cluster, and each change clears the cache, so the cache is always valid.
-  if (
-    cached &&
-    (maxAgeMs > 0 || session.isShadow) &&
-    isFresh(session, cached, maxAgeMs)
-  )
-    return cached.observation;
+  if (cached && (maxAgeMs > 0 || session.isShadow) && isFresh(session, cached, maxAgeMs)) return cached.observation;
   const current: Snapshot = { observation: readObservation(session) };
   cibCache.snapshot = current;
   current.observation.then(
-    ({ fullXml: whole }) =>
-      (current.read = { at: Date.now(), size: whole.length }),
+    ({ fullXml: whole }) => (current.read = { at: Date.now(), size: whole.length }),
     () => {
       if (cibCache.snapshot === current) cibCache.snapshot = undefined;
     },
@@ -130,17 +98,10 @@ function observeCached(
  * Whether a cached observation can be reused. A read that is still running always can. The age counts from the end of
  * the read: otherwise a slow read would expire before it is used, and each extra read would slow down the others.
  */
-function isFresh(
-  session: ClusterSession,
-  { read }: Snapshot,
-  maxAgeMs: number,
-): boolean {
+function isFresh(session: ClusterSession, { read }: Snapshot, maxAgeMs: number): boolean {
   // No other writer changes a shadow cluster.
   if (!read || session.isShadow) return true;
-  const maxAgeForSizeMs = Math.min(
-    sharedMaxAgeMs,
-    read.size / charactersPerMillisecond,
-  );
+  const maxAgeForSizeMs = Math.min(sharedMaxAgeMs, read.size / charactersPerMillisecond);
   // Math.abs keeps an old observation from counting as fresh after the system clock was set back.
   return Math.abs(Date.now() - read.at) < Math.max(maxAgeMs, maxAgeForSizeMs);
 }
@@ -164,9 +125,7 @@ export async function waitForPush(
   session.cibCache.pushWaiters.push(resolve);
   await Promise.race([
     promise,
-    sleep(timeoutMs, undefined, {
-      signal: AbortSignal.any([signal, timerAbort.signal]),
-    }).catch(() => undefined),
+    sleep(timeoutMs, undefined, { signal: AbortSignal.any([signal, timerAbort.signal]) }).catch(() => undefined),
   ]);
   timerAbort.abort();
 }
@@ -175,20 +134,14 @@ export async function waitForPush(
 async function readObservation(session: ClusterSession): Promise<Observation> {
   return withNodeFailover(session, async (member, freshStatus) => {
     const query = (dc: string | undefined): Promise<string> =>
-      runClusterCommand(member, [
-        cibadmin,
-        "--query",
-        ...dcQueryOptions(member, { dc }),
-      ]);
+      runClusterCommand(member, [cibadmin, "--query", ...dcQueryOptions(member, { dc })]);
     const expectedDc = freshStatus ? undefined : session.cibCache.lastDc;
     const earlyQuery = expectedDc === undefined ? undefined : query(expectedDc);
     // If the status names a different DC, the early query is discarded, so its rejection must not go unhandled.
     earlyQuery?.catch(() => undefined);
     const status = freshStatus ?? (await readStatus(member));
     session.cibCache.lastStatus = status;
-    const text = await (earlyQuery && status.dc === expectedDc
-      ? earlyQuery
-      : query(status.dc));
+    const text = await (earlyQuery && status.dc === expectedDc ? earlyQuery : query(status.dc));
     if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
     const cib = parseToolOutput(member, "cibadmin", text, parseCib);
     return { member, status, cib, fullXml: text };
@@ -203,32 +156,21 @@ const dcTimeoutSeconds = 10;
  * partition has healed, another node may still have its own version, and a patch for that version would change only
  * that node's copy.
  */
-function dcQueryOptions(
-  member: ClusterNode,
-  { dc }: { readonly dc?: string | undefined },
-): string[] {
-  return dc === undefined || dc === member.node
-    ? []
-    : ["--node", dc, "--timeout", `${dcTimeoutSeconds}`];
+function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: string | undefined }): string[] {
+  return dc === undefined || dc === member.node ? [] : ["--node", dc, "--timeout", `${dcTimeoutSeconds}`];
 }
 
 /** Reads the cluster status without the CIB. */
 export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
   const { cibCache } = session;
-  return cibCache.statusReads.run(
-    async () =>
-      (cibCache.lastStatus = await withNodeFailover(session, readStatus)),
-  );
+  return cibCache.statusReads.run(async () => (cibCache.lastStatus = await withNodeFailover(session, readStatus)));
 }
 
 /**
  * Returns the actions that the scheduler would still run if nothing else changed. They are computed from the DC's copy
  * of the CIB, because another node may not have received our change yet.
  */
-export const observeScheduledActions = (
-  session: ClusterSession,
-  status: ClusterStatus,
-): Promise<SchedulerSnapshot> =>
+export const observeScheduledActions = (session: ClusterSession, status: ClusterStatus): Promise<SchedulerSnapshot> =>
   session.cibCache.scheduledActionReads.run(() =>
     withNodeFailover(session, async (member, freshStatus) => {
       const stdin = await runClusterCommand(member, [
@@ -242,24 +184,16 @@ export const observeScheduledActions = (
   );
 
 /** Returns the actions that the scheduler plans for the observed CIB. The result is cached per observation. */
-export function scheduledActionsFor(
-  session: ClusterSession,
-  observation: Observation,
-): Promise<SchedulerSnapshot> {
+export function scheduledActionsFor(session: ClusterSession, observation: Observation): Promise<SchedulerSnapshot> {
   const actions =
     session.cibCache.scheduledActions.get(observation) ??
-    withNodeFailover(session, (member) =>
-      readScheduledActions(member, observation.fullXml),
-    );
+    withNodeFailover(session, (member) => readScheduledActions(member, observation.fullXml));
   session.cibCache.scheduledActions.set(observation, actions);
   return actions;
 }
 
 /** Runs crm_simulate on the given CIB XML and parses the scheduled actions. */
-async function readScheduledActions(
-  member: ClusterNode,
-  cibXml: string,
-): Promise<SchedulerSnapshot> {
+async function readScheduledActions(member: ClusterNode, cibXml: string): Promise<SchedulerSnapshot> {
   // Only acting out the transition shows the pending removal of deleted resources' history. That takes a minute of CPU
   // time for 300 starts, so it is done only if such history exists.
   const execute = dropOrphanHistory(cibXml) !== cibXml;
@@ -268,18 +202,12 @@ async function readScheduledActions(
 }
 
 /** Whether the DC has finished its transition (state S_IDLE). Returns false if there is no DC or it does not answer. */
-export const isDcIdle = (
-  session: ClusterSession,
-  status: ClusterStatus,
-): Promise<boolean> =>
+export const isDcIdle = (session: ClusterSession, status: ClusterStatus): Promise<boolean> =>
   session.cibCache.idleReads.run(() =>
     withNodeFailover(session, async (member, freshStatus) => {
       const { dc } = freshStatus ?? status;
       if (dc === undefined) return false;
-      const { code, stdout } = await member.host.exec(
-        [crmAdmin, "--status", dc],
-        { rights: "cluster", reads: true },
-      );
+      const { code, stdout } = await member.host.exec([crmAdmin, "--status", dc], { rights: "cluster", reads: true });
       return code === 0 && stdout.includes("S_IDLE");
     }),
   );
@@ -308,13 +236,7 @@ export async function stage(
   { member, cib }: Observation,
   commands: readonly PcsCommand[],
 ): Promise<StagingResult> {
-  return runStagingScript(
-    session,
-    member,
-    cib.text,
-    withStonithCommands(cib, commands),
-    false,
-  );
+  return runStagingScript(session, member, cib.text, withStonithCommands(cib, commands), false);
 }
 
 /** Like `stage`, but also simulates the cluster's actions with and without the commands. */
@@ -323,23 +245,12 @@ export async function stageAndSimulate(
   { member, cib, fullXml: whole }: Observation,
   commands: readonly PcsCommand[],
 ): Promise<StagingResult> {
-  return runStagingScript(
-    session,
-    member,
-    whole,
-    withStonithCommands(cib, commands),
-    true,
-  );
+  return runStagingScript(session, member, whole, withStonithCommands(cib, commands), true);
 }
 
 /** Rewrites `pcs resource` commands that refer to fencing devices as `pcs stonith` commands. */
-function withStonithCommands(
-  cib: Cib,
-  commands: readonly PcsCommand[],
-): PcsCommand[] {
-  return commands.map((command) =>
-    toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))),
-  );
+function withStonithCommands(cib: Cib, commands: readonly PcsCommand[]): PcsCommand[] {
+  return commands.map((command) => toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))));
 }
 
 /** Runs the staging script on a node and parses its output. Only one script at a time uses a node's pcs runner. */
@@ -351,20 +262,12 @@ async function runStagingScript(
   shouldSimulate: boolean,
 ): Promise<StagingResult> {
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
-  const result = await session.deployment.pcsRunner.lock.run(
-    member.host.label,
-    () =>
-      member.host.exec(["/bin/sh", "-s"], {
-        stdin: buildStagingScript(
-          cibXml,
-          commands,
-          boundary,
-          session.deployment.pcsRunner.id,
-          shouldSimulate,
-        ),
-        timeoutSeconds: 40 + 2 * commands.length,
-        reads: true,
-      }),
+  const result = await session.deployment.pcsRunner.lock.run(member.host.label, () =>
+    member.host.exec(["/bin/sh", "-s"], {
+      stdin: buildStagingScript(cibXml, commands, boundary, session.deployment.pcsRunner.id, shouldSimulate),
+      timeoutSeconds: 40 + 2 * commands.length,
+      reads: true,
+    }),
   );
   return parseStagingOutput(
     result.stdout + result.stderr,
@@ -380,34 +283,21 @@ async function runStagingScript(
  *
  * @returns false if the CIB version has changed since the observation. Nothing was changed in that case.
  */
-export async function push(
-  session: ClusterSession,
-  { member, cib }: Observation,
-  diff: string,
-): Promise<boolean> {
+export async function push(session: ClusterSession, { member, cib }: Observation, diff: string): Promise<boolean> {
   const patch = versionedPatch(diff, cib.version);
   if (patch === undefined) return true;
   const result = await member.host
-    .exec([cibadmin, "--patch", "--xml-pipe"], {
-      stdin: patch,
-      rights: "cluster",
-    })
+    .exec([cibadmin, "--patch", "--xml-pipe"], { stdin: patch, rights: "cluster" })
     .catch((error: unknown) => {
       session.cibCache.recordPush();
-      throw isTimeout(error)
-        ? new PacemakerError("unknown-outcome", error.message, error.host)
-        : error;
+      throw isTimeout(error) ? new PacemakerError("unknown-outcome", error.message, error.host) : error;
     })
     .finally(() => session.cibCache.invalidate());
   // A patch that was rejected as outdated changed nothing, so it does not wake the callers of `waitForPush`.
   if (result.code !== exitOldCib) session.cibCache.recordPush();
   if (result.code === 0) return true;
   if (result.code === exitOldCib) return false;
-  const { kind, message, host } = await commandError(
-    member,
-    "cibadmin --patch",
-    result,
-  );
+  const { kind, message, host } = await commandError(member, "cibadmin --patch", result);
   throw new PacemakerError(
     // With these exit codes, the patch may have been applied although cibadmin failed.
     unknownOutcomeExitCodes.includes(result.code) ? "unknown-outcome" : kind,
@@ -427,9 +317,7 @@ function isTimeout(error: unknown): error is PacemakerError {
  * Only the CIB's root element is read. The shorter the time between this read and the push, the less likely it is that
  * a status update on a busy cluster changes the version again.
  */
-export async function refreshCibVersion(
-  observation: Observation,
-): Promise<Observation | undefined> {
+export async function refreshCibVersion(observation: Observation): Promise<Observation | undefined> {
   const { member, status, cib } = observation;
   const text = await runClusterCommand(member, [
     cibadmin,
@@ -437,32 +325,18 @@ export async function refreshCibVersion(
     "--no-children",
     ...dcQueryOptions(member, status),
   ]);
-  const { version, quorate } = parseToolOutput(
-    member,
-    "cibadmin",
-    text,
-    parseCibHeader,
-  );
-  const hasConfigurationChanged =
-    version.adminEpoch !== cib.version.adminEpoch ||
-    version.epoch !== cib.version.epoch;
-  return hasConfigurationChanged || !quorate
-    ? undefined
-    : { ...observation, cib: { ...cib, version } };
+  const { version, quorate } = parseToolOutput(member, "cibadmin", text, parseCibHeader);
+  const hasConfigurationChanged = version.adminEpoch !== cib.version.adminEpoch || version.epoch !== cib.version.epoch;
+  return hasConfigurationChanged || !quorate ? undefined : { ...observation, cib: { ...cib, version } };
 }
 
 /** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
-export async function cleanUpResource(
-  session: ClusterSession,
-  id: string,
-  node?: string,
-): Promise<void> {
+export async function cleanUpResource(session: ClusterSession, id: string, node?: string): Promise<void> {
   const { cib } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
   // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
   // another member has failed.
-  const isGroupMember =
-    primitive?.group !== undefined && primitive.parent === undefined;
+  const isGroupMember = primitive?.group !== undefined && primitive.parent === undefined;
   await withNodeFailover(session, (member) =>
     runClusterCommand(
       member,

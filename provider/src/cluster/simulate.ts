@@ -27,14 +27,10 @@ export function simulate(
   { rights, ...options }: SimulateOptions & Pick<ExecOptions, "rights"> = {},
 ): Promise<string> {
   const source = cibXml === undefined ? "--live-check" : "--xml-pipe";
-  return runClusterCommand(
-    node,
-    [crmSimulatePath, source, ...simulateFlags(options), "--output-as=xml"],
-    {
-      ...(cibXml !== undefined && { stdin: cibXml }),
-      ...(rights && { rights }),
-    },
-  );
+  return runClusterCommand(node, [crmSimulatePath, source, ...simulateFlags(options), "--output-as=xml"], {
+    ...(cibXml !== undefined && { stdin: cibXml }),
+    ...(rights && { rights }),
+  });
 }
 
 interface ScriptOptions extends SimulateOptions {
@@ -49,18 +45,11 @@ interface ScriptOptions extends SimulateOptions {
 /** Returns the same call as a command for a shell script. The file names are shell words, which the caller has quoted. */
 export function simulateCommand(
   cibFile: string,
-  {
-    program = "crm_simulate",
-    saveGraph,
-    saveOutput,
-    ...options
-  }: ScriptOptions = {},
+  { program = "crm_simulate", saveGraph, saveOutput, ...options }: ScriptOptions = {},
 ): string {
   return [
     ...[program, "--xml-file", cibFile, ...simulateFlags(options)],
     ...(saveGraph === undefined ? [] : ["--save-graph", saveGraph]),
-    ...(saveOutput === undefined
-      ? ["--output-as=xml"]
-      : ["--save-output", saveOutput]),
+    ...(saveOutput === undefined ? ["--output-as=xml"] : ["--save-output", saveOutput]),
   ].join(" ");
 }

@@ -1,34 +1,18 @@
 /** `pulumi-pacemaker adopt`: generates a Pulumi program that declares an existing cluster. */
-import {
-  adoptCib,
-  mapDeclarations,
-  allDeclarations,
-  filterDeclarations,
-  type AdoptedProgram,
-} from "../adopt";
+import { adoptCib, mapDeclarations, allDeclarations, filterDeclarations, type AdoptedProgram } from "../adopt";
 import { adoptCluster } from "../adopt/cluster";
 import { programHeader, type HeaderOptions } from "../adopt/header";
 import type { Declaration } from "../adopt/declaration";
 import { isHealthCheckDeclaration } from "../adopt/healthCheck";
 import { printProgram } from "../adopt/program";
-import {
-  existsInCluster,
-  selectObjects,
-  findUnknownIds,
-} from "../adopt/select";
+import { existsInCluster, selectObjects, findUnknownIds } from "../adopt/select";
 import { findSmtpStacks } from "../adopt/stack";
 import { dropInPath } from "../cluster/crashReport/dropIn";
-import {
-  listDropIns,
-  findNodesWithOutdatedAgent,
-} from "../cluster/nodes/installedFiles";
+import { listDropIns, findNodesWithOutdatedAgent } from "../cluster/nodes/installedFiles";
 import { findSystemdUnitName } from "../postfix/remote/strandedMail";
 import { connectToAllHosts } from "../cluster/nodes/nodeSet";
 import { arePortsOpen } from "../cluster/await/serviceCheck";
-import {
-  findDisablingResource,
-  findCommonStartedNode,
-} from "../cluster/await/start";
+import { findDisablingResource, findCommonStartedNode } from "../cluster/await/start";
 import { readAgentActions } from "../cluster/preflight/actions";
 import type { MessageSink } from "../common/reporter";
 import { observeShared, type Observation } from "../cluster/cibReader";
@@ -65,22 +49,14 @@ output is redirected, it prints a program that throws.
                        fails, FILE is left unchanged
   --force              replace FILE if it exists
 `,
-  options: {
-    ...connectionOptions,
-    cluster: { type: "boolean" },
-    out: { type: "string" },
-    force: { type: "boolean" },
-  },
+  options: { ...connectionOptions, cluster: { type: "boolean" }, out: { type: "string" }, force: { type: "boolean" } },
   takesWords: true,
   run: async ({ values, output, words: ids, cli }) => {
     const { force = false, identity, "known-hosts": knownHosts } = values;
     const file = values.out === "-" ? undefined : values.out;
     if (file !== undefined) checkOutFile(file, force);
     else if (force) throw new UsageError("--force needs --out FILE");
-    const { connection, sshConfig } = await findConnectionWithOrigin(
-      cli,
-      values,
-    );
+    const { connection, sshConfig } = await findConnectionWithOrigin(cli, values);
     const { program, changes } = await adopt(
       cli,
       connection,
@@ -95,10 +71,7 @@ output is redirected, it prints a program that throws.
     }
     if (changes.length === 0) return 0;
     for (const change of changes) output.err(`${change}\n`);
-    if (file !== undefined)
-      output.err(
-        `${file} was written. Read the messages above before you run "pulumi up".\n`,
-      );
+    if (file !== undefined) output.err(`${file} was written. Read the messages above before you run "pulumi up".\n`);
     return 1;
   },
 });
@@ -122,11 +95,7 @@ async function adopt(
     return Promise.resolve();
   };
   cli.pool.readInSessions();
-  const session = new Deployment({
-    transport: cli.pool,
-    resourceTypes,
-    sink,
-  }).session(connection);
+  const session = new Deployment({ transport: cli.pool, resourceTypes, sink }).session(connection);
   // Connect to all nodes up front, because many concurrent checks will query each of them.
   await Promise.all(connectToAllHosts(session));
   const observation = await observeShared(session);
@@ -140,32 +109,18 @@ async function adopt(
       `${undeclarable.join(", ")}: exists in the cluster, but has nothing that a program can declare separately. Remove it from the command line`,
     );
   if (unknown.length > 0)
-    throw new UsageError(
-      `the cluster has no ${unknown.join(", ")}: run "pcs config" to see the existing ids`,
-    );
+    throw new UsageError(`the cluster has no ${unknown.join(", ")}: run "pcs config" to see the existing ids`);
   const selected = ids.length === 0 ? all : selectObjects(cib, all, ids);
   const { result, changes: inCluster } = await verifyByDryRun(
     session,
-    await withoutClosedPorts(
-      session,
-      observation,
-      await withCrashReports(observation, selected),
-    ),
+    await withoutClosedPorts(session, observation, await withCrashReports(observation, selected)),
   );
   const cluster = withCluster ? await adoptCluster(session, node) : undefined;
-  const changes = [
-    ...(cluster?.changes ?? []),
-    ...inCluster,
-    ...(await describeAgentChanges(session, result)),
-  ];
+  const changes = [...(cluster?.changes ?? []), ...inCluster, ...(await describeAgentChanges(session, result))];
   const program = printProgram(
     result.sections,
     result.undeclared,
-    (secrets) =>
-      programHeader(connection, secrets, trustedHostKeys, {
-        ...files,
-        hasChanges: changes.length > 0,
-      }),
+    (secrets) => programHeader(connection, secrets, trustedHostKeys, { ...files, hasChanges: changes.length > 0 }),
     cluster?.declaration,
   );
   return { program, changes };
@@ -174,23 +129,13 @@ async function adopt(
 /**
  * Sets `reportCrashes` on each systemd resource whose drop-in file is on the node. The CIB does not record this input.
  */
-async function withCrashReports(
-  { cib, member: node }: Observation,
-  program: AdoptedProgram,
-): Promise<AdoptedProgram> {
-  const isService = ({ kind }: Declaration): boolean =>
-    kind === "systemdResource";
+async function withCrashReports({ cib, member: node }: Observation, program: AdoptedProgram): Promise<AdoptedProgram> {
+  const isService = ({ kind }: Declaration): boolean => kind === "systemdResource";
   if (!allDeclarations(program).some(isService)) return program;
   const dropIns = await listDropIns(node);
   return mapDeclarations(program, (declaration) =>
-    isService(declaration) &&
-    dropIns.has(
-      dropInPath(declaration.id, findSystemdUnitName(cib, declaration.id)!),
-    )
-      ? {
-          ...declaration,
-          inputs: { ...declaration.inputs, reportCrashes: true },
-        }
+    isService(declaration) && dropIns.has(dropInPath(declaration.id, findSystemdUnitName(cib, declaration.id)!))
+      ? { ...declaration, inputs: { ...declaration.inputs, reportCrashes: true } }
       : declaration,
   );
 }
@@ -199,13 +144,8 @@ async function withCrashReports(
  * Returns a message for each health check whose agent `pulumi up` would install on a node. The CIB does not record
  * these files.
  */
-async function describeAgentChanges(
-  session: ClusterSession,
-  result: AdoptedProgram,
-): Promise<string[]> {
-  const checks = findSmtpStacks(allDeclarations(result)).flatMap(({ parts }) =>
-    parts.filter(isHealthCheckDeclaration),
-  );
+async function describeAgentChanges(session: ClusterSession, result: AdoptedProgram): Promise<string[]> {
+  const checks = findSmtpStacks(allDeclarations(result)).flatMap(({ parts }) => parts.filter(isHealthCheckDeclaration));
   const messages = await Promise.all(
     checks.map(async ({ id }) => {
       const nodes = await findNodesWithOutdatedAgent(session, id);
@@ -229,9 +169,7 @@ async function withoutClosedPorts(
   program: AdoptedProgram,
 ): Promise<AdoptedProgram> {
   const notListening = new Set<string>();
-  for (const { id, inputs } of program.sections.flatMap(
-    ({ declarations }) => declarations,
-  )) {
+  for (const { id, inputs } of program.sections.flatMap(({ declarations }) => declarations)) {
     const ports = (inputs.listeningPorts ?? []) as number[];
     const members = (inputs.members ?? []) as string[];
     const node = findCommonStartedNode(status, members);
@@ -245,10 +183,7 @@ async function withoutClosedPorts(
   }
   return mapDeclarations(program, (declaration) =>
     notListening.has(declaration.id) && "listeningPorts" in declaration.inputs
-      ? {
-          ...declaration,
-          inputs: { ...declaration.inputs, listeningPorts: [] },
-        }
+      ? { ...declaration, inputs: { ...declaration.inputs, listeningPorts: [] } }
       : declaration,
   );
 }
@@ -264,22 +199,13 @@ function withRealUnits(
   refused: ReadonlyMap<string, unknown>,
 ): AdoptedProgram | undefined {
   const needsRealUnit = (declaration: Declaration): boolean =>
-    refused.has(urnOf(declaration)) &&
-    declaration.inputs.followWrapper === true;
-  if (
-    !program.sections.some((declaration) =>
-      declaration.declarations.some(needsRealUnit),
-    )
-  )
-    return undefined;
+    refused.has(urnOf(declaration)) && declaration.inputs.followWrapper === true;
+  if (!program.sections.some((declaration) => declaration.declarations.some(needsRealUnit))) return undefined;
   return mapDeclarations(program, (declaration) => {
     const agent = cib.primitives.get(declaration.id)?.agent ?? "";
     const unit = shortAgentName(agent).replace(/^systemd:/, "");
     return needsRealUnit(declaration)
-      ? {
-          ...declaration,
-          inputs: { ...declaration.inputs, unit, followWrapper: false },
-        }
+      ? { ...declaration, inputs: { ...declaration.inputs, unit, followWrapper: false } }
       : declaration;
   });
 }
@@ -300,56 +226,34 @@ async function verifyByDryRun(
   program: AdoptedProgram,
   earlierChanges: readonly string[] = [],
 ): Promise<VerifiedProgram> {
-  const simulation = await dryRun(session, toCreateOperations(program), {
-    runsPreflight: true,
-  });
+  const simulation = await dryRun(session, toCreateOperations(program), { runsPreflight: true });
   const refused = new Map(
-    simulation.results.flatMap(
-      ({ operation: { urn, name }, outcome, why = "" }) =>
-        outcome === "refused"
-          ? [[urn, { id: name, why: `would be refused: ${why}` }] as const]
-          : [],
+    simulation.results.flatMap(({ operation: { urn, name }, outcome, why = "" }) =>
+      outcome === "refused" ? [[urn, { id: name, why: `would be refused: ${why}` }] as const] : [],
     ),
   );
-  if (refused.size === 0)
-    return {
-      result: program,
-      changes: [...earlierChanges, ...describeChanges(simulation)],
-    };
+  if (refused.size === 0) return { result: program, changes: [...earlierChanges, ...describeChanges(simulation)] };
   const { cib } = await observeShared(session);
   const corrected = withRealUnits(cib, program, refused);
   if (corrected) return verifyByDryRun(session, corrected, earlierChanges);
   const refusals = [...refused.values()];
   return verifyByDryRun(
     session,
-    filterDeclarations(
-      program,
-      (declaration) => !refused.has(urnOf(declaration)),
-      refusals,
-    ),
+    filterDeclarations(program, (declaration) => !refused.has(urnOf(declaration)), refusals),
     [...earlierChanges, ...refusals.map(({ id, why }) => `${id} ${why}`)],
   );
 }
 
 /** Returns the key that stands in for a declaration's URN in the dry run. */
-const urnOf = ({ kind, id }: { kind: string; id: string }): string =>
-  `${kind} ${id}`;
+const urnOf = ({ kind, id }: { kind: string; id: string }): string => `${kind} ${id}`;
 
 /** Returns a create operation for each declaration, as the input of a dry run. */
 function toCreateOperations({ sections }: AdoptedProgram): Operation[] {
   return sections
     .flatMap(({ declarations }) => declarations)
     .map((declaration) => ({
-      ...{
-        urn: urnOf(declaration),
-        name: declaration.id,
-        type: resourceTypes.get(declaration.kind)!,
-        verb: "create",
-      },
-      inputs: resourceTypes.get(declaration.kind)!.normalize({
-        ...declaration.inputs,
-        resourceId: declaration.id,
-      }),
+      ...{ urn: urnOf(declaration), name: declaration.id, type: resourceTypes.get(declaration.kind)!, verb: "create" },
+      inputs: resourceTypes.get(declaration.kind)!.normalize({ ...declaration.inputs, resourceId: declaration.id }),
       ...{ isReplacement: false, after: [] },
     }));
 }
@@ -383,8 +287,5 @@ function describeChanges({ results, shadow, stopped }: DryRunResult): string[] {
  */
 export function isDisabledByOperator(cib: Cib, id: string): boolean {
   const clone = cib.clones.get(cib.primitives.get(id)?.parent?.id ?? "");
-  return (
-    findDisablingResource(cib, id) !== undefined ||
-    (clone !== undefined && isDisabled(clone))
-  );
+  return findDisablingResource(cib, id) !== undefined || (clone !== undefined && isDisabled(clone));
 }

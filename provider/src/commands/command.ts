@@ -42,19 +42,11 @@ interface CommandDefinition<CommandOptions extends Options> {
   }) => Promise<number>;
 }
 
-export interface Command extends Pick<
-  CommandDefinition<Options>,
-  "usage" | "help" | "options"
-> {
+export interface Command extends Pick<CommandDefinition<Options>, "usage" | "help" | "options"> {
   /**
    * Parses the arguments, runs the command and returns its exit code. Throws a UsageError if the arguments are invalid.
    */
-  readonly run: (
-    name: string,
-    args: readonly string[],
-    output: Output,
-    cli: Cli,
-  ) => Promise<number>;
+  readonly run: (name: string, args: readonly string[], output: Output, cli: Cli) => Promise<number>;
 }
 
 /** Creates a command that parses its arguments according to the definition before it runs. */
@@ -67,16 +59,11 @@ export function defineCommand<const CommandOptions extends Options>({
     ...definition,
     run: (name, args, output, cli) => {
       const { values, positionals } = parseCommandArguments(
-        addSshConfigPlaceholder(
-          args,
-          (argument) => !takesWords || looksLikeFile(argument),
-        ),
+        addSshConfigPlaceholder(args, (argument) => !takesWords || looksLikeFile(argument)),
         definition.options,
       );
       if (!takesWords && positionals.length > 0)
-        throw new UsageError(
-          `${name} does not accept the argument "${positionals[0]}"`,
-        );
+        throw new UsageError(`${name} does not accept the argument "${positionals[0]}"`);
       return run({ values, output, words: positionals, cli });
     },
   };
@@ -95,21 +82,8 @@ export function parseCommandArguments<CommandOptions extends Options>(
 }
 
 /** Parses the value of an integer option. Throws a UsageError if it is not an integer from `min` to `max`. */
-export function parseIntegerOption(
-  name: string,
-  value: string,
-  min: number,
-  max: number,
-): number {
+export function parseIntegerOption(name: string, value: string, min: number, max: number): number {
   const number = Number(value);
-  if (
-    value !== "" &&
-    Number.isInteger(number) &&
-    number >= min &&
-    number <= max
-  )
-    return number;
-  throw new UsageError(
-    `--${name} ${value}: must be a whole number from ${min} to ${max}`,
-  );
+  if (value !== "" && Number.isInteger(number) && number >= min && number <= max) return number;
+  throw new UsageError(`--${name} ${value}: must be a whole number from ${min} to ${max}`);
 }

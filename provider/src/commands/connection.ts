@@ -60,10 +60,7 @@ export interface ConnectionValues {
  *
  * @throws UsageError if no connection is found, or if it is invalid.
  */
-export async function findConnection(
-  cli: Cli,
-  values: ConnectionValues,
-): Promise<Connection> {
+export async function findConnection(cli: Cli, values: ConnectionValues): Promise<Connection> {
   return (await findConnectionWithOrigin(cli, values)).connection;
 }
 
@@ -74,33 +71,22 @@ export interface FoundConnection {
 }
 
 /** Like `findConnection`, for a command that also needs to know where the values come from. */
-export async function findConnectionWithOrigin(
-  cli: Cli,
-  values: ConnectionValues,
-): Promise<FoundConnection> {
+export async function findConnectionWithOrigin(cli: Cli, values: ConnectionValues): Promise<FoundConnection> {
   const { host: hosts, connection, "ssh-config": sshConfig } = values;
   if (hosts && connection !== undefined)
-    throw new UsageError(
-      "--host and --connection are two ways to name the nodes: give one of them",
-    );
+    throw new UsageError("--host and --connection are two ways to name the nodes: give one of them");
   if (sshConfig !== undefined) return fromSshConfig(cli, sshConfig, values);
   const candidate = hosts
     ? { hosts, ...(await readOverrides(values)) }
     : applyOverrides(
-        await (connection !== undefined
-          ? readJson(connection)
-          : readStackConnection(values)),
+        await (connection !== undefined ? readJson(connection) : readStackConnection(values)),
         await readOverrides(values),
       );
   return { connection: parseConnection(candidate) };
 }
 
 /** Builds the connection by resolving each `--host` alias through the SSH configuration. */
-async function fromSshConfig(
-  cli: Cli,
-  option: string,
-  values: ConnectionValues,
-): Promise<FoundConnection> {
+async function fromSshConfig(cli: Cli, option: string, values: ConnectionValues): Promise<FoundConnection> {
   const file = sshConfigFile(option);
   const { host: aliases, user, port } = values;
   if (!aliases)
@@ -111,30 +97,20 @@ async function fromSshConfig(
   // The aliases need not be addresses, so only the options are checked here.
   parseConnection({ hosts: ["localhost"], ...overrides });
   const options = { file, user, port };
-  const hosts = await Promise.all(
-    aliases.map((alias) => resolveHost(alias, options)),
-  );
-  const { connection, keySources } = await buildSshConfigConnection(
-    cli,
-    hosts,
-    overrides,
-  );
+  const hosts = await Promise.all(aliases.map((alias) => resolveHost(alias, options)));
+  const { connection, keySources } = await buildSshConfigConnection(cli, hosts, overrides);
   const firstNode = ["-T", ...sshArguments(options), aliases[0]!];
   return { connection, sshConfig: { keySources, firstNode } };
 }
 
 function parseConnection(candidate: unknown): Connection {
-  if (hasTooManyJumpHosts(candidate))
-    throw new UsageError(`connection proxy: ${tooManyJumpHosts}`);
+  if (hasTooManyJumpHosts(candidate)) throw new UsageError(`connection proxy: ${tooManyJumpHosts}`);
   const parsed = connectionSchema.safeParse(candidate);
   if (parsed.success) return parsed.data;
   // The error leaves out the invalid values, because they may be secret.
   throw new UsageError(
     schemaFailures(connectionSchema, candidate as Record<string, unknown>)
-      .map(
-        ({ property, reason }) =>
-          `connection ${property}: ${reason.slice(property.length + 1)}`,
-      )
+      .map(({ property, reason }) => `connection ${property}: ${reason.slice(property.length + 1)}`)
       .join("\n"),
   );
 }
@@ -149,19 +125,13 @@ export async function withConnection(
 }
 
 /** Returns the connection settings from `--port`, `--user`, `--identity` and `--known-hosts`. */
-async function readOverrides(
-  values: ConnectionValues,
-): Promise<Partial<Connection>> {
+async function readOverrides(values: ConnectionValues): Promise<Partial<Connection>> {
   const { port, user, identity } = values;
   return {
     ...(port === undefined ? {} : { port: port === "" ? NaN : Number(port) }),
     ...(user === undefined ? {} : { user }),
-    ...(identity === undefined
-      ? {}
-      : { privateKey: await readTextAsync(identity) }),
-    ...(values["known-hosts"] === undefined
-      ? {}
-      : { knownHosts: await readTextAsync(values["known-hosts"]) }),
+    ...(identity === undefined ? {} : { privateKey: await readTextAsync(identity) }),
+    ...(values["known-hosts"] === undefined ? {} : { knownHosts: await readTextAsync(values["known-hosts"]) }),
   };
 }
 
@@ -169,10 +139,7 @@ async function readOverrides(
  * Applies command-line overrides to a stored connection. A new private key drops the old key's password, and
  * `--known-hosts` drops `hostKeys`, which would take precedence over it.
  */
-function applyOverrides(
-  stored: unknown,
-  overrides: Partial<Connection>,
-): unknown {
+function applyOverrides(stored: unknown, overrides: Partial<Connection>): unknown {
   if (typeof stored !== "object" || stored === null) return stored;
   const rest = { ...(stored as Partial<Connection>) };
   if (overrides.privateKey !== undefined) delete rest.privateKeyPassword;
@@ -194,31 +161,19 @@ function parseJson(text: string, source: string): unknown {
 
 /** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
 async function readStackConnection(values: ConnectionValues): Promise<unknown> {
-  const configured = await runPulumiCli(values, [
-    ...["config", "get", "pacemaker:connection", "--json"],
-  ]);
+  const configured = await runPulumiCli(values, [...["config", "get", "pacemaker:connection", "--json"]]);
   if (configured.problem === undefined) {
     const connection = parseConfigObject(configured.text);
     if (connection !== undefined) return connection;
   }
-  const exported = await runPulumiCli(values, [
-    "stack",
-    "export",
-    "--show-secrets",
-  ]);
+  const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);
   const inState =
-    exported.problem === undefined
-      ? findConnectionInState(parseJson(exported.text, "pulumi stack export"))
-      : undefined;
+    exported.problem === undefined ? findConnectionInState(parseJson(exported.text, "pulumi stack export")) : undefined;
   if (inState !== undefined) return inState;
-  const problems = [
-    ...new Set([configured, exported].flatMap(({ problem }) => problem ?? [])),
-  ];
+  const problems = [...new Set([configured, exported].flatMap(({ problem }) => problem ?? []))];
   throw new UsageError(
     `no connection was found: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
-      (problems.length > 0
-        ? `.\nPulumi could not be queried: ${problems.join("\n")}`
-        : ""),
+      (problems.length > 0 ? `.\nPulumi could not be queried: ${problems.join("\n")}` : ""),
   );
 }
 
@@ -229,20 +184,13 @@ async function readStackConnection(values: ConnectionValues): Promise<unknown> {
  */
 function findConnectionInState(state: unknown): unknown {
   const { deployment } = state as {
-    deployment?: {
-      resources?: { type: string; inputs?: { connection?: unknown } }[];
-    };
+    deployment?: { resources?: { type: string; inputs?: { connection?: unknown } }[] };
   };
   const clusters: Connection[] = [];
   for (const { type, inputs } of deployment?.resources ?? []) {
-    if (
-      typeNameFromToken(type) === undefined ||
-      inputs?.connection === undefined
-    )
-      continue;
+    if (typeNameFromToken(type) === undefined || inputs?.connection === undefined) continue;
     const connection = revealExportedSecrets(inputs.connection) as Connection;
-    if (!clusters.some((known) => haveCommonHost(connection, known)))
-      clusters.push(connection);
+    if (!clusters.some((known) => haveCommonHost(connection, known))) clusters.push(connection);
   }
   if (clusters.length > 1)
     throw new UsageError(
@@ -270,19 +218,8 @@ export function containsExportedSecret(value: unknown): boolean {
 export function revealExportedSecrets(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(revealExportedSecrets);
   if (typeof value !== "object" || value === null) return value;
-  const {
-    [secretSignatureKey]: signature,
-    plaintext,
-    ciphertext,
-  } = value as Record<string, unknown>;
-  if (signature !== undefined && typeof plaintext === "string")
-    return revealExportedSecrets(JSON.parse(plaintext));
-  if (signature !== undefined && typeof ciphertext === "string")
-    return "[secret]";
-  return Object.fromEntries(
-    Object.entries(value).map(([name, nested]) => [
-      name,
-      revealExportedSecrets(nested),
-    ]),
-  );
+  const { [secretSignatureKey]: signature, plaintext, ciphertext } = value as Record<string, unknown>;
+  if (signature !== undefined && typeof plaintext === "string") return revealExportedSecrets(JSON.parse(plaintext));
+  if (signature !== undefined && typeof ciphertext === "string") return "[secret]";
+  return Object.fromEntries(Object.entries(value).map(([name, nested]) => [name, revealExportedSecrets(nested)]));
 }

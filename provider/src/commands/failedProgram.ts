@@ -11,8 +11,7 @@ const signals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
  * The exit code and the terminating signal are not changed.
  */
 export function printFailedProgramOnExit(): () => void {
-  const onExit = (code: number): void =>
-    printThrowingProgram(`exit code ${code}`);
+  const onExit = (code: number): void => printThrowingProgram(`exit code ${code}`);
   const onSignal = (signal: NodeJS.Signals): void => {
     printThrowingProgram(signal);
     cancel();

@@ -16,9 +16,7 @@ export function readText(file: string): string {
 /** Like `readText`, but signal handlers run while it waits for a pipe or a terminal. */
 export async function readTextAsync(file: string): Promise<string> {
   try {
-    return await (file === "-"
-      ? consumers.text(process.stdin)
-      : readFile(file, "utf8"));
+    return await (file === "-" ? consumers.text(process.stdin) : readFile(file, "utf8"));
   } catch (error) {
     throw new UsageError((error as Error).message);
   }

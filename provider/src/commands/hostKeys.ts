@@ -7,12 +7,7 @@ import { endpointOf } from "../ssh/endpoint";
 import { fetchHostKey, type PresentedKey } from "../ssh/presentedKeys";
 import { quoteArgv } from "../ssh/quote";
 import { hostKeyFingerprintCommand } from "../ssh/trust";
-import {
-  defineCommand,
-  parseIntegerOption,
-  type Output,
-  type Cli,
-} from "./command";
+import { defineCommand, parseIntegerOption, type Output, type Cli } from "./command";
 import { buildSshConfigRoute } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost } from "./sshConfig/resolve";
@@ -36,23 +31,13 @@ compare its fingerprint with the one shown on the node's own console.
 `,
   options: { port: { type: "string" }, ...sshConfigOption },
   takesWords: true,
-  run: async ({
-    values: { port, "ssh-config": sshConfig },
-    output,
-    words: hosts,
-    cli,
-  }) => {
-    if (hosts.length === 0)
-      throw new UsageError("host-keys needs at least one HOST");
+  run: async ({ values: { port, "ssh-config": sshConfig }, output, words: hosts, cli }) => {
+    if (hosts.length === 0) throw new UsageError("host-keys needs at least one HOST");
     if (sshConfig !== undefined) {
       if (port !== undefined) parseIntegerOption("port", port, 1, 65535);
       const options = { file: sshConfigFile(sshConfig), port };
       const resolved = hosts.map((host) => resolveHost(host, options));
-      return printHostKeys(
-        cli,
-        await buildSshConfigRoute(cli, await Promise.all(resolved)),
-        output,
-      );
+      return printHostKeys(cli, await buildSshConfigRoute(cli, await Promise.all(resolved)), output);
     }
     const connection = connectionSchema.safeParse({
       hosts,
@@ -62,9 +47,7 @@ compare its fingerprint with the one shown on the node's own console.
       throw new UsageError(
         connection.error.issues
           .map(({ path: [field, index], message }) =>
-            field === "port"
-              ? `--port ${port}: ${message}`
-              : `${hosts[Number(index)]}: ${message}`,
+            field === "port" ? `--port ${port}: ${message}` : `${hosts[Number(index)]}: ${message}`,
           )
           .join("\n"),
       );
@@ -73,24 +56,17 @@ compare its fingerprint with the one shown on the node's own console.
 });
 
 type HostKeyResult =
-  | { readonly host: string; readonly key: PresentedKey }
-  | { readonly host: string; readonly error: PacemakerError };
+  { readonly host: string; readonly key: PresentedKey } | { readonly host: string; readonly error: PacemakerError };
 
 /**
  * Fetches and prints the host keys of the connection's hosts. Returns exit code 1 if any host did not provide its key.
  */
-async function printHostKeys(
-  cli: Cli,
-  connection: Connection,
-  { out, err }: Output,
-): Promise<number> {
+async function printHostKeys(cli: Cli, connection: Connection, { out, err }: Output): Promise<number> {
   const results = await Promise.all(
     connection.hosts.map(async (host): Promise<HostKeyResult> => {
       try {
         const endpoint = endpointOf(connection, host);
-        const key = await fetchHostKey(endpoint, DEFAULT_SSH_TIMEOUTS, () =>
-          cli.pool.wireTo(connection, endpoint),
-        );
+        const key = await fetchHostKey(endpoint, DEFAULT_SSH_TIMEOUTS, () => cli.pool.wireTo(connection, endpoint));
         return { host, key };
       } catch (error) {
         if (error instanceof PacemakerError) return { host, error };
@@ -99,9 +75,7 @@ async function printHostKeys(
     }),
   );
   const keys = results.flatMap((result) => ("key" in result ? [result] : []));
-  const failed = results.flatMap((result) =>
-    "error" in result ? [result] : [],
-  );
+  const failed = results.flatMap((result) => ("error" in result ? [result] : []));
   if (keys.length > 0) {
     out(`${formatAsCode(keys)}\n\n${formatAsConfigCommands(keys)}\n`);
     err(`\n${formatVerificationWarning(keys)}\n`);
@@ -110,19 +84,13 @@ async function printHostKeys(
   return failed.length > 0 ? 1 : 0;
 }
 
-type HostKeyList = readonly {
-  readonly host: string;
-  readonly key: PresentedKey;
-}[];
+type HostKeyList = readonly { readonly host: string; readonly key: PresentedKey }[];
 
 function formatAsCode(keys: HostKeyList): string {
   return [
     "// In a program, as part of the connection:",
     "hostKeys: {",
-    ...keys.map(
-      ({ host, key }) =>
-        `    ${JSON.stringify(host)}: ${JSON.stringify(key.line)},`,
-    ),
+    ...keys.map(({ host, key }) => `    ${JSON.stringify(host)}: ${JSON.stringify(key.line)},`),
     "},",
   ].join("\n");
 }

@@ -3,24 +3,11 @@ import { z } from "zod";
 import { collectLintEvidence } from "../lint/collect/collect";
 import type { Connection } from "../common/connection";
 import { parsePromisedOutage, type LintEvidence } from "../lint/evidence";
-import {
-  runLintRules,
-  runRecommendationRules,
-  lintRules,
-  type Finding,
-} from "../lint";
+import { runLintRules, runRecommendationRules, lintRules, type Finding } from "../lint";
 import { defineCommand, type Output, type Cli } from "./command";
-import {
-  connectionOptions,
-  withConnection,
-  type ConnectionValues,
-} from "./connection";
+import { connectionOptions, withConnection, type ConnectionValues } from "./connection";
 import { readPerNodeValues } from "./perNode";
-import {
-  parseConfigObject,
-  parseConfigString,
-  runPulumiCli,
-} from "./pulumiCli";
+import { parseConfigObject, parseConfigString, runPulumiCli } from "./pulumiCli";
 import { UsageError } from "./usage";
 
 export const lintCommand = defineCommand({
@@ -44,10 +31,7 @@ docs/lint.md describes each rule. Recommendations do not affect the exit code.
     "longest-outage": { type: "string" },
   },
   run: async ({ values, output, cli }) => {
-    const [ignored, longestOutage] = await Promise.all([
-      readIgnoredRules(values),
-      readLongestOutageMs(values),
-    ]);
+    const [ignored, longestOutage] = await Promise.all([readIgnoredRules(values), readLongestOutageMs(values)]);
     const json = values.json === true;
     return withConnection(cli, values, async (connection) => {
       const perNode = await readPerNodeValues(values, connection);
@@ -71,18 +55,12 @@ async function lint(
   { json, ignored, ...declared }: LintOptions,
   { out, err }: Output,
 ): Promise<number> {
-  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(
-    cli.deployment.session(connection),
-  );
+  const { evidence, unseen: uncheckedNodes } = await collectLintEvidence(cli.deployment.session(connection));
   const findings = runLintRules({ ...evidence, ...declared }, ignored);
   const recommendations = runRecommendationRules(evidence, ignored);
-  if (json)
-    out(
-      `${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`,
-    );
+  if (json) out(`${JSON.stringify({ findings, recommendations, ignored }, undefined, 2)}\n`);
   else out(formatLintFindings(findings, recommendations));
-  for (const { node, error } of uncheckedNodes)
-    err(`${node} was not checked: ${error.message}\n`);
+  for (const { node, error } of uncheckedNodes) err(`${node} was not checked: ${error.message}\n`);
   return findings.length > 0 || uncheckedNodes.length > 0 ? 1 : 0;
 }
 
@@ -92,9 +70,7 @@ async function lint(
  *
  * @throws UsageError if a name is not that of a lint rule.
  */
-async function readIgnoredRules(
-  values: ConnectionValues & { readonly ignore?: readonly string[] },
-): Promise<string[]> {
+async function readIgnoredRules(values: ConnectionValues & { readonly ignore?: readonly string[] }): Promise<string[]> {
   const { ignore = [], host, connection } = values;
   assertKnownRules("--ignore", ignore);
   if (host !== undefined || connection !== undefined) return [...ignore];
@@ -127,15 +103,12 @@ async function readLongestOutageMs(
   if (host !== undefined || connection !== undefined) return undefined;
   const argv = ["config", "get", "pacemaker:longestOutage", "--json"];
   const { text, problem } = await runPulumiCli(values, argv);
-  return problem === undefined
-    ? parseOutageMs("pacemaker:longestOutage", parseConfigString(text))
-    : undefined;
+  return problem === undefined ? parseOutageMs("pacemaker:longestOutage", parseConfigString(text)) : undefined;
 }
 
 function parseOutageMs(source: string, text: string): number {
   const outage = parsePromisedOutage(text);
-  if (outage === undefined)
-    throw new UsageError(`${source} ${text}: must be a duration, such as 60s`);
+  if (outage === undefined) throw new UsageError(`${source} ${text}: must be a duration, such as 60s`);
   return outage;
 }
 
@@ -148,10 +121,7 @@ function assertKnownRules(source: string, names: readonly string[]): void {
 }
 
 /** Formats lint findings and recommendations for the terminal. */
-export function formatLintFindings(
-  findings: readonly Finding[],
-  recommendations: readonly Finding[] = [],
-): string {
+export function formatLintFindings(findings: readonly Finding[], recommendations: readonly Finding[] = []): string {
   const all = [
     ...findings,
     ...recommendations.map((recommendation) => ({
@@ -165,9 +135,7 @@ export function formatLintFindings(
       [
         `${name}: ${object}`,
         why,
-        ...(command === undefined
-          ? []
-          : [`  ${command}${on ? `    # on ${on.join(", ")}` : ""}`]),
+        ...(command === undefined ? [] : [`  ${command}${on ? `    # on ${on.join(", ")}` : ""}`]),
         ...(otherwise === undefined ? [] : [otherwise]),
       ].join("\n  "),
     )

@@ -14,9 +14,7 @@ const createWriter = (stream: NodeJS.WriteStream) => {
 
 async function main(argv: readonly string[]): Promise<number> {
   const cancelFailedProgram =
-    argv.includes("adopt") && !process.stdout.isTTY
-      ? printFailedProgramOnExit()
-      : () => undefined;
+    argv.includes("adopt") && !process.stdout.isTTY ? printFailedProgramOnExit() : () => undefined;
   // The commands are loaded only now, because loading them can fail or be interrupted too.
   // eslint-disable-next-line @typescript-eslint/no-require-imports
   const { commandName, run } = require("./run") as typeof import("./run");

@@ -10,16 +10,11 @@ export function checkOutFile(file: string, force: boolean): void {
   withUsageError(file, () => {
     const stats = fs.statSync(file, { throwIfNoEntry: false });
     if (stats?.isDirectory() || file.endsWith(sep))
-      throw new UsageError(
-        `--out ${file} is a folder: name a file, such as ${join(file, "index.ts")}`,
-      );
-    if (stats && !stats.isFile())
-      throw new UsageError(`--out ${file} is not a regular file`);
-    if (!force && fs.lstatSync(file, { throwIfNoEntry: false }))
-      throw alreadyExistsError(file);
+      throw new UsageError(`--out ${file} is a folder: name a file, such as ${join(file, "index.ts")}`);
+    if (stats && !stats.isFile()) throw new UsageError(`--out ${file} is not a regular file`);
+    if (!force && fs.lstatSync(file, { throwIfNoEntry: false })) throw alreadyExistsError(file);
     const folder = dirname(resolveTarget(file));
-    if (!fs.existsSync(folder))
-      throw new UsageError(`--out ${file}: there is no folder ${folder}`);
+    if (!fs.existsSync(folder)) throw new UsageError(`--out ${file}: there is no folder ${folder}`);
     fs.accessSync(folder, fs.constants.W_OK);
   });
 }
@@ -65,13 +60,10 @@ function createExclusively(temporary: string, target: string): void {
 }
 
 /** Resolves symbolic links, so that the link is kept and the file that it points to is replaced. */
-const resolveTarget = (file: string): string =>
-  fs.existsSync(file) ? fs.realpathSync(file) : file;
+const resolveTarget = (file: string): string => (fs.existsSync(file) ? fs.realpathSync(file) : file);
 
 const alreadyExistsError = (file: string): UsageError =>
-  new UsageError(
-    `--out ${file} already exists: name another file, or add --force to replace it`,
-  );
+  new UsageError(`--out ${file} already exists: name another file, or add --force to replace it`);
 
 function withUsageError(file: string, work: () => void): void {
   try {

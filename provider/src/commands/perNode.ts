@@ -1,10 +1,6 @@
 /** Finds the main.cf parameters for which the stack declares a different value on each node. */
 import type { Connection } from "../common/connection";
-import {
-  postfixConfigFolder,
-  postfixInstanceOfUnit,
-  defaultPostfixInstance,
-} from "../postfix/instance";
+import { postfixConfigFolder, postfixInstanceOfUnit, defaultPostfixInstance } from "../postfix/instance";
 import type { MainChanges } from "../postfix/mainCf";
 import type { PerNodeValues } from "../postfix/sync";
 import { mainParametersForNode, type MainValue } from "../postfix/desiredFiles";
@@ -20,48 +16,32 @@ export async function readPerNodeValues(
   values: ConnectionValues,
   connection: Connection,
 ): Promise<Map<string, PerNodeValues>> {
-  if (values.host !== undefined || values.connection !== undefined)
-    return new Map();
-  return collectPerNodeValues(
-    (await exportClusterResources(values, connection)).found,
-  );
+  if (values.host !== undefined || values.connection !== undefined) return new Map();
+  return collectPerNodeValues((await exportClusterResources(values, connection)).found);
 }
 
 /**
  * Returns the per-node main.cf values by the configuration folder of their Postfix instance. Several resources may
  * configure one instance.
  */
-export function collectPerNodeValues(
-  resources: readonly StackResource[],
-): Map<string, PerNodeValues> {
+export function collectPerNodeValues(resources: readonly StackResource[]): Map<string, PerNodeValues> {
   const byFolder = new Map<string, Map<string, MainChanges>>();
   for (const { name: resource, kind, state } of resources) {
     if (kind !== "postfixConfiguration") continue;
-    const { unit = "postfix", main = {} } = state as {
-      unit?: string;
-      main?: Record<string, MainValue>;
-    };
-    const folder = postfixConfigFolder(
-      postfixInstanceOfUnit(unit) ?? defaultPostfixInstance,
-    );
+    const { unit = "postfix", main = {} } = state as { unit?: string; main?: Record<string, MainValue> };
+    const folder = postfixConfigFolder(postfixInstanceOfUnit(unit) ?? defaultPostfixInstance);
     const byNode = byFolder.get(folder) ?? new Map<string, MainChanges>();
     byFolder.set(folder, byNode);
     for (const [name, value] of Object.entries(main))
       for (const node of nodesWithOwnValue(value))
         byNode.set(node, {
           ...byNode.get(node),
-          ...mainParametersForNode(
-            resource,
-            { folder, main: { [name]: value } },
-            node,
-          ),
+          ...mainParametersForNode(resource, { folder, main: { [name]: value } }, node),
         });
   }
   return byFolder;
 }
 
 function nodesWithOwnValue(value: MainValue): string[] {
-  return typeof value === "object" && value !== null && "perNode" in value
-    ? Object.keys(value.perNode)
-    : [];
+  return typeof value === "object" && value !== null && "perNode" in value ? Object.keys(value.perNode) : [];
 }

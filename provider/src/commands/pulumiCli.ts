@@ -28,28 +28,14 @@ export function runPulumiCli(
   timeoutSeconds = 60,
   env: Readonly<Record<string, string>> = {},
 ): Promise<PulumiCliResult> {
-  const argv = [
-    ...args,
-    "--non-interactive",
-    ...(stack === undefined ? [] : ["--stack", stack]),
-  ];
+  const argv = [...args, "--non-interactive", ...(stack === undefined ? [] : ["--stack", stack])];
   return new Promise((resolve) =>
     execFile(
       "pulumi",
       argv,
-      {
-        cwd,
-        env: { ...process.env, ...env },
-        maxBuffer: 256 * 1024 * 1024,
-        timeout: timeoutSeconds * 1000,
-      },
+      { cwd, env: { ...process.env, ...env }, maxBuffer: 256 * 1024 * 1024, timeout: timeoutSeconds * 1000 },
       (error, text, stderr) =>
-        resolve({
-          text,
-          ...(error
-            ? { problem: stderr.trim() || explainExecError(error, cwd) }
-            : {}),
-        }),
+        resolve({ text, ...(error ? { problem: stderr.trim() || explainExecError(error, cwd) } : {}) }),
     ),
   );
 }
@@ -58,14 +44,9 @@ export function runPulumiCli(
  * Explains why `pulumi` could not run. Node reports ENOENT both for a missing program and for a missing working
  * directory.
  */
-function explainExecError(
-  { code, message }: ExecFileException,
-  cwd = ".",
-): string {
+function explainExecError({ code, message }: ExecFileException, cwd = "."): string {
   if (code !== "ENOENT") return message.split("\n")[0]!;
-  return existsSync(cwd)
-    ? `the "pulumi" command was not found in the PATH`
-    : `there is no folder ${cwd}`;
+  return existsSync(cwd) ? `the "pulumi" command was not found in the PATH` : `there is no folder ${cwd}`;
 }
 
 /**

@@ -5,23 +5,9 @@
 import { drainQueue, type DrainResult } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
 import type { Connection } from "../common/connection";
-import {
-  formatPostfixCommand,
-  instanceOption,
-  isValidInstanceName,
-} from "../postfix/instance";
-import {
-  describeAge,
-  describeQueue,
-  countQueuedMessages,
-  toQueueCounts,
-} from "../postfix/queues";
-import {
-  defineCommand,
-  parseIntegerOption,
-  type Output,
-  type Cli,
-} from "./command";
+import { formatPostfixCommand, instanceOption, isValidInstanceName } from "../postfix/instance";
+import { describeAge, describeQueue, countQueuedMessages, toQueueCounts } from "../postfix/queues";
+import { defineCommand, parseIntegerOption, type Output, type Cli } from "./command";
 import { connectionOptions, withConnection } from "./connection";
 import { withInterruptSignal } from "./interrupt";
 import { UsageError } from "./usage";
@@ -49,9 +35,7 @@ export const queuesCommand = defineCommand({
   run: ({ values, output, cli }) => {
     const { drain: node, json = false, instance = "-" } = values;
     if (!isValidInstanceName(instance))
-      throw new UsageError(
-        `--instance ${instance}: is not a valid Postfix instance name`,
-      );
+      throw new UsageError(`--instance ${instance}: is not a valid Postfix instance name`);
     const secondsOption = values.seconds ?? "300";
     const seconds = parseIntegerOption("seconds", secondsOption, 1, 86_400);
     return withConnection(cli, values, (connection) =>
@@ -77,8 +61,7 @@ async function printQueues(
   const queues = await readQueues(cli.deployment.session(connection), instance);
   if (json) out(`${JSON.stringify(queuesToJson(queues), undefined, 2)}\n`);
   else out(formatQueueTable(queues));
-  for (const { error } of queues.unknown)
-    err(`\n${error.kind}: ${error.message}\n`);
+  for (const { error } of queues.unknown) err(`\n${error.kind}: ${error.message}\n`);
   return queues.unknown.length > 0 ? 1 : 0;
 }
 
@@ -87,10 +70,7 @@ function queuesToJson({ found, unknown }: Queues) {
     nodes: Object.fromEntries(
       sortedEntries(found).map(([node, queue]) => [
         node,
-        {
-          postfix: queue.runs ? "running" : "stopped",
-          ...toQueueCounts(queue),
-        },
+        { postfix: queue.runs ? "running" : "stopped", ...toQueueCounts(queue) },
       ]),
     ),
     unknown: unknown.map(({ address, node, error }) => ({
@@ -101,9 +81,7 @@ function queuesToJson({ found, unknown }: Queues) {
   };
 }
 
-function sortedEntries<Value>(
-  map: ReadonlyMap<string, Value>,
-): [string, Value][] {
+function sortedEntries<Value>(map: ReadonlyMap<string, Value>): [string, Value][] {
   return [...map].sort(([first], [second]) => (first < second ? -1 : 1));
 }
 
@@ -117,9 +95,7 @@ export function formatQueueTable({ instance, found, unknown }: Queues): string {
       ...[queue.active, queue.deferred, queue.hold, queue.incoming].map(String),
       countQueuedMessages(queue) > 0 ? describeAge(queue.oldestSeconds) : "-",
     ]),
-    ...unknown.map(({ address, node }) => [
-      ...[node ?? address, "unknown", "?", "?", "?", "?", "?"],
-    ]),
+    ...unknown.map(({ address, node }) => [...[node ?? address, "unknown", "?", "?", "?", "?", "?"]]),
   ];
   const header = ["NODE", "POSTFIX", "ACTIVE", "DEFERRED", "HOLD", "INCOMING"];
   const hints = sortedEntries(found)
@@ -128,10 +104,7 @@ export function formatQueueTable({ instance, found, unknown }: Queues): string {
       ([node]) =>
         `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}\n`,
     );
-  return (
-    formatTable([...header, "OLDEST"], rows) +
-    (hints.length > 0 ? `\n${hints.join("")}` : "")
-  );
+  return formatTable([...header, "OLDEST"], rows) + (hints.length > 0 ? `\n${hints.join("")}` : "");
 }
 
 interface DrainArguments extends QueuesOptions {
@@ -150,24 +123,13 @@ async function drainNode(
     drainQueue(cli.deployment.session(connection), node, {
       instance,
       seconds,
-      tell: (queue) =>
-        err(
-          `${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`,
-        ),
+      tell: (queue) => err(`${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`),
       signal,
     }),
   );
   const { folder, ...result } = drained;
-  const releaseCommand = formatPostfixCommand(
-    instance,
-    folder,
-    "postsuper -H ALL",
-  );
-  out(
-    json
-      ? `${JSON.stringify(result, undefined, 2)}\n`
-      : formatDrainResult(result, releaseCommand),
-  );
+  const releaseCommand = formatPostfixCommand(instance, folder, "postsuper -H ALL");
+  out(json ? `${JSON.stringify(result, undefined, 2)}\n` : formatDrainResult(result, releaseCommand));
   return drained.remaining > 0 ? 1 : 0;
 }
 
@@ -183,27 +145,15 @@ const earlyEndReasons = {
  * @param releaseCommand the command that releases the messages in the hold queue
  */
 function formatDrainResult(
-  {
-    node,
-    delivered,
-    bounced,
-    remaining,
-    after,
-    endedBy,
-  }: Omit<DrainResult, "folder">,
+  { node, delivered, bounced, remaining, after, endedBy }: Omit<DrainResult, "folder">,
   releaseCommand: string,
 ): string {
   const parts = [
     `${delivered} delivered`,
     ...(bounced > 0 ? [`${bounced} returned to the sender`] : []),
-    remaining > 0 && countQueuedMessages(after) > 0
-      ? `still queued: ${describeQueue(after)}`
-      : `${remaining} left`,
+    remaining > 0 && countQueuedMessages(after) > 0 ? `still queued: ${describeQueue(after)}` : `${remaining} left`,
   ];
   const end = endedBy ? ` Ended early: ${earlyEndReasons[endedBy]}.` : "";
-  const held =
-    after.hold > 0
-      ? ` Run "${releaseCommand}" on that node to release the messages on hold.`
-      : "";
+  const held = after.hold > 0 ? ` Run "${releaseCommand}" on that node to release the messages on hold.` : "";
   return `${node}: ${parts.join(", ")}.${end}${held}\n`;
 }

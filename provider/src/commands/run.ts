@@ -30,8 +30,7 @@ const commands: Readonly<Record<string, Command>> = {
   "host-keys": hostKeysCommand,
 };
 
-const findCommand = (name: string): Command | undefined =>
-  Object.hasOwn(commands, name) ? commands[name] : undefined;
+const findCommand = (name: string): Command | undefined => (Object.hasOwn(commands, name) ? commands[name] : undefined);
 
 const helpFooter = `CONNECTION:
 ${connectionHelp}
@@ -47,36 +46,20 @@ Exit code:
 
 /** Returns the help text for the given commands. */
 function formatHelp(names: readonly string[]): string {
-  const usages = names.map(
-    (name) => `pulumi-pacemaker ${name} ${commands[name]!.usage}`,
-  );
-  return [
-    `Usage: ${usages.join("\n       ")}\n`,
-    ...names.map((name) => commands[name]!.help),
-    helpFooter,
-  ].join("\n");
+  const usages = names.map((name) => `pulumi-pacemaker ${name} ${commands[name]!.usage}`);
+  return [`Usage: ${usages.join("\n       ")}\n`, ...names.map((name) => commands[name]!.help), helpFooter].join("\n");
 }
 
 const usageExitCode = 2;
 
 /** Runs a command line and returns its exit code. */
-export async function run(
-  argv: readonly string[],
-  output: Output,
-  pool: Pool = createPool(),
-): Promise<number> {
+export async function run(argv: readonly string[], output: Output, pool: Pool = createPool()): Promise<number> {
   try {
     const [name, ...rest] = moveCommandFirst(argv);
-    const isHelp = argv.some(
-      (argument) => argument === "--help" || argument === "-h",
-    );
+    const isHelp = argv.some((argument) => argument === "--help" || argument === "-h");
     if (isHelp || name === "help") {
       const topic = name === "help" ? rest[0] : name;
-      output.out(
-        formatHelp(
-          topic !== undefined && findCommand(topic) ? [topic] : commandNames,
-        ),
-      );
+      output.out(formatHelp(topic !== undefined && findCommand(topic) ? [topic] : commandNames));
       return 0;
     }
     if (name === undefined) {
@@ -92,9 +75,7 @@ export async function run(
     return await command.run(name, rest, output, { pool, deployment });
   } catch (error) {
     if (error instanceof UsageError) {
-      output.err(
-        `pulumi-pacemaker: ${error.message}\nSee: pulumi-pacemaker --help\n`,
-      );
+      output.err(`pulumi-pacemaker: ${error.message}\nSee: pulumi-pacemaker --help\n`);
       return usageExitCode;
     }
     if (!(error instanceof PacemakerError)) throw error;
@@ -105,13 +86,9 @@ export async function run(
 
 const commandNames = Object.keys(commands);
 
-const allOptions = Object.assign(
-  {},
-  ...Object.values(commands).map(({ options }) => options),
-) as Command["options"];
+const allOptions = Object.assign({}, ...Object.values(commands).map(({ options }) => options)) as Command["options"];
 
-const joinWithOr = (names: readonly string[]): string =>
-  `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
+const joinWithOr = (names: readonly string[]): string => `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
 
 /** Returns the name of the command on a command line, or undefined if it names no known command. */
 export function commandName(argv: readonly string[]): string | undefined {
@@ -124,22 +101,9 @@ export function commandName(argv: readonly string[]): string | undefined {
  * there is no name.
  */
 function moveCommandFirst(argv: readonly string[]): readonly string[] {
-  const args = addSshConfigPlaceholder(
-    argv,
-    (argument) => !findCommand(argument),
-  );
-  const { tokens } = parseArgs({
-    args,
-    allowPositionals: true,
-    strict: false,
-    tokens: true,
-    options: allOptions,
-  });
+  const args = addSshConfigPlaceholder(argv, (argument) => !findCommand(argument));
+  const { tokens } = parseArgs({ args, allowPositionals: true, strict: false, tokens: true, options: allOptions });
   const first = tokens.find((token) => token.kind === "positional");
   if (!first) return [];
-  return [
-    first.value,
-    ...args.slice(0, first.index),
-    ...argv.slice(first.index + 1),
-  ];
+  return [first.value, ...args.slice(0, first.index), ...argv.slice(first.index + 1)];
 }

@@ -4,17 +4,11 @@ import { haveCommonHost, type Connection } from "../common/connection";
 import type { StackResource } from "./status/drift";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { containsExportedSecret, revealExportedSecrets } from "./connection";
-import {
-  typeNameFromToken,
-  resourceStateSchema,
-  type ResourceState,
-} from "./preview/steps";
+import { typeNameFromToken, resourceStateSchema, type ResourceState } from "./preview/steps";
 import { runPulumiCli, type StackChoice } from "./pulumiCli";
 
 const stackExportSchema = z.object({
-  deployment: z
-    .object({ resources: z.array(resourceStateSchema).default([]) })
-    .nullish(),
+  deployment: z.object({ resources: z.array(resourceStateSchema).default([]) }).nullish(),
 });
 
 /**
@@ -25,12 +19,8 @@ export async function exportClusterResources(
   choice: StackChoice,
   connection: Connection,
 ): Promise<{ readonly found: StackResource[]; readonly problem?: string }> {
-  const { text, problem } = await runPulumiCli(choice, [
-    ...["stack", "export", "--show-secrets"],
-  ]);
-  return problem === undefined
-    ? { found: parseClusterResources(text, connection) }
-    : { found: [], problem };
+  const { text, problem } = await runPulumiCli(choice, [...["stack", "export", "--show-secrets"]]);
+  return problem === undefined ? { found: parseClusterResources(text, connection) } : { found: [], problem };
 }
 
 /**
@@ -39,10 +29,7 @@ export async function exportClusterResources(
  *
  * @param text the output of `pulumi stack export --show-secrets`
  */
-export function parseClusterResources(
-  text: string,
-  connection: Connection,
-): StackResource[] {
+export function parseClusterResources(text: string, connection: Connection): StackResource[] {
   const { deployment } = stackExportSchema.parse(JSON.parse(text));
   return (deployment?.resources ?? [])
     .flatMap(({ urn, type, inputs, outputs }) => {
@@ -51,31 +38,14 @@ export function parseClusterResources(
       return {
         name: urn.split("::").at(-1)!,
         kind,
-        state: withMonitorsInOperations(
-          revealExportedSecrets({
-            ...inputs,
-            ...outputs,
-          }) as StackResource["state"],
-        ),
+        state: withMonitorsInOperations(revealExportedSecrets({ ...inputs, ...outputs }) as StackResource["state"]),
         secrets: Object.keys(inputs)
-          .filter(
-            (name) =>
-              containsExportedSecret(inputs[name]) ||
-              containsExportedSecret(outputs[name]),
-          )
+          .filter((name) => containsExportedSecret(inputs[name]) || containsExportedSecret(outputs[name]))
           .map((name) => (name === "monitors" ? "operations" : name)),
       };
     })
-    .filter(({ state }) =>
-      haveCommonHost(
-        (state.connection ?? {}) as Partial<Connection>,
-        connection,
-      ),
-    )
-    .map((resource) => ({
-      ...resource,
-      state: { ...resource.state, connection },
-    }));
+    .filter(({ state }) => haveCommonHost((state.connection ?? {}) as Partial<Connection>, connection))
+    .map((resource) => ({ ...resource, state: { ...resource.state, connection } }));
 }
 
 /** Returns all resources in the stack, with each secret replaced by "[secret]", or the reason why the export failed. */
@@ -83,15 +53,11 @@ export async function exportResourceStates(
   choice: StackChoice,
 ): Promise<{ readonly found: ResourceState[]; readonly problem?: string }> {
   const { text, problem } = await runPulumiCli(choice, ["stack", "export"]);
-  return problem === undefined
-    ? { found: parseResourceStates(text) }
-    : { found: [], problem };
+  return problem === undefined ? { found: parseResourceStates(text) } : { found: [], problem };
 }
 
 /** Parses the output of `pulumi stack export` and returns all of its resources. */
 export function parseResourceStates(text: string): ResourceState[] {
-  const { deployment } = stackExportSchema.parse(
-    revealExportedSecrets(JSON.parse(text)),
-  );
+  const { deployment } = stackExportSchema.parse(revealExportedSecrets(JSON.parse(text)));
   return deployment?.resources ?? [];
 }

@@ -63,13 +63,9 @@ export function agentSocketOf(connection: Connection): string | undefined {
  * Whether two connections have a host in common. If both use jump hosts, they must also have a jump host in common,
  * because the same private address can be a different machine behind another jump host.
  */
-export function haveCommonHost(
-  { hosts = [], proxy }: Partial<Connection>,
-  other: Connection,
-): boolean {
+export function haveCommonHost({ hosts = [], proxy }: Partial<Connection>, other: Connection): boolean {
   return (
-    hosts.some((host) => other.hosts.includes(host)) &&
-    (!proxy || !other.proxy || haveCommonHost(proxy, other.proxy))
+    hosts.some((host) => other.hosts.includes(host)) && (!proxy || !other.proxy || haveCommonHost(proxy, other.proxy))
   );
 }
 
@@ -78,13 +74,8 @@ export function haveCommonHost(
  * share a jump host. More than half of the old hosts must remain, because a single node may have moved to another
  * cluster.
  */
-export function isSameCluster(
-  previous: Connection,
-  current: Connection,
-): boolean {
-  const remainingHosts = previous.hosts.filter((host) =>
-    current.hosts.includes(host),
-  );
+export function isSameCluster(previous: Connection, current: Connection): boolean {
+  const remainingHosts = previous.hosts.filter((host) => current.hosts.includes(host));
   return (
     2 * remainingHosts.length > previous.hosts.length &&
     portOf(previous) === portOf(current) &&

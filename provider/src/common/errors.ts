@@ -33,11 +33,7 @@ export type ErrorKind =
  * server's output, and a terminal would execute the escape sequences in that text.
  */
 const escapeControlCharacters = (text: string): string =>
-  text.replace(
-    /[^\P{Cc}\n\t]/gu,
-    (character) =>
-      `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
-  );
+  text.replace(/[^\P{Cc}\n\t]/gu, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`);
 
 /**
  * An error whose message is written for the user who runs `pulumi up`: what failed, where, why, and what to do next.

@@ -12,9 +12,7 @@ const scriptCache = new Map<string, string>();
  */
 export function readNodeScript(folder: string, name: string): string {
   const path = join(folder, name);
-  const text =
-    scriptCache.get(path) ??
-    readFileSync(path, "utf8").replace(/^(#.*\n)+/, "");
+  const text = scriptCache.get(path) ?? readFileSync(path, "utf8").replace(/^(#.*\n)+/, "");
   scriptCache.set(path, text);
   return text;
 }

@@ -25,8 +25,7 @@ const firstProgressMs = 10_000;
 export async function* poll({
   intervalMs,
   signal,
-  pause = (milliseconds) =>
-    sleep(milliseconds, undefined, { signal }).catch(() => undefined),
+  pause = (milliseconds) => sleep(milliseconds, undefined, { signal }).catch(() => undefined),
 }: PollOptions): AsyncGenerator<PollRound, never> {
   const startedAt = Date.now();
   const elapsedMs = (): number => Date.now() - startedAt;
@@ -42,9 +41,7 @@ export async function* poll({
   };
   for (let pauses = 0; ; pauses += 1) {
     yield round;
-    await pause(
-      typeof intervalMs === "number" ? intervalMs : intervalMs(pauses),
-    );
+    await pause(typeof intervalMs === "number" ? intervalMs : intervalMs(pauses));
   }
 }
 

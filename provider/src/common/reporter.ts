@@ -66,8 +66,7 @@ export class Reporter {
     return true;
   }
 
-  readonly warn: Warn = (resource, text) =>
-    this.send(true, resource, `${resource}: ${text}`);
+  readonly warn: Warn = (resource, text) => this.send(true, resource, `${resource}: ${text}`);
 
   /** Like `warn`, but drops repeats: the preflight check and the change itself often find the same problem. */
   readonly warnOnce: Warn = (resource, text) => {
@@ -99,12 +98,7 @@ export class Reporter {
   }
 
   /** Reports that a long wait continues, with the current state of what is awaited. */
-  progress(
-    awaited: string,
-    elapsedSeconds: number,
-    timeoutSeconds: number,
-    state: string,
-  ): void {
+  progress(awaited: string, elapsedSeconds: number, timeoutSeconds: number, state: string): void {
     if (!this.log) return;
     process.stderr.write(
       `still waiting for ${awaited} (${Math.round(elapsedSeconds)} s of at most ${timeoutSeconds} s): ${state}\n`,

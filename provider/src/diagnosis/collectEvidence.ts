@@ -11,20 +11,14 @@ import { simulate } from "../cluster/simulate";
  *
  * @returns Undefined if they cannot be read, so that a second error does not hide the error that is being explained.
  */
-export async function collectEvidence(
-  session: ClusterSession,
-): Promise<Evidence | undefined> {
+export async function collectEvidence(session: ClusterSession): Promise<Evidence | undefined> {
   try {
     return await withNodeFailover(session, async (member) => {
       const [cib, simulation] = await Promise.all([
         runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]),
         simulate(member, undefined, { showScores: true }),
       ]);
-      return {
-        placement: parsePlacement(cib),
-        simulated: parseSimulatedStatus(simulation),
-        now: Date.now(),
-      };
+      return { placement: parsePlacement(cib), simulated: parseSimulatedStatus(simulation), now: Date.now() };
     });
   } catch {
     return undefined;

@@ -106,30 +106,18 @@ export interface DiagnosticJson {
 }
 
 /** Returns the subject and both texts for a sentence of the form "web is disabled". */
-export function subjectIs(
-  subject: string,
-  predicate: string,
-): Pick<Diagnostic, "subject" | "text" | "shortText"> {
+export function subjectIs(subject: string, predicate: string): Pick<Diagnostic, "subject" | "text" | "shortText"> {
   return { subject, text: `${subject} is ${predicate}`, shortText: predicate };
 }
 
 /** Returns a remedy that is worded as "run COMMAND to ...", or as the command alone if `effect` is empty. */
-export function commandRemedy(
-  command: string,
-  effect = "to undo this",
-): Remedy {
-  return {
-    commands: [command],
-    text: effect ? `: run "${command}" ${effect}` : `: "${command}"`,
-  };
+export function commandRemedy(command: string, effect = "to undo this"): Remedy {
+  return { commands: [command], text: effect ? `: run "${command}" ${effect}` : `: "${command}"` };
 }
 
 /** Returns a remedy for an operator's setting. Its wording points out that the provider leaves the setting in place. */
 export function operatorRemedy(command: string): Remedy {
-  return {
-    commands: [command],
-    text: `; left unchanged. Run "${command}" to undo this`,
-  };
+  return { commands: [command], text: `; left unchanged. Run "${command}" to undo this` };
 }
 
 /** Returns a remedy that is worded as the command in parentheses. */
@@ -138,10 +126,7 @@ export function parenthesizedRemedy(command: string): Remedy {
 }
 
 /** Returns a remedy whose wording is always printed. `word` receives the commands in quotes. */
-export function inlineRemedy(
-  commands: readonly string[],
-  word: (...quoted: string[]) => string,
-): Remedy {
+export function inlineRemedy(commands: readonly string[], word: (...quoted: string[]) => string): Remedy {
   const quoted = commands.map((command) => `"${command}"`);
   return { commands, text: word(...quoted), isInline: true };
 }
@@ -153,28 +138,17 @@ export function withoutRemedy(diagnostic: Diagnostic): Diagnostic {
 }
 
 /** Returns a key that is equal for diagnostics of the same finding, whatever their wording and remedies are. */
-export function findingKey({
-  code,
-  subject,
-  nodes = [],
-  constraint,
-  details = [],
-}: Diagnostic): string {
+export function findingKey({ code, subject, nodes = [], constraint, details = [] }: Diagnostic): string {
   return JSON.stringify([code, subject, nodes, constraint, details]);
 }
 
 /** Returns a key that is equal for diagnostics of the same finding with the same commands. */
 export function diagnosticKey(diagnostic: Diagnostic): string {
-  return [findingKey(diagnostic), ...(diagnostic.remedy?.commands ?? [])].join(
-    "\n",
-  );
+  return [findingKey(diagnostic), ...(diagnostic.remedy?.commands ?? [])].join("\n");
 }
 
 /** Removes duplicates, keeping the first diagnostic with each key. */
-export function uniqueDiagnostics(
-  diagnostics: readonly Diagnostic[],
-  keyOf = diagnosticKey,
-): Diagnostic[] {
+export function uniqueDiagnostics(diagnostics: readonly Diagnostic[], keyOf = diagnosticKey): Diagnostic[] {
   const byKey = new Map<string, Diagnostic>();
   for (const diagnostic of diagnostics) {
     const key = keyOf(diagnostic);
@@ -190,9 +164,7 @@ export function formatDiagnostic({ text, remedy }: Diagnostic): string {
 
 /** Formats diagnostics as a bulleted list, with one line for each. */
 export function formatDiagnostics(diagnostics: readonly Diagnostic[]): string {
-  return diagnostics
-    .map((diagnostic) => `- ${formatDiagnostic(diagnostic)}`)
-    .join("\n");
+  return diagnostics.map((diagnostic) => `- ${formatDiagnostic(diagnostic)}`).join("\n");
 }
 
 /**
@@ -200,19 +172,10 @@ export function formatDiagnostics(diagnostics: readonly Diagnostic[]): string {
  *
  * @param shownSubject The resource or node that the output already names. The sentence omits it if possible.
  */
-export function formatSummary(
-  { subject, text, shortText = text, remedy }: Diagnostic,
-  shownSubject?: string,
-): string {
-  return (
-    (subject === shownSubject ? shortText : text) +
-    (remedy?.isInline ? remedy.text : "")
-  );
+export function formatSummary({ subject, text, shortText = text, remedy }: Diagnostic, shownSubject?: string): string {
+  return (subject === shownSubject ? shortText : text) + (remedy?.isInline ? remedy.text : "");
 }
 
 export function diagnosticToJson(diagnostic: Diagnostic): DiagnosticJson {
-  return {
-    why: formatSummary(diagnostic),
-    commands: diagnostic.remedy?.commands ?? [],
-  };
+  return { why: formatSummary(diagnostic), commands: diagnostic.remedy?.commands ?? [] };
 }

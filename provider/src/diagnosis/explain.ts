@@ -4,17 +4,8 @@ import { isFencingDevice, type Cib } from "../model/cib";
 import { indexByResource } from "../model/lookup";
 import { parsePlacement } from "../model/placement";
 import { diagnoseAbsentNodes, diagnoseCluster } from "./causes/clusterState";
-import type {
-  ClusterStatus,
-  FailureStatus,
-  ResourceStatus,
-} from "../model/status";
-import {
-  configuredIdOf,
-  pcsCommandFor,
-  type ConfigurationEvidence,
-  type Evidence,
-} from "./causes/evidence";
+import type { ClusterStatus, FailureStatus, ResourceStatus } from "../model/status";
+import { configuredIdOf, pcsCommandFor, type ConfigurationEvidence, type Evidence } from "./causes/evidence";
 import { findReasonsNotStarted } from "./causes/notStarted";
 import {
   disabledDiagnostic,
@@ -67,28 +58,19 @@ export function collectFindings(
     absent: diagnoseAbsentNodes(status, evidence),
     reasons: evidence
       ? findReasonsNotStarted(evidence, resources)
-      : [
-          ...diagnosePlainBans(cib, resources),
-          ...resources.flatMap((id) => diagnoseDisabled(cib, id)),
-        ],
+      : [...diagnosePlainBans(cib, resources), ...resources.flatMap((id) => diagnoseDisabled(cib, id))],
     failures: resources.flatMap((id) => diagnoseFailures(status, cib, id)),
   };
 }
 
 /** Returns the findings of `collectFindings` as one list. It begins with the state of each resource. */
-export function diagnoseNotStarted(
-  ...args: Parameters<typeof collectFindings>
-): Diagnostic[] {
-  const { states, holds, cluster, absent, reasons, failures } = collectFindings(
-    ...args,
-  );
+export function diagnoseNotStarted(...args: Parameters<typeof collectFindings>): Diagnostic[] {
+  const { states, holds, cluster, absent, reasons, failures } = collectFindings(...args);
   return [states, holds, cluster, absent, reasons, failures].flat();
 }
 
 /** Returns the result of `diagnoseNotStarted` as a bulleted list for an error or a warning. */
-export function explainNotStarted(
-  ...args: Parameters<typeof collectFindings>
-): string {
+export function explainNotStarted(...args: Parameters<typeof collectFindings>): string {
   return formatDiagnostics(diagnoseNotStarted(...args));
 }
 
@@ -106,18 +88,12 @@ function toHold({ text, remedy }: Diagnostic): OperatorHold {
 }
 
 /** Returns the hold if the cluster, or a node that runs one of the resources, is in maintenance mode. */
-export function findMaintenanceHold(
-  status: ClusterStatus,
-  resources: readonly string[],
-): OperatorHold | undefined {
+export function findMaintenanceHold(status: ClusterStatus, resources: readonly string[]): OperatorHold | undefined {
   const diagnostic = diagnoseMaintenance(status, resources);
   return diagnostic && toHold(diagnostic);
 }
 
-function diagnoseMaintenance(
-  status: ClusterStatus,
-  resources: readonly string[],
-): Diagnostic | undefined {
+function diagnoseMaintenance(status: ClusterStatus, resources: readonly string[]): Diagnostic | undefined {
   if (status.maintenance)
     return {
       code: "cluster-maintenance",
@@ -127,11 +103,7 @@ function diagnoseMaintenance(
     };
   const unmanaged = findUnmanagedResources(status, resources);
   const nodes = status.nodes
-    .filter(
-      ({ name, maintenance }) =>
-        maintenance &&
-        unmanaged.some((resource) => resource.nodes.includes(name)),
-    )
+    .filter(({ name, maintenance }) => maintenance && unmanaged.some((resource) => resource.nodes.includes(name)))
     .map(({ name }) => name);
   return nodes.length > 0 ? nodeMaintenanceDiagnostic(nodes) : undefined;
 }
@@ -139,10 +111,7 @@ function diagnoseMaintenance(
 /**
  * Returns the resources that an operator has made unmanaged. Resources that are blocked after a failure are omitted.
  */
-export function findUnmanagedResources(
-  status: ClusterStatus,
-  resources: readonly string[],
-): ResourceStatus[] {
+export function findUnmanagedResources(status: ClusterStatus, resources: readonly string[]): ResourceStatus[] {
   return resources.flatMap((id) => {
     const resource = status.resources.get(id);
     return resource && !resource.managed && !resource.blocked ? [resource] : [];
@@ -176,16 +145,9 @@ function diagnoseHold(
   if (maintenance) return maintenance;
   const unmanaged = findUnmanagedResources(status, resources);
   if (unmanaged.length === 0) return undefined;
-  const evidence = configuration ?? {
-    placement: parsePlacement(cib.text),
-    now: Date.now(),
-  };
+  const evidence = configuration ?? { placement: parsePlacement(cib.text), now: Date.now() };
   // pcs accepts the ID of a bundle, but not the IDs of its containers.
-  const ids = [
-    ...new Set(
-      unmanaged.map(({ id }) => configuredIdOf(evidence.placement, id)),
-    ),
-  ];
+  const ids = [...new Set(unmanaged.map(({ id }) => configuredIdOf(evidence.placement, id)))];
   // "pcs resource manage" only removes a plain is-managed=false from the resource or its parents.
   const [source] = ids.flatMap((id) => findUnmanagedSource(evidence, id) ?? []);
   return source
@@ -202,12 +164,8 @@ export function nodeMaintenanceHold(nodes: readonly string[]): OperatorHold {
  * Returns the command that makes the resources managed again. Fencing devices get their own command: if one is among
  * its arguments, "pcs resource manage" changes nothing at all.
  */
-function manageCommand(
-  { placement }: ConfigurationEvidence,
-  ids: readonly string[],
-): string {
-  const isDevice = (id: string): boolean =>
-    pcsCommandFor(placement, id) === "pcs stonith";
+function manageCommand({ placement }: ConfigurationEvidence, ids: readonly string[]): string {
+  const isDevice = (id: string): boolean => pcsCommandFor(placement, id) === "pcs stonith";
   const others = ids.filter((id) => !isDevice(id));
   return [
     ...(others.length > 0 ? [`pcs resource manage ${others.join(" ")}`] : []),
@@ -232,52 +190,31 @@ function diagnoseAllHolds(
   if (!hold) return [];
   if (status.maintenance) return [hold];
   // Maintenance of one node does not explain a resource that is unmanaged on another node.
-  const maintenanceNodes = status.nodes.flatMap(({ name, maintenance }) =>
-    maintenance ? [name] : [],
-  );
+  const maintenanceNodes = status.nodes.flatMap(({ name, maintenance }) => (maintenance ? [name] : []));
   const others = resources.filter(
-    (id) =>
-      !status.resources
-        .get(id)
-        ?.nodes.some((node) => maintenanceNodes.includes(node)),
+    (id) => !status.resources.get(id)?.nodes.some((node) => maintenanceNodes.includes(node)),
   );
   return others.length === resources.length
     ? [hold]
-    : uniqueDiagnostics([
-        hold,
-        ...diagnoseAllHolds(status, cib, others, configuration),
-      ]);
+    : uniqueDiagnostics([hold, ...diagnoseAllHolds(status, cib, others, configuration)]);
 }
 
 /** Diagnoses why resources have not stopped: the state and the failures of each, followed by any holds. */
-export function diagnoseNotStopped(
-  status: ClusterStatus,
-  cib: Cib,
-  resources: readonly string[],
-): Diagnostic[] {
+export function diagnoseNotStopped(status: ClusterStatus, cib: Cib, resources: readonly string[]): Diagnostic[] {
   return resources
-    .flatMap((id) => [
-      diagnoseState(status, id),
-      ...diagnoseFailures(status, cib, id),
-    ])
+    .flatMap((id) => [diagnoseState(status, id), ...diagnoseFailures(status, cib, id)])
     .concat(diagnoseAllHolds(status, cib, resources));
 }
 
 /** Returns the result of `diagnoseNotStopped` as a bulleted list for an error or a warning. */
-export function explainNotStopped(
-  ...args: Parameters<typeof diagnoseNotStopped>
-): string {
+export function explainNotStopped(...args: Parameters<typeof diagnoseNotStopped>): string {
   return formatDiagnostics(diagnoseNotStopped(...args));
 }
 
 /** Reports the role, the nodes and the flags of a resource, as crm_mon shows them. */
 function diagnoseState(status: ClusterStatus, id: string): Diagnostic {
   const resource = status.resources.get(id);
-  if (!resource)
-    return {
-      code: "resource-state",
-      ...subjectIs(id, "not listed in the cluster's status"),
-    };
+  if (!resource) return { code: "resource-state", ...subjectIs(id, "not listed in the cluster's status") };
   const { role, nodes } = resource;
   const flags = [
     ...(resource.failed ? ["failed"] : []),
@@ -290,23 +227,15 @@ function diagnoseState(status: ClusterStatus, id: string): Diagnostic {
   return {
     code: isOnlyStopped ? "stopped" : "resource-state",
     nodes,
-    ...subjectIs(
-      id,
-      `${role}${location}${flags.length > 0 ? ` (${flags.join(", ")})` : ""}`,
-    ),
+    ...subjectIs(id, `${role}${location}${flags.length > 0 ? ` (${flags.join(", ")})` : ""}`),
   };
 }
 
 /**
  * Diagnoses the plain -INFINITY location constraints on the resources and their groups. Used if there is no evidence.
  */
-function diagnosePlainBans(
-  cib: Cib,
-  resources: readonly string[],
-): Diagnostic[] {
-  const subjects = new Set(
-    resources.flatMap((id) => [id, cib.primitives.get(id)?.group ?? id]),
-  );
+function diagnosePlainBans(cib: Cib, resources: readonly string[]): Diagnostic[] {
+  const subjects = new Set(resources.flatMap((id) => [id, cib.primitives.get(id)?.group ?? id]));
   return cib.references.flatMap(({ id, resources: referenced, bannedFrom }) =>
     bannedFrom === undefined
       ? []
@@ -316,10 +245,7 @@ function diagnosePlainBans(
             code: "location-ban",
             nodes: [bannedFrom],
             constraint: id,
-            ...subjectIs(
-              subject,
-              `banned from ${bannedFrom} by the constraint ${id}`,
-            ),
+            ...subjectIs(subject, `banned from ${bannedFrom} by the constraint ${id}`),
             remedy: deleteLocationsRemedy([id]),
           })),
   );
@@ -331,30 +257,19 @@ function diagnoseDisabled(cib: Cib, id: string): Diagnostic[] {
   const group = primitive?.group ? cib.groups.get(primitive.group) : undefined;
   return [primitive, group].flatMap((resource) =>
     resource && isDisabled(resource)
-      ? disabledDiagnostic(
-          resource.id,
-          resource.meta["target-role"] ?? "",
-          enableResourceCommand(cib, resource.id),
-        )
+      ? disabledDiagnostic(resource.id, resource.meta["target-role"] ?? "", enableResourceCommand(cib, resource.id))
       : [],
   );
 }
 
 /** Returns a diagnostic for each failed operation of the resource that crm_mon lists. */
-export function diagnoseFailures(
-  status: ClusterStatus,
-  cib: Cib,
-  id: string,
-): Diagnostic[] {
+export function diagnoseFailures(status: ClusterStatus, cib: Cib, id: string): Diagnostic[] {
   const failures = cib.memo(indexByResource<FailureStatus>, status.failures);
   return failures([id]).map((failure) => failureDiagnostic(failure, cib));
 }
 
 /** Builds the diagnostic for a failed operation, with a pointer to the relevant log. */
-export function failureDiagnostic(
-  failure: FailureStatus,
-  cib: Cib,
-): Diagnostic {
+export function failureDiagnostic(failure: FailureStatus, cib: Cib): Diagnostic {
   const { resource, task, node, exitStatus, exitReason, exitCode } = failure;
   const reason = exitReason === "" ? "" : ` ("${exitReason}")`;
   // Omit the execution status if the agent ran to its end: "complete" in Pacemaker 2.1, "Done" in 3.0.
@@ -365,17 +280,10 @@ export function failureDiagnostic(
     code: "failure",
     subject: resource,
     nodes: [node],
-    details: [
-      task,
-      exitStatus,
-      exitReason,
-      exitCode,
-      isComplete ? "" : failure.status,
-    ],
+    details: [task, exitStatus, exitReason, exitCode, isComplete ? "" : failure.status],
   } as const;
   const agent = cib.primitives.get(resource)?.agent ?? "";
-  if (!agent.startsWith("systemd:"))
-    return { ...finding, text: `${text}; see the cluster's log on ${node}` };
+  if (!agent.startsWith("systemd:")) return { ...finding, text: `${text}; see the cluster's log on ${node}` };
   const remedy = inlineRemedy(
     [`journalctl -u ${agent.slice("systemd:".length)}`],
     (journal) => `; see ${journal} on ${node}`,

@@ -33,9 +33,7 @@ export interface ClusterInspection {
  * The error kinds that can mean that no reachable node has quorum. If another host also rejects the login, the error
  * has the kind of that rejection.
  */
-const noQuorumErrorKinds: readonly ErrorKind[] = [
-  ...(["quorum", "trust", "auth", "rights"] as const),
-];
+const noQuorumErrorKinds: readonly ErrorKind[] = [...(["quorum", "trust", "auth", "rights"] as const)];
 
 /**
  * Reads the status, the CIB and the scheduler's scores from one node. If no reachable node has quorum, reads from the
@@ -43,16 +41,13 @@ const noQuorumErrorKinds: readonly ErrorKind[] = [
  *
  * @throws PacemakerError if Pacemaker answers on no node.
  */
-export async function inspectCluster(
-  session: ClusterSession,
-): Promise<ClusterInspection> {
+export async function inspectCluster(session: ClusterSession): Promise<ClusterInspection> {
   try {
     return await withNodeFailover(session, async (member, knownStatus) =>
       inspectFromNode(member, knownStatus ?? (await readStatus(member))),
     );
   } catch (error) {
-    const wasReached =
-      error instanceof PacemakerError && session.nodes.isReached;
+    const wasReached = error instanceof PacemakerError && session.nodes.isReached;
     if (!wasReached || !noQuorumErrorKinds.includes(error.kind)) throw error;
     const [largest] = await readPartitions(session);
     if (!largest) throw error;
@@ -60,14 +55,8 @@ export async function inspectCluster(
   }
 }
 
-async function inspectFromNode(
-  member: ClusterNode,
-  status: ClusterStatus,
-): Promise<ClusterInspection> {
-  const cibXml = await runClusterCommand(member, [
-    "/usr/sbin/cibadmin",
-    "--query",
-  ]);
+async function inspectFromNode(member: ClusterNode, status: ClusterStatus): Promise<ClusterInspection> {
+  const cibXml = await runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]);
   const simulation = await simulate(member, cibXml, { showScores: true });
   return parseToolOutput(member, "cibadmin or crm_simulate", cibXml, () =>
     parseInspection(member.node, status, cibXml, simulation),
@@ -89,17 +78,8 @@ export function parseInspection(
   now = Date.now(),
 ): ClusterInspection {
   return {
-    ...{
-      from,
-      status,
-      cib: parseCib(cibXml),
-      history: parseOperationHistory(cibXml),
-    },
-    evidence: {
-      placement: parsePlacement(cibXml),
-      simulated: parseSimulatedStatus(simulation),
-      now,
-    },
+    ...{ from, status, cib: parseCib(cibXml), history: parseOperationHistory(cibXml) },
+    evidence: { placement: parsePlacement(cibXml), simulated: parseSimulatedStatus(simulation), now },
   };
 }
 
@@ -116,7 +96,6 @@ async function readPartitions(session: ClusterSession): Promise<Partition[]> {
       () => [],
     ),
   );
-  const onlineCount = ({ status }: Partition): number =>
-    status.nodes.filter(({ online }) => online).length;
+  const onlineCount = ({ status }: Partition): number => status.nodes.filter(({ online }) => online).length;
   return views.sort((a, b) => onlineCount(b) - onlineCount(a));
 }

@@ -32,28 +32,19 @@ export function findLostNode(
   currentNode: string,
 ): LostNode | undefined {
   const { evidence, status } = inspection;
-  const arrival = startsAndStops.find(
-    ({ node, task }) => node === currentNode && task === "start",
-  );
+  const arrival = startsAndStops.find(({ node, task }) => node === currentNode && task === "start");
   if (!arrival) return undefined;
   const { began } = arrival;
-  const lastElsewhere = startsAndStops.findLast(
-    ({ node }) => node !== currentNode,
-  );
+  const lastElsewhere = startsAndStops.findLast(({ node }) => node !== currentNode);
   // The history of an offline node that was not fenced is kept, and still ends with the start.
   if (lastElsewhere?.task === "start") {
     const { node, ended } = lastElsewhere;
-    const isOffline = evidence.simulated.nodes.some(
-      ({ name, online }) => name === node && !online,
-    );
+    const isOffline = evidence.simulated.nodes.some(({ name, online }) => name === node && !online);
     const [diagnostic] = diagnoseIdleNode(evidence, node);
-    return isOffline && diagnostic && ended <= began
-      ? { node, began, cause: formatSummary(diagnostic) }
-      : undefined;
+    return isOffline && diagnostic && ended <= began ? { node, began, cause: formatSummary(diagnostic) } : undefined;
   }
   // Fencing erases the history of the node, so only the timing links a fencing to this start.
-  const isJustBefore = (time: number): boolean =>
-    time <= began + 1000 && time >= began - reactionWindowMs;
+  const isJustBefore = (time: number): boolean => time <= began + 1000 && time >= began - reactionWindowMs;
   const hasFailedHere = operations.some(
     (operation) =>
       operation.isFailure &&
@@ -61,23 +52,14 @@ export function findLostNode(
       operation.node === currentNode &&
       isJustBefore(operation.began),
   );
-  if (
-    hasFailedHere ||
-    (lastElsewhere && lastElsewhere.ended >= began - reactionWindowMs)
-  )
-    return undefined;
+  if (hasFailedHere || (lastElsewhere && lastElsewhere.ended >= began - reactionWindowMs)) return undefined;
   // Right after the whole cluster has started, the previous location of the resource is unknown.
-  const wasClusterUp =
-    oldestOperationTime(inspection, currentNode) < began - reactionWindowMs;
+  const wasClusterUp = oldestOperationTime(inspection, currentNode) < began - reactionWindowMs;
   if (!wasClusterUp) return undefined;
   const fenced = (status.fencings ?? [])
-    .filter(
-      (fencing) => fencing.node !== currentNode && isJustBefore(fencing.at),
-    )
+    .filter((fencing) => fencing.node !== currentNode && isJustBefore(fencing.at))
     .map((fencing) => fencing.node);
   const [node, ...others] = new Set(fenced);
   // If several nodes were fenced, it is unknown which of them ran the resource.
-  return node === undefined || others.length > 0
-    ? undefined
-    : { node, began, cause: `${node} was fenced` };
+  return node === undefined || others.length > 0 ? undefined : { node, began, cause: `${node} was fenced` };
 }

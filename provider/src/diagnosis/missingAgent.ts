@@ -26,8 +26,7 @@ export function diagnoseNotInstalled(
         exitCode === notInstalledExitCode &&
         (nodes?.includes(node) ?? true) &&
         // A later operation on the node means that the software may have been installed since.
-        operations.findLastIndex((operation) => operation.node === node) ===
-          index,
+        operations.findLastIndex((operation) => operation.node === node) === index,
     )
     .map(({ node }) => node)
     .sort();
@@ -39,9 +38,6 @@ export function diagnoseNotInstalled(
     text:
       `${id} needs something that is missing on ${joinWithAnd(affected)} (not installed, exit code 5); install it, ` +
       `then have Pacemaker probe the resource again`,
-    remedy: commandRemedy(
-      `${pcsCommandFor(inspection.evidence.placement, id)} refresh ${id}`,
-      "",
-    ),
+    remedy: commandRemedy(`${pcsCommandFor(inspection.evidence.placement, id)} refresh ${id}`, ""),
   };
 }

@@ -4,10 +4,7 @@ import { resolveMeta } from "../model/inherited";
 import { isFalse, isTrue, parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
 import { parseSimulatedActions } from "../model/simulatedActions";
-import {
-  withHypotheticalService,
-  type HypotheticalService,
-} from "../model/hypothetical";
+import { withHypotheticalService, type HypotheticalService } from "../model/hypothetical";
 import { runClusterCommand } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/cibReader";
 import { optInRemedy } from "./causes/location";
@@ -26,39 +23,25 @@ export async function explainNoEligibleNode(
   service: HypotheticalService,
 ): Promise<string[]> {
   const { id } = service;
-  const liveCib = await runClusterCommand(member, [
-    "/usr/sbin/cibadmin",
-    "--query",
-  ]);
+  const liveCib = await runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]);
   const hypotheticalCib = withHypotheticalService(liveCib, service);
-  const simulation = await simulate(member, hypotheticalCib, {
-    showScores: true,
-  });
+  const simulation = await simulate(member, hypotheticalCib, { showScores: true });
   const evidence = {
     placement: parsePlacement(hypotheticalCib),
     simulated: parseSimulatedStatus(simulation),
     now: Date.now(),
   };
-  const actions = parseSimulatedActions(simulation).filter(
-    ({ resource, blocked }) => resource === id && !blocked,
-  );
+  const actions = parseSimulatedActions(simulation).filter(({ resource, blocked }) => resource === id && !blocked);
   const instances = evidence.simulated.instances.get(id) ?? [];
   const runs = actions.length
     ? actions.some(({ action }) => action !== "stop")
     : instances.some(({ nodes }) => nodes.length > 0);
   if (runs) return [];
-  const causes = diagnoseNotStarted(
-    status,
-    parseCib(hypotheticalCib),
-    [id],
-    evidence,
-  )
+  const causes = diagnoseNotStarted(status, parseCib(hypotheticalCib), [id], evidence)
     .filter(({ code }) => code !== "stopped" && code !== "resource-state")
     .map((cause) => formatDiagnostic(withPatternRemedy(cause, cib)));
   const reasons = [...explainUnmanaged(evidence, id), ...causes];
-  return reasons.length > 0
-    ? reasons
-    : [`crm_simulate reports no specific reason`];
+  return reasons.length > 0 ? reasons : [`crm_simulate reports no specific reason`];
 }
 
 /**
@@ -79,9 +62,7 @@ function explainUnmanaged({ placement, now }: Evidence, id: string): string[] {
   ] as const) {
     const setting = resolveMeta(placement, id, name, now);
     if (setting && makesUnmanaged(setting.value))
-      return [
-        `${setting.holder} sets ${name}=${setting.value}, so Pacemaker neither starts nor stops it`,
-      ];
+      return [`${setting.holder} sets ${name}=${setting.value}, so Pacemaker neither starts nor stops it`];
   }
   return [];
 }

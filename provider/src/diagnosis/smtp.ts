@@ -20,39 +20,24 @@ export interface HealthVerdict {
 }
 
 /** Returns the latest result of each health check on each online node. */
-export function readHealthVerdicts({
-  cib,
-  evidence,
-}: ClusterInspection): HealthVerdict[] {
-  const online = new Set(
-    evidence.simulated.nodes
-      .filter((node) => node.online)
-      .map(({ name }) => name),
+export function readHealthVerdicts({ cib, evidence }: ClusterInspection): HealthVerdict[] {
+  const online = new Set(evidence.simulated.nodes.filter((node) => node.online).map(({ name }) => name));
+  return [...cib.primitives.values()].filter(isHealthCheck).flatMap(({ id: check, options: { service = "" } }) =>
+    evidence.placement.nodes.flatMap(({ name: node, attributes }) => {
+      const result = attributes.get(check)?.value;
+      return result !== undefined && online.has(node) ? [{ check, service, node, result }] : [];
+    }),
   );
-  return [...cib.primitives.values()]
-    .filter(isHealthCheck)
-    .flatMap(({ id: check, options: { service = "" } }) =>
-      evidence.placement.nodes.flatMap(({ name: node, attributes }) => {
-        const result = attributes.get(check)?.value;
-        return result !== undefined && online.has(node)
-          ? [{ check, service, node, result }]
-          : [];
-      }),
-    );
 }
 
 /**
  * Returns the remarks about health checks: one for each ban, with the command that lifts it, and one for each check
  * that is "failing" or has "failed", listing the nodes.
  */
-export function diagnoseHealthChecks(
-  inspection: ClusterInspection,
-  verdicts: readonly HealthVerdict[],
-): Diagnostic[] {
+export function diagnoseHealthChecks(inspection: ClusterInspection, verdicts: readonly HealthVerdict[]): Diagnostic[] {
   return verdicts.flatMap(({ check, service, node, result }): Diagnostic[] => {
     if (result === "banned") {
-      const { address = service } =
-        inspection.cib.primitives.get(check)!.options;
+      const { address = service } = inspection.cib.primitives.get(check)!.options;
       return [healthBanDiagnostic(address, check, node)];
     }
     const nodes = verdicts
@@ -67,55 +52,32 @@ export function diagnoseHealthChecks(
           : undefined;
     return consequence === undefined
       ? []
-      : [
-          {
-            code: "health-check-result",
-            subject: check,
-            nodes,
-            text: `the health check ${check} ${consequence}`,
-          },
-        ];
+      : [{ code: "health-check-result", subject: check, nodes, text: `the health check ${check} ${consequence}` }];
   });
 }
 
 /** Diagnoses a Postfix that does not answer the SMTP probe. Returns undefined if the probe shows no fault. */
-export function diagnoseSmtpFault(
-  inspection: ClusterInspection,
-  probe: SmtpProbe,
-): Diagnostic | undefined {
+export function diagnoseSmtpFault(inspection: ClusterInspection, probe: SmtpProbe): Diagnostic | undefined {
   const symptom = describeSymptom(probe);
   if (symptom === undefined) return undefined;
   const { service, node, from } = probe;
   const { cib, evidence } = inspection;
-  const clone = resourceAndAncestors(evidence.placement, service).find(
-    isCloneOrBundle,
-  );
+  const clone = resourceAndAncestors(evidence.placement, service).find(isCloneOrBundle);
   const viewpoint = from === node ? "" : ` (seen from ${from})`;
-  const healthCheckHint = healthCheckOf(cib, service)
-    ? ""
-    : `. Pacemaker notices this only with the input healthCheck`;
+  const healthCheckHint = healthCheckOf(cib, service) ? "" : `. Pacemaker notices this only with the input healthCheck`;
   return {
     code: "smtp-fault",
     ...identifyProbe(probe),
     text:
       `Postfix does not answer at ${formatEndpoint(probe)}${viewpoint}: ${symptom}. ` +
       `Read its log on ${node} (journalctl -e SYSLOG_FACILITY=2), and restart it${healthCheckHint}`,
-    remedy: commandRemedy(
-      `pcs resource restart ${clone ? `${clone.id} ${node}` : service}`,
-      "",
-    ),
+    remedy: commandRemedy(`pcs resource restart ${clone ? `${clone.id} ${node}` : service}`, ""),
   };
 }
 
 /** Returns the fields that distinguish the diagnostic of this probe from those of other probes. */
-function identifyProbe(
-  probe: SmtpProbe,
-): Pick<Diagnostic, "subject" | "nodes" | "details"> {
-  return {
-    subject: probe.service,
-    nodes: [probe.node],
-    details: [formatEndpoint(probe), probe.outcome],
-  };
+function identifyProbe(probe: SmtpProbe): Pick<Diagnostic, "subject" | "nodes" | "details"> {
+  return { subject: probe.service, nodes: [probe.node], details: [formatEndpoint(probe), probe.outcome] };
 }
 
 /** Describes the fault that the probe shows. Returns undefined if its outcome is not a fault. */
@@ -137,9 +99,7 @@ function describeSymptom(probe: SmtpProbe): string | undefined {
 /** Returns a remark if the probe's outcome is notable but not a fault, for example if Postfix is busy. */
 export function collectSmtpRemarks(probe: SmtpProbe): Diagnostic[] {
   const text = describeNotableOutcome(probe);
-  return text === undefined
-    ? []
-    : [{ code: "smtp-remark", ...identifyProbe(probe), text }];
+  return text === undefined ? [] : [{ code: "smtp-remark", ...identifyProbe(probe), text }];
 }
 
 function describeNotableOutcome(probe: SmtpProbe): string | undefined {

@@ -1,9 +1,6 @@
 /** The steps that `create` and `update` share: apply the change, wait for the result, and handle a failure. */
 import { tolerateCheckIfHeld } from "../cluster/await/operatorHold";
-import {
-  findStoppedMembers,
-  findCommonStartedNode,
-} from "../cluster/await/start";
+import { findStoppedMembers, findCommonStartedNode } from "../cluster/await/start";
 import { observe } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { leaveAbandonedGroup } from "../operations/abandonedGroup";
@@ -33,23 +30,15 @@ export function applyChange(
   urn: string | undefined,
 ): Promise<Applied<Properties>> {
   return session.pulumi.keepAliveDuring(async () => {
-    const applied = await type
-      .apply({ session, inputs, previous, urn })
-      .catch((error: unknown) => {
-        if (!(error instanceof IncompleteChangeError)) throw error;
-        const state = { ...(previous ?? inputs), ...error.outputs };
-        throw partialError(type, state, messageOf(error.reason));
-      });
+    const applied = await type.apply({ session, inputs, previous, urn }).catch((error: unknown) => {
+      if (!(error instanceof IncompleteChangeError)) throw error;
+      const state = { ...(previous ?? inputs), ...error.outputs };
+      throw partialError(type, state, messageOf(error.reason));
+    });
     if (type.traits.setsUpNodes)
-      await confirmNodeSetup(
-        session,
-        setupKey(type, inputs),
-        (applied.outputs?.pendingNodes ?? []) as string[],
-      );
-    if (previous && "group" in previous && !("group" in inputs))
-      await leaveAbandonedGroup(session, inputs.resourceId);
-    const isStaged =
-      applied.isStaged === true && !(await reapplyDependents(session, inputs));
+      await confirmNodeSetup(session, setupKey(type, inputs), (applied.outputs?.pendingNodes ?? []) as string[]);
+    if (previous && "group" in previous && !("group" in inputs)) await leaveAbandonedGroup(session, inputs.resourceId);
+    const isStaged = applied.isStaged === true && !(await reapplyDependents(session, inputs));
     return { ...applied, isStaged };
   });
 }
@@ -79,21 +68,13 @@ export async function finishChange(
       : await awaitReady(type, { session, inputs, applied });
     return toJson({ ...state, ...outputs });
   } catch (error) {
-    if (await acceptAsStopped(session, inputs, stoppedBefore, error))
-      return toJson(state);
+    if (await acceptAsStopped(session, inputs, stoppedBefore, error)) return toJson(state);
     // `awaitReady` may have corrected the outputs, so they are read again.
     const failed = { ...inputs, ...applied.outputs };
-    if (inputs.rollback !== true || !rollBack)
-      throw partialError(type, failed, messageOf(error));
-    const outcome = await session.pulumi
-      .keepAliveDuring(rollBack)
-      .catch((second: unknown) => {
-        throw partialError(
-          type,
-          failed,
-          `${messageOf(error)}\nUndoing the change failed as well: ${messageOf(second)}`,
-        );
-      });
+    if (inputs.rollback !== true || !rollBack) throw partialError(type, failed, messageOf(error));
+    const outcome = await session.pulumi.keepAliveDuring(rollBack).catch((second: unknown) => {
+      throw partialError(type, failed, `${messageOf(error)}\nUndoing the change failed as well: ${messageOf(second)}`);
+    });
     throw errorWithoutStack(
       `${messageOf(error)}\nrollback: ${inputs.resourceId} is ${outcome}; nothing else was undone.`,
     );
@@ -117,10 +98,7 @@ export async function awaitReady(
     const members = (inputs.members ?? [id]) as string[];
     const status = await tolerateCheckIfHeld(session, id, members, error);
     if (!status) throw error;
-    const activeNode = findCommonStartedNode(
-      status,
-      type.placedResources(inputs),
-    );
+    const activeNode = findCommonStartedNode(status, type.placedResources(inputs));
     return activeNode === undefined ? {} : { activeNode };
   }
 }
@@ -158,13 +136,10 @@ async function acceptAsStopped(
   stoppedBefore: readonly string[],
   error: unknown,
 ): Promise<boolean> {
-  const isStartFailure =
-    error instanceof PacemakerError &&
-    ["cluster", "timeout"].includes(error.kind);
+  const isStartFailure = error instanceof PacemakerError && ["cluster", "timeout"].includes(error.kind);
   if (!isStartFailure || stoppedBefore.length === 0) return false;
   const stopped = findStoppedMembers(await observe(session), resourceId);
-  if (stopped.length === 0 || stopped.some((id) => !stoppedBefore.includes(id)))
-    return false;
+  if (stopped.length === 0 || stopped.some((id) => !stoppedBefore.includes(id))) return false;
   session.reporter.warn(
     resourceId,
     `is adopted although it is not fully started: ${stopped.join(", ")} did not run before the adoption either.\n${error.message}`,
@@ -173,19 +148,11 @@ async function acceptAsStopped(
 }
 
 /** Returns an error that makes Pulumi store the resource although the call failed. The next `pulumi up` updates it. */
-export function partialError(
-  type: ResourceType,
-  state: Inputs,
-  message: string,
-): Error {
+export function partialError(type: ResourceType, state: Inputs, message: string): Error {
   return Object.assign(errorWithoutStack(message), {
     id: state.resourceId,
     // Pulumi stores only these properties, and needs `__provider` to find the handlers again.
-    properties: toJson({
-      ...state,
-      [incomplete]: true,
-      __provider: providerText(type.name),
-    }),
+    properties: toJson({ ...state, [incomplete]: true, __provider: providerText(type.name) }),
     reasons: [message],
   });
 }

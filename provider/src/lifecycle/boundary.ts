@@ -6,8 +6,7 @@ import type { CheckFailure } from "./schema";
 /** Returns a copy without the inputs that only Pulumi or `check` reads. `__after` exists only to carry dependencies. */
 export function withoutHiddenInputs(properties: Properties): Properties {
   const visible = { ...properties };
-  for (const name of ["__provider", "__after", "__manifest", "__resource"])
-    delete visible[name];
+  for (const name of ["__provider", "__after", "__manifest", "__resource"]) delete visible[name];
   return visible;
 }
 
@@ -17,8 +16,7 @@ export function toJson(properties: object): Properties {
 }
 
 /** Whether the error carries a state that Pulumi must store. */
-export const isPartialError = (error: unknown): boolean =>
-  error instanceof Error && "reasons" in error;
+export const isPartialError = (error: unknown): boolean => error instanceof Error && "reasons" in error;
 
 /** Wraps a handler so that Pulumi prints only the message of an error, and no stack trace. */
 export function atBoundary<Arguments extends unknown[], Result>(
@@ -45,8 +43,7 @@ function withKind(kind: ErrorKind, message: string): string {
 
 /** Returns the error's message with its kind in front. Only the text reaches the user, or a program that runs Pulumi. */
 export function messageOf(error: unknown): string {
-  if (error instanceof PacemakerError)
-    return withKind(error.kind, error.message);
+  if (error instanceof PacemakerError) return withKind(error.kind, error.message);
   return error instanceof Error ? error.message : String(error);
 }
 

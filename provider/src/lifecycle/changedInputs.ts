@@ -29,9 +29,7 @@ export function changedInputs(
 ): string[] {
   const olds = declaredInputs?.(state) ?? state;
   return inputNames.filter(
-    (name) =>
-      !restrictions.includes(name) &&
-      (holdsUnknown(news[name]) || !isDeepStrictEqual(olds[name], news[name])),
+    (name) => !restrictions.includes(name) && (holdsUnknown(news[name]) || !isDeepStrictEqual(olds[name], news[name])),
   );
 }
 
@@ -46,11 +44,7 @@ export function hasNewNodes(
   previous: Inputs,
   { connection: { membershipId } }: Inputs,
 ): boolean {
-  return (
-    traits.setsUpNodes === true &&
-    membershipId !== undefined &&
-    membershipId !== previous.connection.membershipId
-  );
+  return traits.setsUpNodes === true && membershipId !== undefined && membershipId !== previous.connection.membershipId;
 }
 
 /**
@@ -58,7 +52,5 @@ export function hasNewNodes(
  * refresh.
  */
 export function isUnfinished(type: ResourceType, state: Properties): boolean {
-  return (
-    state[incomplete] === true || type.isUnfinished?.(asInputs(state)) === true
-  );
+  return state[incomplete] === true || type.isUnfinished?.(asInputs(state)) === true;
 }

@@ -8,34 +8,15 @@ import { readLintSettings } from "../preview/lintFindings";
 import type { ClusterSession } from "../session/clusterSession";
 import { messageOf, toCheckFailure, withoutHiddenInputs } from "./boundary";
 import { changedInputs, touchesCluster } from "./changedInputs";
-import {
-  asInputs,
-  changeKey,
-  sessionIfKnown,
-  type HandlerContext,
-} from "./context";
+import { asInputs, changeKey, sessionIfKnown, type HandlerContext } from "./context";
 import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
 import { previewFormation, runPreflight } from "./preflight";
 import { markChecked } from "./renames";
 import { recordReplaceOnChanges, recordReplacement } from "./replacements";
-import {
-  objectKey,
-  type Inputs,
-  type Properties,
-  type ResourceType,
-} from "./resourceType";
-import {
-  schemaFailures,
-  holdsUnknown,
-  unknownValue,
-  type CheckFailure,
-} from "./schema";
-import {
-  findProgramConflict,
-  warnOfUndeclaredGroup,
-  warnOfUnlistedMembers,
-} from "./validate";
+import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
+import { schemaFailures, holdsUnknown, unknownValue, type CheckFailure } from "./schema";
+import { findProgramConflict, warnOfUndeclaredGroup, warnOfUnlistedMembers } from "./validate";
 
 export async function check(
   context: HandlerContext,
@@ -52,12 +33,8 @@ export async function check(
   const inputs = normalizedInputs(type, news);
   const previous = withoutHiddenInputs(olds);
   delete previous.__kept;
-  const result = (failures: CheckFailure[]) => ({
-    inputs: { ...inputs, ...pickKeptField(news) },
-    failures,
-  });
-  const refused = (error: PacemakerError) =>
-    result([{ property: "", reason: messageOf(error) }]);
+  const result = (failures: CheckFailure[]) => ({ inputs: { ...inputs, ...pickKeptField(news) }, failures });
+  const refused = (error: PacemakerError) => result([{ property: "", reason: messageOf(error) }]);
 
   // Stored inputs have passed the schema of their release, and stay valid as long as they do not change.
   const isUnchanged = isDeepStrictEqual(inputs, previous);
@@ -66,25 +43,17 @@ export async function check(
 
   const session = sessionIfKnown(deployment, inputs);
   if (session) await recordResource(context, session, news, inputs, previous);
-  const conflict = await findProgramConflict(type, info.displayName, {
-    deployment,
-    session,
-    inputs,
-    previous,
-  });
+  const conflict = await findProgramConflict(type, info.displayName, { deployment, session, inputs, previous });
   if (conflict) return refused(conflict);
 
   if (type.traits.formsCluster) {
     // An existing Cluster is checked in `diff`, which has its recorded keys and nodes.
     const isNew = Object.keys(previous).length === 0;
-    const refusal =
-      session && isNew && (await previewFormation(context, session, inputs));
+    const refusal = session && isNew && (await previewFormation(context, session, inputs));
     return refusal ? refused(refusal) : result([]);
   }
 
-  const needsPreflight =
-    !holdsUnknown(inputs) &&
-    touchesCluster(changedInputs(type, previous, inputs));
+  const needsPreflight = !holdsUnknown(inputs) && touchesCluster(changedInputs(type, previous, inputs));
   if (isUnchanged || !session || !needsPreflight) return result([]);
   const refusal = await runPreflight(session, type, inputs, previous);
   if (refusal) return refused(refusal);
@@ -94,17 +63,10 @@ export async function check(
 
 /** Returns the inputs as they are stored: without hidden inputs and nulls, and with defaults. */
 function normalizedInputs(type: ResourceType, news: Properties): Inputs {
-  const inputs = withoutNulls(
-    Object.fromEntries(
-      Object.entries(news).filter(([name]) => !name.startsWith("__")),
-    ),
-  );
+  const inputs = withoutNulls(Object.fromEntries(Object.entries(news).filter(([name]) => !name.startsWith("__"))));
   if (isProperties(inputs.connection)) {
     const connection = withoutNulls(inputs.connection);
-    if (
-      connection.membershipId === pendingMembership &&
-      !type.traits.formsCluster
-    )
+    if (connection.membershipId === pendingMembership && !type.traits.formsCluster)
       connection.membershipId = unknownValue;
     inputs.connection = connection;
   }
@@ -116,9 +78,7 @@ const isProperties = (value: unknown): value is Properties =>
 
 /** Pulumi omits undefined inputs, but a secret that resolves to undefined arrives as null. */
 const withoutNulls = (properties: Properties): Properties =>
-  Object.fromEntries(
-    Object.entries(properties).filter(([, value]) => value !== null),
-  );
+  Object.fromEntries(Object.entries(properties).filter(([, value]) => value !== null));
 
 /**
  * Records the resource and its hidden inputs, for later handler calls in this run.
@@ -135,24 +95,16 @@ async function recordResource(
   const { deployment, type, urn } = context;
   const { program, journal, pulumi } = session;
   const info = resourceInfoOf(news);
-  const manifest = deployment.manifestDecoder.decode(
-    holdsUnknown(news.__manifest) ? undefined : news.__manifest,
-  );
+  const manifest = deployment.manifestDecoder.decode(holdsUnknown(news.__manifest) ? undefined : news.__manifest);
   const isNew = Object.keys(previous).length === 0;
 
   deployment.checkedSessions.add(session);
   program.merge(manifest);
   readLintSettings(session, manifest);
   // With `--target` or `--exclude` the count is never reached, so each resource keeps its own preview.
-  if (info.resourceCount !== undefined && pulumi.checksAllResources())
-    session.preview.coversWholeProgram = true;
+  if (info.resourceCount !== undefined && pulumi.checksAllResources()) session.preview.coversWholeProgram = true;
   markChecked(context, inputs);
-  if (info.replaceOnChanges)
-    recordReplaceOnChanges(
-      session,
-      objectKey(type, inputs.resourceId),
-      info.replaceOnChanges,
-    );
+  if (info.replaceOnChanges) recordReplaceOnChanges(session, objectKey(type, inputs.resourceId), info.replaceOnChanges);
 
   if (!holdsUnknown(inputs)) {
     program.add(type, inputs);
@@ -160,16 +112,13 @@ async function recordResource(
   }
   // Deletes in this run use the connection in their state, so that session must know the id too.
   if (!isNew && !holdsUnknown(inputs.resourceId))
-    sessionIfKnown(deployment, previous)?.program.declaredIds.add(
-      inputs.resourceId,
-    );
+    sessionIfKnown(deployment, previous)?.program.declaredIds.add(inputs.resourceId);
   if (manifest.groups && !holdsUnknown(inputs))
     await warnOfUndeclaredGroup(session, inputs.resourceId, manifest.groups);
   if (manifest.memberOrder && !holdsUnknown(inputs.group))
     program.memberOrders.set(String(inputs.group), manifest.memberOrder);
 
   if (!isNew) return;
-  if (pulumi.replaces(type.name, urn))
-    recordReplacement(session, inputs, inputs);
+  if (pulumi.replaces(type.name, urn)) recordReplacement(session, inputs, inputs);
   else journal.replacements.pendingCreates.set(inputs.resourceId, inputs);
 }

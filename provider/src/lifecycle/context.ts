@@ -13,23 +13,15 @@ export interface HandlerContext {
 }
 
 /** Types a property bag that has passed `check`. In a preview, any value in it may still be unknown. */
-export const asInputs = (properties: Properties): Inputs =>
-  properties as Inputs;
+export const asInputs = (properties: Properties): Inputs => properties as Inputs;
 
 /** Returns the session for the resource's connection, or undefined while that connection is unknown. */
-export function sessionIfKnown(
-  deployment: Deployment,
-  { connection }: Properties,
-): ClusterSession | undefined {
-  return holdsUnknown(connection)
-    ? undefined
-    : deployment.session(connection as Connection);
+export function sessionIfKnown(deployment: Deployment, { connection }: Properties): ClusterSession | undefined {
+  return holdsUnknown(connection) ? undefined : deployment.session(connection as Connection);
 }
 
 /** Identifies a resource's change to the batch window. */
-export const changeKey = ({ name }: ResourceType, inputs: Inputs): string =>
-  `${name} ${inputs.resourceId}`;
+export const changeKey = ({ name }: ResourceType, inputs: Inputs): string => `${name} ${inputs.resourceId}`;
 
 /** Identifies a resource that sets up nodes, in the marks of a Cluster. It is valid as a part of an id in the CIB. */
-export const setupKey = ({ name }: ResourceType, inputs: Inputs): string =>
-  `${name}-${inputs.resourceId}`;
+export const setupKey = ({ name }: ResourceType, inputs: Inputs): string => `${name}-${inputs.resourceId}`;

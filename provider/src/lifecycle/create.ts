@@ -10,10 +10,7 @@ import { confirmOwner } from "./renames";
 import { predecessorOf } from "./replacements";
 import type { Properties } from "./resourceType";
 
-export async function create(
-  context: HandlerContext,
-  news: Properties,
-): Promise<{ id: string; outs: Properties }> {
+export async function create(context: HandlerContext, news: Properties): Promise<{ id: string; outs: Properties }> {
   const { deployment, type, urn } = context;
   const inputs = asInputs(withoutHiddenInputs(news));
   const id = inputs.resourceId;
@@ -23,8 +20,7 @@ export async function create(
   journal.replacements.pendingCreates.delete(id);
   session.program.declaredIds.add(id);
   // For a replacement, the delete has checked the limit.
-  if (!predecessorOf(session, inputs))
-    await enforceMaxDisruption(session, type, { inputs });
+  if (!predecessorOf(session, inputs)) await enforceMaxDisruption(session, type, { inputs });
 
   // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it. Files do
   // not need the CIB, and are delivered even if Pacemaker is not running. A Cluster has no CIB yet.
@@ -33,17 +29,9 @@ export async function create(
     inputs.adopt === "update" || managesFiles || formsCluster
       ? []
       : findStoppedMembers(await observeShared(session), id);
-  const applied = await applyChange(
-    session,
-    type,
-    inputs,
-    undefined,
-    urn,
-  ).catch((error: unknown) => {
+  const applied = await applyChange(session, type, inputs, undefined, urn).catch((error: unknown) => {
     // If the object was created, it must get into the state, or no destroy would remove it.
-    throw journal.created.has(id) && !isPartialError(error)
-      ? partialError(type, inputs, messageOf(error))
-      : error;
+    throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;
   });
   confirmOwner(context, inputs);
 

@@ -7,11 +7,7 @@ import type { CommonInputs, Properties, ResourceType } from "./resourceType";
 /** Inputs that the resource class fills in if the program omits them. */
 type FilledByClass = "connection" | "resourceId";
 
-type IsSameType<Left, Right> = [Left] extends [Right]
-  ? [Right] extends [Left]
-    ? true
-    : false
-  : false;
+type IsSameType<Left, Right> = [Left] extends [Right] ? ([Right] extends [Left] ? true : false) : false;
 
 type IsOptional<Value> = undefined extends Value ? true : false;
 
@@ -33,16 +29,10 @@ type InputMismatch<Documented, Checked, Name> =
  * inputs are excluded, because the resource class turns them into constraints.
  */
 type MatchingShape<Args, Shape> = {
-  readonly [
-    Name in Exclude<keyof Args, PlacementName>
-  ]-?: Name extends keyof Shape
+  readonly [Name in Exclude<keyof Args, PlacementName>]-?: Name extends keyof Shape
     ? InputMismatch<pulumi.Unwrap<Args[Name]>, z.input<Shape[Name]>, Name>
     : "the schema lacks it";
-} & {
-  readonly [
-    Name in Exclude<keyof Shape, keyof Args>
-  ]: "the documented interface lacks it";
-};
+} & { readonly [Name in Exclude<keyof Shape, keyof Args>]: "the documented interface lacks it" };
 
 /**
  * Builds the input schema of a resource type. The call does not compile if the schema's names or types differ from the
@@ -56,10 +46,7 @@ export const inputsOf =
 /** The definition of a resource type. The names of its inputs and their defaults come from the schema. */
 type Definition<Schema extends z.ZodObject, Outputs> =
   z.output<Schema> extends CommonInputs
-    ? Omit<
-        ResourceType<z.output<Schema> & CommonInputs, Partial<Outputs>>,
-        "schema" | "inputNames" | "normalize"
-      > & {
+    ? Omit<ResourceType<z.output<Schema> & CommonInputs, Partial<Outputs>>, "schema" | "inputNames" | "normalize"> & {
         readonly schema: Schema;
         /** Converts values to their canonical spelling. It must leave unknown values as they are. */
         readonly normalize?: (inputs: Properties) => Properties;
@@ -69,18 +56,14 @@ type Definition<Schema extends z.ZodObject, Outputs> =
 /** Completes a resource type. Its handlers are type-checked against the schema here; the result hides the input type. */
 export const define =
   <Outputs>() =>
-  <Schema extends z.ZodObject>(
-    definition: Definition<Schema, Outputs>,
-  ): ResourceType => {
+  <Schema extends z.ZodObject>(definition: Definition<Schema, Outputs>): ResourceType => {
     // This is safe because `check` validates all inputs with this schema before another handler receives them.
-    const { normalize = (inputs) => inputs, ...type } =
-      definition as unknown as Omit<ResourceType, "normalize"> &
-        Partial<Pick<ResourceType, "normalize">>;
+    const { normalize = (inputs) => inputs, ...type } = definition as unknown as Omit<ResourceType, "normalize"> &
+      Partial<Pick<ResourceType, "normalize">>;
     return {
       ...type,
       inputNames: Object.keys(type.schema.shape),
-      normalize: (inputs) =>
-        withDefaults(type.schema, normalize(inputs)) as Properties,
+      normalize: (inputs) => withDefaults(type.schema, normalize(inputs)) as Properties,
     };
   };
 
@@ -89,18 +72,12 @@ export const define =
  * report.
  */
 export function withDefaults(schema: unknown, value: unknown): unknown {
-  if (schema instanceof z.ZodDefault && value === undefined)
-    return schema.def.defaultValue;
-  if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault)
-    return withDefaults(schema.unwrap(), value);
-  if (typeof value !== "object" || value === null || Array.isArray(value))
-    return value;
+  if (schema instanceof z.ZodDefault && value === undefined) return schema.def.defaultValue;
+  if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault) return withDefaults(schema.unwrap(), value);
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   if (schema instanceof z.ZodRecord)
     return Object.fromEntries(
-      Object.entries(value).map(([name, entry]) => [
-        name,
-        withDefaults(schema.valueType, entry),
-      ]),
+      Object.entries(value).map(([name, entry]) => [name, withDefaults(schema.valueType, entry)]),
     );
   if (!(schema instanceof z.ZodObject)) return value;
   const filled = Object.entries(schema.shape).flatMap(([name, fieldSchema]) => {

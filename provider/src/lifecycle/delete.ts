@@ -12,10 +12,7 @@ import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
 import { objectKey, type Properties } from "./resourceType";
 
-export async function deleteResource(
-  context: HandlerContext,
-  properties: Properties,
-): Promise<void> {
+export async function deleteResource(context: HandlerContext, properties: Properties): Promise<void> {
   const { deployment, type, urn } = context;
   const stored = asInputs(withoutHiddenInputs(properties));
   // The connection of a Cluster has the keys of all its nodes, which that of another resource may lack.
@@ -30,18 +27,13 @@ export async function deleteResource(
     await enforceMaxDisruption(
       session,
       type,
-      next
-        ? { inputs: asInputs(next), replaced: state }
-        : { inputs: state, isGone: true },
+      next ? { inputs: asInputs(next), replaced: state } : { inputs: state, isGone: true },
     );
     if (next?.resourceId === id) session.journal.replacements.sameId.add(id);
     if (next) holdDependentsOnReplace(session, state, next);
     session.journal.created.delete(id);
-    await session.pulumi.keepAliveDuring(() =>
-      type.delete({ session, state, urn, isRollback: false }),
-    );
-    if (type.traits.setsUpNodes && next?.resourceId !== id)
-      await withdrawNodeSetup(session, setupKey(type, state));
+    await session.pulumi.keepAliveDuring(() => type.delete({ session, state, urn, isRollback: false }));
+    if (type.traits.setsUpNodes && next?.resourceId !== id) await withdrawNodeSetup(session, setupKey(type, state));
   });
 }
 
@@ -49,16 +41,11 @@ export async function deleteResource(
  * Prefers the program's current connection to the stored one, if both lead to the same cluster as the same user. The
  * stored SSH key may have been revoked, and only the current session knows the manifest.
  */
-function currentSession(
-  deployment: Deployment,
-  stored: Connection,
-): ClusterSession {
+function currentSession(deployment: Deployment, stored: Connection): ClusterSession {
   const session = deployment.session(stored);
   if (deployment.checkedSessions.has(session)) return session;
   const current = [...deployment.checkedSessions].find(
-    ({ connection }) =>
-      userOf(connection) === userOf(stored) &&
-      isSameCluster(stored, connection),
+    ({ connection }) => userOf(connection) === userOf(stored) && isSameCluster(stored, connection),
   );
   return current ?? session;
 }

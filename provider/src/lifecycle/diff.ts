@@ -12,12 +12,7 @@ import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { previewFormation, runPreflight } from "./preflight";
 import { confirmOwner } from "./renames";
 import { isReplacedOn, recordReplacement } from "./replacements";
-import {
-  objectKey,
-  type Inputs,
-  type Properties,
-  type ResourceType,
-} from "./resourceType";
+import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
 import { holdsUnknown } from "./schema";
 
 /** A change of one of these inputs makes it a different object in the CIB. */
@@ -27,11 +22,7 @@ export async function diff(
   context: HandlerContext,
   olds: Properties,
   news: Properties,
-): Promise<{
-  changes: boolean;
-  replaces: string[];
-  deleteBeforeReplace: boolean;
-}> {
+): Promise<{ changes: boolean; replaces: string[]; deleteBeforeReplace: boolean }> {
   const { deployment, type, urn } = context;
   const previous = asInputs(withoutHiddenInputs(olds));
   const inputs = asInputs(withoutHiddenInputs(news));
@@ -43,29 +34,20 @@ export async function diff(
   const key = objectKey(type, inputs.resourceId);
   const replaces = changed.filter(
     (name) =>
-      (identityInputs.includes(name) ||
-        (session && isReplacedOn(session, olds, news, key, name))) &&
+      (identityInputs.includes(name) || (session && isReplacedOn(session, olds, news, key, name))) &&
       !holdsUnknown(news[name]),
   );
-  if (session && replaces.length > 0)
-    recordReplacement(session, previous, news);
+  if (session && replaces.length > 0) recordReplacement(session, previous, news);
   // An interrupted rename can leave two URNs for one CIB object. With this URN as the owner, the pending delete of the
   // old one does nothing.
-  else if (session && !holdsUnknown(inputs.resourceId))
-    confirmOwner(context, inputs);
+  else if (session && !holdsUnknown(inputs.resourceId)) confirmOwner(context, inputs);
 
   const isOutdated =
     known !== undefined &&
     ((await hasDroppedConstraints(known, olds, news)) ||
       type.isRecordOutdated?.({ session: known, inputs, previous }) === true);
-  if (deployment.pulumi.isForCliPreview())
-    reportChangedInputs(deployment.log, urn, changed, olds, news);
-  await previewResource(context, known, {
-    inputs,
-    previous,
-    changed,
-    isReplacement: replaces.length > 0,
-  });
+  if (deployment.pulumi.isForCliPreview()) reportChangedInputs(deployment.log, urn, changed, olds, news);
+  await previewResource(context, known, { inputs, previous, changed, isReplacement: replaces.length > 0 });
 
   const changes =
     changed.length > 0 ||
@@ -76,8 +58,7 @@ export async function diff(
     (known !== undefined && needsReconcile(known, type, inputs)) ||
     hasKeptChanged(olds, news);
   if (!changes) warnOfOutdatedState(context, previous, inputs);
-  if (known && type.blocksStart)
-    trackUnchanged(known, type, inputs, changes ? undefined : previous);
+  if (known && type.blocksStart) trackUnchanged(known, type, inputs, changes ? undefined : previous);
   // Ids are unique in a CIB, so the old object must be deleted before the new one can be created.
   return { changes, replaces, deleteBeforeReplace: true };
 }
@@ -116,8 +97,7 @@ async function previewResource(
     await type.previewChange({ session, inputs, previous, isReplacement });
 
   // `check` skips unchanged inputs, so an unfinished file rollout has had no preflight check yet.
-  const resumesRollout =
-    hasWork && !touchesCluster(changed) && type.traits.managesFiles;
+  const resumesRollout = hasWork && !touchesCluster(changed) && type.traits.managesFiles;
   if (session && resumesRollout) {
     const refusal = await runPreflight(session, type, inputs, previous);
     if (refusal) throw errorWithoutStack(messageOf(refusal));
@@ -127,39 +107,21 @@ async function previewResource(
   const storedSession = deployment.session(previous.connection);
   // An update without changes must not contact the cluster.
   const mayQueryNodes = hasWork || pulumi.isPreviewCommand();
-  await type.previewWarnings?.({
-    session: storedSession,
-    state: previous,
-    mayQueryNodes,
-  });
-  if (mayQueryNodes)
-    await reportLintFindings(storedSession, previous.resourceId);
+  await type.previewWarnings?.({ session: storedSession, state: previous, mayQueryNodes });
+  if (mayQueryNodes) await reportLintFindings(storedSession, previous.resourceId);
 }
 
 /** Whether this diff belongs to a refresh. A refresh diffs the state before Pulumi has checked any resource. */
 function isRefresh(session: ClusterSession): boolean {
-  return (
-    session.pulumi.engine !== undefined &&
-    !session.deployment.checkedSessions.has(session)
-  );
+  return session.pulumi.engine !== undefined && !session.deployment.checkedSessions.has(session);
 }
 
 /** Warns about a state that is out of date in ways that must not count as a change. */
-function warnOfOutdatedState(
-  { deployment, type }: HandlerContext,
-  previous: Inputs,
-  inputs: Inputs,
-): void {
+function warnOfOutdatedState({ deployment, type }: HandlerContext, previous: Inputs, inputs: Inputs): void {
   const session = deployment.session(previous.connection);
   // A stale activeNode is not a change: a failover after `preview --save-plan` would make Pulumi reject the plan.
-  if (
-    hasStaleActiveNode(session, type, previous) &&
-    !isRefresh(deployment.session(inputs.connection))
-  )
-    session.reporter.warn(
-      previous.resourceId,
-      `its output activeNode is out of date. "pulumi refresh" updates it.`,
-    );
+  if (hasStaleActiveNode(session, type, previous) && !isRefresh(deployment.session(inputs.connection)))
+    session.reporter.warn(previous.resourceId, `its output activeNode is out of date. "pulumi refresh" updates it.`);
   if (!session.pulumi.previewWasShown() && !session.pulumi.isForCliPreview())
     warnOfUnrecordedKept(session.reporter, previous, inputs);
 }

@@ -16,50 +16,28 @@ import { update } from "./update";
 
 /** The functions that the dynamic provider process calls, with Pulumi's rules for each. */
 export interface Handlers {
-  check(
-    olds: Properties,
-    news: Properties,
-  ): Promise<{ inputs: Properties; failures: CheckFailure[] }>;
+  check(olds: Properties, news: Properties): Promise<{ inputs: Properties; failures: CheckFailure[] }>;
   diff(
     id: string,
     olds: Properties,
     news: Properties,
-  ): Promise<{
-    changes: boolean;
-    replaces: string[];
-    deleteBeforeReplace: boolean;
-  }>;
+  ): Promise<{ changes: boolean; replaces: string[]; deleteBeforeReplace: boolean }>;
   create(inputs: Properties): Promise<{ id: string; outs: Properties }>;
-  read(
-    id: string,
-    props: Properties,
-  ): Promise<{ id?: string; props?: Properties; inputs?: Properties }>;
-  update(
-    id: string,
-    olds: Properties,
-    news: Properties,
-  ): Promise<{ outs: Properties }>;
+  read(id: string, props: Properties): Promise<{ id?: string; props?: Properties; inputs?: Properties }>;
+  update(id: string, olds: Properties, news: Properties): Promise<{ outs: Properties }>;
   delete(id: string, props: Properties): Promise<void>;
 }
 
 /** @param knownUrn the resource's URN. The plugin knows it; the dynamic provider must find it for each call. */
-export function createHandlers(
-  deployment: Deployment,
-  type: ResourceType,
-  knownUrn?: string,
-): Handlers {
+export function createHandlers(deployment: Deployment, type: ResourceType, knownUrn?: string): Handlers {
   /** Runs one verb. Its messages are shown under the resource, and are delivered before Pulumi gets the answer. */
   const call = async <Result>(
     properties: Properties,
     verb: (context: HandlerContext) => Promise<Result>,
   ): Promise<Result> => {
-    const urn =
-      knownUrn ??
-      deployment.pulumi.engine?.urnOf(properties) ??
-      resourceInfoOf(properties).urn;
+    const urn = knownUrn ?? deployment.pulumi.engine?.urnOf(properties) ?? resourceInfoOf(properties).urn;
     const { resourceId } = properties;
-    if (urn !== undefined && typeof resourceId === "string")
-      deployment.log.registerUrn(resourceId, urn);
+    if (urn !== undefined && typeof resourceId === "string") deployment.log.registerUrn(resourceId, urn);
     try {
       return await verb({ deployment, type, urn });
     } finally {
@@ -69,9 +47,7 @@ export function createHandlers(
 
   /** Converts a state that the plugin wrote, so that the dynamic provider can take the resource over. */
   const stored = (state: Properties | undefined): Properties =>
-    type.inputNames.includes("operations")
-      ? withMonitorsInOperations(state ?? {})
-      : (state ?? {});
+    type.inputNames.includes("operations") ? withMonitorsInOperations(state ?? {}) : (state ?? {});
 
   return {
     check: (olds, news) =>
@@ -92,17 +68,9 @@ export function createHandlers(
         if (refusal) throw errorWithoutStack(messageOf(refusal));
         return result;
       }),
-    create: atBoundary((news) =>
-      call(news, (context) => create(context, news)),
-    ),
-    update: atBoundary((_id, olds, news) =>
-      call(news, (context) => update(context, stored(olds), news)),
-    ),
-    read: atBoundary((id, state) =>
-      call(state, (context) => read(context, id, state)),
-    ),
-    delete: atBoundary((_id, state) =>
-      call(state, (context) => deleteResource(context, state)),
-    ),
+    create: atBoundary((news) => call(news, (context) => create(context, news))),
+    update: atBoundary((_id, olds, news) => call(news, (context) => update(context, stored(olds), news))),
+    read: atBoundary((id, state) => call(state, (context) => read(context, id, state))),
+    delete: atBoundary((_id, state) => call(state, (context) => deleteResource(context, state))),
   };
 }

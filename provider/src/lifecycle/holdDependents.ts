@@ -15,22 +15,12 @@ import { declaredOn, isDeclared } from "../manifest/queries";
  *
  * @param next the inputs of the replacement
  */
-export function holdDependentsOnReplace(
-  session: ClusterSession,
-  state: Properties,
-  next: Properties,
-): void {
+export function holdDependentsOnReplace(session: ClusterSession, state: Properties, next: Properties): void {
   const id = String(state.resourceId);
   const stored: unknown[] = Array.isArray(state.waits) ? state.waits : [];
   const isInSameGroup = next.group === state.group;
-  const constraintsToAwait = (
-    cib: Cib,
-    dependent: string,
-    lostId: string,
-  ): string[] => {
-    const constraint = cib.constraints.find(
-      (candidate) => candidate.id === lostId,
-    );
+  const constraintsToAwait = (cib: Cib, dependent: string, lostId: string): string[] => {
+    const constraint = cib.constraints.find((candidate) => candidate.id === lostId);
     // A constraint without sets is restored with a resource of the same id, even if the program does not declare it.
     const isRestored =
       session.journal.replacements.sameId.has(id) &&
@@ -40,20 +30,13 @@ export function holdDependentsOnReplace(
     const declared = declaredOn(session.program, referableIds(cib, dependent));
     if (isRestored || declared.includes(lostId)) return [lostId];
     // With another id, the constraints made by "with" and "after" get other ids too.
-    const missing = declared.filter(
-      (constraintId) => !cib.ids.has(constraintId),
-    );
+    const missing = declared.filter((constraintId) => !cib.ids.has(constraintId));
     if (missing.length > 0) return missing;
-    return stored.includes(lostId) || isDeclared(session.program, lostId)
-      ? [lostId]
-      : [];
+    return stored.includes(lostId) || isDeclared(session.program, lostId) ? [lostId] : [];
   };
   // A rollback removes the replacement again.
   for (const resourceId of [id, String(next.resourceId)])
-    session.journal.replacements.plans.set(resourceId, {
-      isInSameGroup,
-      constraintsToAwait,
-    });
+    session.journal.replacements.plans.set(resourceId, { isInSameGroup, constraintsToAwait });
 }
 
 /** The ids by which the program's constraints can name an object: the CIB names a clone in place of its content. */
@@ -73,21 +56,12 @@ export async function releaseDroppedHolds(
 ): Promise<void> {
   const dropped = droppedConstraints(session, previous, inputs);
   if (dropped.length === 0) return;
-  const ownIds = [
-    ...resourceAndMemberIds(inputs),
-    ...declaredOn(session.program, resourceAndMemberIds(inputs)),
-  ];
+  const ownIds = [...resourceAndMemberIds(inputs), ...declaredOn(session.program, resourceAndMemberIds(inputs))];
   await transact(session, `release ${String(inputs.resourceId)}`, ({ cib }) => {
     const holds = holdsIn(cib).filter(
-      ({ constraint, resource }) =>
-        dropped.includes(constraint) && ownIds.includes(resource),
+      ({ constraint, resource }) => dropped.includes(constraint) && ownIds.includes(resource),
     );
-    const deferred = [...deferredConstraints(cib)].filter((id) =>
-      holds.some(({ constraint }) => constraint === id),
-    );
-    return [
-      ...removeHolds(holds),
-      ...deferred.map((id) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
-    ];
+    const deferred = [...deferredConstraints(cib)].filter((id) => holds.some(({ constraint }) => constraint === id));
+    return [...removeHolds(holds), ...deferred.map((id) => deleteByXPath(`//constraints/*[@id="${id}"]`))];
   });
 }

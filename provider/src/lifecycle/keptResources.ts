@@ -8,8 +8,7 @@ import type { Kept } from "../sdk/collectManifest";
 import type { Properties } from "./resourceType";
 
 /** Returns an object with only the `__kept` field, or an empty object, for spreading into other properties. */
-export const pickKeptField = ({ __kept }: Properties): Properties =>
-  __kept === undefined ? {} : { __kept };
+export const pickKeptField = ({ __kept }: Properties): Properties => (__kept === undefined ? {} : { __kept });
 
 /** Returns the retained and protected resources that a state records. Both lists are empty if it has no record. */
 export const keptResourcesOf = (state: object): Kept =>
@@ -20,16 +19,10 @@ export const keptResourcesOf = (state: object): Kept =>
  * a diff; the next update adds it.
  */
 export const hasKeptChanged = (olds: Properties, news: Properties): boolean =>
-  olds.__kept !== undefined &&
-  news.__kept !== undefined &&
-  !isDeepStrictEqual(olds.__kept, news.__kept);
+  olds.__kept !== undefined && news.__kept !== undefined && !isDeepStrictEqual(olds.__kept, news.__kept);
 
 /** Warns if a delete would stop retained resources, because the state has no record of them. */
-export function warnOfUnrecordedKept(
-  reporter: Reporter,
-  olds: Properties,
-  news: Properties,
-): void {
+export function warnOfUnrecordedKept(reporter: Reporter, olds: Properties, news: Properties): void {
   const { retained } = keptResourcesOf(news);
   if (olds.__kept === undefined && retained.length > 0)
     reporter.warn(

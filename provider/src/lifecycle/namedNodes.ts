@@ -5,12 +5,7 @@
 import { findPreflightError } from "../cluster/preflight/preflight";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
-import {
-  includesNode,
-  isBundleNode,
-  nodeNames,
-  nodesDefinedBy,
-} from "../model/nodeNames";
+import { includesNode, isBundleNode, nodeNames, nodesDefinedBy } from "../model/nodeNames";
 import { changedInputs, touchesCluster } from "./changedInputs";
 import { holdsUnknown } from "./schema";
 import type { ClusterSession } from "../session/clusterSession";
@@ -27,10 +22,7 @@ export function declaredNodes({ program }: ClusterSession): string[] {
     return nodesDefinedBy({
       id,
       agent,
-      meta:
-        typeof guest === "string" && !holdsUnknown(guest)
-          ? { "remote-node": guest }
-          : {},
+      meta: typeof guest === "string" && !holdsUnknown(guest) ? { "remote-node": guest } : {},
     });
   });
 }
@@ -53,31 +45,17 @@ export async function checkNodeNames(
   const declared = Object.entries(nodeInputs.declared(inputs));
   if (declared.every(([, names]) => names.length === 0)) return undefined;
   // An update that changes nothing does not contact the cluster.
-  if (
-    !touchesCluster(changedInputs(type, previous, inputs)) &&
-    !session.pulumi.isPreviewCommand()
-  )
-    return undefined;
+  if (!touchesCluster(changedInputs(type, previous, inputs)) && !session.pulumi.isPreviewCommand()) return undefined;
   const id = String(inputs.resourceId);
   return findPreflightError(session, async () => {
     const { cib, status } = await observeShared(session);
-    const nodes = [
-      ...new Set([
-        ...nodeNames(cib),
-        ...status.nodes.map(({ name }) => name),
-        ...declaredNodes(session),
-      ]),
-    ];
+    const nodes = [...new Set([...nodeNames(cib), ...status.nodes.map(({ name }) => name), ...declaredNodes(session)])];
     const existing = [
       ...nodeInputs.configured(cib, inputs),
-      ...(previous.resourceId === id
-        ? Object.values(nodeInputs.declared(previous)).flat()
-        : []),
+      ...(previous.resourceId === id ? Object.values(nodeInputs.declared(previous)).flat() : []),
     ];
     for (const [input, names] of declared) {
-      const unknown = [...new Set(names)].filter(
-        (name) => !includesNode(nodes, name) && !isBundleNode(cib, name),
-      );
+      const unknown = [...new Set(names)].filter((name) => !includesNode(nodes, name) && !isBundleNode(cib, name));
       const added = unknown.filter((name) => !includesNode(existing, name));
       if (added.length > 0)
         throw new PacemakerError(

@@ -10,39 +10,22 @@ import type { Properties, ResourceType } from "./resourceType";
 import { declaredOn, isDeclared } from "../manifest/queries";
 
 /** Returns the id of a resource and the ids of its members. */
-export const resourceAndMemberIds = ({
-  resourceId,
-  members,
-}: Properties): string[] =>
+export const resourceAndMemberIds = ({ resourceId, members }: Properties): string[] =>
   [resourceId, members].flat().filter((id) => typeof id === "string");
 
 /**
  * Returns the state field `waits`, which lists the constraints and clones declared on the resource. Returns an empty
  * object if there are none.
  */
-export function waitsField(
-  session: ClusterSession,
-  { traits }: ResourceType,
-  inputs: Properties,
-): Properties {
-  const waits = traits.waitsForConstraints
-    ? declaredOn(session.program, resourceAndMemberIds(inputs))
-    : [];
+export function waitsField(session: ClusterSession, { traits }: ResourceType, inputs: Properties): Properties {
+  const waits = traits.waitsForConstraints ? declaredOn(session.program, resourceAndMemberIds(inputs)) : [];
   return waits.length > 0 ? { waits } : {};
 }
 
 /** The constraints and clones that the state lists for a resource, and that the program no longer puts on it. */
-export function droppedConstraints(
-  session: ClusterSession,
-  { waits }: Properties,
-  inputs: Properties,
-): string[] {
+export function droppedConstraints(session: ClusterSession, { waits }: Properties, inputs: Properties): string[] {
   // A refresh also calls `diff`, but runs no program, so the declared constraints are not known.
-  if (
-    !Array.isArray(waits) ||
-    !isDeclared(session.program, String(inputs.resourceId))
-  )
-    return [];
+  if (!Array.isArray(waits) || !isDeclared(session.program, String(inputs.resourceId))) return [];
   const declared = declaredOn(session.program, resourceAndMemberIds(inputs));
   return (waits as string[]).filter((id) => !declared.includes(id));
 }
@@ -64,11 +47,7 @@ export async function hasDroppedConstraints(
   // An unreachable cluster is reported by other checks.
   const observation = await observeShared(session).catch(() => undefined);
   const isWaiting = dropped.some(
-    (id) =>
-      observation &&
-      idsWaitingFor(observation.cib, id).some((waitingId) =>
-        ids.includes(waitingId),
-      ),
+    (id) => observation && idsWaitingFor(observation.cib, id).some((waitingId) => ids.includes(waitingId)),
   );
   if (isWaiting) session.journal.reconcile.dirty.add(String(inputs.resourceId));
   // With the plugin for other languages, the program is only partly known, so a missing constraint alone is not a

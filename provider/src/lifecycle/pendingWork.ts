@@ -5,27 +5,13 @@ import type { ClusterSession } from "../session/clusterSession";
 import { referenceNames, type Inputs, type ResourceType } from "./resourceType";
 
 /** Whether another change in this run has damaged the object, or has left a stopped resource that waits for it. */
-export function needsReconcile(
-  session: ClusterSession,
-  type: ResourceType,
-  inputs: Inputs,
-): boolean {
-  return (
-    isDirty(session, referenceNames(type, inputs)) ||
-    type.blocksStart?.({ session, inputs }) === true
-  );
+export function needsReconcile(session: ClusterSession, type: ResourceType, inputs: Inputs): boolean {
+  return isDirty(session, referenceNames(type, inputs)) || type.blocksStart?.({ session, inputs }) === true;
 }
 
 /** Whether this run has seen the resource on another node than its `activeNode` output. It does not query the cluster. */
-export function hasStaleActiveNode(
-  session: ClusterSession,
-  type: ResourceType,
-  state: Inputs,
-): boolean {
+export function hasStaleActiveNode(session: ClusterSession, type: ResourceType, state: Inputs): boolean {
   const resources = type.placedResources(state);
   const node = state.activeNode as string | undefined;
-  return (
-    resources.length > 0 &&
-    hasMoved(session, { id: state.resourceId, resources, node })
-  );
+  return resources.length > 0 && hasMoved(session, { id: state.resourceId, resources, node });
 }

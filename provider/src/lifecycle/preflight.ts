@@ -1,8 +1,5 @@
 /** Runs a resource type's preflight check with a time limit. */
-import {
-  preflightTimeoutOf,
-  findPreflightError,
-} from "../cluster/preflight/preflight";
+import { preflightTimeoutOf, findPreflightError } from "../cluster/preflight/preflight";
 import { asPacemakerError } from "../cluster/nodes/nodeSet";
 import { trackMemberCheck } from "../cluster/transaction/changes";
 import type { PacemakerError } from "../common/errors";
@@ -24,15 +21,11 @@ export function runPreflight(
   inputs: Inputs,
   stored: Properties,
 ): Promise<PacemakerError | undefined> {
-  const olds =
-    Object.keys(stored).length > 0 ? stored : predecessorOf(session, inputs);
+  const olds = Object.keys(stored).length > 0 ? stored : predecessorOf(session, inputs);
   const previous = olds && asInputs(olds);
   const refusal = findPreflightError(
     session,
-    () =>
-      allowPendingFiles(session, type, inputs, () =>
-        type.preflight({ session, inputs, previous }),
-      ),
+    () => allowPendingFiles(session, type, inputs, () => type.preflight({ session, inputs, previous })),
     preflightTimeoutOf(type.preflightSeconds),
   );
   trackMemberCheck(session, inputs, refusal);
@@ -51,9 +44,6 @@ export async function previewFormation(
   inputs: Inputs,
   previous?: Inputs,
 ): Promise<PacemakerError | undefined> {
-  if (holdsUnknown(inputs) || session.pulumi.engine?.isUpdating())
-    return undefined;
-  return type
-    .preflight({ session, inputs, previous, urn })
-    .then(() => undefined, asPacemakerError);
+  if (holdsUnknown(inputs) || session.pulumi.engine?.isUpdating()) return undefined;
+  return type.preflight({ session, inputs, previous, urn }).then(() => undefined, asPacemakerError);
 }

@@ -10,15 +10,10 @@ interface Resource {
 }
 
 /** Returns the path that `provider` delivers and `consumer` requires, if there is one. */
-export function neededFile(
-  provider: Resource,
-  consumer: Resource,
-): string | undefined {
+export function neededFile(provider: Resource, consumer: Resource): string | undefined {
   const provided = provider.type.providedFiles?.(provider.inputs);
   if (!provided) return undefined;
-  return consumer.type
-    .requiredFiles?.(consumer.inputs)
-    .find((path) => provided.includes(path));
+  return consumer.type.requiredFiles?.(consumer.inputs).find((path) => provided.includes(path));
 }
 
 /** Runs a preflight check. If it fails because a file is missing that the program will deliver, it only warns. */
@@ -34,8 +29,7 @@ export async function allowPendingFiles(
     if (!(error instanceof PacemakerError && error.isOfMissing)) throw error;
     for (const provider of [...session.program.resources.values()]) {
       const file = neededFile(provider, { type, inputs });
-      if (file === undefined || !(await isMissingOnAnyNode(session, file)))
-        continue;
+      if (file === undefined || !(await isMissingOnAnyNode(session, file))) continue;
       session.reporter.warn(
         String(inputs.resourceId),
         `needs ${file}, which ${provider.inputs.resourceId} must first copy to the nodes: whether the cluster accepts this resource cannot be checked until then.`,
@@ -47,15 +41,10 @@ export async function allowPendingFiles(
 }
 
 /** Nodes that do not answer are not counted. They get the file with a later update. */
-async function isMissingOnAnyNode(
-  session: ClusterSession,
-  file: string,
-): Promise<boolean> {
+async function isMissingOnAnyNode(session: ClusterSession, file: string): Promise<boolean> {
   const argv = ["/usr/bin/test", "-e", file];
   const nodes = await onEachNode(session, async ({ host, node }) => {
-    const result = await host
-      .exec(argv, { reads: true })
-      .catch(() => undefined);
+    const result = await host.exec(argv, { reads: true }).catch(() => undefined);
     return result?.code === 1 ? [node] : [];
   });
   return nodes.length > 0;

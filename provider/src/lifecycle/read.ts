@@ -16,9 +16,7 @@ export async function read(
   const props = toJson({ ...state, ...current });
   const declared = type.declaredInputs?.(props) ?? props;
   const inputs = Object.fromEntries(
-    type.inputNames
-      .filter((name) => declared[name] !== undefined)
-      .map((name) => [name, declared[name]]),
+    type.inputNames.filter((name) => declared[name] !== undefined).map((name) => [name, declared[name]]),
   );
   return { id, props, inputs };
 }

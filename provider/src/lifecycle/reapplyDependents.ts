@@ -25,18 +25,11 @@ export interface UnchangedDependent {
  */
 export async function reapplyDependents(
   session: ClusterSession,
-  {
-    resourceId,
-    group,
-  }: { readonly resourceId: string; readonly group?: string },
+  { resourceId, group }: { readonly resourceId: string; readonly group?: string },
 ): Promise<boolean> {
   const unchangedDependents = session.journal.reconcile.unchangedDependents;
   // Without unchanged dependents, as in a first deployment, the CIB need not be read.
-  if (
-    unchangedDependents.size === 0 ||
-    (group !== undefined && !unchangedDependents.has(group))
-  )
-    return false;
+  if (unchangedDependents.size === 0 || (group !== undefined && !unchangedDependents.has(group))) return false;
   const { cib } = await observeRecent(session);
   const waitsFor = group === undefined ? awaitedIds(cib, resourceId) : [group];
   const deleting = session.journal.removed.deleting;
@@ -44,25 +37,16 @@ export async function reapplyDependents(
     const dependent = unchangedDependents.get(id);
     const isReady =
       dependent?.referencedIds.some(
-        (referencedId) =>
-          referencedId === resourceId || cib.ids.get(referencedId) === "tag",
+        (referencedId) => referencedId === resourceId || cib.ids.get(referencedId) === "tag",
       ) === true &&
-      dependent.referencedIds.every(
-        (referencedId) =>
-          cib.ids.has(referencedId) && !deleting.has(referencedId),
-      );
+      dependent.referencedIds.every((referencedId) => cib.ids.has(referencedId) && !deleting.has(referencedId));
     return isReady ? [dependent] : [];
   });
   for (const dependent of ready) {
-    dependent.inProgress ??= dependent
-      .reapply()
-      .finally(() => (dependent.inProgress = undefined));
+    dependent.inProgress ??= dependent.reapply().finally(() => (dependent.inProgress = undefined));
     await dependent.inProgress;
   }
-  return (
-    ready.length > 0 &&
-    awaitedIds((await observeRecent(session)).cib, resourceId).length === 0
-  );
+  return ready.length > 0 && awaitedIds((await observeRecent(session)).cib, resourceId).length === 0;
 }
 
 /**
@@ -73,9 +57,7 @@ function awaitedIds(cib: Cib, id: string): string[] {
   const members = cib.groups.get(id)?.members ?? [id];
   const marks = members.flatMap((member) => {
     const primitive = cib.primitives.get(member);
-    return primitive && hasStagedMark(primitive)
-      ? primitive.meta[stagedMark]!.split(",")
-      : [];
+    return primitive && hasStagedMark(primitive) ? primitive.meta[stagedMark]!.split(",") : [];
   });
   return [...new Set(marks)];
 }

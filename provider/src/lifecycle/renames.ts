@@ -22,10 +22,7 @@ export interface Owner {
   readonly isConfirmed: boolean;
 }
 
-function ownerOf(
-  { deployment, type }: HandlerContext,
-  { connection, resourceId }: CommonInputs,
-): Owner | undefined {
+function ownerOf({ deployment, type }: HandlerContext, { connection, resourceId }: CommonInputs): Owner | undefined {
   return deployment.owners
     .get(objectKey(type, resourceId))
     ?.find((owner) => haveCommonHost(owner.connection, connection));
@@ -44,34 +41,23 @@ function setOwner(
 }
 
 /** Records that Pulumi has checked a resource. Only the program's resources are checked; a refresh diffs all of the state. */
-export function markChecked(
-  context: HandlerContext,
-  inputs: CommonInputs,
-): void {
+export function markChecked(context: HandlerContext, inputs: CommonInputs): void {
   // With `ignoreChanges: ["*"]`, the URN in `__resource` does not arrive.
   const urn = context.urn ?? (context.deployment.pulumi.engine && "");
-  if (urn !== undefined)
-    setOwner(context, inputs, { urn, isChecked: true, isConfirmed: false });
+  if (urn !== undefined) setOwner(context, inputs, { urn, isChecked: true, isConfirmed: false });
 }
 
 /** Records that a resource was created, or was diffed and is not replaced. */
-export function confirmOwner(
-  context: HandlerContext,
-  inputs: CommonInputs,
-): void {
+export function confirmOwner(context: HandlerContext, inputs: CommonInputs): void {
   const owner = ownerOf(context, inputs);
   const isChecked = owner?.isChecked === true;
   // With `--refresh --run-program`, the old resource is diffed after the new one.
   const urn = isChecked ? owner.urn : context.urn;
-  if (urn !== undefined)
-    setOwner(context, inputs, { urn, isChecked, isConfirmed: true });
+  if (urn !== undefined) setOwner(context, inputs, { urn, isChecked, isConfirmed: true });
 }
 
 /** Whether the object of a deleted resource now belongs to another one. If the deleted URN is not known, the object stays. */
-export function isRenamed(
-  context: HandlerContext,
-  state: CommonInputs,
-): boolean {
+export function isRenamed(context: HandlerContext, state: CommonInputs): boolean {
   const owner = ownerOf(context, state);
   return owner?.isConfirmed === true && owner.urn !== context.urn;
 }

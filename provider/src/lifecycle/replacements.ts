@@ -8,11 +8,7 @@ import type { ClusterSession } from "../session/clusterSession";
 import type { CommonInputs, Properties } from "./resourceType";
 
 /** Records a replacement. Pulumi checks the resource again as a new one, and does not say what it replaces. */
-export function recordReplacement(
-  session: ClusterSession,
-  olds: Properties,
-  news: Properties,
-): void {
+export function recordReplacement(session: ClusterSession, olds: Properties, news: Properties): void {
   session.journal.replacements.byNewId.set(news.resourceId, { olds, news });
 }
 
@@ -22,16 +18,8 @@ export function recordReplacement(
  * @param resourceKey the resource's type name and id
  * @param paths in the option's syntax: "options.device", "options[\"a.b\"]", or "*" for all inputs
  */
-export function recordReplaceOnChanges(
-  session: ClusterSession,
-  resourceKey: string,
-  paths: readonly string[],
-): void {
-  const parts = paths.map((path) =>
-    [...path.matchAll(/"([^"]*)"|[^.[\]"]+/g)].map(
-      ([word, quoted]) => quoted ?? word,
-    ),
-  );
+export function recordReplaceOnChanges(session: ClusterSession, resourceKey: string, paths: readonly string[]): void {
+  const parts = paths.map((path) => [...path.matchAll(/"([^"]*)"|[^.[\]"]+/g)].map(([word, quoted]) => quoted ?? word));
   session.program.replaceOnChanges.set(resourceKey, parts);
 }
 
@@ -45,82 +33,53 @@ export function isReplacedOn(
 ): boolean {
   const paths = session.program.replaceOnChanges.get(resourceKey) ?? [];
   return paths.some(
-    (path) =>
-      ["*", name].includes(path[0] ?? "") &&
-      !isDeepStrictEqual(valueAt(olds, path), valueAt(news, path)),
+    (path) => ["*", name].includes(path[0] ?? "") && !isDeepStrictEqual(valueAt(olds, path), valueAt(news, path)),
   );
 }
 
 function valueAt(value: unknown, [first, ...rest]: readonly string[]): unknown {
   if (first === undefined || first === "*") return value;
-  return typeof value === "object" && value !== null
-    ? valueAt((value as Properties)[first], rest)
-    : undefined;
+  return typeof value === "object" && value !== null ? valueAt((value as Properties)[first], rest) : undefined;
 }
 
 /** Returns the old state of the resource that these inputs replace, or undefined if no replacement was recorded. */
-export function predecessorOf(
-  session: ClusterSession,
-  inputs: CommonInputs,
-): Properties | undefined {
+export function predecessorOf(session: ClusterSession, inputs: CommonInputs): Properties | undefined {
   return session.journal.replacements.byNewId.get(inputs.resourceId)?.olds;
 }
 
 /** Returns the id of the resource that these inputs replace, or their own id if they replace nothing. */
-export function replacedId(
-  session: ClusterSession,
-  inputs: CommonInputs,
-): string {
+export function replacedId(session: ClusterSession, inputs: CommonInputs): string {
   const previousId = predecessorOf(session, inputs)?.resourceId;
   return typeof previousId === "string" ? previousId : inputs.resourceId;
 }
 
 /** Whether `diff` has recorded a replacement for the resource with this id. */
-export function hasRecordedReplacement(
-  session: ClusterSession,
-  state: CommonInputs,
-): boolean {
+export function hasRecordedReplacement(session: ClusterSession, state: CommonInputs): boolean {
   return replacementOf(session, state) !== undefined;
 }
 
 /** Returns the inputs of the replacement that `diff` has recorded for this resource, if any. */
-export function replacementOf(
-  session: ClusterSession,
-  state: CommonInputs,
-): Properties | undefined {
-  return [...session.journal.replacements.byNewId.values()].find(
-    ({ olds }) => olds.resourceId === state.resourceId,
-  )?.news;
+export function replacementOf(session: ClusterSession, state: CommonInputs): Properties | undefined {
+  return [...session.journal.replacements.byNewId.values()].find(({ olds }) => olds.resourceId === state.resourceId)
+    ?.news;
 }
 
 /**
  * Returns the inputs of the resource that replaces a deleted one. Pulumi calls no diff for a resource that is tainted, or
  * whose replacement another resource has triggered; the pending create with the same id is the replacement then.
  */
-export function successorOf(
-  session: ClusterSession,
-  state: CommonInputs,
-): Properties | undefined {
-  return (
-    replacementOf(session, state) ??
-    session.journal.replacements.pendingCreates.get(state.resourceId)
-  );
+export function successorOf(session: ClusterSession, state: CommonInputs): Properties | undefined {
+  return replacementOf(session, state) ?? session.journal.replacements.pendingCreates.get(state.resourceId);
 }
 
 /** Returns the inputs of the replacement if the resource is deleted in order to be recreated with the same id. */
-export function sameIdReplacementInputs(
-  session: ClusterSession,
-  state: CommonInputs,
-): Properties | undefined {
+export function sameIdReplacementInputs(session: ClusterSession, state: CommonInputs): Properties | undefined {
   const next = successorOf(session, state);
   return next?.resourceId === state.resourceId ? next : undefined;
 }
 
 /** Whether the resource is deleted in order to be replaced, with the same id or another one. */
-export function isBeingReplaced(
-  session: ClusterSession,
-  state: CommonInputs,
-): boolean {
+export function isBeingReplaced(session: ClusterSession, state: CommonInputs): boolean {
   return successorOf(session, state) !== undefined;
 }
 
@@ -159,17 +118,11 @@ export function previousIfSameObject<Inputs extends Identity>(
  * Returns the CIB as it will be after the replaced object is deleted. Returns it unchanged if the id and the agent stay
  * the same.
  */
-export function withoutReplaced(
-  cib: Cib,
-  inputs: Identity,
-  previous: Identity | undefined,
-): Cib {
+export function withoutReplaced(cib: Cib, inputs: Identity, previous: Identity | undefined): Cib {
   if (!previous || isSameIdentity(inputs, previous)) return cib;
   const without = <Value>(map: ReadonlyMap<string, Value>) =>
     new Map([...map].filter(([id]) => id !== previous.resourceId));
-  const detachChildren = <Value extends { readonly parent?: ParentResource }>(
-    map: ReadonlyMap<string, Value>,
-  ) =>
+  const detachChildren = <Value extends { readonly parent?: ParentResource }>(map: ReadonlyMap<string, Value>) =>
     new Map(
       [...map].map(([id, { parent, ...withoutParent }]) => [
         id,

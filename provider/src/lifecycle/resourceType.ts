@@ -76,25 +76,17 @@ export interface Lifecycle<Given, Outputs> {
    *
    * @throws PacemakerError if the cluster does not allow the change.
    */
-  readonly preflight: (
-    request: ChangeRequest<Given, Given | undefined>,
-  ) => Promise<void>;
+  readonly preflight: (request: ChangeRequest<Given, Given | undefined>) => Promise<void>;
   /** Reports what the cluster will do after an update or a replacement. It never throws. */
   readonly previewChange: (
     request: ChangeRequest<Given, Given & Outputs> & { isReplacement: boolean },
   ) => Promise<void>;
   /** Creates or updates the object. */
-  readonly apply: (
-    request: ChangeRequest<Given, (Given & Outputs) | undefined>,
-  ) => Promise<Applied<Outputs>>;
+  readonly apply: (request: ChangeRequest<Given, (Given & Outputs) | undefined>) => Promise<Applied<Outputs>>;
   /** Waits until the resource runs, and verifies it. If this throws, the object exists but does not work. */
-  readonly awaitReady: (
-    request: Request<Given> & { applied: Applied<Outputs> },
-  ) => Promise<Outputs>;
+  readonly awaitReady: (request: Request<Given> & { applied: Applied<Outputs> }) => Promise<Outputs>;
   /** Returns the current state, or undefined if the object is known to be absent. */
-  readonly read: (
-    request: StateRequest<Given & Outputs>,
-  ) => Promise<(Given & Outputs) | undefined>;
+  readonly read: (request: StateRequest<Given & Outputs>) => Promise<(Given & Outputs) | undefined>;
   /** Deletes the object. It succeeds if the object is absent. */
   readonly delete: (request: DeleteRequest<Given & Outputs>) => Promise<void>;
   /** Returns the resources whose node is the `activeNode` output. The list is empty if there is no such output. */
@@ -103,25 +95,17 @@ export interface Lifecycle<Given, Outputs> {
   /** How long `preflight` may take before the preview continues without it. The default is 30. */
   readonly preflightSeconds?: number;
   /** Checks that the schema cannot make. Unlike `preflight`, it also runs for unchanged and partly unknown inputs. */
-  readonly validate?: (
-    request: ValidateRequest,
-  ) => Promise<PacemakerError | undefined>;
+  readonly validate?: (request: ValidateRequest) => Promise<PacemakerError | undefined>;
   /** Reports warnings in every preview, even without a change. `mayQueryNodes` allows optional queries. It never throws. */
-  readonly previewWarnings?: (
-    request: StateRequest<Given & Outputs> & { mayQueryNodes: boolean },
-  ) => Promise<void>;
+  readonly previewWarnings?: (request: StateRequest<Given & Outputs> & { mayQueryNodes: boolean }) => Promise<void>;
   /** Whether the state records unfinished work, such as a node that was down. The resource then needs an update. */
   readonly isUnfinished?: (state: Given & Outputs) => boolean;
   /** Whether this run has created a stopped resource that waits for this one. The resource then needs an update. */
   readonly blocksStart?: (request: Request<Given>) => boolean;
   /** Returns outputs that store facts about the program. An update that does not touch the cluster refreshes them too. */
-  readonly record?: (
-    request: ChangeRequest<Given, (Given & Outputs) | undefined>,
-  ) => Outputs;
+  readonly record?: (request: ChangeRequest<Given, (Given & Outputs) | undefined>) => Outputs;
   /** Whether the outputs of `record` need an update although the inputs are unchanged. */
-  readonly isRecordOutdated?: (
-    request: ChangeRequest<Given, Given & Outputs>,
-  ) => boolean;
+  readonly isRecordOutdated?: (request: ChangeRequest<Given, Given & Outputs>) => boolean;
 }
 
 export interface ValidateRequest {
@@ -157,9 +141,7 @@ export interface TypeFacts<Given> {
   readonly cloneRefusal?: (inputs: Given) => string;
   readonly nodeInputs?: NodeInputs;
   /** For a type whose agent is an input: returns the primitive that it declares. */
-  readonly asPrimitive?: (
-    inputs: Given,
-  ) => Pick<Primitive, "agent" | "options" | "meta">;
+  readonly asPrimitive?: (inputs: Given) => Pick<Primitive, "agent" | "options" | "meta">;
   /** Returns the paths of which a node needs at least one, such as the places where a unit file may be. */
   readonly requiredFiles?: (inputs: Properties) => readonly string[];
   /** Returns the paths that the resource writes to the nodes, and that other resources may require. */
@@ -208,10 +190,7 @@ export interface ResourceType<Given = Inputs, Outputs = Properties>
 export type ResourceTypes = ReadonlyMap<string, ResourceType>;
 
 /** Returns a key that no two resources of a program may share: the id, with the type's name if the id is not a CIB id. */
-export function objectKey(
-  { name, hasCibId }: Pick<ResourceType, "name" | "hasCibId">,
-  id: unknown,
-): string {
+export function objectKey({ name, hasCibId }: Pick<ResourceType, "name" | "hasCibId">, id: unknown): string {
   return hasCibId === false ? `${name} ${String(id)}` : String(id);
 }
 

@@ -23,8 +23,7 @@ export interface CheckFailure {
 export function holdsUnknown(value: unknown): boolean {
   if (value === unknownValue) return true;
   if (Array.isArray(value)) return value.some(holdsUnknown);
-  if (typeof value === "object" && value !== null)
-    return Object.values(value).some(holdsUnknown);
+  if (typeof value === "object" && value !== null) return Object.values(value).some(holdsUnknown);
   return false;
 }
 
@@ -32,10 +31,7 @@ export function holdsUnknown(value: unknown): boolean {
  * Validates inputs against a schema, and returns one failure per problem. Problems that an unknown value may have
  * caused are ignored.
  */
-export function schemaFailures(
-  schema: z.ZodType,
-  inputs: Record<string, unknown>,
-): CheckFailure[] {
+export function schemaFailures(schema: z.ZodType, inputs: Record<string, unknown>): CheckFailure[] {
   const result = schema.safeParse(inputs);
   if (result.success) return [];
   return result.error.issues
@@ -60,14 +56,12 @@ export function schemaFailures(
     );
 }
 
-export const connection = z
-  .custom<Connection>()
-  .superRefine((value, context) => {
-    const issues = connectionSchema.safeParse(value).error?.issues ?? [];
-    for (const issue of issues)
-      // Copy the path, because zod prepends the parent keys to it in place.
-      context.issues.push({ ...issue, path: [...issue.path] } as never);
-  });
+export const connection = z.custom<Connection>().superRefine((value, context) => {
+  const issues = connectionSchema.safeParse(value).error?.issues ?? [];
+  for (const issue of issues)
+    // Copy the path, because zod prepends the parent keys to it in place.
+    context.issues.push({ ...issue, path: [...issue.path] } as never);
+});
 
 /**
  * Returns the message for an issue, replacing zod's default text for a wrong type. That text omits the value, which may
@@ -75,13 +69,10 @@ export const connection = z
  */
 function formatIssue(outerIssue: z.core.$ZodIssue, value: unknown): string {
   // The issue for an invalid record key is nested inside an `invalid_key` issue.
-  const [issue = outerIssue] =
-    outerIssue.code === "invalid_key" ? outerIssue.issues : [];
+  const [issue = outerIssue] = outerIssue.code === "invalid_key" ? outerIssue.issues : [];
   if (issue.code === "invalid_type" && /^Invalid input/.test(issue.message)) {
     const type = typeNames[issue.expected] ?? `a ${issue.expected}`;
-    return value === undefined
-      ? `is missing: it must be ${type}`
-      : `must be ${type}`;
+    return value === undefined ? `is missing: it must be ${type}` : `must be ${type}`;
   }
   return issue.message;
 }
@@ -114,9 +105,7 @@ function valueAt(inputs: unknown, path: readonly PropertyKey[]): unknown {
 export function text(expected: string, isValid: (value: string) => boolean) {
   return z
     .string({ error: (issue) => wrong(issue.input, expected) })
-    .refine(isValid, {
-      error: (issue) => wrong(issue.input, expected),
-    });
+    .refine(isValid, { error: (issue) => wrong(issue.input, expected) });
 }
 
 /** Returns the end of an error message that shows the invalid value and describes a valid one. */
@@ -136,9 +125,7 @@ function wrongKind(value: unknown, expected: string): string {
         : typeof value === "object"
           ? "an object"
           : `a ${typeof value}`;
-  return value === undefined
-    ? wrong(value, expected)
-    : `is ${kind}, but must be ${expected}`;
+  return value === undefined ? wrong(value, expected) : `is ${kind}, but must be ${expected}`;
 }
 
 const idPattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
@@ -164,10 +151,7 @@ export const prefix = z
   });
 
 /** Rejects a prefix length above 32 for an IPv4 address. */
-export function checkPrefix(
-  inputs: { ip?: unknown; cidrNetmask?: unknown },
-  context: z.RefinementCtx,
-): void {
+export function checkPrefix(inputs: { ip?: unknown; cidrNetmask?: unknown }, context: z.RefinementCtx): void {
   if (
     typeof inputs.ip === "string" &&
     isIP(inputs.ip) === 4 &&
@@ -178,10 +162,7 @@ export function checkPrefix(
     context.addIssue({
       code: "custom",
       path: ["cidrNetmask"],
-      message: wrong(
-        inputs.cidrNetmask,
-        `1 to 32 for the IPv4 address ${inputs.ip}`,
-      ),
+      message: wrong(inputs.cidrNetmask, `1 to 32 for the IPv4 address ${inputs.ip}`),
     });
 }
 
@@ -198,13 +179,11 @@ export function checkOwnId(
       message: `is ${JSON.stringify(resourceId)}, which is the resource's own id: a group and its members need different ones`,
     });
   if (group !== undefined && group === resourceId) addIssueAt(["group"]);
-  if (Array.isArray(members) && members.includes(resourceId))
-    addIssueAt(["members", members.indexOf(resourceId)]);
+  if (Array.isArray(members) && members.includes(resourceId)) addIssueAt(["members", members.indexOf(resourceId)]);
 }
 
-export const networkInterface = text(
-  `a network interface name of at most 15 characters, such as "eth0"`,
-  (value) => /^[^\s/:]{1,15}$/.test(value),
+export const networkInterface = text(`a network interface name of at most 15 characters, such as "eth0"`, (value) =>
+  /^[^\s/:]{1,15}$/.test(value),
 );
 
 // A duration of at least one millisecond, which is the unit that Pacemaker uses.
@@ -214,11 +193,7 @@ export const interval = text(
 );
 
 export const timeouts = z.strictObject(
-  {
-    start: interval.optional(),
-    stop: interval.optional(),
-    monitor: interval.optional(),
-  },
+  { start: interval.optional(), stop: interval.optional(), monitor: interval.optional() },
   {
     error: (issue) =>
       issue.code === "unrecognized_keys"
@@ -227,35 +202,25 @@ export const timeouts = z.strictObject(
   },
 );
 
-export const flag = z.boolean({
-  error: (issue) => wrong(issue.input, "true or false"),
-});
+export const flag = z.boolean({ error: (issue) => wrong(issue.input, "true or false") });
 
 const expectedAdopt = `"update", or left out`;
 
-export const adopt = z.literal("update", {
-  error: (issue) => wrong(issue.input, expectedAdopt),
-});
+export const adopt = z.literal("update", { error: (issue) => wrong(issue.input, expectedAdopt) });
 
 const expectedStrandedMail = `"leave", or left out`;
 
-export const strandedMail = z.literal("leave", {
-  error: (issue) => wrong(issue.input, expectedStrandedMail),
-});
+export const strandedMail = z.literal("leave", { error: (issue) => wrong(issue.input, expectedStrandedMail) });
 
 const expectedDisruption = `one of ${disruptions.map((level) => `"${level}"`).join(", ")}`;
 
-export const maxDisruption = z.enum(disruptions, {
-  error: (issue) => wrong(issue.input, expectedDisruption),
-});
+export const maxDisruption = z.enum(disruptions, { error: (issue) => wrong(issue.input, expectedDisruption) });
 
 const expectedSurvives = `the number of nodes that may fail at the same time, 1 or 2`;
 
 export const survives = z
   .number({ error: (issue) => wrong(issue.input, expectedSurvives) })
-  .refine((value) => value === 1 || value === 2, {
-    error: (issue) => wrong(issue.input, expectedSurvives),
-  });
+  .refine((value) => value === 1 || value === 2, { error: (issue) => wrong(issue.input, expectedSurvives) });
 
 export const unit = text(
   `the name of a systemd service, with or without ".service", such as "postfix" or "postfix@-"`,
@@ -263,9 +228,7 @@ export const unit = text(
     /^[A-Za-z0-9:_.\\@-]+$/.test(value) &&
     !value.startsWith("-") &&
     value.length <= 255 &&
-    !/\.(socket|timer|mount|automount|path|target|slice|scope|device|swap)$/.test(
-      value,
-    ) &&
+    !/\.(socket|timer|mount|automount|path|target|slice|scope|device|swap)$/.test(value) &&
     value !== ".service",
 );
 
@@ -273,15 +236,11 @@ const expectedPort = `a TCP port from 1 to 65535, such as 25`;
 
 /** The standby mode. Only "hot" reaches this schema, because `withoutColdStandby` removes the default "cold" first. */
 export const standby = (
-  z.literal("hot", {
-    error: `must be "cold", the default, or "hot"`,
-  }) as z.ZodType as z.ZodType<"hot", StandbyKind>
+  z.literal("hot", { error: `must be "cold", the default, or "hot"` }) as z.ZodType as z.ZodType<"hot", StandbyKind>
 ).optional();
 
 /** Removes `standby: "cold"`, so that the explicit default and an omitted input compare as equal. */
-export function withoutColdStandby(
-  inputs: Record<string, unknown>,
-): Record<string, unknown> {
+export function withoutColdStandby(inputs: Record<string, unknown>): Record<string, unknown> {
   const { standby: mode, ...others } = inputs;
   return mode === undefined || mode === "cold" ? others : inputs;
 }
@@ -308,15 +267,12 @@ export function attributes(reserved: Readonly<Record<string, string>>) {
             ? `is ${input}, which is not a number that Pacemaker accepts: for infinity, use the string "INFINITY" or "-INFINITY"`
             : wrongKind(input, `a string, a number or a boolean`),
       }),
-      {
-        error: ({ input }) => wrongKind(input, `an object of names and values`),
-      },
+      { error: ({ input }) => wrongKind(input, `an object of names and values`) },
     )
     .superRefine((values, context) => {
       for (const [name, value] of Object.entries(values)) {
         const message = findAttributeProblem(name, value, reserved);
-        if (message !== undefined)
-          context.addIssue({ code: "custom", path: [name], message });
+        if (message !== undefined) context.addIssue({ code: "custom", path: [name], message });
       }
     });
 }
@@ -329,16 +285,11 @@ function findAttributeProblem(
   if (name in reserved) return `cannot be set here: ${reserved[name]}`;
   if (!namePattern.test(name))
     return `is not a valid attribute name: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
-  if (value === "")
-    return `is empty, which pcs takes as "remove it": leave the name out instead`;
+  if (value === "") return `is empty, which pcs takes as "remove it": leave the name out instead`;
   if (typeof value === "string" && controlCharacter.test(value))
     return `contains a line break or another control character, which Pacemaker would corrupt`;
   // Pacemaker 2.1.5 stores "é & e" without the ampersand, whichever tool writes the value.
-  if (
-    typeof value === "string" &&
-    /[^\p{ASCII}]/u.test(value) &&
-    /[&<>]/.test(value)
-  )
+  if (typeof value === "string" && /[^\p{ASCII}]/u.test(value) && /[&<>]/.test(value))
     return `contains "&", "<" or ">" together with a non-ASCII character, which Pacemaker 2.1 would corrupt`;
   return undefined;
 }
@@ -354,7 +305,5 @@ export const metaAttributes = attributes({
 export function asStrings(
   values: Readonly<Record<string, string | number | boolean>> | undefined,
 ): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(values ?? {}).map(([name, value]) => [name, String(value)]),
-  );
+  return Object.fromEntries(Object.entries(values ?? {}).map(([name, value]) => [name, String(value)]));
 }

@@ -9,10 +9,7 @@ import type { Properties } from "./resourceType";
 export function withMonitorsInOperations(properties: Properties): Properties {
   if (properties.monitors === undefined) return properties;
   const { monitors, operations = {}, ...others } = properties;
-  const isMap =
-    typeof operations === "object" &&
-    operations !== null &&
-    !Array.isArray(operations);
+  const isMap = typeof operations === "object" && operations !== null && !Array.isArray(operations);
   return {
     ...others,
     // If `operations` as a whole is unknown, a secret placeholder or invalid, it is left unchanged.

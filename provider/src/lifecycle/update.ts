@@ -5,29 +5,13 @@ import { markClean } from "../operations/restore";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import { applyChange, awaitReady, finishChange, partialError } from "./apply";
-import {
-  isPartialError,
-  messageOf,
-  toJson,
-  withoutHiddenInputs,
-} from "./boundary";
-import {
-  changedInputs,
-  hasNewNodes,
-  incomplete,
-  isUnfinished,
-  touchesCluster,
-} from "./changedInputs";
+import { isPartialError, messageOf, toJson, withoutHiddenInputs } from "./boundary";
+import { changedInputs, hasNewNodes, incomplete, isUnfinished, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, type HandlerContext } from "./context";
 import { releaseDroppedHolds } from "./holdDependents";
 import { waitsField } from "./orphanedWaits";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
-import {
-  referenceNames,
-  type Inputs,
-  type Properties,
-  type ResourceType,
-} from "./resourceType";
+import { referenceNames, type Inputs, type Properties, type ResourceType } from "./resourceType";
 
 export async function update(
   context: HandlerContext,
@@ -46,29 +30,19 @@ export async function update(
     isUnfinished(type, previous) ||
     needsReconcile(session, type, inputs) ||
     touchesCluster(changedInputs(type, previous, inputs));
-  if (!hasWork)
-    return { outs: await updateStateOnly(session, type, inputs, previous) };
+  if (!hasWork) return { outs: await updateStateOnly(session, type, inputs, previous) };
 
   await enforceMaxDisruption(session, type, { inputs, previous });
   const { pushCount } = session.cibCache;
-  const applied = await applyChange(session, type, inputs, previous, urn).catch(
-    (error: unknown) => {
-      const isPartlyDone =
-        session.cibCache.pushCount !== pushCount ||
-        error instanceof HalfAppliedError;
-      // The old state is marked incomplete, so that the next update finishes the change or reverts it.
-      throw isPartlyDone && !isPartialError(error)
-        ? partialError(type, previous, messageOf(error))
-        : error;
-    },
-  );
+  const applied = await applyChange(session, type, inputs, previous, urn).catch((error: unknown) => {
+    const isPartlyDone = session.cibCache.pushCount !== pushCount || error instanceof HalfAppliedError;
+    // The old state is marked incomplete, so that the next update finishes the change or reverts it.
+    throw isPartlyDone && !isPartialError(error) ? partialError(type, previous, messageOf(error)) : error;
+  });
   markClean(session, referenceNames(type, inputs));
 
   const rollBack = async (): Promise<string> => {
-    const request = {
-      session: deployment.session(previous.connection),
-      inputs: previous,
-    };
+    const request = { session: deployment.session(previous.connection), inputs: previous };
     const current = { ...inputs, ...applied.outputs };
     const reverted = await type.apply({ ...request, previous: current });
     await awaitReady(type, { ...request, applied: reverted });
@@ -87,20 +61,11 @@ async function updateStateOnly(
   previous: Inputs,
 ): Promise<Properties> {
   const outputs: Properties = {
-    ...Object.fromEntries(
-      Object.entries(previous).filter(
-        ([name]) => !type.inputNames.includes(name),
-      ),
-    ),
+    ...Object.fromEntries(Object.entries(previous).filter(([name]) => !type.inputNames.includes(name))),
     ...type.record?.({ session, inputs, previous }),
   };
   const state = { ...previous, ...inputs };
-  if (hasStaleActiveNode(session, type, state))
-    outputs.activeNode = (await type.read({ session, state }))?.activeNode;
+  if (hasStaleActiveNode(session, type, state)) outputs.activeNode = (await type.read({ session, state }))?.activeNode;
   delete outputs.waits;
-  return toJson({
-    ...outputs,
-    ...inputs,
-    ...waitsField(session, type, inputs),
-  });
+  return toJson({ ...outputs, ...inputs, ...waitsField(session, type, inputs) });
 }

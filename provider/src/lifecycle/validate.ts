@@ -8,13 +8,7 @@ import { hasStagedMark } from "../model/staging";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "./context";
 import { checkNodeNames } from "./namedNodes";
-import {
-  objectKey,
-  type Inputs,
-  type Properties,
-  type ResourceType,
-  type ValidateRequest,
-} from "./resourceType";
+import { objectKey, type Inputs, type Properties, type ResourceType, type ValidateRequest } from "./resourceType";
 import { holdsUnknown } from "./schema";
 
 /** Returns the first reason why the program cannot have this resource, although its inputs pass the schema. */
@@ -53,11 +47,7 @@ function duplicateId(
   );
 }
 
-function duplicateClaim(
-  program: KnownProgram,
-  type: ResourceType,
-  inputs: Inputs,
-): PacemakerError | undefined {
+function duplicateClaim(program: KnownProgram, type: ResourceType, inputs: Inputs): PacemakerError | undefined {
   if (!type.claims || holdsUnknown(inputs)) return undefined;
   const id = inputs.resourceId;
   const taken = claim(program, `${type.name} ${id}`, type.claims(inputs));
@@ -87,13 +77,9 @@ function invalidClone(
   for (const [clone, content] of clones)
     for (const id of [content, ...(groups.get(content) ?? [])]) {
       const refusal = cloneRefusals.get(id);
-      if (!refusal || ![clone, content, id].includes(inputs.resourceId))
-        continue;
+      if (!refusal || ![clone, content, id].includes(inputs.resourceId)) continue;
       const subject = id === content ? id : `${id}, a member of ${content},`;
-      return new PacemakerError(
-        "validation",
-        `${clone}: ${subject} ${refusal}`,
-      );
+      return new PacemakerError("validation", `${clone}: ${subject} ${refusal}`);
     }
   return undefined;
 }
@@ -103,10 +89,7 @@ function invalidClone(
  *
  * @param checked the id of the member or the group that Pulumi has just checked
  */
-export function warnOfUnlistedMembers(
-  { program, reporter }: ClusterSession,
-  checked: string,
-): void {
+export function warnOfUnlistedMembers({ program, reporter }: ClusterSession, checked: string): void {
   const { memberships, groups } = program;
   const members = groups.has(checked)
     ? [...memberships.keys()].filter((id) => memberships.get(id) === checked)

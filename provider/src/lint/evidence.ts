@@ -1,11 +1,5 @@
 /** Defines the input and the result of the rules of `pulumi-pacemaker lint`, and helpers that the rules share. */
-import {
-  isFencingDevice,
-  parseCib,
-  type Cib,
-  type ConfiguredOperation,
-  type Primitive,
-} from "../model/cib";
+import { isFencingDevice, parseCib, type Cib, type ConfiguredOperation, type Primitive } from "../model/cib";
 import { isPcsDuration, parseDuration } from "../model/duration";
 import type { NodeAddress } from "../model/network";
 import { parsePlacement, type Placement } from "../model/placement";
@@ -111,16 +105,13 @@ export function createLintEvidence(
 
 /** Returns the names of the nodes that have a quorum vote, which excludes remote, guest and bundle nodes. */
 export function votingNodeNames({ placement }: LintEvidence): string[] {
-  return placement.nodes
-    .filter(({ kind }) => kind === "cluster")
-    .map(({ name }) => name);
+  return placement.nodes.filter(({ kind }) => kind === "cluster").map(({ name }) => name);
 }
 
 /** Returns the primitives that run directly on the nodes, which excludes fencing devices and primitives in bundles. */
 export function servicePrimitives({ cib }: LintEvidence): Primitive[] {
   return [...cib.primitives.values()].filter(
-    (primitive) =>
-      !isFencingDevice(primitive) && primitive.parent?.kind !== "bundle",
+    (primitive) => !isFencingDevice(primitive) && primitive.parent?.kind !== "bundle",
   );
 }
 
@@ -128,9 +119,7 @@ export function servicePrimitives({ cib }: LintEvidence): Primitive[] {
  * Returns the timeout of operations that do not set one: that of `op_defaults`, or Pacemaker's default of 20s. Returns
  * undefined if a rule or several sets make the value uncertain.
  */
-export function defaultOperationTimeout({
-  cib,
-}: Pick<LintEvidence, "cib">): string | undefined {
+export function defaultOperationTimeout({ cib }: Pick<LintEvidence, "cib">): string | undefined {
   const defaults = child(configurationOf(cib), "op_defaults");
   const sets = children(defaults, "meta_attributes")
     .map(parseSettingSet)
@@ -158,9 +147,7 @@ export function updateOperationCommand(
     .map(([name, value]) => ` ${name}=${value}`);
   return operation?.nested || template !== undefined
     ? {}
-    : {
-        command: `pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}`,
-      };
+    : { command: `pcs resource update ${id} ${pcsArguments}${keptAttributes.join("")}` };
 }
 
 /**

@@ -38,10 +38,7 @@ export interface Finding extends LintProblem {
  *
  * @param ignored the names of the rules to skip
  */
-export function runLintRules(
-  evidence: LintEvidence,
-  ignored: readonly string[] = [],
-): Finding[] {
+export function runLintRules(evidence: LintEvidence, ignored: readonly string[] = []): Finding[] {
   return applyRules(findingRules, evidence, ignored);
 }
 
@@ -50,21 +47,12 @@ export function runLintRules(
  *
  * @param ignored the names of the rules to skip
  */
-export function runRecommendationRules(
-  evidence: LintEvidence,
-  ignored: readonly string[] = [],
-): Finding[] {
+export function runRecommendationRules(evidence: LintEvidence, ignored: readonly string[] = []): Finding[] {
   return applyRules(recommendationRules, evidence, ignored);
 }
 
-function applyRules(
-  selectedRules: Rules,
-  evidence: LintEvidence,
-  ignored: readonly string[],
-): Finding[] {
+function applyRules(selectedRules: Rules, evidence: LintEvidence, ignored: readonly string[]): Finding[] {
   return Object.entries(selectedRules).flatMap(([name, rule]) =>
-    ignored.includes(name)
-      ? []
-      : rule(evidence).map((problem) => ({ name, ...problem })),
+    ignored.includes(name) ? [] : rule(evidence).map((problem) => ({ name, ...problem })),
   );
 }

@@ -4,10 +4,7 @@
  * Relations are between top-level resources: a primitive is represented by the outermost group, clone or bundle that
  * contains it.
  */
-import {
-  listMandatoryOrders,
-  type Order,
-} from "../diagnosis/causes/dependencies";
+import { listMandatoryOrders, type Order } from "../diagnosis/causes/dependencies";
 import { isFencingDevice } from "../model/cib";
 import { asTemporaryConstraint, type Constraint } from "../model/constraints";
 import { isCloneOrBundle } from "../model/inherited";
@@ -21,17 +18,10 @@ import { Partition } from "./partition";
 /** Maps the id of each constraint to the ids that it refers to, including those in resource sets. */
 const referencedIdsByConstraint = memoizePerEvidence(
   ({ cib }) =>
-    new Map(
-      cib.references
-        .filter(({ kind }) => kind === "constraint")
-        .map(({ id, resources }) => [id, resources]),
-    ),
+    new Map(cib.references.filter(({ kind }) => kind === "constraint").map(({ id, resources }) => [id, resources])),
 );
 
-function referencedIds(
-  evidence: LintEvidence,
-  { id }: Constraint,
-): readonly string[] {
+function referencedIds(evidence: LintEvidence, { id }: Constraint): readonly string[] {
   return referencedIdsByConstraint(evidence).get(id) ?? [];
 }
 
@@ -39,14 +29,9 @@ function referencedIds(
  * Returns the id of the outermost group, clone or bundle that contains a resource, or the resource's own id if it is
  * standalone. For a tag or a template, its first resource is used.
  */
-export function topLevelIdOf(
-  { placement }: LintEvidence,
-  id: string,
-): string | undefined {
+export function topLevelIdOf({ placement }: LintEvidence, id: string): string | undefined {
   const [firstId] = resolveResourceIds(placement, id);
-  return firstId === undefined
-    ? undefined
-    : resourceAndAncestors(placement, firstId).at(-1)?.id;
+  return firstId === undefined ? undefined : resourceAndAncestors(placement, firstId).at(-1)?.id;
 }
 
 /**
@@ -64,17 +49,11 @@ function indexLinks(evidence: LintEvidence): Record<Constraint["kind"], Links> {
   };
   for (const constraint of evidence.cib.constraints) {
     const linksByResource = links[constraint.kind];
-    const topLevelIds = new Set(
-      referencedIds(evidence, constraint).flatMap((id) =>
-        topLevelIdsOf(evidence, id),
-      ),
-    );
+    const topLevelIds = new Set(referencedIds(evidence, constraint).flatMap((id) => topLevelIdsOf(evidence, id)));
     for (const topLevelId of topLevelIds)
       linksByResource.set(
         topLevelId,
-        (linksByResource.get(topLevelId) ?? new Set<ReadonlySet<string>>()).add(
-          topLevelIds,
-        ),
+        (linksByResource.get(topLevelId) ?? new Set<ReadonlySet<string>>()).add(topLevelIds),
       );
   }
   return links;
@@ -85,9 +64,7 @@ function linksOf(
   kind: Constraint["kind"],
   topLevelId: string,
 ): ReadonlySet<ReadonlySet<string>> {
-  return (
-    evidence.cib.memo(indexLinks, evidence)[kind].get(topLevelId) ?? new Set()
-  );
+  return evidence.cib.memo(indexLinks, evidence)[kind].get(topLevelId) ?? new Set();
 }
 
 /** Whether a constraint of the given kind refers to both top-level resources, or to resources inside them. */
@@ -100,47 +77,32 @@ export function areLinkedByConstraint(
   const firstLinks = linksOf(evidence, kind, firstId);
   const secondLinks = linksOf(evidence, kind, secondId);
   const fewer = firstLinks.size < secondLinks.size ? firstLinks : secondLinks;
-  return [...fewer].some(
-    (linkedIds) => linkedIds.has(firstId) && linkedIds.has(secondId),
-  );
+  return [...fewer].some((linkedIds) => linkedIds.has(firstId) && linkedIds.has(secondId));
 }
 
 /** Whether a colocation constraint refers to this top-level resource and to at least one other. */
-export function isColocated(
-  evidence: LintEvidence,
-  topLevelId: string,
-): boolean {
-  for (const linkedIds of linksOf(evidence, "colocation", topLevelId))
-    if (linkedIds.size > 1) return true;
+export function isColocated(evidence: LintEvidence, topLevelId: string): boolean {
+  for (const linkedIds of linksOf(evidence, "colocation", topLevelId)) if (linkedIds.size > 1) return true;
   return false;
 }
 
 /** Whether order constraints place one top-level resource before another, directly or through other resources. */
-export function isOrderedBefore(
-  evidence: LintEvidence,
-  earlierId: string,
-  laterId: string,
-): boolean {
+export function isOrderedBefore(evidence: LintEvidence, earlierId: string, laterId: string): boolean {
   const ordersAfter = evidence.cib.memo(indexOrders, evidence);
   const seen = new Set([earlierId]);
   for (const topLevelId of seen) {
     if (topLevelId === laterId) return true;
-    for (const { then } of ordersAfter([topLevelId]))
-      for (const next of topLevelIdsOf(evidence, then)) seen.add(next);
+    for (const { then } of ordersAfter([topLevelId])) for (const next of topLevelIdsOf(evidence, then)) seen.add(next);
   }
   return false;
 }
 
 function indexOrders(evidence: LintEvidence): Lookup<Order> {
-  return indexBy(listMandatoryOrders(evidence.placement), ({ first }) =>
-    topLevelIdsOf(evidence, first),
-  );
+  return indexBy(listMandatoryOrders(evidence.placement), ({ first }) => topLevelIdsOf(evidence, first));
 }
 
 const topLevelIdsOf = (evidence: LintEvidence, id: string): string[] =>
-  resolveResourceIds(evidence.placement, id).map((resourceId) =>
-    topLevelIdOf(evidence, resourceId)!,
-  );
+  resolveResourceIds(evidence.placement, id).map((resourceId) => topLevelIdOf(evidence, resourceId)!);
 
 /**
  * Returns the sets of top-level resources that move together because colocations with a positive score join them. A
@@ -158,8 +120,8 @@ export const colocatedSets = memoizePerEvidence((evidence): string[][] => {
   const partition = new Partition();
   for (const constraint of cib.constraints) {
     const { kind, attributes, element } = constraint;
-    const scores = [element, ...children(element, "resource_set")].map(
-      (scored) => parseScore(scored.attributes.score ?? "INFINITY"),
+    const scores = [element, ...children(element, "resource_set")].map((scored) =>
+      parseScore(scored.attributes.score ?? "INFINITY"),
     );
     if (kind !== "colocation" || scores.some((score) => score <= 0)) continue;
     const colocatedIds = referencedIds(evidence, constraint)
@@ -172,23 +134,15 @@ export const colocatedSets = memoizePerEvidence((evidence): string[][] => {
   }
   return partition
     .listsOf(candidateIds)
-    .map((ids) =>
-      ids.sort((a, b) => Number(followers.has(a)) - Number(followers.has(b))),
-    );
+    .map((ids) => ids.sort((a, b) => Number(followers.has(a)) - Number(followers.has(b))));
 });
 
 /**
  * Whether a location constraint prefers some node for this top-level resource. If so, the resource is meant to move
  * back to that node.
  */
-export function hasPreferredNode(
-  evidence: LintEvidence,
-  topLevelId: string,
-): boolean {
-  const { byPattern, topLevelIds } = evidence.cib.memo(
-    findPreferredResources,
-    evidence,
-  );
+export function hasPreferredNode(evidence: LintEvidence, topLevelId: string): boolean {
+  const { byPattern, topLevelIds } = evidence.cib.memo(findPreferredResources, evidence);
   return byPattern || topLevelIds.has(topLevelId);
 }
 
@@ -203,18 +157,12 @@ function findPreferredResources(evidence: LintEvidence): {
   const preferences = evidence.cib.constraints.filter((constraint) => {
     const { kind, element } = constraint;
     if (kind !== "location" || asTemporaryConstraint(constraint)) return false;
-    return [element, ...descendants(element)].some(
-      (scored) => parseScore(scored.attributes.score) > 0,
-    );
+    return [element, ...descendants(element)].some((scored) => parseScore(scored.attributes.score) > 0);
   });
   return {
-    byPattern: preferences.some(
-      ({ attributes }) => attributes["rsc-pattern"] !== undefined,
-    ),
+    byPattern: preferences.some(({ attributes }) => attributes["rsc-pattern"] !== undefined),
     topLevelIds: new Set(
-      preferences
-        .flatMap((constraint) => referencedIds(evidence, constraint))
-        .map((id) => topLevelIdOf(evidence, id)),
+      preferences.flatMap((constraint) => referencedIds(evidence, constraint)).map((id) => topLevelIdOf(evidence, id)),
     ),
   };
 }

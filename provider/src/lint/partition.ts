@@ -20,12 +20,7 @@ export class Partition {
   listsOf(ids: readonly string[]): string[][] {
     return [...new Set(ids.map((id) => this.firstOf(id)))].map((first) => {
       const list = [first];
-      for (
-        let id = this.next.get(first);
-        id !== undefined;
-        id = this.next.get(id)
-      )
-        list.push(id);
+      for (let id = this.next.get(first); id !== undefined; id = this.next.get(id)) list.push(id);
       return list;
     });
   }
@@ -34,8 +29,7 @@ export class Partition {
   private firstOf(id: string): string {
     const path: string[] = [];
     let first = id;
-    for (; this.parent.has(first); first = this.parent.get(first)!)
-      path.push(first);
+    for (; this.parent.has(first); first = this.parent.get(first)!) path.push(first);
     for (const step of path) this.parent.set(step, first);
     return first;
   }

@@ -26,11 +26,7 @@ export function claim(
  * @param resource a name that is unique in the program
  * @returns the other resource that has this id already, if there is one
  */
-export function claimId(
-  { idOwners }: KnownProgram,
-  resource: string,
-  id: string,
-): string | undefined {
+export function claimId({ idOwners }: KnownProgram, resource: string, id: string): string | undefined {
   release(idOwners, resource);
   const owner = idOwners.get(id);
   if (owner === undefined) idOwners.set(id, resource);
@@ -38,13 +34,8 @@ export function claimId(
 }
 
 /** Returns the claims of all resources but the given one. */
-export function claimedElsewhere(
-  { claims }: KnownProgram,
-  resource: string,
-): ReadonlySet<string> {
-  return new Set(
-    [...claims].filter(([, by]) => by !== resource).map(([claimed]) => claimed),
-  );
+export function claimedElsewhere({ claims }: KnownProgram, resource: string): ReadonlySet<string> {
+  return new Set([...claims].filter(([, by]) => by !== resource).map(([claimed]) => claimed));
 }
 
 function release(owners: Map<string, string>, resource: string): void {

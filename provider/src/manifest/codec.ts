@@ -54,21 +54,14 @@ export function excerptFor(
     ...(traits.waitsForConstraints && hasConstraints && { constraints }),
     ...(declaredIds.length > 0 && { declaredIds }),
     // A constraint needs the inventory to decide whether it is deleted together with its resources.
-    ...(traits.constrains && {
-      inventory: withAllIds ? inventory : { ...inventory, all: undefined },
-    }),
+    ...(traits.constrains && { inventory: withAllIds ? inventory : { ...inventory, all: undefined } }),
     // Pulumi checks a group only after it has created a replaced member, which must not start ahead of a new predecessor.
-    ...(isMember && {
-      groups: manifest.groups,
-      memberOrder: manifest.contents.get(group ?? ""),
-    }),
+    ...(isMember && { groups: manifest.groups, memberOrder: manifest.contents.get(group ?? "") }),
   };
 }
 
 /** Encodes each section as its own JSON text. Most sections are equal for all resources, and are then parsed only once. */
-export function encodeManifest(
-  excerpt: ManifestExcerpt,
-): Record<string, string> {
+export function encodeManifest(excerpt: ManifestExcerpt): Record<string, string> {
   return Object.fromEntries(
     Object.entries(excerpt)
       .filter(([, section]) => section !== undefined)
@@ -77,12 +70,8 @@ export function encodeManifest(
 }
 
 /** Reads `__resource`. With `ignoreChanges: ["*"]` Pulumi sends the stored inputs, which do not have it. */
-export function resourceInfoOf({
-  __resource,
-}: Readonly<Record<string, unknown>>): ResourceInfo {
-  return typeof __resource === "object" && __resource !== null
-    ? __resource
-    : {};
+export function resourceInfoOf({ __resource }: Readonly<Record<string, unknown>>): ResourceInfo {
+  return typeof __resource === "object" && __resource !== null ? __resource : {};
 }
 
 const maxCachedSections = 20;
@@ -94,12 +83,7 @@ export class ManifestDecoder {
   /** Returns an empty excerpt if the input is missing, or is unknown in a preview. */
   decode(input: unknown): ManifestExcerpt {
     if (typeof input !== "object" || input === null) return {};
-    return Object.fromEntries(
-      Object.entries(input).map(([name, text]) => [
-        name,
-        this.parse(String(text)),
-      ]),
-    );
+    return Object.fromEntries(Object.entries(input).map(([name, text]) => [name, this.parse(String(text))]));
   }
 
   private parse(text: string): unknown {

@@ -56,11 +56,7 @@ export class KnownProgram {
     this.ignoredFindings = excerpt.ignoredFindings ?? this.ignoredFindings;
     this.isPartial ||= excerpt.isPartial === true;
     for (const id of excerpt.declaredIds ?? []) this.declaredIds.add(id);
-    if (inventory)
-      this.inventory = {
-        ...inventory,
-        all: inventory.all ?? this.inventory?.all,
-      };
+    if (inventory) this.inventory = { ...inventory, all: inventory.all ?? this.inventory?.all };
   }
 
   /** Records the inputs of a checked resource. */
@@ -69,11 +65,9 @@ export class KnownProgram {
     const { group, contents } = describeResource(type, inputs);
     this.declaredIds.add(id);
     this.resources.set(`${type.name} ${id}`, { type, inputs });
-    if (type.cloneRefusal)
-      this.cloneRefusals.set(id, type.cloneRefusal(inputs));
+    if (type.cloneRefusal) this.cloneRefusals.set(id, type.cloneRefusal(inputs));
     if (group !== undefined) this.memberships.set(id, group);
     if (type.traits.container === "group") this.groups.set(id, contents);
-    if (type.traits.container === "clone" && contents[0] !== undefined)
-      this.clones.set(id, contents[0]);
+    if (type.traits.container === "clone" && contents[0] !== undefined) this.clones.set(id, contents[0]);
   }
 }

@@ -50,8 +50,7 @@ export interface Manifest {
   readonly contents: ReadonlyMap<string, readonly string[]>;
 }
 
-const asText = (value: unknown): string | undefined =>
-  typeof value === "string" ? value : undefined;
+const asText = (value: unknown): string | undefined => (typeof value === "string" ? value : undefined);
 
 /** @param idOf returns the id behind a reference to a resource, if it is known. By default only strings are ids. */
 export function describeResource(
@@ -73,23 +72,16 @@ export function describeResource(
     contents,
     constrains,
     tags,
-    references: [
-      ...new Set([...constrains, ...contents, ...required, ...tags]),
-    ],
-    exclusiveValue: asText(
-      traits.exclusiveInput && inputs[traits.exclusiveInput],
-    ),
+    references: [...new Set([...constrains, ...contents, ...required, ...tags])],
+    exclusiveValue: asText(traits.exclusiveInput && inputs[traits.exclusiveInput]),
     // The limit of a file resource applies only to its own rollout, and its id may equal that of a CIB object.
-    maxDisruption: traits.managesFiles
-      ? undefined
-      : asText(inputs.maxDisruption),
+    maxDisruption: traits.managesFiles ? undefined : asText(inputs.maxDisruption),
   };
 }
 
 type Identified = Declaration & { readonly id: string };
 
-const hasId = (declaration: Declaration): declaration is Identified =>
-  declaration.id !== undefined;
+const hasId = (declaration: Declaration): declaration is Identified => declaration.id !== undefined;
 
 /**
  * Builds the manifest for one cluster.
@@ -98,29 +90,20 @@ const hasId = (declaration: Declaration): declaration is Identified =>
  * @param all the resources in all clusters of the program. If several have the same id, `protect` or `retainOnDelete` on
  *   one of them counts for all.
  */
-export function buildManifest(
-  local: readonly Declaration[],
-  all: readonly Declaration[] = local,
-): Manifest {
+export function buildManifest(local: readonly Declaration[], all: readonly Declaration[] = local): Manifest {
   const inCluster = local.filter(hasId);
   // The name of a Cluster is no id, and may equal that of a group.
-  const inProgram = all
-    .filter(hasId)
-    .filter(({ traits }) => !traits.formsCluster);
+  const inProgram = all.filter(hasId).filter(({ traits }) => !traits.formsCluster);
   const types = new Map(inProgram.map(({ id, type }) => [id, type]));
   const inCib = inProgram.filter(({ traits }) => !traits.managesFiles);
   const groups = all.filter(({ traits }) => traits.container === "group");
   return {
     exclusiveValues: groupPairs(
-      inCluster.flatMap(({ id, exclusiveValue }) =>
-        exclusiveValue === undefined ? [] : [[id, exclusiveValue]],
-      ),
+      inCluster.flatMap(({ id, exclusiveValue }) => (exclusiveValue === undefined ? [] : [[id, exclusiveValue]])),
     ),
     constraints: constraintsByResource(inCluster),
     limits: Object.fromEntries(
-      inCluster.flatMap(({ id, maxDisruption }) =>
-        maxDisruption === undefined ? [] : [[id, maxDisruption]],
-      ),
+      inCluster.flatMap(({ id, maxDisruption }) => (maxDisruption === undefined ? [] : [[id, maxDisruption]])),
     ),
     types,
     inventory: {
@@ -129,36 +112,23 @@ export function buildManifest(
       retained: uniqueIds(inCib.filter(({ isRetained }) => isRetained)),
     },
     groups: groups.every(hasId) ? groups.map(({ id }) => id) : undefined,
-    contents: new Map(
-      inCib
-        .filter(({ contents }) => contents.length > 0)
-        .map(({ id, contents }) => [id, contents]),
-    ),
+    contents: new Map(inCib.filter(({ contents }) => contents.length > 0).map(({ id, contents }) => [id, contents])),
   };
 }
 
 /** A constraint on a tag is listed for the tag and for each resource in it. */
 function constraintsByResource(declarations: readonly Identified[]): ListsById {
-  const tagged = groupPairs(
-    declarations.flatMap(({ id, tags }) =>
-      tags.map((resource) => [id, resource] as const),
-    ),
-  );
+  const tagged = groupPairs(declarations.flatMap(({ id, tags }) => tags.map((resource) => [id, resource] as const)));
   return groupPairs(
     declarations.flatMap(({ id, constrains }) =>
       constrains
-        .flatMap((named) => [
-          named,
-          ...(Object.hasOwn(tagged, named) ? tagged[named]! : []),
-        ])
+        .flatMap((named) => [named, ...(Object.hasOwn(tagged, named) ? tagged[named]! : [])])
         .map((resource) => [resource, id] as const),
     ),
   );
 }
 
-const uniqueIds = (declarations: readonly Identified[]): string[] => [
-  ...new Set(declarations.map(({ id }) => id)),
-];
+const uniqueIds = (declarations: readonly Identified[]): string[] => [...new Set(declarations.map(({ id }) => id))];
 
 function groupPairs(pairs: readonly (readonly [string, string])[]): ListsById {
   const lists = new Map<string, string[]>();

@@ -20,24 +20,15 @@ export function hasLeftProgram(program: KnownProgram, id: string): boolean {
 }
 
 /** Returns how Pulumi treats a resource on destroy, or undefined if the program is not known to declare it. */
-export function lifetimeOf(
-  program: KnownProgram,
-  id: string,
-): "deleted" | "protected" | "retained" | undefined {
+export function lifetimeOf(program: KnownProgram, id: string): "deleted" | "protected" | "retained" | undefined {
   const { inventory } = program;
   if (inventory?.retained.includes(id)) return "retained";
   if (inventory?.protected.includes(id)) return "protected";
-  return isDeclared(program, id) || inventory?.all?.includes(id)
-    ? "deleted"
-    : undefined;
+  return isDeclared(program, id) || inventory?.all?.includes(id) ? "deleted" : undefined;
 }
 
 /** Returns the inputs of a resource, if Pulumi has checked it. */
-export function declaredAs(
-  program: KnownProgram,
-  type: string,
-  id: string,
-): object | undefined {
+export function declaredAs(program: KnownProgram, type: string, id: string): object | undefined {
   return program.resources.get(`${type} ${id}`)?.inputs;
 }
 
@@ -45,37 +36,25 @@ export function declaredAs(
  * Returns the ids of the constraints and clones that the program declares for any of the resources. The search is
  * transitive: for a group it finds the group's clone, and the constraints on that clone.
  */
-export function declaredOn(
-  { constraints }: KnownProgram,
-  ids: readonly string[],
-): string[] {
+export function declaredOn({ constraints }: KnownProgram, ids: readonly string[]): string[] {
   const found = new Set(ids);
-  for (const id of found)
-    for (const constraint of constraints[id] ?? []) found.add(constraint);
+  for (const id of found) for (const constraint of constraints[id] ?? []) found.add(constraint);
   return [...found].filter((id) => !ids.includes(id));
 }
 
 /** Returns a test for whether a constraint on the given resource belongs to the program. */
-export function isOwnOn(
-  program: KnownProgram,
-  resource: string,
-): (constraint: string) => boolean {
+export function isOwnOn(program: KnownProgram, resource: string): (constraint: string) => boolean {
   const constraints = declaredOn(program, [resource]);
   return (id) => constraints.includes(id) || isDeclared(program, id);
 }
 
 /** Returns the id of the clone around a resource in the CIB, if that clone belongs to the program. */
-export function ownClone(
-  program: KnownProgram,
-  resource: Primitive | Group | undefined,
-): string | undefined {
+export function ownClone(program: KnownProgram, resource: Primitive | Group | undefined): string | undefined {
   const { parent } = resource ?? {};
   if (!resource || parent?.kind !== "clone") return undefined;
-  if (program.original && ownClone(program.original, resource) !== undefined)
-    return parent.id;
+  if (program.original && ownClone(program.original, resource) !== undefined) return parent.id;
   // The plugin may not have seen the clone yet. Assume that it is ours, unless this resource type cannot be cloned.
-  if (program.isPartial && !program.cloneRefusals.has(resource.id))
-    return parent.id;
+  if (program.isPartial && !program.cloneRefusals.has(resource.id)) return parent.id;
   const group = resource.kind === "primitive" ? resource.group : undefined;
   const ids = [resource.id, ...(group === undefined ? [] : [group])];
   return declaredOn(program, ids).includes(parent.id) ? parent.id : undefined;
@@ -104,10 +83,7 @@ export function heldElsewhere(
   return members.filter((member) => {
     const holder = cib.primitives.get(member)?.group;
     return (
-      holder !== undefined &&
-      holder !== id &&
-      isDeclared(program, holder) &&
-      program.memberships.get(member) === id
+      holder !== undefined && holder !== id && isDeclared(program, holder) && program.memberships.get(member) === id
     );
   });
 }
@@ -116,29 +92,18 @@ export function heldElsewhere(
  * Whether the program declares the resource without a group, and no group but `holder` lists it. When `holder` releases
  * such a resource, it must also start it, because no other update will.
  */
-export function standsAlone(
-  program: KnownProgram,
-  id: string,
-  holder: string,
-): boolean {
-  const isMember = [...program.groups].some(
-    ([group, members]) => group !== holder && members.includes(id),
-  );
+export function standsAlone(program: KnownProgram, id: string, holder: string): boolean {
+  const isMember = [...program.groups].some(([group, members]) => group !== holder && members.includes(id));
   return (
     !isMember &&
     [...program.resources.values()].some(
-      ({ type, inputs }) =>
-        inputs.resourceId === id &&
-        type.inputNames.includes("group") &&
-        inputs.group === undefined,
+      ({ type, inputs }) => inputs.resourceId === id && type.inputNames.includes("group") && inputs.group === undefined,
     )
   );
 }
 
 /** Returns, by id, the checked resources that may have any agent. */
-export function primitivesDeclared(
-  program: KnownProgram,
-): Map<string, Pick<Primitive, "agent" | "options" | "meta">> {
+export function primitivesDeclared(program: KnownProgram): Map<string, Pick<Primitive, "agent" | "options" | "meta">> {
   return new Map(
     [...program.resources.values()].flatMap(({ type, inputs }) =>
       type.asPrimitive ? [[inputs.resourceId, type.asPrimitive(inputs)]] : [],

@@ -32,8 +32,7 @@ export interface Traits {
 }
 
 /** A list that is still an Output or unknown counts as empty. */
-const asList = (value: unknown): readonly unknown[] =>
-  Array.isArray(value) ? value : [];
+const asList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** For objects that no other resource refers to, such as cluster properties and alerts. */
 export const settingsTraits: Traits = {};
@@ -44,16 +43,9 @@ export const clusterTraits: Traits = { formsCluster: true };
 
 export const primitiveTraits: Traits = { waitsForConstraints: true };
 
-export const addressTraits: Traits = {
-  ...primitiveTraits,
-  exclusiveInput: "ip",
-};
+export const addressTraits: Traits = { ...primitiveTraits, exclusiveInput: "ip" };
 
-export const systemdUnitTraits: Traits = {
-  ...primitiveTraits,
-  exclusiveInput: "unit",
-  setsUpNodes: true,
-};
+export const systemdUnitTraits: Traits = { ...primitiveTraits, exclusiveInput: "unit", setsUpNodes: true };
 
 export const groupTraits: Traits = {
   waitsForConstraints: true,
@@ -73,15 +65,10 @@ export const constraintTraits: Traits = {
     withResource,
     first,
     then,
-    ...asList(sets).flatMap((set) =>
-      asList((set as TraitInputs | undefined)?.resources),
-    ),
+    ...asList(sets).flatMap((set) => asList((set as TraitInputs | undefined)?.resources)),
   ],
 };
 
 export const tagTraits: Traits = { tags: ({ resources }) => asList(resources) };
 
-export const fencingLevelTraits: Traits = {
-  swapsWithPeers: true,
-  requires: ({ devices }) => asList(devices),
-};
+export const fencingLevelTraits: Traits = { swapsWithPeers: true, requires: ({ devices }) => asList(devices) };

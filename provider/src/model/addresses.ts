@@ -7,17 +7,13 @@ import { isLinkLocal, sameAddress } from "./network";
  * The resource agents that add an IP address to an interface. IPsrcaddr is not listed, because it only uses an existing
  * address.
  */
-const addressAgentPattern =
-  /^ocf:(heartbeat|percona):(IPaddr2?|IPv6addr|AliasIP)$/;
+const addressAgentPattern = /^ocf:(heartbeat|percona):(IPaddr2?|IPv6addr|AliasIP)$/;
 
 /**
  * Returns the IP address that a primitive adds to its node, without the prefix length. Returns undefined if the
  * primitive does not use an IP address agent.
  */
-export function managedIpAddress({
-  agent,
-  options,
-}: Primitive): string | undefined {
+export function managedIpAddress({ agent, options }: Primitive): string | undefined {
   const address = options.ip ?? options.ipv6addr;
   return addressAgentPattern.test(agent) ? address?.split("/")[0] : undefined;
 }
@@ -45,9 +41,7 @@ export function isClusterManagedInterface(
  * Whether an IP address resource uses a separate network namespace, so that the node's own address and routing tables
  * do not show it.
  */
-export const isInNetworkNamespace = ({
-  options,
-}: Pick<Primitive, "options">): boolean =>
+export const isInNetworkNamespace = ({ options }: Pick<Primitive, "options">): boolean =>
   options.network_namespace !== undefined;
 
 /**

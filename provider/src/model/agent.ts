@@ -16,9 +16,7 @@ export interface AgentValidation {
  * @returns undefined if the output has no result from an agent, for example because this version of Pacemaker does not
  *   support `--validate`.
  */
-export function parseAgentValidation(
-  text: string,
-): AgentValidation | undefined {
+export function parseAgentValidation(text: string): AgentValidation | undefined {
   let root;
   try {
     root = parseXml(text);
@@ -29,9 +27,7 @@ export function parseAgentValidation(
   const status = child(action, "agent-status")?.attributes;
   if (!status) {
     const error = child(child(child(root, "status"), "errors"), "error");
-    return /is not a known resource|not found|No such (file|device)/i.test(
-      error?.text ?? "",
-    )
+    return /is not a known resource|not found|No such (file|device)/i.test(error?.text ?? "")
       ? { isValid: false, reason: "", isMissing: true }
       : undefined;
   }

@@ -39,20 +39,15 @@ export interface ConfigurationIndex {
 /**
  * The elements whose `id` attribute does not define a CIB id, but names another object or a user account on the nodes.
  */
-export const referenceElementNames = new Set([
-  ...["obj_ref", "resource_ref", "role", "acl_target"],
-]);
+export const referenceElementNames = new Set([...["obj_ref", "resource_ref", "role", "acl_target"]]);
 
 /** Indexes the elements of a CIB's `<configuration>` by id, and records which objects refer to each id. */
-export function indexConfiguration(
-  configuration: XmlElement,
-): ConfigurationIndex {
+export function indexConfiguration(configuration: XmlElement): ConfigurationIndex {
   const elements = new Map<string, XmlElement>();
   const referrers = new Map<string, string[]>();
   const visit = (element: XmlElement, owner: string): void => {
     const { id, "id-ref": reference } = element.attributes;
-    if (id !== undefined && !referenceElementNames.has(element.name))
-      elements.set(id, element);
+    if (id !== undefined && !referenceElementNames.has(element.name)) elements.set(id, element);
     if (reference !== undefined) {
       const owners = referrers.get(reference) ?? [];
       owners.push(owner);
@@ -60,19 +55,9 @@ export function indexConfiguration(
     }
     // Attribute a reference to the enclosing resource, because users know its id better than the id of a nested set or
     // operation.
-    const resourceElementNames = [
-      "primitive",
-      "group",
-      "clone",
-      "master",
-      "bundle",
-    ];
-    const innerOwner =
-      id !== undefined && resourceElementNames.includes(element.name)
-        ? id
-        : owner;
-    for (const inner of element.children)
-      visit(inner, innerOwner || (id ?? ""));
+    const resourceElementNames = ["primitive", "group", "clone", "master", "bundle"];
+    const innerOwner = id !== undefined && resourceElementNames.includes(element.name) ? id : owner;
+    for (const inner of element.children) visit(inner, innerOwner || (id ?? ""));
   };
   for (const section of configuration.children) visit(section, "");
   return { elements, referrers };
@@ -108,26 +93,18 @@ function readSet(
   const ids: Record<string, string> = {};
   for (const pair of children(set, "nvpair")) {
     const target = pair.attributes["id-ref"];
-    const { name, value } = {
-      ...(target && elements.get(target)?.attributes),
-      ...pair.attributes,
-    } as Record<string, string>;
+    const { name, value } = { ...(target && elements.get(target)?.attributes), ...pair.attributes } as Record<
+      string,
+      string
+    >;
     if (name === undefined || name in values) continue;
     values[name] = value ?? "";
     ids[name] = pair.attributes.id ?? "";
   }
   return {
     id,
-    kind: child(set, "rule")
-      ? "rule"
-      : isForeign || reference !== undefined
-        ? "foreign"
-        : "own",
-    isShared:
-      referrers.has(id) ||
-      children(set, "nvpair").some(({ attributes }) =>
-        referrers.has(attributes.id ?? ""),
-      ),
+    kind: child(set, "rule") ? "rule" : isForeign || reference !== undefined ? "foreign" : "own",
+    isShared: referrers.has(id) || children(set, "nvpair").some(({ attributes }) => referrers.has(attributes.id ?? "")),
     score: parseScore(set.attributes.score),
     values,
     ids,
@@ -138,14 +115,11 @@ function readSet(
  * Merges attribute sets, given highest precedence first, into the values that apply unconditionally. Sets with a rule
  * are skipped.
  */
-export function effectiveValues(
-  sets: readonly AttributeSet[],
-): Record<string, string> {
+export function effectiveValues(sets: readonly AttributeSet[]): Record<string, string> {
   const values: Record<string, string> = {};
   for (const { kind, values: setValues } of sets)
     if (kind !== "rule")
-      for (const [name, value] of Object.entries(setValues))
-        if (!(name in values)) values[name] = value;
+      for (const [name, value] of Object.entries(setValues)) if (!(name in values)) values[name] = value;
   return values;
 }
 
@@ -159,14 +133,10 @@ export function findSharedParts(
 ): { readonly part: string; readonly by: readonly string[] }[] {
   const resourceId = element.attributes.id ?? "";
   // Skip the members of a group, because they stay in the CIB when the group is removed.
-  const parts = element.children.filter(
-    ({ name }) => element.name !== "group" || name !== "primitive",
-  );
+  const parts = element.children.filter(({ name }) => element.name !== "group" || name !== "primitive");
   const elements = parts.flatMap((part) => [part, ...descendants(part)]);
   return elements.flatMap(({ attributes }) => {
-    const by = (referrers.get(attributes.id ?? "") ?? []).filter(
-      (referrer) => referrer !== resourceId,
-    );
+    const by = (referrers.get(attributes.id ?? "") ?? []).filter((referrer) => referrer !== resourceId);
     return by.length > 0 ? [{ part: attributes.id ?? "", by }] : [];
   });
 }

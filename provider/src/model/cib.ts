@@ -73,10 +73,7 @@ export interface ResourceSource {
    * The objects inside the resource (`part`) that other objects (`by`) refer to. Deleting the resource would break
    * these references.
    */
-  readonly sharedParts: readonly {
-    readonly part: string;
-    readonly by: readonly string[];
-  }[];
+  readonly sharedParts: readonly { readonly part: string; readonly by: readonly string[] }[];
 }
 
 /** A primitive of the CIB. */
@@ -141,10 +138,7 @@ export interface Cib {
  * Returns the name of a resource's XML element. It differs from `kind` for `<master>`, the promotable clone of old
  * schemas.
  */
-export const elementNameOf = ({
-  kind,
-  source,
-}: Primitive | Group | Clone): string => source?.element.name ?? kind;
+export const elementNameOf = ({ kind, source }: Primitive | Group | Clone): string => source?.element.name ?? kind;
 
 /**
  * Parses the output of `cibadmin --query`.
@@ -156,25 +150,16 @@ export function parseCib(output: string): Cib {
   const root = parseXml(text);
   const configuration = child(root, "configuration");
   if (root.name !== "cib" || !configuration)
-    throw new Error(
-      `expected a <cib> with a <configuration>, found <${root.name}>`,
-    );
+    throw new Error(`expected a <cib> with a <configuration>, found <${root.name}>`);
   const ids = new Map<string, string>();
   for (const element of descendants(configuration))
-    if (
-      element.attributes.id !== undefined &&
-      !referenceElementNames.has(element.name)
-    )
+    if (element.attributes.id !== undefined && !referenceElementNames.has(element.name))
       ids.set(element.attributes.id, element.name);
   const primitives = new Map<string, Primitive>();
   const groups = new Map<string, Group>();
   const clones = new Map<string, Clone>();
   const index = indexConfiguration(configuration);
-  collectResources(
-    child(configuration, "resources"),
-    {},
-    { primitives, groups, clones, index },
-  );
+  collectResources(child(configuration, "resources"), {}, { primitives, groups, clones, index });
   return {
     text,
     version: versionOf(root),
@@ -186,9 +171,7 @@ export function parseCib(output: string): Cib {
     clones,
     constraints: parseConstraints(configuration),
     references: parseReferences(configuration),
-    hasTemplates: [...primitives.values()].some(
-      ({ template }) => template !== undefined,
-    ),
+    hasTemplates: [...primitives.values()].some(({ template }) => template !== undefined),
     ids,
     memo: createMemo(),
   };
@@ -207,17 +190,10 @@ function versionOf({ attributes }: XmlElement): CibVersion {
  *
  * @throws Error if the root element is not `<cib>`.
  */
-export function parseCibHeader(text: string): {
-  version: CibVersion;
-  quorate: boolean;
-} {
+export function parseCibHeader(text: string): { version: CibVersion; quorate: boolean } {
   const root = parseXml(text);
-  if (root.name !== "cib")
-    throw new Error(`expected a <cib>, found <${root.name}>`);
-  return {
-    version: versionOf(root),
-    quorate: root.attributes["have-quorum"] !== "0",
-  };
+  if (root.name !== "cib") throw new Error(`expected a <cib>, found <${root.name}>`);
+  return { version: versionOf(root), quorate: root.attributes["have-quorum"] !== "0" };
 }
 
 /**
@@ -248,10 +224,8 @@ function collectResources(
   for (const element of parent?.children ?? []) {
     const { id = "" } = element.attributes;
     const { template: templateId } = element.attributes;
-    const template =
-      templateId === undefined ? templateId : index.elements.get(templateId);
-    const readSets = (name: AttributeSetName) =>
-      readAttributeSets(element, name, index, template);
+    const template = templateId === undefined ? templateId : index.elements.get(templateId);
+    const readSets = (name: AttributeSetName) => readAttributeSets(element, name, index, template);
     const source: ResourceSource = {
       element,
       ...(template ? { template } : {}),
@@ -280,9 +254,7 @@ function collectResources(
       collector.groups.set(id, {
         kind: "group",
         ...common,
-        members: children(element, "primitive").map(
-          (member) => member.attributes.id ?? "",
-        ),
+        members: children(element, "primitive").map((member) => member.attributes.id ?? ""),
       });
       collectResources(element, { ...ancestors, group: id }, collector);
     } else if (["clone", "master", "bundle"].includes(element.name)) {
@@ -292,19 +264,10 @@ function collectResources(
           kind,
           ...common,
           // A `<master>` element is always promotable, regardless of its meta attributes.
-          ...(element.name === "master"
-            ? { meta: { ...common.meta, promotable: "true" } }
-            : {}),
-          content:
-            element.children.find(({ name }) =>
-              ["primitive", "group"].includes(name),
-            )?.attributes.id ?? "",
+          ...(element.name === "master" ? { meta: { ...common.meta, promotable: "true" } } : {}),
+          content: element.children.find(({ name }) => ["primitive", "group"].includes(name))?.attributes.id ?? "",
         });
-      collectResources(
-        element,
-        { ...ancestors, parent: { kind, id } },
-        collector,
-      );
+      collectResources(element, { ...ancestors, parent: { kind, id } }, collector);
     }
   }
 }
@@ -323,10 +286,7 @@ export function isFencingDevice(primitive: Primitive | undefined): boolean {
  * Returns the key by which a primitive's operation overrides one of its template: the name and the role, with
  * Unpromoted treated as Started. This follows Pacemaker's `template_op_key`.
  */
-function templateOperationKey({
-  name,
-  attributes,
-}: ConfiguredOperation): string {
+function templateOperationKey({ name, attributes }: ConfiguredOperation): string {
   const role = normalizeRole(attributes.role ?? "Started");
   return `${name} ${role === "unpromoted" ? "started" : role}`;
 }
@@ -347,21 +307,14 @@ function effectiveOperations(
     ...inherited
       .filter(
         (operation) =>
-          !own.some(
-            (ownOperation) =>
-              templateOperationKey(ownOperation) ===
-              templateOperationKey(operation),
-          ),
+          !own.some((ownOperation) => templateOperationKey(ownOperation) === templateOperationKey(operation)),
       )
       .map((operation) => ({ ...operation, isForeign: true as const })),
   ];
 }
 
 /** Parses the operations of a primitive or template, and resolves an `id-ref` on the list or on an operation. */
-function parseOperations(
-  element: XmlElement,
-  { elements }: ConfigurationIndex,
-): ConfiguredOperation[] {
+function parseOperations(element: XmlElement, { elements }: ConfigurationIndex): ConfiguredOperation[] {
   return children(element, "operations").flatMap((listElement) => {
     const listReference = listElement.attributes["id-ref"];
     const list = (listReference && elements.get(listReference)) || listElement;
@@ -374,12 +327,8 @@ function parseOperations(
         name: name ?? "",
         interval: interval ?? "0",
         attributes,
-        ...(operation.children.length > 0
-          ? { nested: operation.children }
-          : {}),
-        ...(listReference !== undefined || opReference !== undefined
-          ? { isForeign: true as const }
-          : {}),
+        ...(operation.children.length > 0 ? { nested: operation.children } : {}),
+        ...(listReference !== undefined || opReference !== undefined ? { isForeign: true as const } : {}),
       };
     });
   });
@@ -404,12 +353,7 @@ export function sectionsRelevantToDiff({ text }: Cib, diff: string): string {
       new RegExp(`/configuration/${section}\\b|<${section}[\\s/>]`).test(diff),
     ),
   ]
-    .map(
-      (section) =>
-        new RegExp(`<${section}(\\s[^>]*)?(/>|>[\\s\\S]*</${section}>)`).exec(
-          text,
-        )?.[0] ?? "",
-    )
+    .map((section) => new RegExp(`<${section}(\\s[^>]*)?(/>|>[\\s\\S]*</${section}>)`).exec(text)?.[0] ?? "")
     .join("\n");
 }
 
@@ -433,11 +377,7 @@ export function mayBeReferenced({ text }: Cib, id: string): boolean {
 
 /** Compares two versions of one cluster's CIB. The result is negative if `a` is older than `b`. */
 export function compareVersions(a: CibVersion, b: CibVersion): number {
-  return (
-    a.adminEpoch - b.adminEpoch ||
-    a.epoch - b.epoch ||
-    a.numUpdates - b.numUpdates
-  );
+  return a.adminEpoch - b.adminEpoch || a.epoch - b.epoch || a.numUpdates - b.numUpdates;
 }
 
 /** Formats a CIB version as crm_verify and cibadmin do, for example "0.12.3". */
@@ -450,8 +390,5 @@ export function formatVersion(version: CibVersion): string {
  * clone of it runs. The result is empty if the id is neither.
  */
 export function clonedPrimitives(cib: Cib, content: string): readonly string[] {
-  return (
-    cib.groups.get(content)?.members ??
-    (cib.primitives.has(content) ? [content] : [])
-  );
+  return cib.groups.get(content)?.members ?? (cib.primitives.has(content) ? [content] : []);
 }

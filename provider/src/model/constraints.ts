@@ -22,23 +22,13 @@ const kindsByElementName: Readonly<Record<string, Constraint["kind"]>> = {
 
 /** Parses the constraints in a CIB's `<configuration>` element. */
 export function parseConstraints(configuration: XmlElement): Constraint[] {
-  return (child(configuration, "constraints")?.children ?? []).flatMap(
-    (element) => {
-      const { name, attributes, children } = element;
-      const kind = kindsByElementName[name];
-      return kind === undefined
-        ? []
-        : [
-            {
-              kind,
-              id: attributes.id ?? "",
-              attributes,
-              isPlain: children.length === 0,
-              element,
-            },
-          ];
-    },
-  );
+  return (child(configuration, "constraints")?.children ?? []).flatMap((element) => {
+    const { name, attributes, children } = element;
+    const kind = kindsByElementName[name];
+    return kind === undefined
+      ? []
+      : [{ kind, id: attributes.id ?? "", attributes, isPlain: children.length === 0, element }];
+  });
 }
 
 /**
@@ -53,22 +43,14 @@ export interface TemporaryConstraint {
 }
 
 /** Recognizes a temporary location constraint by its id. Returns undefined for any other constraint. */
-export function asTemporaryConstraint({
-  kind,
-  id,
-  attributes,
-}: Constraint): TemporaryConstraint | undefined {
+export function asTemporaryConstraint({ kind, id, attributes }: Constraint): TemporaryConstraint | undefined {
   if (kind !== "location") return undefined;
-  if (/^cli-(ban|prefer)-/.test(id))
-    return { by: "operator", end: `pcs resource clear ${attributes.rsc}` };
+  if (/^cli-(ban|prefer)-/.test(id)) return { by: "operator", end: `pcs resource clear ${attributes.rsc}` };
   // crm_resource used this prefix for bans before Pacemaker 1.1.10. "pcs resource clear" does not remove them.
-  if (id.startsWith("cli-standby-"))
-    return { by: "operator", end: `pcs constraint delete ${id}` };
+  if (id.startsWith("cli-standby-")) return { by: "operator", end: `pcs constraint delete ${id}` };
   // "pcs resource relocate run" removes its own constraints, unless it is interrupted.
-  if (id.startsWith("pcs-relocate-"))
-    return { by: "operator", end: "pcs resource relocate clear" };
-  if (isHold(id) || id.startsWith(joiningBanPrefix))
-    return { by: "provider", end: `pcs constraint delete ${id}` };
+  if (id.startsWith("pcs-relocate-")) return { by: "operator", end: "pcs resource relocate clear" };
+  if (isHold(id) || id.startsWith(joiningBanPrefix)) return { by: "provider", end: `pcs constraint delete ${id}` };
   return isDrbdFenceConstraint(id) ? { by: "DRBD" } : undefined;
 }
 
@@ -87,5 +69,4 @@ export const isHold = (id: string): boolean => holdIdPattern.test(id);
  * Whether a constraint id belongs to DRBD's fence handler. crm-fence-peer.sh adds the constraint when a peer's data is
  * outdated, and crm-unfence-peer.sh removes it after the resync.
  */
-export const isDrbdFenceConstraint = (id: string): boolean =>
-  id.startsWith("drbd-fence-by-handler-");
+export const isDrbdFenceConstraint = (id: string): boolean => id.startsWith("drbd-fence-by-handler-");

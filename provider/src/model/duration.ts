@@ -9,8 +9,7 @@ const millisecondsPerUnit: readonly (readonly [RegExp, number])[] = [
   [/^h/i, 3_600_000],
 ];
 
-const isoDurationPattern =
-  /^P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
+const isoDurationPattern = /^P(?:(\d+)W)?(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/i;
 
 /**
  * Parses a Pacemaker duration ("30", "30s", "5min", "500ms", or ISO 8601 "PT30S") into milliseconds. A number without a
@@ -23,23 +22,17 @@ export function parseDuration(text: string): number | undefined {
     const [weeks = 0, days = 0, hours = 0, minutes = 0, seconds = 0] = parts;
     return period.slice(1).every((part) => part === undefined)
       ? undefined
-      : ((((weeks * 7 + days) * 24 + hours) * 60 + minutes) * 60 + seconds) *
-          1000;
+      : ((((weeks * 7 + days) * 24 + hours) * 60 + minutes) * 60 + seconds) * 1000;
   }
   const match = /^(\d+)\s*([a-z]*)$/i.exec(text.trim());
   if (!match) return undefined;
-  const unit = millisecondsPerUnit.find(([pattern]) =>
-    pattern.test(match[2] ?? ""),
-  );
+  const unit = millisecondsPerUnit.find(([pattern]) => pattern.test(match[2] ?? ""));
   return unit && Number(match[1]) * unit[1];
 }
 
 /** Whether the text is a duration in a form that pcs also accepts: a whole number with an optional unit. */
 export function isPcsDuration(text: string): boolean {
-  return (
-    /^\d+\s*(us|usec|ms|msec|s|sec|m|min|h|hr)?$/.test(text.trim()) &&
-    parseDuration(text) !== undefined
-  );
+  return /^\d+\s*(us|usec|ms|msec|s|sec|m|min|h|hr)?$/.test(text.trim()) && parseDuration(text) !== undefined;
 }
 
 /**

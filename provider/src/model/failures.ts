@@ -7,11 +7,7 @@ import { infinityScore, parseScore } from "./score";
  * Returns the fail count of a resource on a node. It is the sum of the per-operation counts, such as
  * `fail-count-web_ip#start_0`, capped at INFINITY.
  */
-export function failCount(
-  placement: Placement,
-  node: NodeFacts,
-  id: string,
-): number {
+export function failCount(placement: Placement, node: NodeFacts, id: string): number {
   const count = placement
     .memo(
       indexFailCounts,
@@ -22,8 +18,5 @@ export function failCount(
 }
 
 function indexFailCounts(node: NodeFacts): Lookup<[string, NodeAttribute]> {
-  return indexBy(
-    [...node.attributes],
-    ([name]) => /^fail-count-([^#:]+)/.exec(name)?.slice(1) ?? [],
-  );
+  return indexBy([...node.attributes], ([name]) => /^fail-count-([^#:]+)/.exec(name)?.slice(1) ?? []);
 }

@@ -82,22 +82,14 @@ function encodeContent(content: string): Buffer {
   const parts = content.split(/([\uDC80-\uDCFF])/u);
   return Buffer.concat(
     parts.map((part, index) =>
-      index % 2 === 1
-        ? Buffer.from([part.charCodeAt(0) & 0xff])
-        : Buffer.from(part, "utf8"),
+      index % 2 === 1 ? Buffer.from([part.charCodeAt(0) & 0xff]) : Buffer.from(part, "utf8"),
     ),
   );
 }
 
 /** Whether a file has the declared owner and group. Each may be declared by name or by numeric id. */
-function hasOwnerAndGroup(
-  { owner, group }: Pick<DesiredFile, "owner" | "group">,
-  observed: ObservedFile,
-): boolean {
-  return (
-    [observed.owner, observed.uid].includes(owner) &&
-    [observed.group, observed.gid].includes(group)
-  );
+function hasOwnerAndGroup({ owner, group }: Pick<DesiredFile, "owner" | "group">, observed: ObservedFile): boolean {
+  return [observed.owner, observed.uid].includes(owner) && [observed.group, observed.gid].includes(group);
 }
 
 /** Pads a file mode to four digits: "644" becomes "0644". */
@@ -109,28 +101,19 @@ export function padFileMode(mode: string): string {
  * Describes how a file on a node differs from its desired state, without revealing its content. Returns an empty list
  * if the file matches.
  */
-export function fileDifferences(
-  desired: DesiredFile,
-  observed: ObservedFile | undefined,
-): string[] {
+export function fileDifferences(desired: DesiredFile, observed: ObservedFile | undefined): string[] {
   if (observed?.sha256 === undefined) return ["is not there"];
   const digest = contentDigest(desired.content);
   return [
     ...(observed.sha256 === digest
       ? []
-      : [
-          `has other content (SHA-256 ${observed.sha256.slice(0, 12)}, declared ${digest.slice(0, 12)})`,
-        ]),
+      : [`has other content (SHA-256 ${observed.sha256.slice(0, 12)}, declared ${digest.slice(0, 12)})`]),
     ...(hasOwnerAndGroup(desired, observed)
       ? []
-      : [
-          `belongs to ${observed.owner}:${observed.group} instead of ${desired.owner}:${desired.group}`,
-        ]),
+      : [`belongs to ${observed.owner}:${observed.group} instead of ${desired.owner}:${desired.group}`]),
     ...(observed.mode === padFileMode(desired.mode)
       ? []
-      : [
-          `has the mode ${observed.mode} instead of ${padFileMode(desired.mode)}`,
-        ]),
+      : [`has the mode ${observed.mode} instead of ${padFileMode(desired.mode)}`]),
   ];
 }
 
@@ -138,27 +121,18 @@ export function fileDifferences(
  * Describes how a generated file on a node differs from its desired state: it is missing, is older than its source
  * file, is known to have other content, or has the wrong owner or mode.
  */
-export function buildDifferences(
-  build: FileBuild,
-  observed: ObservedFiles,
-): string[] {
+export function buildDifferences(build: FileBuild, observed: ObservedFiles): string[] {
   const generated = observed[build.makes];
   const source = observed[build.from];
   if (generated?.sha256 === undefined) return ["is not there"];
   return [
-    ...((generated.changedAt ?? 0) < (source?.changedAt ?? 0)
-      ? [`is older than ${build.from}`]
-      : []),
+    ...((generated.changedAt ?? 0) < (source?.changedAt ?? 0) ? [`is older than ${build.from}`] : []),
     ...(build.isAltered ? [`holds other entries than ${build.from}`] : []),
     ...(hasOwnerAndGroup(build, generated)
       ? []
-      : [
-          `belongs to ${generated.owner}:${generated.group} instead of ${build.owner}:${build.group}`,
-        ]),
+      : [`belongs to ${generated.owner}:${generated.group} instead of ${build.owner}:${build.group}`]),
     ...(generated.mode === padFileMode(build.mode)
       ? []
-      : [
-          `has the mode ${generated.mode} instead of ${padFileMode(build.mode)}`,
-        ]),
+      : [`has the mode ${generated.mode} instead of ${padFileMode(build.mode)}`]),
   ];
 }

@@ -1,12 +1,7 @@
 /** Restores a replaced member to its previous position in its group. */
 import type { Cib } from "./cib";
 import { isDisabled, stagedMark, releaseHeldStoppedCommands } from "./staging";
-import {
-  addToGroup,
-  clearMeta,
-  setMeta,
-  type PcsCommand,
-} from "../pcs/commands";
+import { addToGroup, clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
 
 /** A snapshot of a group, taken when the first of its members was deleted. */
 export interface GroupSnapshot {
@@ -29,9 +24,7 @@ export function snapshotGroup(
   const group = cib.groups.get(cib.primitives.get(member)?.group ?? "");
   // If several members are replaced at once, only the snapshot from the first delete lists all of them.
   if (!group || previous?.members.includes(member)) return previous;
-  const disabled = group.members.filter((id) =>
-    isDisabled(cib.primitives.get(id) ?? { meta: {} }),
-  );
+  const disabled = group.members.filter((id) => isDisabled(cib.primitives.get(id) ?? { meta: {} }));
   return { id: group.id, members: group.members, meta: group.meta, disabled };
 }
 
@@ -55,11 +48,7 @@ export function restoreGroupPosition(
   cib: Cib,
   id: string,
   { id: group, members, meta, disabled }: GroupSnapshot,
-  {
-    createdInBatch: coming,
-    deleting: going,
-    order = members,
-  }: ConcurrentMemberChanges = {
+  { createdInBatch: coming, deleting: going, order = members }: ConcurrentMemberChanges = {
     createdInBatch: [],
     deleting: new Set(),
   },
@@ -71,27 +60,19 @@ export function restoreGroupPosition(
     .slice(0, Math.max(0, coming.indexOf(id)))
     .filter((other) => members.includes(other) && !cib.primitives.has(other));
   const isInGroup = (member: string): boolean =>
-    createdEarlier.includes(member) ||
-    (existingGroup?.members.includes(member) ?? false);
+    createdEarlier.includes(member) || (existingGroup?.members.includes(member) ?? false);
   const position = members.indexOf(id);
   const before = members.slice(0, position).filter(isInGroup).at(-1);
   const after = members.slice(position + 1).find(isInGroup);
   const hasNewPredecessor = (member: string, index: number): boolean =>
-    order
-      .slice(0, Math.max(0, order.indexOf(member)))
-      .some((other) => !members.slice(0, index).includes(other));
+    order.slice(0, Math.max(0, order.indexOf(member))).some((other) => !members.slice(0, index).includes(other));
   const firstBlockedIndex = members.findIndex(
-    (member, index) =>
-      hasNewPredecessor(member, index) ||
-      (member !== id && (!isInGroup(member) || going.has(member))),
+    (member, index) => hasNewPredecessor(member, index) || (member !== id && (!isInGroup(member) || going.has(member))),
   );
-  const runnable =
-    firstBlockedIndex < 0 ? members : members.slice(0, firstBlockedIndex);
+  const runnable = firstBlockedIndex < 0 ? members : members.slice(0, firstBlockedIndex);
   const toStart = runnable.filter(
     (member) =>
-      (member === id ||
-        createdEarlier.includes(member) ||
-        cib.primitives.get(member)?.meta[stagedMark] === group) &&
+      (member === id || createdEarlier.includes(member) || cib.primitives.get(member)?.meta[stagedMark] === group) &&
       !disabled.includes(member),
   );
   const wasDisabled = disabled.includes(id);
@@ -100,15 +81,9 @@ export function restoreGroupPosition(
     addToGroup(
       group,
       [id],
-      before !== undefined
-        ? { after: before }
-        : after !== undefined
-          ? { before: after }
-          : undefined,
+      before !== undefined ? { after: before } : after !== undefined ? { before: after } : undefined,
     ),
-    ...(createsGroup && Object.keys(meta).length > 0
-      ? [setMeta(group, meta)]
-      : []),
+    ...(createsGroup && Object.keys(meta).length > 0 ? [setMeta(group, meta)] : []),
     ...releaseHeldStoppedCommands(toStart),
     // An operator had disabled this member, so remove only the provider's mark and keep target-role=Stopped.
     ...(wasDisabled ? [clearMeta([id], [stagedMark])] : []),

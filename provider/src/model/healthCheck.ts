@@ -7,11 +7,7 @@ import type { Cib, Primitive } from "./cib";
  */
 export const ocfProviderName = "pulumi-pacemaker";
 
-export const healthCheckDefaults = {
-  interval: "5s",
-  timeout: "3s",
-  failures: 3,
-} as const;
+export const healthCheckDefaults = { interval: "5s", timeout: "3s", failures: 3 } as const;
 
 /**
  * The values of the transient node attribute in which a health check publishes its result. The attribute is named after
@@ -30,31 +26,19 @@ export function healthCheckBanConstraint(check: string): {
   readonly rule: string;
   readonly score: string;
 } {
-  return {
-    id: `location-${check}-banned`,
-    rule: `${check} eq banned`,
-    score: "-INFINITY",
-  };
+  return { id: `location-${check}-banned`, rule: `${check} eq banned`, score: "-INFINITY" };
 }
 
-export function isHealthCheck({
-  id,
-  agent,
-}: Pick<Primitive, "id" | "agent">): boolean {
+export function isHealthCheck({ id, agent }: Pick<Primitive, "id" | "agent">): boolean {
   return agent === healthCheckAgent(id);
 }
 
 /** Returns the health check primitive of a service, if the service has one. */
-export function healthCheckOf(
-  cib: Pick<Cib, "primitives" | "memo">,
-  service: string,
-): Primitive | undefined {
+export function healthCheckOf(cib: Pick<Cib, "primitives" | "memo">, service: string): Primitive | undefined {
   return cib.memo(checksByService, cib.primitives).get(service);
 }
 
-function checksByService(
-  primitives: Cib["primitives"],
-): Map<string | undefined, Primitive> {
+function checksByService(primitives: Cib["primitives"]): Map<string | undefined, Primitive> {
   const checks = [...primitives.values()].filter(isHealthCheck);
   return new Map(checks.map((check) => [check.options.service, check]));
 }

@@ -14,11 +14,7 @@ export interface HealthCheckTiming {
  */
 export function healthCheckOperations(timing: HealthCheckTiming) {
   return {
-    monitor: {
-      interval: timing.interval,
-      timeout: monitorTimeout(timing),
-      "on-fail": "restart",
-    },
+    monitor: { interval: timing.interval, timeout: monitorTimeout(timing), "on-fail": "restart" },
     start: { "on-fail": "restart" },
     stop: { "on-fail": "ignore" },
   } as const;
@@ -28,11 +24,7 @@ export function healthCheckOperations(timing: HealthCheckTiming) {
  * Returns the timeout of the health check's monitor operation. One monitor runs up to `failures` SMTP dialogues, each
  * with at most five waits, and then waits for the results of the other nodes.
  */
-function monitorTimeout({
-  interval,
-  timeout,
-  failures,
-}: HealthCheckTiming): string {
+function monitorTimeout({ interval, timeout, failures }: HealthCheckTiming): string {
   const slowNodeMarginSeconds = 90;
   const otherNodesWaitSeconds = parseDuration(interval)! / 1000 + timeout;
   return `${failures * 5 * timeout + otherNodesWaitSeconds + slowNodeMarginSeconds}s`;

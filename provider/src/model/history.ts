@@ -49,34 +49,20 @@ export function parseOperationHistory(text: string): PastOperation[] {
 const pendingExitCode = 193;
 
 /** Whether the node has recorded the result of any operation on the resource, such as a probe. */
-export function hasFinishedOperation(
-  history: readonly PastOperation[],
-  resource: string,
-  node: string,
-): boolean {
+export function hasFinishedOperation(history: readonly PastOperation[], resource: string, node: string): boolean {
   return history.some(
-    (operation) =>
-      operation.resource === resource &&
-      operation.node === node &&
-      operation.exitCode !== pendingExitCode,
+    (operation) => operation.resource === resource && operation.node === node && operation.exitCode !== pendingExitCode,
   );
 }
 
-function parseHistoryEntry(
-  node: string,
-  resource: XmlElement,
-  { attributes }: XmlElement,
-): PastOperation {
+function parseHistoryEntry(node: string, resource: XmlElement, { attributes }: XmlElement): PastOperation {
   const task = attributes.operation ?? "";
   const exitCode = Number(attributes["rc-code"] ?? "0");
   const recordedAtMs = Number(attributes["last-rc-change"] ?? "0") * 1000;
   const durationMs = Number(attributes["exec-time"] ?? "0");
   // For a successful systemd start or stop, `last-rc-change` is the time when Pacemaker last polled systemd, that is,
   // the end of the operation. For all other operations it is the start time.
-  const isRecordedAtEnd =
-    resource.attributes.class === "systemd" &&
-    exitCode === 0 &&
-    /^(start|stop)$/.test(task);
+  const isRecordedAtEnd = resource.attributes.class === "systemd" && exitCode === 0 && /^(start|stop)$/.test(task);
   const interval = Number(attributes.interval ?? "0");
   // A probe that finds the resource stopped (exit code 7) is not a failure, even if it is stored as "last_failure".
   const isStoppedProbe = task === "monitor" && interval === 0 && exitCode === 7;
@@ -86,7 +72,6 @@ function parseHistoryEntry(
     exitReason: attributes["exit-reason"] ?? "",
     began: isRecordedAtEnd ? recordedAtMs - durationMs : recordedAtMs,
     ended: isRecordedAtEnd ? recordedAtMs : recordedAtMs + durationMs,
-    isFailure:
-      attributes.id?.endsWith("_last_failure_0") === true && !isStoppedProbe,
+    isFailure: attributes.id?.endsWith("_last_failure_0") === true && !isStoppedProbe,
   };
 }

@@ -61,14 +61,10 @@ export function deferredConstraints(cib: Cib): ReadonlySet<string> {
 function findDeferredConstraints(cib: Cib): Set<string> {
   const holds = holdsIn(cib).filter(({ purpose }) => purpose === "deleting");
   if (holds.length === 0) return new Set();
-  const resourcesByConstraint = new Map(
-    cib.references.map((reference) => [reference.id, reference.resources]),
-  );
+  const resourcesByConstraint = new Map(cib.references.map((reference) => [reference.id, reference.resources]));
   return new Set(
     holds
-      .filter(({ constraint, resource }) =>
-        resourcesByConstraint.get(constraint)?.includes(resource),
-      )
+      .filter(({ constraint, resource }) => resourcesByConstraint.get(constraint)?.includes(resource))
       .map(({ constraint }) => constraint),
   );
 }
@@ -77,55 +73,31 @@ function findDeferredConstraints(cib: Cib): Set<string> {
  * Returns the command that adds a hold by which a resource prefers `node`. The resource still fails over if that node
  * is lost.
  */
-export function holdOnNode(
-  cib: Cib,
-  hold: NewHold,
-  node: string,
-): PcsCommand[] {
+export function holdOnNode(cib: Cib, hold: NewHold, node: string): PcsCommand[] {
   const id = holdId(hold, `prefer ${node}`);
   return addUnlessPresent(cib, id, {
     name: "rsc_location",
-    attributes: {
-      id,
-      rsc: hold.resource,
-      ...roleAttribute(cib, hold),
-      node,
-      score: "INFINITY",
-    },
+    attributes: { id, rsc: hold.resource, ...roleAttribute(cib, hold), node, score: "INFINITY" },
     children: [],
   });
 }
 
 /** Returns the command that adds a hold which bans a resource from all nodes except `nodes`. */
-export function holdBanningAllExcept(
-  cib: Cib,
-  hold: NewHold,
-  nodes: readonly string[] = [],
-): PcsCommand[] {
+export function holdBanningAllExcept(cib: Cib, hold: NewHold, nodes: readonly string[] = []): PcsCommand[] {
   const id = holdId(hold, "ban");
   const comparisons: Record<string, string>[] =
-    nodes.length === 0
-      ? [{ operation: "defined" }]
-      : nodes.map((value) => ({ operation: "ne", value }));
+    nodes.length === 0 ? [{ operation: "defined" }] : nodes.map((value) => ({ operation: "ne", value }));
   const ruleId = id.replace(/^pulumi-/, "pulumi-rule-");
   const rule: XmlElement = {
     name: "rule",
     attributes: { id: ruleId, ...roleAttribute(cib, hold), score: "-INFINITY" },
     children: comparisons.map((comparison, index) => ({
       name: "expression",
-      attributes: {
-        id: `${ruleId}.${index}`,
-        attribute: "#uname",
-        ...comparison,
-      },
+      attributes: { id: `${ruleId}.${index}`, attribute: "#uname", ...comparison },
       children: [],
     })),
   };
-  return addUnlessPresent(cib, id, {
-    name: "rsc_location",
-    attributes: { id, rsc: hold.resource },
-    children: [rule],
-  });
+  return addUnlessPresent(cib, id, { name: "rsc_location", attributes: { id, rsc: hold.resource }, children: [rule] });
 }
 
 export function removeHolds(holds: readonly Hold[]): PcsCommand[] {
@@ -134,9 +106,7 @@ export function removeHolds(holds: readonly Hold[]): PcsCommand[] {
 
 /** Returns the "waiting" holds that must be removed when the given constraint is written or deleted. */
 export function holdsWaitingFor(cib: Cib, constraint: string): Hold[] {
-  return holdsIn(cib).filter(
-    (hold) => hold.purpose === "waiting" && hold.constraint === constraint,
-  );
+  return holdsIn(cib).filter((hold) => hold.purpose === "waiting" && hold.constraint === constraint);
 }
 
 /**
@@ -147,17 +117,11 @@ export function holdsWaitingForGroup(cib: Cib, group: string): Hold[] {
   const waiting = holdsIn(cib).filter(({ purpose }) => purpose === "waiting");
   return waiting.filter(
     ({ constraint, resource }) =>
-      resource !== group &&
-      cib.references.some(
-        ({ id, resources }) => id === constraint && resources.includes(group),
-      ),
+      resource !== group && cib.references.some(({ id, resources }) => id === constraint && resources.includes(group)),
   );
 }
 
-function holdId(
-  { purpose, constraint, resource, role, cause }: NewHold,
-  effect: string,
-): string {
+function holdId({ purpose, constraint, resource, role, cause }: NewHold, effect: string): string {
   const digest = createHash("sha256")
     .update(JSON.stringify([resource, role, cause, effect]))
     .digest("hex");
@@ -165,15 +129,9 @@ function holdId(
 }
 
 function roleAttribute(cib: Cib, { role }: NewHold): Record<string, string> {
-  return role === undefined
-    ? {}
-    : { role: roleNameTranslator(cib)("role", role) };
+  return role === undefined ? {} : { role: roleNameTranslator(cib)("role", role) };
 }
 
-function addUnlessPresent(
-  cib: Cib,
-  id: string,
-  element: XmlElement,
-): PcsCommand[] {
+function addUnlessPresent(cib: Cib, id: string, element: XmlElement): PcsCommand[] {
   return cib.ids.has(id) ? [] : [addConstraint(renderXml(element))];
 }

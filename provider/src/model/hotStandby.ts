@@ -23,24 +23,15 @@ export interface StandbyConstraint {
  * Returns the constraints that tie the floating IPs to the service's clone, with the ids that pcs would generate. Each
  * IP is colocated with the clone and starts after it, and the other IPs are colocated with the first.
  */
-export function desiredStandbyConstraints(
-  [first, ...others]: readonly string[],
-  clone: string,
-): StandbyConstraint[] {
+export function desiredStandbyConstraints([first, ...others]: readonly string[], clone: string): StandbyConstraint[] {
   if (first === undefined) return [];
   return [
-    ...[first, ...others].flatMap((address) => [
-      colocationConstraint(address, clone),
-      orderConstraint(address, clone),
-    ]),
+    ...[first, ...others].flatMap((address) => [colocationConstraint(address, clone), orderConstraint(address, clone)]),
     ...others.map((address) => colocationConstraint(address, first)),
   ];
 }
 
-function colocationConstraint(
-  resource: string,
-  other: string,
-): StandbyConstraint {
+function colocationConstraint(resource: string, other: string): StandbyConstraint {
   return {
     name: "rsc_colocation",
     id: `colocation-${resource}-${other}-INFINITY`,
@@ -67,8 +58,7 @@ export function matchesStandbyConstraint(
 ): boolean {
   const isUnsetOr = (attribute: string, ...defaults: string[]): boolean =>
     [undefined, ...defaults].includes(attributes[attribute]?.toLowerCase());
-  if (!isPlain || kind !== (name === "rsc_order" ? "order" : "colocation"))
-    return false;
+  if (!isPlain || kind !== (name === "rsc_order" ? "order" : "colocation")) return false;
   if (kind === "colocation")
     return (
       attributes.rsc === desired.rsc &&
@@ -84,25 +74,19 @@ export function matchesStandbyConstraint(
     isUnsetOr("first-action", "start") &&
     isUnsetOr("then-action", "start") &&
     isUnsetOr("kind", "mandatory") &&
-    (attributes.score === undefined ||
-      parseScore(attributes.score) === infinityScore) &&
+    (attributes.score === undefined || parseScore(attributes.score) === infinityScore) &&
     parseBoolean(attributes.symmetrical ?? "true") === true
   );
 }
 
 /** Returns the constraints that refer to any of the resources in an XML attribute. Resource sets are not searched. */
-function constraintsReferencing(
-  cib: Cib,
-  ids: readonly string[],
-): Constraint[] {
+function constraintsReferencing(cib: Cib, ids: readonly string[]): Constraint[] {
   return cib.memo(indexConstraints, cib.constraints)(ids);
 }
 
 function indexConstraints(constraints: Cib["constraints"]): Lookup<Constraint> {
   return indexBy(constraints, ({ attributes }) =>
-    ["rsc", "with-rsc", "first", "then"].flatMap(
-      (name) => attributes[name] ?? [],
-    ),
+    ["rsc", "with-rsc", "first", "then"].flatMap((name) => attributes[name] ?? []),
   );
 }
 
@@ -110,35 +94,24 @@ function indexConstraints(constraints: Cib["constraints"]): Lookup<Constraint> {
  * Returns the colocation and order constraints that make one of the floating IPs depend on the clone or on another of
  * the IPs, regardless of their scores and options. Constraints with resource sets are skipped.
  */
-export function findStandbyConstraints(
-  cib: Cib,
-  addresses: readonly string[],
-  clone: string,
-): Constraint[] {
+export function findStandbyConstraints(cib: Cib, addresses: readonly string[], clone: string): Constraint[] {
   const dependencyIds = [...addresses, clone];
-  return constraintsReferencing(cib, addresses).filter(
-    ({ kind, attributes, isPlain }) => {
-      const [dependent, dependency] =
-        kind === "order"
-          ? [attributes.then, attributes.first]
-          : [attributes.rsc, attributes["with-rsc"]];
-      return (
-        isPlain &&
-        (kind === "order" || kind === "colocation") &&
-        dependent !== undefined &&
-        addresses.includes(dependent) &&
-        dependency !== undefined &&
-        dependencyIds.includes(dependency)
-      );
-    },
-  );
+  return constraintsReferencing(cib, addresses).filter(({ kind, attributes, isPlain }) => {
+    const [dependent, dependency] =
+      kind === "order" ? [attributes.then, attributes.first] : [attributes.rsc, attributes["with-rsc"]];
+    return (
+      isPlain &&
+      (kind === "order" || kind === "colocation") &&
+      dependent !== undefined &&
+      addresses.includes(dependent) &&
+      dependency !== undefined &&
+      dependencyIds.includes(dependency)
+    );
+  });
 }
 
 /** Returns the id of the clone with which a floating IP has a mandatory colocation, or undefined if there is none. */
-export function cloneColocatedWith(
-  cib: Cib,
-  address: string,
-): string | undefined {
+export function cloneColocatedWith(cib: Cib, address: string): string | undefined {
   // A resource that is not a floating IP may be colocated with the clone too, but is not part of the hot standby.
   const agent = cib.primitives.get(address)?.agent ?? "";
   if (!["", "ocf:heartbeat:IPaddr2"].includes(agent)) return undefined;
@@ -161,31 +134,24 @@ export function findHotStandby(
   cib: Cib,
   id: string,
 ): { readonly service: string; readonly addresses: string[] } | undefined {
-  const clone =
-    cib.primitives.get(id)?.parent?.id ?? cloneColocatedWith(cib, id);
+  const clone = cib.primitives.get(id)?.parent?.id ?? cloneColocatedWith(cib, id);
   const service = cib.clones.get(clone ?? "")?.content;
   if (clone === undefined || service === undefined) return undefined;
-  const colocatedAddresses = constraintsReferencing(cib, [clone]).flatMap(
-    ({ attributes }) =>
-      attributes["with-rsc"] === clone &&
-      cib.primitives.has(attributes.rsc ?? "") &&
-      cloneColocatedWith(cib, attributes.rsc ?? "") === clone
-        ? [attributes.rsc!]
-        : [],
+  const colocatedAddresses = constraintsReferencing(cib, [clone]).flatMap(({ attributes }) =>
+    attributes["with-rsc"] === clone &&
+    cib.primitives.has(attributes.rsc ?? "") &&
+    cloneColocatedWith(cib, attributes.rsc ?? "") === clone
+      ? [attributes.rsc!]
+      : [],
   );
   const addresses = [...new Set(colocatedAddresses)];
   const followsAnotherAddress = (address: string): boolean =>
     constraintsReferencing(cib, [address]).some(
       ({ kind, attributes }) =>
-        kind === "colocation" &&
-        attributes.rsc === address &&
-        addresses.includes(attributes["with-rsc"] ?? ""),
+        kind === "colocation" && attributes.rsc === address && addresses.includes(attributes["with-rsc"] ?? ""),
     );
   return {
     service,
-    addresses: addresses.sort(
-      (a, b) =>
-        Number(followsAnotherAddress(a)) - Number(followsAnotherAddress(b)),
-    ),
+    addresses: addresses.sort((a, b) => Number(followsAnotherAddress(a)) - Number(followsAnotherAddress(b))),
   };
 }

@@ -3,13 +3,7 @@
  * would run.
  */
 import { movingMark, stagedMark } from "./staging";
-import {
-  child,
-  descendants,
-  parseXml,
-  renderXml,
-  type XmlElement,
-} from "./xml";
+import { child, descendants, parseXml, renderXml, type XmlElement } from "./xml";
 
 /** A systemd service that is about to be added to the cluster. */
 export interface HypotheticalService {
@@ -26,49 +20,28 @@ export interface HypotheticalService {
  *
  * @param text The output of `cibadmin --query`, including the status section.
  */
-export function withHypotheticalService(
-  text: string,
-  service: HypotheticalService,
-): string {
+export function withHypotheticalService(text: string, service: HypotheticalService): string {
   const root = parseXml(text);
   const elements = [...descendants(root)];
-  const serviceExists = elements.some(
-    ({ name, attributes }) =>
-      name === "primitive" && attributes.id === service.id,
-  );
-  const group = elements.find(
-    ({ name, attributes }) =>
-      name === "group" && attributes.id === service.group,
-  );
+  const serviceExists = elements.some(({ name, attributes }) => name === "primitive" && attributes.id === service.id);
+  const group = elements.find(({ name, attributes }) => name === "group" && attributes.id === service.group);
   const groupMemberIds = (
-    group ??
-    elements.find(
-      (element) => element.name === "group" && hasMember(element, service.id),
-    )
+    group ?? elements.find((element) => element.name === "group" && hasMember(element, service.id))
   )?.children.map(({ attributes }) => attributes.id ?? "");
   const failedIds = [service.id, ...(groupMemberIds ?? [])].filter((id) =>
     elements.some(({ attributes }) => isFailureAttribute(id, attributes.name)),
   );
   const transform = (element: XmlElement): XmlElement | undefined => {
     const { name, attributes } = element;
-    if (failedIds.some((id) => isFailureAttribute(id, attributes.name)))
-      return undefined;
-    if (name === "lrm_resource" && failedIds.includes(attributes.id ?? ""))
-      return undefined;
-    const children = element.children.flatMap(
-      (inner) => transform(inner) ?? [],
-    );
+    if (failedIds.some((id) => isFailureAttribute(id, attributes.name))) return undefined;
+    if (name === "lrm_resource" && failedIds.includes(attributes.id ?? "")) return undefined;
+    const children = element.children.flatMap((inner) => transform(inner) ?? []);
     if (name === "meta_attributes") return withoutMarks(element, children);
     if (name === "primitive" && attributes.id === service.id)
       return {
         ...element,
         ...(attributes.template === undefined
-          ? {
-              attributes: {
-                id: service.id,
-                ...systemdAgentAttributes(service),
-              },
-            }
+          ? { attributes: { id: service.id, ...systemdAgentAttributes(service) } }
           : {}),
         children,
       };
@@ -80,28 +53,18 @@ export function withHypotheticalService(
     };
     if (group && name === "group" && attributes.id === service.group)
       return { ...element, children: [...children, newPrimitive] };
-    if (group || name !== "resources" || !isResourcesSection(root, element))
-      return { ...element, children };
-    const isGroupIdFree = elements.every(
-      (other) => other.attributes.id !== service.group,
-    );
+    if (group || name !== "resources" || !isResourcesSection(root, element)) return { ...element, children };
+    const isGroupIdFree = elements.every((other) => other.attributes.id !== service.group);
     const newResource =
       service.group !== undefined && isGroupIdFree
-        ? {
-            name: "group",
-            attributes: { id: service.group },
-            children: [newPrimitive],
-          }
+        ? { name: "group", attributes: { id: service.group }, children: [newPrimitive] }
         : newPrimitive;
     return { ...element, children: [...children, newResource] };
   };
   return renderXml(transform(root)!);
 }
 
-const systemdAgentAttributes = ({ unit }: HypotheticalService) => ({
-  class: "systemd",
-  type: unit,
-});
+const systemdAgentAttributes = ({ unit }: HypotheticalService) => ({ class: "systemd", type: unit });
 
 const hasMember = (group: XmlElement, id: string): boolean =>
   group.children.some(({ attributes }) => attributes.id === id);
@@ -113,14 +76,9 @@ const isResourcesSection = (root: XmlElement, element: XmlElement): boolean =>
  * Whether a node attribute is the fail count or the last failure time of a resource, such as
  * `fail-count-web_ip#start_0`.
  */
-function isFailureAttribute(
-  id: string,
-  attribute: string | undefined,
-): boolean {
+function isFailureAttribute(id: string, attribute: string | undefined): boolean {
   return ["fail-count", "last-failure"].some(
-    (prefix) =>
-      attribute === `${prefix}-${id}` ||
-      attribute?.startsWith(`${prefix}-${id}#`) === true,
+    (prefix) => attribute === `${prefix}-${id}` || attribute?.startsWith(`${prefix}-${id}#`) === true,
   );
 }
 
@@ -128,19 +86,9 @@ function isFailureAttribute(
  * Returns a `<meta_attributes>` element without the provider's staged and moving marks, and without the `target-role`
  * that accompanies the staged mark.
  */
-function withoutMarks(
-  element: XmlElement,
-  children: readonly XmlElement[],
-): XmlElement {
+function withoutMarks(element: XmlElement, children: readonly XmlElement[]): XmlElement {
   const nameOf = ({ attributes }: XmlElement) => attributes.name ?? "";
   const isStaged = children.some((pair) => nameOf(pair) === stagedMark);
-  const namesToRemove = [
-    stagedMark,
-    movingMark,
-    ...(isStaged ? ["target-role"] : []),
-  ];
-  return {
-    ...element,
-    children: children.filter((pair) => !namesToRemove.includes(nameOf(pair))),
-  };
+  const namesToRemove = [stagedMark, movingMark, ...(isStaged ? ["target-role"] : [])];
+  return { ...element, children: children.filter((pair) => !namesToRemove.includes(nameOf(pair))) };
 }

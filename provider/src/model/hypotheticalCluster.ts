@@ -1,24 +1,14 @@
 /** Builds hypothetical CIBs, so that the scheduler can show what a change of the whole cluster would do. */
 import { parseXml, renderXml, type XmlElement } from "./xml";
 
-function transformCib(
-  text: string,
-  childrenOf: (element: XmlElement) => readonly XmlElement[],
-): string {
-  const transform = (element: XmlElement): XmlElement => ({
-    ...element,
-    children: childrenOf(element).map(transform),
-  });
+function transformCib(text: string, childrenOf: (element: XmlElement) => readonly XmlElement[]): string {
+  const transform = (element: XmlElement): XmlElement => ({ ...element, children: childrenOf(element).map(transform) });
   return renderXml(transform(parseXml(text)));
 }
 
-export function withNodesInStandby(
-  text: string,
-  nodes: readonly string[],
-): string {
+export function withNodesInStandby(text: string, nodes: readonly string[]): string {
   return transformCib(text, ({ name, attributes, children }) => {
-    if (name !== "node" || !nodes.includes(attributes.uname ?? ""))
-      return children;
+    if (name !== "node" || !nodes.includes(attributes.uname ?? "")) return children;
     const id = `hypothetical-standby-${attributes.id}`;
     const pair = { id: `${id}-value`, name: "standby", value: "on" };
     const set: XmlElement = {
@@ -33,9 +23,7 @@ export function withNodesInStandby(
 export function withoutMaintenanceMode(text: string): string {
   return transformCib(text, ({ name, children }) =>
     name === "cluster_property_set"
-      ? children.filter(
-          ({ attributes }) => attributes.name !== "maintenance-mode",
-        )
+      ? children.filter(({ attributes }) => attributes.name !== "maintenance-mode")
       : children,
   );
 }

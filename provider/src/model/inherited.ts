@@ -1,9 +1,5 @@
 /** Resolves a resource's meta attribute through its template, its parents and the resource defaults. */
-import {
-  sortSetsByPrecedence,
-  type Placement,
-  type PlacedObject,
-} from "./placement";
+import { sortSetsByPrecedence, type Placement, type PlacedObject } from "./placement";
 import { evaluateRule } from "./rule";
 import { child, children, type XmlElement } from "./xml";
 
@@ -33,12 +29,7 @@ export interface ResolvedMeta {
  * Returns the effective value of a meta attribute at the time `now`. The first definition wins, in this order: the
  * resource's own sets, its template, its enclosing group or clone, and the resource defaults.
  */
-export function resolveMeta(
-  placement: Placement,
-  id: string,
-  name: string,
-  now: number,
-): ResolvedMeta | undefined {
+export function resolveMeta(placement: Placement, id: string, name: string, now: number): ResolvedMeta | undefined {
   const resource = placement.objects.get(id);
   if (!resource) return undefined;
   const { element, parent } = resource;
@@ -54,9 +45,7 @@ export function resolveMeta(
     for (const set of sortSetsByPrecedence(sets)) {
       const rule = child(set, "rule");
       if (rule && evaluateRule(rule, context) !== true) continue;
-      const pair = children(set, "nvpair").find(
-        ({ attributes }) => attributes.name === name,
-      );
+      const pair = children(set, "nvpair").find(({ attributes }) => attributes.name === name);
       if (pair)
         return {
           value: pair.attributes.value ?? "",
@@ -65,30 +54,20 @@ export function resolveMeta(
           set: set.attributes.id ?? "",
           isRuled: rule !== undefined,
           isFencing: by === "itself" && element.attributes.class === "stonith",
-          ...(by === "itself" && element.name === "bundle"
-            ? { isBundle: true as const }
-            : {}),
-          ...(by === "itself" && set.attributes.id !== firstSet?.attributes.id
-            ? { isBehind: true as const }
-            : {}),
+          ...(by === "itself" && element.name === "bundle" ? { isBundle: true as const } : {}),
+          ...(by === "itself" && set.attributes.id !== firstSet?.attributes.id ? { isBehind: true as const } : {}),
         };
     }
     return undefined;
   };
   const templateId = template?.attributes.id;
   const resolveInParent = () => {
-    const parentValue =
-      parent === undefined
-        ? undefined
-        : resolveMeta(placement, parent, name, now);
-    return parentValue?.by === "itself"
-      ? { ...parentValue, by: "parent" as const }
-      : parentValue;
+    const parentValue = parent === undefined ? undefined : resolveMeta(placement, parent, name, now);
+    return parentValue?.by === "itself" ? { ...parentValue, by: "parent" as const } : parentValue;
   };
   return (
     findInSets(metaSetsOf(placement, element), "itself", id) ??
-    (template &&
-      findInSets(metaSetsOf(placement, template), "template", templateId)) ??
+    (template && findInSets(metaSetsOf(placement, template), "template", templateId)) ??
     resolveInParent() ??
     findInSets(placement.defaults, "defaults")
   );
@@ -111,13 +90,9 @@ function agentOf({ attributes }: XmlElement): string {
  * Returns the command with which an operator can remove a meta attribute from the place that defines it. The command
  * uses cibadmin for templates, sets with a rule and sets after the first, because pcs cannot edit those.
  */
-export function commandToRemoveMeta(
-  resolved: ResolvedMeta,
-  name: string,
-): string {
+export function commandToRemoveMeta(resolved: ResolvedMeta, name: string): string {
   const { by, holder, set, isRuled, isFencing, isBundle, isBehind } = resolved;
-  if (by === "defaults")
-    return `pcs resource defaults set update ${holder} meta ${name}=`;
+  if (by === "defaults") return `pcs resource defaults set update ${holder} meta ${name}=`;
   if (by === "template" || isRuled || isBehind)
     return `cibadmin --delete --force --xpath "//meta_attributes[@id='${set}']/nvpair[@name='${name}']"`;
   if (isBundle) return `pcs resource bundle update ${holder} meta ${name}=`;
@@ -128,17 +103,9 @@ export function commandToRemoveMeta(
  * Describes, for use in a message, the object that defines a meta attribute, such as "the template web" or "a rule of
  * web_ip".
  */
-export function describeMetaSource({
-  by,
-  holder,
-  isRuled,
-}: ResolvedMeta): string {
+export function describeMetaSource({ by, holder, isRuled }: ResolvedMeta): string {
   const source =
-    by === "defaults"
-      ? `the resource defaults (${holder})`
-      : by === "template"
-        ? `the template ${holder}`
-        : holder;
+    by === "defaults" ? `the resource defaults (${holder})` : by === "template" ? `the template ${holder}` : holder;
   return isRuled ? `a rule of ${source}` : source;
 }
 

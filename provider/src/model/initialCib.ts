@@ -15,13 +15,7 @@ const setWith = (
 ): XmlElement => ({
   name,
   attributes,
-  children: [
-    {
-      name: "nvpair",
-      attributes: { id: `${attributes.id}-${pair.name}`, ...pair },
-      children: [],
-    },
-  ],
+  children: [{ name: "nvpair", attributes: { id: `${attributes.id}-${pair.name}`, ...pair }, children: [] }],
 });
 
 /**
@@ -42,17 +36,9 @@ export function withInitialSettings(emptyCib: string): string {
     { name: "resource-stickiness", value: "1" },
   );
   const transform = (element: XmlElement): XmlElement => {
-    if (element.name === "crm_config")
-      return { ...element, children: [properties] };
-    const children = element.children
-      .filter(({ name }) => name !== "rsc_defaults")
-      .map(transform);
-    if (element.name === "configuration")
-      children.push({
-        name: "rsc_defaults",
-        attributes: {},
-        children: [defaults],
-      });
+    if (element.name === "crm_config") return { ...element, children: [properties] };
+    const children = element.children.filter(({ name }) => name !== "rsc_defaults").map(transform);
+    if (element.name === "configuration") children.push({ name: "rsc_defaults", attributes: {}, children: [defaults] });
     return { ...element, children };
   };
   return renderXml(transform(parseXml(emptyCib)));

@@ -4,10 +4,7 @@
 export type Lookup<Item> = (keys: readonly string[]) => Item[];
 
 /** Builds an index of `items`. An item may have any number of keys. */
-export function indexBy<Item>(
-  items: readonly Item[],
-  keysOf: (item: Item) => readonly string[],
-): Lookup<Item> {
+export function indexBy<Item>(items: readonly Item[], keysOf: (item: Item) => readonly string[]): Lookup<Item> {
   const positions = new Map<string, number[]>();
   items.forEach((item, position) => {
     for (const key of keysOf(item)) {
@@ -26,10 +23,7 @@ export function indexBy<Item>(
  * Returns `compute(source)`, and computes it only once for each function and source. The source must not change, and
  * `compute` must be a named function: an inline one is a new function at every call.
  */
-export type Memo = <Source extends object, Value>(
-  compute: (source: Source) => Value,
-  source: Source,
-) => Value;
+export type Memo = <Source extends object, Value>(compute: (source: Source) => Value, source: Source) => Value;
 
 /**
  * Creates an empty memo. Each parsed CIB has its own, so that its indexes are built on first use and are freed with it.
@@ -45,14 +39,10 @@ export function createMemo(): Memo {
 }
 
 /** Indexes items, such as failures or history entries, by the id of their resource. */
-export function indexByResource<Item extends { readonly resource: string }>(
-  items: readonly Item[],
-): Lookup<Item> {
+export function indexByResource<Item extends { readonly resource: string }>(items: readonly Item[]): Lookup<Item> {
   return indexBy(items, ({ resource }) => [resource]);
 }
 
-export function indexById<Item extends { readonly id: string }>(
-  items: readonly Item[],
-): Lookup<Item> {
+export function indexById<Item extends { readonly id: string }>(items: readonly Item[]): Lookup<Item> {
   return indexBy(items, ({ id }) => [id]);
 }

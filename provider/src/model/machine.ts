@@ -2,9 +2,7 @@
 
 export const versionedPrograms = ["pacemaker", "corosync", "pcs"] as const;
 
-export type Versions = Partial<
-  Record<(typeof versionedPrograms)[number], string>
->;
+export type Versions = Partial<Record<(typeof versionedPrograms)[number], string>>;
 
 /** A step that was begun on a machine. Its name stays in a file there until the step is complete. */
 export type PendingStep = "form" | "join" | "leave" | "reload" | "restart";
@@ -42,22 +40,14 @@ export interface MachineFacts {
  * @param startedAt when the script was sent, in milliseconds since the epoch
  * @param endedAt when its output arrived
  */
-export function parseMachineFacts(
-  output: string,
-  startedAt: number,
-  endedAt: number,
-): MachineFacts {
+export function parseMachineFacts(output: string, startedAt: number, endedAt: number): MachineFacts {
   const lines = output.split("\n");
   const all = (name: string): string[] =>
-    lines
-      .filter((line) => line.startsWith(`${name} `))
-      .map((line) => line.slice(name.length + 1).trim());
+    lines.filter((line) => line.startsWith(`${name} `)).map((line) => line.slice(name.length + 1).trim());
   const one = (name: string): string | undefined => all(name)[0];
   const decoded = (name: string): string | undefined => {
     const value = one(name);
-    return value === undefined
-      ? undefined
-      : Buffer.from(value, "base64").toString();
+    return value === undefined ? undefined : Buffer.from(value, "base64").toString();
   };
   const clock = Number(one("clock"));
   return {
@@ -69,9 +59,7 @@ export function parseMachineFacts(
     versions: Object.fromEntries(
       versionedPrograms.flatMap((program) => {
         // Debian's versions may have an epoch in front.
-        const [, version] =
-          /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(one(`version-${program}`) ?? "") ??
-          [];
+        const [, version] = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(one(`version-${program}`) ?? "") ?? [];
         return version === undefined ? [] : [[program, version]];
       }),
     ),

@@ -70,13 +70,9 @@ const unitsByAgentType = new Map(
 );
 
 /** Returns all primitives that control a unit or run a unit's daemon, except the one with the id `exceptId`. */
-export function listUnitManagers(
-  { primitives }: Pick<Cib, "primitives">,
-  exceptId: string,
-): UnitManager[] {
+export function listUnitManagers({ primitives }: Pick<Cib, "primitives">, exceptId: string): UnitManager[] {
   return [...primitives.values()].flatMap((primitive) => {
-    const manager =
-      primitive.id === exceptId ? undefined : asUnitManager(primitive);
+    const manager = primitive.id === exceptId ? undefined : asUnitManager(primitive);
     return manager ? [manager] : [];
   });
 }
@@ -89,9 +85,7 @@ export function findManagersOfUnits(
   return memo(
     indexManagers,
     primitives,
-  )([...names, wildcardUnitKey]).filter((manager) =>
-    managesAnyUnit(manager, names),
-  );
+  )([...names, wildcardUnitKey]).filter((manager) => managesAnyUnit(manager, names));
 }
 
 /** The index key under which all unit names with a wildcard are stored. */
@@ -116,34 +110,23 @@ function asUnitManager(primitive: Primitive): UnitManager | undefined {
   if (parent?.kind === "bundle") return undefined;
   const common = { id, agent, ...(parent ? { parent } : {}) };
   const [, , name] = unitAgentPattern.exec(agent) ?? [];
-  if (name !== undefined)
-    return { ...common, kind: "unit", units: [fullUnitName(name)] };
+  if (name !== undefined) return { ...common, kind: "unit", units: [fullUnitName(name)] };
   const [, type = ""] = /^ocf:(?:[^:]+:)?([^:]+)$/.exec(agent) ?? [];
   const units = unitsByAgentType.get(type)?.map(fullUnitName);
   if (!units) return undefined;
   // Each Postfix configuration directory is a separate instance with its own queue. The packaged unit uses
   // /etc/postfix.
-  const usesDefaultConfig =
-    (options.config_dir ?? "/etc/postfix") === "/etc/postfix";
+  const usesDefaultConfig = (options.config_dir ?? "/etc/postfix") === "/etc/postfix";
   return type === "postfix" && usesDefaultConfig
-    ? {
-        ...common,
-        kind: "daemon",
-        units: ["postfix", "postfix@-"].map(fullUnitName),
-      }
+    ? { ...common, kind: "daemon", units: ["postfix", "postfix@-"].map(fullUnitName) }
     : { ...common, kind: "perhaps", units };
 }
 
 /** Whether any of `names` matches one of the manager's unit names or wildcard patterns. Aliases are not resolved. */
-export function managesAnyUnit(
-  { units }: UnitManager,
-  names: ReadonlySet<string>,
-): boolean {
+export function managesAnyUnit({ units }: UnitManager, names: ReadonlySet<string>): boolean {
   return units.some((unit) => {
     const [prefix = "", suffix] = unit.split("*");
     if (suffix === undefined) return names.has(unit);
-    return [...names].some(
-      (name) => name.startsWith(prefix) && name.endsWith(suffix),
-    );
+    return [...names].some((name) => name.startsWith(prefix) && name.endsWith(suffix));
   });
 }

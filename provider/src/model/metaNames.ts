@@ -11,10 +11,7 @@ type AttributeTypes = Readonly<Record<string, string | readonly string[]>>;
 const resourceMetaTypes: AttributeTypes = {
   priority: "score",
   critical: "boolean",
-  "target-role": [
-    ...["Stopped", "Started", "Promoted", "Unpromoted"],
-    ...["Master", "Slave"],
-  ],
+  "target-role": [...["Stopped", "Started", "Promoted", "Unpromoted"], ...["Master", "Slave"]],
   "is-managed": "boolean",
   maintenance: "boolean",
   "resource-stickiness": "score",
@@ -30,10 +27,7 @@ const resourceMetaTypes: AttributeTypes = {
 const operationAttributeTypes: AttributeTypes = {
   timeout: "duration",
   "start-delay": "duration",
-  "on-fail": [
-    ...["ignore", "block", "stop", "restart", "standby", "fence"],
-    ...["demote", "restart-container"],
-  ],
+  "on-fail": [...["ignore", "block", "stop", "restart", "standby", "fence"], ...["demote", "restart-container"]],
   enabled: "boolean",
   "record-pending": "boolean",
 };
@@ -48,9 +42,7 @@ const createValidator =
       const type = types[name];
       if (type === undefined) return [];
       const expected = expectedOptionValue(name, toParameter(type), value);
-      return expected === undefined
-        ? []
-        : [[name, `is ${value}, but must be ${expected}`]];
+      return expected === undefined ? [] : [[name, `is ${value}, but must be ${expected}`]];
     });
 
 function toParameter(type: string | readonly string[]): AgentParameter {
@@ -67,6 +59,4 @@ function toParameter(type: string | readonly string[]): AgentParameter {
 export const validateResourceMeta = createValidator(resourceMetaTypes);
 
 /** Validates an operation's attributes. Returns the name and an error message for each invalid value. */
-export const validateOperationAttributes = createValidator(
-  operationAttributeTypes,
-);
+export const validateOperationAttributes = createValidator(operationAttributeTypes);

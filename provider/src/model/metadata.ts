@@ -56,9 +56,10 @@ export function parseAgentActions(text: string): AgentAction[] {
   } catch {
     return [];
   }
-  return children(child(root, "actions"), "action").map(
-    ({ attributes: { name = "", ...attributes } }) => ({ name, attributes }),
-  );
+  return children(child(root, "actions"), "action").map(({ attributes: { name = "", ...attributes } }) => ({
+    name,
+    attributes,
+  }));
 }
 
 /**
@@ -66,14 +67,8 @@ export function parseAgentActions(text: string): AgentAction[] {
  * before Pacemaker 2.1.8, the concatenated output of the daemons' `metadata` commands.
  */
 export function parseClusterOptionMetadata(text: string): AgentMetadata {
-  const documents = text.match(
-    /<resource-agent[\s>][\s\S]*?<\/resource-agent>/g,
-  );
-  return new Map(
-    (documents ?? []).flatMap((document) => [
-      ...(parseAgentMetadata(document) ?? []),
-    ]),
-  );
+  const documents = text.match(/<resource-agent[\s>][\s\S]*?<\/resource-agent>/g);
+  return new Map((documents ?? []).flatMap((document) => [...(parseAgentMetadata(document) ?? [])]));
 }
 
 function parseParameters(root: XmlElement): AgentMetadata {
@@ -93,19 +88,13 @@ function parseParameters(root: XmlElement): AgentMetadata {
         {
           isRequired: parseBoolean(required ?? "") === true,
           isReloadable: parseBoolean(reloadable ?? "") === true,
-          isDeprecated:
-            deprecated !== undefined ||
-            parseBoolean(parameter.attributes.deprecated ?? "") === true,
+          isDeprecated: deprecated !== undefined || parseBoolean(parameter.attributes.deprecated ?? "") === true,
           replacedWith: [
-            ...children(deprecated, "replaced-with").flatMap(
-              ({ attributes }) => attributes.name ?? [],
-            ),
+            ...children(deprecated, "replaced-with").flatMap(({ attributes }) => attributes.name ?? []),
             ...successorsOf(name),
           ],
           type: parameterType(content),
-          choices: children(content, "option").flatMap(
-            ({ attributes }) => attributes.value ?? [],
-          ),
+          choices: children(content, "option").flatMap(({ attributes }) => attributes.value ?? []),
         },
       ];
     }),
@@ -117,10 +106,8 @@ function parseParameters(root: XmlElement): AgentMetadata {
  * ocf:pacemaker:ping declares an integer whose default is "5s".
  */
 function parameterType(content: XmlElement | undefined): string {
-  const { type = "string", default: defaultValue = "" } =
-    content?.attributes ?? {};
-  return !/^$|INFINITY$/.test(defaultValue) &&
-    expectedAgentValue({ type, choices: [] }, defaultValue) !== undefined
+  const { type = "string", default: defaultValue = "" } = content?.attributes ?? {};
+  return !/^$|INFINITY$/.test(defaultValue) && expectedAgentValue({ type, choices: [] }, defaultValue) !== undefined
     ? "string"
     : type;
 }
@@ -132,8 +119,7 @@ const implicitAgentOptions = /^trace_(ra|file)$/;
  * The options of a fencing device that Pacemaker interprets itself, or that it passes to the agent, such as the node
  * name in "port" and the operation in "action".
  */
-const implicitFencingOptions =
-  /^(pcmk_\w+|priority|provides|stonith-timeout|action|port|plug|nodename)$/;
+const implicitFencingOptions = /^(pcmk_\w+|priority|provides|stonith-timeout|action|port|plug|nodename)$/;
 
 /**
  * Validates options against an agent's metadata, and returns one message for each problem. The messages never include a
@@ -148,24 +134,16 @@ export function validateAgentOptions(
   isFencing = false,
   currentOptions?: Readonly<Record<string, string>>,
 ): string[] {
-  const implicitOptions = isFencing
-    ? implicitFencingOptions
-    : implicitAgentOptions;
+  const implicitOptions = isFencing ? implicitFencingOptions : implicitAgentOptions;
   const current = currentOptions ?? {};
   /** Whether `values` has the option, either by its name or by a deprecated name that the resource already uses. */
   const hasOption = (values: Readonly<Record<string, string>>, name: string) =>
     name in values ||
-    Object.keys(values).some(
-      (key) => key in current && metadata.get(key)?.replacedWith.includes(name),
-    );
+    Object.keys(values).some((key) => key in current && metadata.get(key)?.replacedWith.includes(name));
   const missing = [...metadata]
     // Fence agents also mark the deprecated name of a required parameter as required.
     .filter(([, { isRequired, isDeprecated }]) => isRequired && !isDeprecated)
-    .filter(
-      ([name]) =>
-        !hasOption(options, name) &&
-        (!currentOptions || hasOption(current, name)),
-    )
+    .filter(([name]) => !hasOption(options, name) && (!currentOptions || hasOption(current, name)))
     .filter(([name]) => !(isFencing && implicitOptions.test(name)))
     .map(([name]) => `${name} is missing: the agent requires it`);
   const invalid = Object.entries(options).flatMap(([name, value]) => {
@@ -181,9 +159,7 @@ export function validateAgentOptions(
         `${name} is deprecated: ${replacedWith.length > 0 ? `use ${replacedWith.join(" or ")}` : "leave it out"}`,
       ];
     const expected = expectedAgentValue(parameter, value);
-    return expected === undefined || extraValidValues[name]?.test(value)
-      ? []
-      : [`${name} must be ${expected}`];
+    return expected === undefined || extraValidValues[name]?.test(value) ? [] : [`${name} must be ${expected}`];
   });
   return [...missing, ...invalid];
 }
@@ -203,10 +179,8 @@ function expectedAgentValue(
   { type, choices }: Pick<AgentParameter, "type" | "choices">,
   value: string,
 ): string | undefined {
-  if (type === "integer")
-    return /^[+-]?\d+$/.test(value) ? undefined : "a whole number";
-  if (type === "boolean")
-    return parseBoolean(value) === undefined ? "true or false" : undefined;
+  if (type === "integer") return /^[+-]?\d+$/.test(value) ? undefined : "a whole number";
+  if (type === "boolean") return parseBoolean(value) === undefined ? "true or false" : undefined;
   if (type === "select" && choices.length > 0)
     return choices.includes(value) ? undefined : `one of ${choices.join(", ")}`;
   return undefined;
@@ -216,30 +190,20 @@ function expectedAgentValue(
  * Returns undefined if `value` is valid for one of Pacemaker's own options, and otherwise a description of the valid
  * values. Any value is valid for an unknown type.
  */
-export function expectedOptionValue(
-  name: string,
-  parameter: AgentParameter,
-  value: string,
-): string | undefined {
+export function expectedOptionValue(name: string, parameter: AgentParameter, value: string): string | undefined {
   if (extraValidValues[name]?.test(value)) return undefined;
   switch (parameter.type) {
     case "integer":
     case "score":
-      return /^[+-]?(\d+|INFINITY)$/.test(value)
-        ? undefined
-        : "a whole number, INFINITY or -INFINITY";
+      return /^[+-]?(\d+|INFINITY)$/.test(value) ? undefined : "a whole number, INFINITY or -INFINITY";
     case "nonnegative_integer":
-      return /^\+?(\d+|INFINITY)$/.test(value)
-        ? undefined
-        : "a whole number that is not negative";
+      return /^\+?(\d+|INFINITY)$/.test(value) ? undefined : "a whole number that is not negative";
     case "percentage":
       return /^\d+%$/.test(value) ? undefined : `a percentage, such as "80%"`;
     case "duration":
     case "time":
     case "timeout":
-      return parseDuration(value) === undefined
-        ? `a time with its unit, such as "30s"`
-        : undefined;
+      return parseDuration(value) === undefined ? `a time with its unit, such as "30s"` : undefined;
     default:
       return expectedAgentValue(parameter, value);
   }

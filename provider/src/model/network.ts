@@ -61,11 +61,7 @@ const tcpListenState = "0A";
  *
  * @param tables the contents of /proc/net/tcp and /proc/net/tcp6
  */
-export function listensOn(
-  tables: string,
-  port: number,
-  addresses: readonly string[],
-): boolean {
+export function listensOn(tables: string, port: number, addresses: readonly string[]): boolean {
   const listeners = tables
     .split("\n")
     .map((line) => line.trim().split(/\s+/))
@@ -75,11 +71,7 @@ export function listensOn(
     .map(([address]) => address ?? "");
   if (addresses.length === 0) return listeners.length > 0;
   return addresses.every((address) =>
-    listeners.some(
-      (listener) =>
-        isWildcardFor(listener, address) ||
-        procNetForms(address).includes(listener),
-    ),
+    listeners.some((listener) => isWildcardFor(listener, address) || procNetForms(address).includes(listener)),
   );
 }
 
@@ -96,25 +88,14 @@ function isWildcardFor(listener: string, address: string): boolean {
  * byte order, which is unknown here, so both byte orders are returned.
  */
 function procNetForms(ip: string): string[] {
-  const hex = addressBytes(ip).map((byte) =>
-    byte.toString(16).padStart(2, "0").toUpperCase(),
-  );
-  const words = hex.flatMap((_, index) =>
-    index % 4 === 0 ? [hex.slice(index, index + 4)] : [],
-  );
-  const littleEndian = words
-    .map((word) => [...word].reverse().join(""))
-    .join("");
+  const hex = addressBytes(ip).map((byte) => byte.toString(16).padStart(2, "0").toUpperCase());
+  const words = hex.flatMap((_, index) => (index % 4 === 0 ? [hex.slice(index, index + 4)] : []));
+  const littleEndian = words.map((word) => [...word].reverse().join("")).join("");
   const bigEndian = hex.join("");
   return isIPv6(ip)
     ? [littleEndian, bigEndian]
     : // An IPv6 socket shows an IPv4 address as ::ffff:a.b.c.d.
-      [
-        littleEndian,
-        bigEndian,
-        `${"0".repeat(16)}FFFF0000${littleEndian}`,
-        `${"0".repeat(16)}0000FFFF${bigEndian}`,
-      ];
+      [littleEndian, bigEndian, `${"0".repeat(16)}FFFF0000${littleEndian}`, `${"0".repeat(16)}0000FFFF${bigEndian}`];
 }
 
 function addressBytes(ip: string): number[] {
@@ -125,11 +106,7 @@ function ipv6Bytes(ip: string): number[] {
   const [head = "", tail] = canonicalAddress(ip).split("::");
   const left = head.split(":").filter((part) => part !== "");
   const right = (tail ?? "").split(":").filter((part) => part !== "");
-  const parts = [
-    ...left,
-    ...Array<string>(8 - left.length - right.length).fill("0"),
-    ...right,
-  ];
+  const parts = [...left, ...Array<string>(8 - left.length - right.length).fill("0"), ...right];
   return parts.flatMap((part) => {
     const value = parseInt(part, 16);
     return [value >> 8, value & 0xff];

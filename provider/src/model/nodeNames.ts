@@ -3,11 +3,7 @@ import type { Cib, Primitive } from "./cib";
 import { tokenizeRule } from "./ruleLanguage";
 
 /** Returns the name of the remote node or guest node that a primitive defines, or an empty list. */
-export function nodesDefinedBy({
-  id,
-  agent,
-  meta,
-}: Pick<Primitive, "id" | "agent" | "meta">): string[] {
+export function nodesDefinedBy({ id, agent, meta }: Pick<Primitive, "id" | "agent" | "meta">): string[] {
   if (agent === "ocf:pacemaker:remote") return [id];
   return meta["remote-node"] === undefined ? [] : [meta["remote-node"]];
 }
@@ -17,9 +13,7 @@ export function nodesDefinedBy({
  * primitives, because they appear in `<nodes>` only once they have a node attribute.
  */
 export function nodeNames(cib: Cib): string[] {
-  const remoteAndGuestNodes = [...cib.primitives.values()].flatMap(
-    nodesDefinedBy,
-  );
+  const remoteAndGuestNodes = [...cib.primitives.values()].flatMap(nodesDefinedBy);
   return [...new Set([...cib.nodes, ...remoteAndGuestNodes])];
 }
 
@@ -31,9 +25,7 @@ export function isBundleNode(cib: Cib, name: string): boolean {
 
 /** Whether the list contains the node name. Case is ignored, as Pacemaker does. */
 export function includesNode(names: readonly string[], name: string): boolean {
-  return names.some(
-    (candidate) => candidate.toLowerCase() === name.toLowerCase(),
-  );
+  return names.some((candidate) => candidate.toLowerCase() === name.toLowerCase());
 }
 
 /**
@@ -44,10 +36,7 @@ export function nodesInRule(text: string): string[] {
   const words = tokenizeRule(text);
   return words.flatMap((word, index) => {
     if (word !== "#uname") return [];
-    const [operation = "", first = "", second = ")"] = words.slice(
-      index + 1,
-      index + 4,
-    );
+    const [operation = "", first = "", second = ")"] = words.slice(index + 1, index + 4);
     if (!/^(eq|ne)$/i.test(operation)) return [];
     const isTyped = !/^(and|or|\))$/i.test(second);
     if (isTyped) return /^string$/i.test(first) ? [second] : [];
@@ -60,9 +49,7 @@ export function nodesInRule(text: string): string[] {
  * "node-01:5s;node-02:0s".
  */
 export function nodesInDelays(text = ""): string[] {
-  return text
-    .split(/[\s;]+/)
-    .flatMap((entry) => /^([^:]+):/.exec(entry)?.[1] ?? []);
+  return text.split(/[\s;]+/).flatMap((entry) => /^([^:]+):/.exec(entry)?.[1] ?? []);
 }
 
 /** Returns the node names in a fencing device's `pcmk_host_list`, `pcmk_host_map` and `pcmk_delay_base`. */

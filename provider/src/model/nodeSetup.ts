@@ -3,13 +3,7 @@
  * nodes up is registered in the CIB. A joining node gets one ban for each of them, which that resource removes when it
  * has set the node up. See docs/decisions/0017-a-new-node-waits-for-its-setup.md.
  */
-import {
-  addConstraint,
-  createPropertySet,
-  deleteByXPath,
-  modifySectionSet,
-  type PcsCommand,
-} from "../pcs/commands";
+import { addConstraint, createPropertySet, deleteByXPath, modifySectionSet, type PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { joiningBanPrefix } from "./constraints";
 import { clusterMarks, clusterMarksSetId } from "./settings";
@@ -28,19 +22,13 @@ export interface JoiningBan {
 export function addClusterMark(cib: Cib, name: string): PcsCommand[] {
   if (name in clusterMarks(cib)) return [];
   return [
-    ...(cib.ids.has(clusterMarksSetId)
-      ? []
-      : [createPropertySet(clusterMarksSetId)]),
-    modifySectionSet("crm_config", "cluster_property_set", clusterMarksSetId, [
-      { id: name, name, value: "true" },
-    ]),
+    ...(cib.ids.has(clusterMarksSetId) ? [] : [createPropertySet(clusterMarksSetId)]),
+    modifySectionSet("crm_config", "cluster_property_set", clusterMarksSetId, [{ id: name, name, value: "true" }]),
   ];
 }
 
 export function removeClusterMark(cib: Cib, name: string): PcsCommand[] {
-  return name in clusterMarks(cib)
-    ? [deleteByXPath(`//crm_config/*/nvpair[@id="${name}"]`)]
-    : [];
+  return name in clusterMarks(cib) ? [deleteByXPath(`//crm_config/*/nvpair[@id="${name}"]`)] : [];
 }
 
 export const registerSetup = (cib: Cib, resource: string): PcsCommand[] =>
@@ -52,9 +40,7 @@ export const unregisterSetup = (cib: Cib, resource: string): PcsCommand[] =>
 export function joiningBans({ constraints }: Cib): JoiningBan[] {
   return constraints.flatMap(({ id, attributes: { node = "" } }) => {
     const start = `${joiningBanPrefix}${node}-`;
-    return id.startsWith(start)
-      ? [{ id, node, awaited: id.slice(start.length) }]
-      : [];
+    return id.startsWith(start) ? [{ id, node, awaited: id.slice(start.length) }] : [];
   });
 }
 

@@ -8,10 +8,7 @@ import type { CibVersion } from "./cib";
  * @returns undefined if the diff is empty
  * @throws Error if the diff is truncated.
  */
-export function versionedPatch(
-  diff: string,
-  version: CibVersion,
-): string | undefined {
+export function versionedPatch(diff: string, version: CibVersion): string | undefined {
   const start = diff.indexOf("<diff");
   if (start < 0) return undefined;
   const startTagEnd = diff.indexOf(">", start);

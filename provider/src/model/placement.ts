@@ -82,37 +82,24 @@ export function parsePlacement(text: string): Placement {
   const root = parseXml(text);
   const configuration = child(root, "configuration");
   if (root.name !== "cib" || !configuration)
-    throw new Error(
-      `expected a <cib> with a <configuration>, found <${root.name}>`,
-    );
+    throw new Error(`expected a <cib> with a <configuration>, found <${root.name}>`);
   const byId = new Map<string, XmlElement>();
   for (const element of descendants(configuration))
-    if (
-      element.attributes.id !== undefined &&
-      !referenceElementNames.has(element.name)
-    )
+    if (element.attributes.id !== undefined && !referenceElementNames.has(element.name))
       byId.set(element.attributes.id, element);
   const status = child(root, "status");
   const objects = new Map<string, PlacedObject>();
   collectObjects(child(configuration, "resources"), undefined, objects);
   return {
-    properties: withoutOverriddenProperties(
-      parseClusterProperties(child(configuration, "crm_config")),
-      text,
-    ),
+    properties: withoutOverriddenProperties(parseClusterProperties(child(configuration, "crm_config")), text),
     nodes: parseNodes(configuration, status),
     objects,
     constraints: child(configuration, "constraints")?.children ?? [],
     tickets: new Map(
-      children(child(status, "tickets"), "ticket_state").map(
-        ({ attributes }) => [
-          attributes.id ?? "",
-          {
-            granted: isTrue(attributes.granted),
-            standby: isTrue(attributes.standby),
-          },
-        ],
-      ),
+      children(child(status, "tickets"), "ticket_state").map(({ attributes }) => [
+        attributes.id ?? "",
+        { granted: isTrue(attributes.granted), standby: isTrue(attributes.standby) },
+      ]),
     ),
     byId,
     misconfigured: new Set(
@@ -126,9 +113,7 @@ export function parsePlacement(text: string): Placement {
         children(tag, "obj_ref").map(({ attributes }) => attributes.id ?? ""),
       ]),
     ),
-    defaults: sortSetsByPrecedence(
-      children(child(configuration, "rsc_defaults"), "meta_attributes"),
-    ),
+    defaults: sortSetsByPrecedence(children(child(configuration, "rsc_defaults"), "meta_attributes")),
     memo: createMemo(),
   };
 }
@@ -152,11 +137,7 @@ function collectObjects(
   objects: Map<string, PlacedObject>,
 ): void {
   for (const element of parent?.children ?? []) {
-    if (
-      element.name !== "primitive" &&
-      !containerElementNames.includes(element.name)
-    )
-      continue;
+    if (element.name !== "primitive" && !containerElementNames.includes(element.name)) continue;
     const id = element.attributes.id ?? "";
     objects.set(id, {
       id,
@@ -172,38 +153,26 @@ function collectObjects(
 }
 
 /** Returns every node that the configuration or the status section lists, with its attributes and utilization. */
-function parseNodes(
-  configuration: XmlElement,
-  status: XmlElement | undefined,
-): NodeFacts[] {
+function parseNodes(configuration: XmlElement, status: XmlElement | undefined): NodeFacts[] {
   const states = children(status, "node_state");
   const listed = children(child(configuration, "nodes"), "node");
   // Guest nodes, and remote nodes without permanent attributes, appear only in the status section.
   const unlisted = states.filter(
     ({ attributes }) =>
-      attributes.uname !== undefined &&
-      !listed.some((node) => node.attributes.uname === attributes.uname),
+      attributes.uname !== undefined && !listed.some((node) => node.attributes.uname === attributes.uname),
   );
   return [...listed, ...unlisted].map((node) => {
     const { id = "", uname } = node.attributes;
     const name = uname ?? id;
     const state = states.find(({ attributes }) =>
-      attributes.uname === undefined
-        ? attributes.id === id
-        : attributes.uname === name,
+      attributes.uname === undefined ? attributes.id === id : attributes.uname === name,
     );
     const isRemote =
-      node.attributes.type === "remote" ||
-      isTrue(state?.attributes.remote_node) ||
-      unlisted.includes(node);
+      node.attributes.type === "remote" || isTrue(state?.attributes.remote_node) || unlisted.includes(node);
     const attributes = new Map<string, NodeAttribute>();
-    const addAttributes = (
-      parent: XmlElement | undefined,
-      isTransient: boolean,
-    ) => {
+    const addAttributes = (parent: XmlElement | undefined, isTransient: boolean) => {
       const values = mergeSets(children(parent, "instance_attributes"));
-      for (const [key, value] of Object.entries(values))
-        attributes.set(key, { value, isTransient });
+      for (const [key, value] of Object.entries(values)) attributes.set(key, { value, isTransient });
     };
     addAttributes(node, false);
     addAttributes(child(state, "transient_attributes"), true);
@@ -221,13 +190,9 @@ function parseNodes(
  * Returns the cluster properties. Pacemaker gives the set `cib-bootstrap-options` precedence over all other sets,
  * regardless of their scores.
  */
-function parseClusterProperties(
-  element: XmlElement | undefined,
-): Record<string, string> {
+function parseClusterProperties(element: XmlElement | undefined): Record<string, string> {
   const sets = children(element, "cluster_property_set");
-  const bootstrapSets = sets.filter(
-    ({ attributes }) => attributes.id === "cib-bootstrap-options",
-  );
+  const bootstrapSets = sets.filter(({ attributes }) => attributes.id === "cib-bootstrap-options");
   return { ...mergeSets(sets), ...mergeSets(bootstrapSets) };
 }
 
@@ -248,37 +213,23 @@ function mergeSets(sets: readonly XmlElement[]): Record<string, string> {
 }
 
 /** Returns attribute sets in Pacemaker's order of precedence, highest score first. */
-export function sortSetsByPrecedence(
-  sets: readonly XmlElement[],
-): XmlElement[] {
-  return sortByPrecedence(sets, ({ attributes }) =>
-    parseScore(attributes.score),
-  );
+export function sortSetsByPrecedence(sets: readonly XmlElement[]): XmlElement[] {
+  return sortByPrecedence(sets, ({ attributes }) => parseScore(attributes.score));
 }
 
 /** Returns the resource followed by the group, clone or bundle that contains it, from innermost to outermost. */
-export function resourceAndAncestors(
-  { objects }: Placement,
-  id: string,
-): PlacedObject[] {
+export function resourceAndAncestors({ objects }: Placement, id: string): PlacedObject[] {
   const object = objects.get(id);
   if (!object) return [];
   const parentId = object.parent === undefined ? undefined : object.parent;
-  return [
-    object,
-    ...(parentId === undefined
-      ? []
-      : resourceAndAncestors({ objects } as Placement, parentId)),
-  ];
+  return [object, ...(parentId === undefined ? [] : resourceAndAncestors({ objects } as Placement, parentId))];
 }
 
 /** Returns the ids of the primitives in a group, clone or bundle. For a primitive, returns its own id. */
 export function primitivesIn(placement: Placement, id: string): string[] {
   const object = placement.objects.get(id);
   if (!object) return [];
-  return object.kind === "primitive"
-    ? [id]
-    : object.children.flatMap((childId) => primitivesIn(placement, childId));
+  return object.kind === "primitive" ? [id] : object.children.flatMap((childId) => primitivesIn(placement, childId));
 }
 
 /**
@@ -288,10 +239,7 @@ export function primitivesIn(placement: Placement, id: string): string[] {
 export function resolveResourceIds(placement: Placement, id: string): string[] {
   if (placement.objects.has(id)) return [id];
   const tagged = placement.tags.get(id);
-  if (tagged)
-    return tagged.flatMap((taggedId) =>
-      resolveResourceIds(placement, taggedId),
-    );
+  if (tagged) return tagged.flatMap((taggedId) => resolveResourceIds(placement, taggedId));
   const usersOfTemplate = placement.memo(indexByTemplate, placement.objects);
   return usersOfTemplate([id]).map((object) => object.id);
 }

@@ -5,17 +5,16 @@
 
 type Values = Readonly<Record<string, string>>;
 
-const renamedProperties: readonly (readonly [old: string, current: string])[] =
-  [
-    ["stonith-enabled", "fencing-enabled"],
-    ["stonith-action", "fencing-action"],
-    ["stonith-max-attempts", "fencing-max-attempts"],
-    ["stonith-timeout", "fencing-timeout"],
-    ["stonith-watchdog-timeout", "fencing-watchdog-timeout"],
-    ["fence-reaction", "fencing-reaction"],
-    ["stop-orphan-actions", "cancel-removed-actions"],
-    ["stop-orphan-resources", "stop-removed-resources"],
-  ];
+const renamedProperties: readonly (readonly [old: string, current: string])[] = [
+  ["stonith-enabled", "fencing-enabled"],
+  ["stonith-action", "fencing-action"],
+  ["stonith-max-attempts", "fencing-max-attempts"],
+  ["stonith-timeout", "fencing-timeout"],
+  ["stonith-watchdog-timeout", "fencing-watchdog-timeout"],
+  ["fence-reaction", "fencing-reaction"],
+  ["stop-orphan-actions", "cancel-removed-actions"],
+  ["stop-orphan-resources", "stop-removed-resources"],
+];
 
 /** The CRM feature set of Pacemaker 3.0.2, the first version that accepts the new names. */
 const renamingFeatureSet = "3.20.5";
@@ -33,25 +32,17 @@ export function propertyNames(name: string): readonly string[] {
  *
  * @param cib the CIB as XML text, from which the cluster's feature set is read
  */
-export function withoutOverriddenProperties(
-  values: Values,
-  cib: string,
-): Record<string, string> {
+export function withoutOverriddenProperties(values: Values, cib: string): Record<string, string> {
   const ignored = renamedProperties
     .filter((names) => names.every((name) => name in values))
     .map(([old, current]) => (acceptsNewPropertyNames(cib) ? old : current));
-  return Object.fromEntries(
-    Object.entries(values).filter(([name]) => !ignored.includes(name)),
-  );
+  return Object.fromEntries(Object.entries(values).filter(([name]) => !ignored.includes(name)));
 }
 
 /** Whether the Pacemaker version that wrote this CIB accepts the new property names, such as `fencing-enabled`. */
 export function acceptsNewPropertyNames(cib: string): boolean {
-  const [, featureSet = ""] =
-    /<cib\b[^>]*\scrm_feature_set="([^"]*)"/.exec(cib) ?? [];
-  return (
-    featureSet.localeCompare(renamingFeatureSet, "en", { numeric: true }) >= 0
-  );
+  const [, featureSet = ""] = /<cib\b[^>]*\scrm_feature_set="([^"]*)"/.exec(cib) ?? [];
+  return featureSet.localeCompare(renamingFeatureSet, "en", { numeric: true }) >= 0;
 }
 
 /**
@@ -64,7 +55,6 @@ export function findProperty(
   values: Values,
   name: string,
 ): { readonly name: string; readonly value: string | undefined } {
-  const nameInUse =
-    propertyNames(name).find((candidate) => candidate in values) ?? name;
+  const nameInUse = propertyNames(name).find((candidate) => candidate in values) ?? name;
   return { name: nameInUse, value: values[nameInUse] };
 }

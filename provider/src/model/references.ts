@@ -31,36 +31,24 @@ export function parseReferences(configuration: XmlElement): Reference[] {
       .map((set) => [set.attributes.id ?? "", set]),
   );
   return [
-    ...(child(configuration, "constraints")?.children ?? []).map((element) =>
-      constraintReference(element, sets),
-    ),
+    ...(child(configuration, "constraints")?.children ?? []).map((element) => constraintReference(element, sets)),
     ...children(child(configuration, "tags"), "tag").map(tagReference),
     ...children(child(configuration, "acls"), "acl_role").map(aclRoleReference),
-    ...children(child(configuration, "fencing-topology"), "fencing-level").map(
-      fencingLevelReference,
-    ),
+    ...children(child(configuration, "fencing-topology"), "fencing-level").map(fencingLevelReference),
   ];
 }
 
 /** Returns the resource ids in the attributes of a constraint. Ids in its resource sets are not included. */
 export function directResourceIds({ attributes }: XmlElement): string[] {
-  return ["rsc", "with-rsc", "first", "then"].flatMap(
-    (name) => attributes[name] ?? [],
-  );
+  return ["rsc", "with-rsc", "first", "then"].flatMap((name) => attributes[name] ?? []);
 }
 
 /**
  * Returns a copy of a constraint in which every resource id, including those in resource sets, is replaced by
  * `mapId(id)`.
  */
-export function mapResourceIds(
-  element: XmlElement,
-  mapId: (id: string) => string,
-): XmlElement {
-  const idAttributes =
-    element.name === "resource_ref"
-      ? ["id"]
-      : ["rsc", "with-rsc", "first", "then"];
+export function mapResourceIds(element: XmlElement, mapId: (id: string) => string): XmlElement {
+  const idAttributes = element.name === "resource_ref" ? ["id"] : ["rsc", "with-rsc", "first", "then"];
   return {
     ...element,
     attributes: Object.fromEntries(
@@ -74,10 +62,7 @@ export function mapResourceIds(
 }
 
 /** Converts a constraint to a `Reference`. `sets` has all resource sets by id, to resolve `id-ref` attributes. */
-function constraintReference(
-  element: XmlElement,
-  sets: ReadonlyMap<string, XmlElement>,
-): Reference {
+function constraintReference(element: XmlElement, sets: ReadonlyMap<string, XmlElement>): Reference {
   const { id = "", node, score } = element.attributes;
   const setMembers = children(element, "resource_set").flatMap((set) => {
     const reference = set.attributes["id-ref"];
@@ -87,24 +72,16 @@ function constraintReference(
     kind: "constraint",
     id,
     resources: [...new Set([...directResourceIds(element), ...setMembers])],
-    ...(node !== undefined && /^-INFINITY$/i.test(score ?? "")
-      ? { bannedFrom: node }
-      : {}),
+    ...(node !== undefined && /^-INFINITY$/i.test(score ?? "") ? { bannedFrom: node } : {}),
   };
 }
 
 function childIds(element: XmlElement, name: string): string[] {
-  return children(element, name).flatMap(
-    ({ attributes }) => attributes.id ?? [],
-  );
+  return children(element, name).flatMap(({ attributes }) => attributes.id ?? []);
 }
 
 function tagReference(element: XmlElement): Reference {
-  return {
-    kind: "tag",
-    id: element.attributes.id ?? "",
-    resources: childIds(element, "obj_ref"),
-  };
+  return { kind: "tag", id: element.attributes.id ?? "", resources: childIds(element, "obj_ref") };
 }
 
 /**
@@ -115,9 +92,7 @@ function aclRoleReference(element: XmlElement): Reference {
   return {
     kind: "ACL role",
     id: element.attributes.id ?? "",
-    resources: children(element, "acl_permission").flatMap(
-      ({ attributes }) => attributes.reference ?? [],
-    ),
+    resources: children(element, "acl_permission").flatMap(({ attributes }) => attributes.reference ?? []),
   };
 }
 
@@ -126,22 +101,12 @@ function aclRoleReference(element: XmlElement): Reference {
  *
  * @param nodes the level's target: a node name, a pattern for node names, or "attribute=value"
  */
-export const formatFencingLevel = (
-  index: string | number,
-  nodes: string,
-): string => `level ${index} of ${nodes}`;
+export const formatFencingLevel = (index: string | number, nodes: string): string => `level ${index} of ${nodes}`;
 
 function fencingLevelReference(element: XmlElement): Reference {
   const { attributes } = element;
   const { id = "", devices = "", index = "", target } = attributes;
   const nodes =
-    target ??
-    attributes["target-pattern"] ??
-    `${attributes["target-attribute"]}=${attributes["target-value"]}`;
-  return {
-    kind: "fencing level",
-    id,
-    resources: devices.split(","),
-    displayName: formatFencingLevel(index, nodes),
-  };
+    target ?? attributes["target-pattern"] ?? `${attributes["target-attribute"]}=${attributes["target-value"]}`;
+  return { kind: "fencing level", id, resources: devices.split(","), displayName: formatFencingLevel(index, nodes) };
 }

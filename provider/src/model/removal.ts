@@ -16,42 +16,24 @@ import {
   uncloneResource,
   type PcsCommand,
 } from "../pcs/commands";
-import {
-  isFencingDevice,
-  mayBeReferenced,
-  elementNameOf,
-  type Cib,
-  type Clone,
-  type Group,
-} from "./cib";
+import { isFencingDevice, mayBeReferenced, elementNameOf, type Cib, type Clone, type Group } from "./cib";
 import { renderXml } from "./xml";
 
 /** Returns the commands that delete a group and keep its members as standalone resources. */
 export function ungroupCommands(cib: Cib, group: Group): PcsCommand[] {
-  return cib.hasTemplates
-    ? removeMembersCommands(cib, group, group.members)
-    : [dissolveGroup(group.id)];
+  return cib.hasTemplates ? removeMembersCommands(cib, group, group.members) : [dissolveGroup(group.id)];
 }
 
 /** Returns the commands that remove members from their group. If no member remains, the group is deleted too. */
-export function removeMembersCommands(
-  cib: Cib,
-  { id, members }: Group,
-  removedIds: readonly string[],
-): PcsCommand[] {
+export function removeMembersCommands(cib: Cib, { id, members }: Group, removedIds: readonly string[]): PcsCommand[] {
   const isEmptied = members.every((member) => removedIds.includes(member));
-  const lastMemberElement = cib.primitives.get(members.at(-1) ?? "")?.source
-    ?.element;
-  if (!isEmptied || !cib.hasTemplates || !lastMemberElement)
-    return [removeFromGroup(id, removedIds)];
+  const lastMemberElement = cib.primitives.get(members.at(-1) ?? "")?.source?.element;
+  if (!isEmptied || !cib.hasTemplates || !lastMemberElement) return [removeFromGroup(id, removedIds)];
   const others = members.slice(0, -1);
   return [
     ...(others.length > 0 ? [removeFromGroup(id, others)] : []),
     ...deleteReferencesCommands(id),
-    replaceResource(
-      `/cib/configuration/resources//group[@id="${id}"]`,
-      renderXml(lastMemberElement),
-    ),
+    replaceResource(`/cib/configuration/resources//group[@id="${id}"]`, renderXml(lastMemberElement)),
   ];
 }
 
@@ -61,12 +43,7 @@ export function uncloneCommands(cib: Cib, clone: Clone): PcsCommand[] {
   const cloned = cib.primitives.get(content) ?? cib.groups.get(content);
   const element = cloned?.source?.element;
   return cib.hasTemplates && element
-    ? [
-        replaceResource(
-          `/cib/configuration/resources//${elementNameOf(clone)}[@id="${id}"]`,
-          renderXml(element),
-        ),
-      ]
+    ? [replaceResource(`/cib/configuration/resources//${elementNameOf(clone)}[@id="${id}"]`, renderXml(element))]
     : [uncloneResource(content)];
 }
 
@@ -77,9 +54,7 @@ export function uncloneCommands(cib: Cib, clone: Clone): PcsCommand[] {
 export function deletePrimitiveCommand(cib: Cib, id: string): PcsCommand {
   const primitive = cib.primitives.get(id);
   // A fencing level lists its devices in one comma-separated attribute, where `mayBeReferenced` cannot find the id.
-  return primitive?.isAlone &&
-    !isFencingDevice(primitive) &&
-    !mayBeReferenced(cib, id)
+  return primitive?.isAlone && !isFencingDevice(primitive) && !mayBeReferenced(cib, id)
     ? deleteUnreferencedPrimitive(id)
     : deleteResource(id);
 }
@@ -88,10 +63,7 @@ export function deletePrimitiveCommand(cib: Cib, id: string): PcsCommand {
  * Returns the commands that delete a primitive and the references to it by XPath, for a CIB on which pcs fails. If the
  * primitive is the last member of a group, the group is deleted too.
  */
-export function deletePrimitiveByXPathCommands(
-  cib: Cib,
-  id: string,
-): PcsCommand[] {
+export function deletePrimitiveByXPathCommands(cib: Cib, id: string): PcsCommand[] {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
   const isLastMember = group?.members.length === 1;
   return [
@@ -112,10 +84,7 @@ export function deletePrimitiveByXPathCommands(
  */
 function removeFromFencingLevelsCommands(cib: Cib, id: string): PcsCommand[] {
   return cib.references
-    .filter(
-      (reference) =>
-        reference.kind === "fencing level" && reference.resources.includes(id),
-    )
+    .filter((reference) => reference.kind === "fencing level" && reference.resources.includes(id))
     .map((level) => {
       const others = level.resources.filter((device) => device !== id);
       return others.length > 0
@@ -129,9 +98,7 @@ function removeFromFencingLevelsCommands(cib: Cib, id: string): PcsCommand[] {
  * as pcs does when it deletes the object.
  */
 export function deleteReferencesCommands(id: string): PcsCommand[] {
-  const refersToId = ["rsc", "with-rsc", "first", "then"]
-    .map((attribute) => `@${attribute}="${id}"`)
-    .join(" or ");
+  const refersToId = ["rsc", "with-rsc", "first", "then"].map((attribute) => `@${attribute}="${id}"`).join(" or ");
   return [
     `//constraints/*[${refersToId}]`,
     `//constraints//resource_ref[@id="${id}"]`,
@@ -144,10 +111,7 @@ export function deleteReferencesCommands(id: string): PcsCommand[] {
 /** Returns the ids of the tags that would be empty without the given resources. */
 export function tagsEmptiedBy(cib: Cib, ...ids: readonly string[]): string[] {
   return cib.references
-    .filter(
-      ({ kind, resources }) =>
-        kind === "tag" && resources.every((id) => ids.includes(id)),
-    )
+    .filter(({ kind, resources }) => kind === "tag" && resources.every((id) => ids.includes(id)))
     .map((tag) => tag.id);
 }
 
@@ -155,10 +119,7 @@ export function tagsEmptiedBy(cib: Cib, ...ids: readonly string[]): string[] {
  * Returns the commands that remove the given resources from all tags, and delete the tags that become empty. pcs
  * refuses to delete a tag that a constraint refers to, so such constraints are deleted first.
  */
-export function removeFromTagsCommands(
-  cib: Cib,
-  ...ids: readonly string[]
-): PcsCommand[] {
+export function removeFromTagsCommands(cib: Cib, ...ids: readonly string[]): PcsCommand[] {
   const emptied = tagsEmptiedBy(cib, ...ids);
   return cib.references
     .filter(({ kind }) => kind === "tag")
@@ -168,9 +129,7 @@ export function removeFromTagsCommands(
       if (first === undefined) return [];
       return emptied.includes(tag.id)
         ? [
-            ...(mayBeReferenced(cib, tag.id)
-              ? deleteReferencesCommands(tag.id)
-              : []),
+            ...(mayBeReferenced(cib, tag.id) ? deleteReferencesCommands(tag.id) : []),
             removeFromTag(tag.id, first, true),
           ]
         : taggedIds.map((id) => removeFromTag(tag.id, id, false));

@@ -4,16 +4,13 @@
  * Splits the text of a CIB at the start of its status section. Searching for the tag is safe, because "<" is escaped as
  * "&lt;" in attribute values.
  */
-export function splitStatusSection(
-  text: string,
-): [configuration: string, status: string] {
+export function splitStatusSection(text: string): [configuration: string, status: string] {
   const start = text.lastIndexOf("<status>");
   return start < 0 ? [text, ""] : [text.slice(0, start), text.slice(start)];
 }
 
 /** Matches each `<lrm_resource>` element, which is the history of one resource on one node, and captures its id. */
-export const resourceHistoryPattern =
-  /<lrm_resource id="([^"]*)"(?:[^>]*\/>|[\s\S]*?<\/lrm_resource>)/g;
+export const resourceHistoryPattern = /<lrm_resource id="([^"]*)"(?:[^>]*\/>|[\s\S]*?<\/lrm_resource>)/g;
 
 /**
  * Returns the CIB without the history of resources that are no longer in the configuration. Implicit resources (the
@@ -29,12 +26,9 @@ export function dropOrphanHistory(text: string): string {
     ...findInConfiguration(/ name="remote-node" value="([^"]*)"/g),
   ]);
   const bundles = findInConfiguration(/<bundle id="([^"]*)"/g);
-  const isConfigured = (id: string): boolean =>
-    ids.has(id) || bundles.some((bundle) => id.startsWith(`${bundle}-`));
+  const isConfigured = (id: string): boolean => ids.has(id) || bundles.some((bundle) => id.startsWith(`${bundle}-`));
   return (
     configuration +
-    status.replace(resourceHistoryPattern, (entry, id: string) =>
-      isConfigured(id.split(":")[0]!) ? entry : "",
-    )
+    status.replace(resourceHistoryPattern, (entry, id: string) => (isConfigured(id.split(":")[0]!) ? entry : ""))
   );
 }

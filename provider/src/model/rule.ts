@@ -19,24 +19,15 @@ export type RuleResult = boolean | undefined;
  *
  * @see https://clusterlabs.org/projects/pacemaker/doc/2.1/Pacemaker_Explained/html/rules.html
  */
-export function evaluateRule(
-  rule: XmlElement,
-  context: RuleContext,
-): RuleResult {
+export function evaluateRule(rule: XmlElement, context: RuleContext): RuleResult {
   const operator = rule.attributes["boolean-op"];
-  const results = rule.children.map((condition) =>
-    evaluateCondition(condition, context),
-  );
-  const [decisiveResult, defaultResult] =
-    operator === "or" ? [true, false] : [false, true];
+  const results = rule.children.map((condition) => evaluateCondition(condition, context));
+  const [decisiveResult, defaultResult] = operator === "or" ? [true, false] : [false, true];
   if (results.includes(decisiveResult)) return decisiveResult;
   return results.includes(undefined) ? undefined : defaultResult;
 }
 
-function evaluateCondition(
-  condition: XmlElement,
-  context: RuleContext,
-): RuleResult {
+function evaluateCondition(condition: XmlElement, context: RuleContext): RuleResult {
   switch (condition.name) {
     case "rule":
       return evaluateRule(condition, context);
@@ -52,10 +43,7 @@ function evaluateCondition(
 }
 
 /** Evaluates an `<expression>`, which tests a node attribute. */
-function evaluateAttributeExpression(
-  { attributes }: XmlElement,
-  { node }: RuleContext,
-): RuleResult {
+function evaluateAttributeExpression({ attributes }: XmlElement, { node }: RuleContext): RuleResult {
   const { attribute = "", operation, value, type } = attributes;
   const source = attributes["value-source"] ?? "literal";
   if (!node || source !== "literal") return undefined;
@@ -65,14 +53,8 @@ function evaluateAttributeExpression(
   if (operation === "not_defined") return actual === undefined;
   const isOrderingOperator = /^[lg]te?$/.test(operation ?? "");
   if (actual === undefined || value === undefined)
-    return isOrderingOperator
-      ? false
-      : (actual === value) === (operation === "eq");
-  const sign = compareValues(
-    actual,
-    value,
-    type ?? (isOrderingOperator ? "number" : "string"),
-  );
+    return isOrderingOperator ? false : (actual === value) === (operation === "eq");
+  const sign = compareValues(actual, value, type ?? (isOrderingOperator ? "number" : "string"));
   if (sign === undefined) return undefined;
   switch (operation) {
     case "eq":
@@ -98,18 +80,12 @@ const unknownValue = Symbol("not told by the configuration");
  * Returns the value of a node attribute, undefined if it is not set, or `unknownValue` for a built-in attribute that
  * only the scheduler can supply.
  */
-function nodeAttributeValue(
-  node: NodeFacts,
-  attribute: string,
-): string | undefined | typeof unknownValue {
+function nodeAttributeValue(node: NodeFacts, attribute: string): string | undefined | typeof unknownValue {
   if (attribute === "#uname") return node.name;
   if (attribute === "#id") return node.id;
   if (attribute === "#kind") return node.kind;
   const value = node.attributes.get(attribute)?.value;
-  return value === undefined &&
-    /^#(is_dc|cluster-name|site-name|role)$/.test(attribute)
-    ? unknownValue
-    : value;
+  return value === undefined && /^#(is_dc|cluster-name|site-name|role)$/.test(attribute) ? unknownValue : value;
 }
 
 /**
@@ -136,19 +112,13 @@ function compareVersions(a: string, b: string): number {
 }
 
 /** Evaluates a `<date_expression>`. */
-function evaluateDateExpression(
-  { attributes, children }: XmlElement,
-  { now }: RuleContext,
-): RuleResult {
+function evaluateDateExpression({ attributes, children }: XmlElement, { now }: RuleContext): RuleResult {
   const { operation = "in_range", start, end } = attributes;
   // A date_spec or a duration would have to be evaluated with the node's own clock and calendar.
   if (operation === "date_spec" || children.length > 0) return undefined;
-  const [from, to] = [start, end].map((text) =>
-    text === undefined ? undefined : Date.parse(toIso8601(text)),
-  );
+  const [from, to] = [start, end].map((text) => (text === undefined ? undefined : Date.parse(toIso8601(text))));
   if (Number.isNaN(from) || Number.isNaN(to)) return undefined;
-  if (dependsOnTimeZone(start, from, now) || dependsOnTimeZone(end, to, now))
-    return undefined;
+  if (dependsOnTimeZone(start, from, now) || dependsOnTimeZone(end, to, now)) return undefined;
   if (operation === "gt") return from === undefined ? undefined : now > from;
   if (operation === "lt") return to === undefined ? undefined : now < to;
   return (from === undefined || now >= from) && (to === undefined || now <= to);
@@ -161,9 +131,7 @@ function evaluateDateExpression(
  */
 function dependsOnTimeZone(text = "", date = Infinity, now: number): boolean {
   const time = text.trim().replace(/^[\dW-]+[T ]?/, "");
-  return (
-    time !== "" && !/[Z ]/.test(time) && Math.abs(date - now) < 26 * 3_600_000
-  );
+  return time !== "" && !/[Z ]/.test(time) && Math.abs(date - now) < 26 * 3_600_000;
 }
 
 /**
@@ -175,16 +143,11 @@ function toIso8601(text: string): string {
     .trim()
     .replace(/ (?=[+-]\d|Z)/, "")
     .replace(" ", "T");
-  return /T/.test(joined) && !/(Z|[+-]\d\d(:?\d\d)?)$/.test(joined)
-    ? `${joined}Z`
-    : joined;
+  return /T/.test(joined) && !/(Z|[+-]\d\d(:?\d\d)?)$/.test(joined) ? `${joined}Z` : joined;
 }
 
 /** Evaluates an `<rsc_expression>`, which matches the class, provider and type of the resource agent. */
-function evaluateResourceExpression(
-  { attributes }: XmlElement,
-  { agent }: RuleContext,
-): RuleResult {
+function evaluateResourceExpression({ attributes }: XmlElement, { agent }: RuleContext): RuleResult {
   if (agent === undefined) return undefined;
   const parts = agent.split(":");
   const [standard, type] = [parts[0], parts.at(-1)];

@@ -20,9 +20,7 @@ export function parseRuleDate(text: string): RuleDate | undefined {
   if (!match) return undefined;
   const [, date = "", clock = "00", zone] = match;
   const offset =
-    zone === undefined || zone === "Z"
-      ? 0
-      : parseTimeOfDay(zone.slice(1)) * (zone.startsWith("-") ? -1 : 1);
+    zone === undefined || zone === "Z" ? 0 : parseTimeOfDay(zone.slice(1)) * (zone.startsWith("-") ? -1 : 1);
   const time = parseDay(date) + parseTimeOfDay(clock) - offset;
   return Number.isNaN(time) ? undefined : { time, hasZone: zone !== undefined };
 }
@@ -32,9 +30,7 @@ export function parseRuleDate(text: string): RuleDate | undefined {
  * Returns NaN for any other text.
  */
 function parseDay(text: string): number {
-  const calendar =
-    matchNumbers(text, /^(\d{4})-(\d\d?)-(\d\d?)$/) ??
-    matchNumbers(text, /^(\d{4})(\d\d)(\d\d)$/);
+  const calendar = matchNumbers(text, /^(\d{4})-(\d\d?)-(\d\d?)$/) ?? matchNumbers(text, /^(\d{4})(\d\d)(\d\d)$/);
   if (calendar) {
     const [year = 0, month = 0, date = 0] = calendar;
     const time = Date.UTC(year, month - 1, date);
@@ -52,12 +48,8 @@ function parseDay(text: string): number {
   const [year = 0, week = 0, weekday = 0] = weekDate;
   // Week 1 contains January 4, and a week belongs to the year of its Thursday.
   const januaryFourth = new Date(Date.UTC(year, 0, 4));
-  const monday =
-    januaryFourth.getTime() +
-    ((week - 1) * 7 - ((januaryFourth.getUTCDay() + 6) % 7)) * dayMs;
-  return new Date(monday + 3 * dayMs).getUTCFullYear() === year
-    ? monday + (weekday - 1) * dayMs
-    : NaN;
+  const monday = januaryFourth.getTime() + ((week - 1) * 7 - ((januaryFourth.getUTCDay() + 6) % 7)) * dayMs;
+  return new Date(monday + 3 * dayMs).getUTCFullYear() === year ? monday + (weekday - 1) * dayMs : NaN;
 }
 
 /**

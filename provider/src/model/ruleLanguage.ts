@@ -22,33 +22,21 @@ export const maxRuleDepth = 64;
  * @throws Error that describes the syntax error.
  */
 export function parseRule(text: string): XmlElement {
-  if (/["']/.test(text))
-    throw new Error(
-      `contains a quotation mark: no version of pcs accepts one in a location rule`,
-    );
-  if (isRuleNestedTooDeep(text))
-    throw new Error(`has parentheses nested more than ${maxRuleDepth} deep`);
+  if (/["']/.test(text)) throw new Error(`contains a quotation mark: no version of pcs accepts one in a location rule`);
+  if (isRuleNestedTooDeep(text)) throw new Error(`has parentheses nested more than ${maxRuleDepth} deep`);
   const tokens = tokenizeRule(text);
   let position = 0;
-  const describePosition = (): string =>
-    tokens[position] === undefined ? "at its end" : `at "${tokens[position]}"`;
+  const describePosition = (): string => (tokens[position] === undefined ? "at its end" : `at "${tokens[position]}"`);
   const fail = (expected: string): never => {
-    throw new Error(
-      `is not a valid pcs rule ${describePosition()}: expected ${expected}`,
-    );
+    throw new Error(`is not a valid pcs rule ${describePosition()}: expected ${expected}`);
   };
-  const consume = (expected: string): string =>
-    tokens[position++] ?? fail(expected);
+  const consume = (expected: string): string => tokens[position++] ?? fail(expected);
   const peekKeyword = (): string => tokens[position]?.toLowerCase() ?? "";
-  const nextIs = (...keywords: string[]): boolean =>
-    keywords.includes(peekKeyword());
+  const nextIs = (...keywords: string[]): boolean => keywords.includes(peekKeyword());
 
   const parseOperand = (expected: string): string => {
     // Only lower-case operators are reserved here. In upper case they are valid names and values, as in "state eq OR".
-    if (
-      ["(", ")", "and", "or", ...comparisons].includes(tokens[position] ?? "")
-    )
-      fail(expected);
+    if (["(", ")", "and", "or", ...comparisons].includes(tokens[position] ?? "")) fail(expected);
     return consume(expected);
   };
 
@@ -58,23 +46,15 @@ export function parseRule(text: string): XmlElement {
       const [name = "", ...value] = consume("").split("=");
       pairs[name] = value.join("=");
     }
-    return Object.keys(pairs).length > 0
-      ? pairs
-      : fail(`NAME=VALUE, such as hours=9-16`);
+    return Object.keys(pairs).length > 0 ? pairs : fail(`NAME=VALUE, such as hours=9-16`);
   };
 
   const parseDateExpression = (): XmlElement => {
     const operation = consume(`gt, lt or in_range`).toLowerCase();
     if (operation === "gt")
-      return createElement("date_expression", {
-        operation,
-        start: consume("a date, such as 2026-01-01"),
-      });
+      return createElement("date_expression", { operation, start: consume("a date, such as 2026-01-01") });
     if (operation === "lt")
-      return createElement("date_expression", {
-        operation,
-        end: consume("a date, such as 2026-01-01"),
-      });
+      return createElement("date_expression", { operation, end: consume("a date, such as 2026-01-01") });
     if (operation !== "in_range") {
       position -= 1;
       fail(`gt, lt or in_range`);
@@ -85,14 +65,9 @@ export function parseRule(text: string): XmlElement {
     const from = { operation, ...(start === undefined ? {} : { start }) };
     if (start !== undefined && nextIs("duration")) {
       position += 1;
-      return createElement("date_expression", from, [
-        createElement("duration", parsePairs()),
-      ]);
+      return createElement("date_expression", from, [createElement("duration", parsePairs())]);
     }
-    return createElement("date_expression", {
-      ...from,
-      end: consume("a date, such as 2026-01-01"),
-    });
+    return createElement("date_expression", { ...from, end: consume("a date, such as 2026-01-01") });
   };
 
   const parseTerm = (): XmlElement => {
@@ -105,10 +80,7 @@ export function parseRule(text: string): XmlElement {
     }
     if (nextIs("defined", "not_defined")) {
       const operation = consume("").toLowerCase();
-      return createElement("expression", {
-        attribute: parseOperand("the name of a node attribute"),
-        operation,
-      });
+      return createElement("expression", { attribute: parseOperand("the name of a node attribute"), operation });
     }
     if (nextIs("date")) {
       position += 1;
@@ -116,18 +88,12 @@ export function parseRule(text: string): XmlElement {
     }
     if (nextIs("date-spec", "date_spec")) {
       position += 1;
-      return createElement("date_expression", { operation: "date_spec" }, [
-        createElement("date_spec", parsePairs()),
-      ]);
+      return createElement("date_expression", { operation: "date_spec" }, [createElement("date_spec", parsePairs())]);
     }
-    const name = parseOperand(
-      `defined, not_defined, date, date-spec, the name of a node attribute or (`,
-    );
+    const name = parseOperand(`defined, not_defined, date, date-spec, the name of a node attribute or (`);
     if (!nextIs(...comparisons)) fail(comparisons.join(", "));
     const operation = consume("").toLowerCase();
-    const isTyped =
-      nextIs(...types) &&
-      !["and", "or", ")"].includes(tokens[position + 1] ?? ")");
+    const isTyped = nextIs(...types) && !["and", "or", ")"].includes(tokens[position + 1] ?? ")");
     const type = isTyped ? consume("").toLowerCase() : undefined;
     return createElement("expression", {
       attribute: name,
@@ -183,27 +149,19 @@ function createElement(
  * Combines conditions into one `<rule>` with the given operator. A nested rule is flattened if it has only one
  * condition or uses the same operator.
  */
-function combineConditions(
-  operator: string,
-  parts: readonly XmlElement[],
-): XmlElement {
+function combineConditions(operator: string, parts: readonly XmlElement[]): XmlElement {
   const flat = parts.flatMap((part) =>
-    part.name === "rule" &&
-    (part.children.length === 1 || part.attributes["boolean-op"] === operator)
+    part.name === "rule" && (part.children.length === 1 || part.attributes["boolean-op"] === operator)
       ? part.children
       : [part],
   );
   const [only] = flat;
-  return flat.length === 1 && only!.name === "rule"
-    ? only!
-    : createElement("rule", { "boolean-op": operator }, flat);
+  return flat.length === 1 && only!.name === "rule" ? only! : createElement("rule", { "boolean-op": operator }, flat);
 }
 
 /** Whether two rules have the same structure after flattening. Ids, scores and roles are ignored. */
 export function sameRule(rule: XmlElement, other: XmlElement): boolean {
-  return (
-    JSON.stringify(canonicalForm(rule)) === JSON.stringify(canonicalForm(other))
-  );
+  return JSON.stringify(canonicalForm(rule)) === JSON.stringify(canonicalForm(other));
 }
 
 /**
@@ -213,24 +171,16 @@ function canonicalForm(part: XmlElement): unknown {
   if (part.name === "rule") {
     const rule = combineConditions(
       part.attributes["boolean-op"] ?? "and",
-      part.children.map((inner) =>
-        inner.name === "rule" ? flattenRule(inner) : inner,
-      ),
+      part.children.map((inner) => (inner.name === "rule" ? flattenRule(inner) : inner)),
     );
-    return [
-      rule.children.length > 1 ? rule.attributes["boolean-op"] : "and",
-      rule.children.map(canonicalForm),
-    ];
+    return [rule.children.length > 1 ? rule.attributes["boolean-op"] : "and", rule.children.map(canonicalForm)];
   }
   const { id, ...attributes } = part.attributes;
   void id;
-  const implied =
-    part.name === "date_expression" ? { operation: "in_range" } : {};
+  const implied = part.name === "date_expression" ? { operation: "in_range" } : {};
   return [
     part.name,
-    Object.entries({ ...implied, ...attributes }).sort(([a], [b]) =>
-      a < b ? -1 : 1,
-    ),
+    Object.entries({ ...implied, ...attributes }).sort(([a], [b]) => (a < b ? -1 : 1)),
     part.children.map(canonicalForm),
   ];
 }
@@ -238,9 +188,7 @@ function canonicalForm(part: XmlElement): unknown {
 function flattenRule(rule: XmlElement): XmlElement {
   return combineConditions(
     rule.attributes["boolean-op"] ?? "and",
-    rule.children.map((inner) =>
-      inner.name === "rule" ? flattenRule(inner) : inner,
-    ),
+    rule.children.map((inner) => (inner.name === "rule" ? flattenRule(inner) : inner)),
   );
 }
 
@@ -249,21 +197,13 @@ function flattenRule(rule: XmlElement): XmlElement {
  *
  * @param uniqueId returns an unused id that is based on the given one
  */
-export function withRuleIds(
-  rule: XmlElement,
-  id: string,
-  uniqueId: (wanted: string) => string,
-): XmlElement {
+export function withRuleIds(rule: XmlElement, id: string, uniqueId: (wanted: string) => string): XmlElement {
   const elementId = uniqueId(id);
   return {
     ...rule,
     attributes: { id: elementId, ...rule.attributes },
     children: rule.children.map((part) =>
-      withRuleIds(
-        part,
-        `${elementId}-${idSuffixes[part.name] ?? part.name}`,
-        uniqueId,
-      ),
+      withRuleIds(part, `${elementId}-${idSuffixes[part.name] ?? part.name}`, uniqueId),
     ),
   };
 }

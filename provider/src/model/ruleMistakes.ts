@@ -21,18 +21,12 @@ const dateSpecLimits = new Map<string, readonly [number, number]>([
   ["seconds", [0, 59]],
 ]);
 
-const durationFields = [
-  ...["years", "months", "weeks", "days"],
-  ...["hours", "minutes", "seconds"],
-];
+const durationFields = [...["years", "months", "weeks", "days"], ...["hours", "minutes", "seconds"]];
 
 /** For each value type of an expression: the pattern of valid values, and their description for error messages. */
 const valueFormats = new Map<string, readonly [RegExp, string]>([
   ["integer", [/^[+-]?\d+$/, "an integer, such as 5"]],
-  [
-    "number",
-    [/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i, "a number, such as 2.5"],
-  ],
+  ["number", [/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i, "a number, such as 2.5"]],
   ["version", [/^\d+(\.\d+)*$/, "a version, such as 2.1.5"]],
 ]);
 
@@ -42,10 +36,7 @@ const valueFormats = new Map<string, readonly [RegExp, string]>([
  * @throws Error if the rule has a syntax error.
  */
 export function validateRuleValues(text: string): string[] {
-  return [
-    ...[...descendants(parseRule(text))].flatMap(validateElement),
-    ...findRepeatedFields(text),
-  ];
+  return [...[...descendants(parseRule(text))].flatMap(validateElement), ...findRepeatedFields(text)];
 }
 
 function validateElement({ name, attributes }: XmlElement): string[] {
@@ -71,35 +62,22 @@ function validateTypedValue({ type = "", value = "" }: Attributes): string[] {
 }
 
 function validateDates({ start, end }: Attributes): string[] {
-  const invalid = [start, end].filter(
-    (text) => text !== undefined && !parseRuleDate(text),
-  );
+  const invalid = [start, end].filter((text) => text !== undefined && !parseRuleDate(text));
   if (invalid.length > 0)
-    return invalid.map(
-      (text) =>
-        `${text} is not an ISO 8601 date, such as 2027-12-31 or 2027-12-31T18:00:00Z`,
-    );
+    return invalid.map((text) => `${text} is not an ISO 8601 date, such as 2027-12-31 or 2027-12-31T18:00:00Z`);
   const [from, to] = [start, end].map((text) => parseRuleDate(text ?? ""));
   if (!from || !to) return [];
   // A date without a zone may be in the nodes' time zone, which is at most 14 hours from UTC.
   const marginMs = from.hasZone === to.hasZone ? 0 : 14 * 3_600_000;
-  return from.time >= to.time + marginMs
-    ? [`the range starts at ${start}, which is not before its end, ${end}`]
-    : [];
+  return from.time >= to.time + marginMs ? [`the range starts at ${start}, which is not before its end, ${end}`] : [];
 }
 
 function validateDateSpecField([name, value]: [string, string]): string[] {
   const limits = dateSpecLimits.get(name);
-  if (!limits)
-    return [
-      `date-spec has no field ${name}: its fields are ${[...dateSpecLimits.keys()].join(", ")}`,
-    ];
+  if (!limits) return [`date-spec has no field ${name}: its fields are ${[...dateSpecLimits.keys()].join(", ")}`];
   const [lowest, highest] = limits;
   const bounds = value.split("-").map(Number);
-  if (
-    !/^\d+(-\d+)?$/.test(value) ||
-    bounds.some((bound) => bound < lowest || bound > highest)
-  )
+  if (!/^\d+(-\d+)?$/.test(value) || bounds.some((bound) => bound < lowest || bound > highest))
     return [
       `${name}=${value} must be a number from ${lowest} to ${highest}, or a range of two such numbers` +
         (name === "weekdays" ? " (1 is Monday)" : ""),
@@ -119,9 +97,7 @@ function validateDateSpecField([name, value]: [string, string]): string[] {
 
 function validateDurationField([name, value]: [string, string]): string[] {
   if (!durationFields.includes(name))
-    return [
-      `duration has no field ${name}: its fields are ${durationFields.join(", ")}`,
-    ];
+    return [`duration has no field ${name}: its fields are ${durationFields.join(", ")}`];
   return /^\+?\d+$/.test(value) && Number(value) > 0
     ? []
     : [`${name}=${value} in a duration must be a whole number above 0`];
@@ -136,8 +112,7 @@ function findRepeatedFields(text: string): string[] {
   let seen: Set<string> | undefined;
   for (const word of tokenizeRule(text)) {
     const name = /^([a-z]+)=./.exec(word)?.[1];
-    if (name === undefined)
-      seen = /^(date[-_]spec|duration)$/i.test(word) ? new Set() : undefined;
+    if (name === undefined) seen = /^(date[-_]spec|duration)$/i.test(word) ? new Set() : undefined;
     else if (seen?.has(name)) mistakes.push(`${name} is given more than once`);
     else seen?.add(name);
   }

@@ -19,17 +19,12 @@ function formatCondition(part: XmlElement): string {
             attributes.attribute,
             attributes.operation,
             attributes.type,
-            / /.test(attributes.value ?? "")
-              ? `"${attributes.value}"`
-              : attributes.value,
+            / /.test(attributes.value ?? "") ? `"${attributes.value}"` : attributes.value,
           );
     case "date_expression":
       return formatDateExpression(part);
     case "op_expression":
-      return joinWords(
-        ...["op", attributes.name],
-        attributes.interval && `interval=${attributes.interval}`,
-      );
+      return joinWords(...["op", attributes.name], attributes.interval && `interval=${attributes.interval}`);
     case "rsc_expression":
       return `resource ${[attributes.class, attributes.provider, attributes.type].map((field) => field ?? "").join(":")}`;
     default:
@@ -39,10 +34,8 @@ function formatCondition(part: XmlElement): string {
 
 function formatDateExpression(part: XmlElement): string {
   const { operation, start, end } = part.attributes;
-  if (operation === "date_spec")
-    return joinWords("date-spec", formatPairs(child(part, "date_spec")));
-  if (operation !== "in_range")
-    return joinWords("date", operation, compactDate(start), compactDate(end));
+  if (operation === "date_spec") return joinWords("date-spec", formatPairs(child(part, "date_spec")));
+  if (operation !== "in_range") return joinWords("date", operation, compactDate(start), compactDate(end));
   const duration = child(part, "duration");
   return joinWords(
     ...["date in_range", compactDate(start), "to", compactDate(end)],
@@ -70,10 +63,7 @@ function joinWords(...words: (string | undefined)[]): string {
 }
 
 /** Whether two rule texts are equal, ignoring differences in white space and in the case of "and" and "or". */
-export function sameRuleText(
-  left: string | undefined,
-  right: string | undefined,
-): boolean {
+export function sameRuleText(left: string | undefined, right: string | undefined): boolean {
   const normalize = (text: string | undefined) =>
     text
       ?.trim()

@@ -13,26 +13,17 @@ const namedScores: Readonly<Record<string, number>> = {
 export function parseScore(text: string | undefined): number {
   if (text === undefined) return 0;
   const value = namedScores[text.toUpperCase()] ?? Number.parseInt(text, 10);
-  return Number.isNaN(value)
-    ? 0
-    : Math.max(-infinityScore, Math.min(infinityScore, value));
+  return Number.isNaN(value) ? 0 : Math.max(-infinityScore, Math.min(infinityScore, value));
 }
 
 /**
  * Returns attribute sets in order of precedence: highest score first and, among equal scores, the last in the document
  * first. This order was verified with `crm_resource --get-parameter` on Pacemaker 2.1.5 and 3.0.0.
  */
-export function sortByPrecedence<Set>(
-  sets: readonly Set[],
-  scoreOf: (set: Set) => number,
-): Set[] {
+export function sortByPrecedence<Set>(sets: readonly Set[], scoreOf: (set: Set) => number): Set[] {
   return [...sets].reverse().sort((a, b) => scoreOf(b) - scoreOf(a));
 }
 
 export function formatScore(score: number): string {
-  return score <= -infinityScore
-    ? "-INFINITY"
-    : score >= infinityScore
-      ? "INFINITY"
-      : String(score);
+  return score <= -infinityScore ? "-INFINITY" : score >= infinityScore ? "INFINITY" : String(score);
 }

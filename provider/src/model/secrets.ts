@@ -4,8 +4,7 @@
 import { isSecretName } from "../common/secretNames";
 
 /** Matches the words that indicate a secret inside a value, such as "PWD" in MYSQL_PWD. */
-const secretWordPattern =
-  "(pass|pwd|secret|token|community|(api|access|account|private)[-_]?key)";
+const secretWordPattern = "(pass|pwd|secret|token|community|(api|access|account|private)[-_]?key)";
 
 /** Patterns of values that have a secret embedded in other text. */
 const embeddedSecretPatterns = [
@@ -49,9 +48,7 @@ const embeddedSecretPatterns = [
 export function isSecretOption(name: string): boolean {
   return (
     isSecretName(name) ||
-    /(api|access|account|auth|encryption|shared|signing)[-_]?key|pwd|credential|psk$|_kg$|_cookie$/i.test(
-      name,
-    )
+    /(api|access|account|auth|encryption|shared|signing)[-_]?key|pwd|credential|psk$|_kg$|_cookie$/i.test(name)
   );
 }
 
@@ -66,11 +63,7 @@ export function containsSecret(value: unknown): boolean {
  *
  * @param parentInput the name of the input that contains this one, such as "options"
  */
-export function isSecretInput(
-  name: string,
-  value: unknown,
-  parentInput: string | undefined,
-): boolean {
+export function isSecretInput(name: string, value: unknown, parentInput: string | undefined): boolean {
   return parentInput === "options" || parentInput === "attributes"
     ? isSecretOption(name) || containsSecret(value)
     : // Agent names and program paths are never secrets, even if they contain a word such as "token".
@@ -78,14 +71,8 @@ export function isSecretInput(
 }
 
 /** Formats values as "name=value" pairs for a comment in a generated program, with secrets masked. */
-export function formatRedactedPairs(
-  values: Readonly<Record<string, string>>,
-): string {
+export function formatRedactedPairs(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
-    .map(([name, value]) =>
-      isSecretOption(name) || containsSecret(value)
-        ? `${name}=(a secret)`
-        : `${name}=${value}`,
-    )
+    .map(([name, value]) => (isSecretOption(name) || containsSecret(value) ? `${name}=(a secret)` : `${name}=${value}`))
     .join(" ");
 }

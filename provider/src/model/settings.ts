@@ -37,13 +37,7 @@ export function parseSettingSet(element: XmlElement): SettingSet {
     values[name] = value;
     ids[name] = id;
   }
-  return {
-    id: element.attributes.id ?? "",
-    element,
-    isRuled: child(element, "rule") !== undefined,
-    values,
-    ids,
-  };
+  return { id: element.attributes.id ?? "", element, isRuled: child(element, "rule") !== undefined, values, ids };
 }
 
 /**
@@ -60,19 +54,14 @@ const propertySetElements = (cib: Cib): XmlElement[] =>
 
 /** Returns our marks for the whole cluster, by name. */
 export function clusterMarks(cib: Cib): Readonly<Record<string, string>> {
-  const set = propertySetElements(cib).find(
-    ({ attributes }) => attributes.id === clusterMarksSetId,
-  );
+  const set = propertySetElements(cib).find(({ attributes }) => attributes.id === clusterMarksSetId);
   return set ? parseSettingSet(set).values : {};
 }
 
 /** Returns the cluster property sets without the set of our marks, highest precedence first. */
 export function propertySets(cib: Cib): SettingSet[] {
-  const sets = propertySetElements(cib).filter(
-    ({ attributes }) => attributes.id !== clusterMarksSetId,
-  );
-  const isBootstrapSet = ({ attributes }: XmlElement) =>
-    attributes.id === bootstrapPropertySetId;
+  const sets = propertySetElements(cib).filter(({ attributes }) => attributes.id !== clusterMarksSetId);
+  const isBootstrapSet = ({ attributes }: XmlElement) => attributes.id === bootstrapPropertySetId;
   return [
     ...sets.filter(isBootstrapSet),
     ...sortByPrecedence(
@@ -83,14 +72,11 @@ export function propertySets(cib: Cib): SettingSet[] {
 }
 
 /** Returns the values that always apply: sets with a rule are skipped, and the first set that defines a name wins. */
-export function unconditionalValues(
-  sets: readonly SettingSet[],
-): Record<string, string> {
+export function unconditionalValues(sets: readonly SettingSet[]): Record<string, string> {
   const values: Record<string, string> = {};
   for (const set of sets)
     if (!set.isRuled)
-      for (const [name, value] of Object.entries(set.values))
-        if (!(name in values)) values[name] = value;
+      for (const [name, value] of Object.entries(set.values)) if (!(name in values)) values[name] = value;
   return values;
 }
 
@@ -110,9 +96,7 @@ export function nodeSettings(cib: Cib, name: string): NodeSettings | undefined {
   );
   if (!node) return undefined;
   const readSets = (setName: string) =>
-    sortByPrecedence(children(node, setName), ({ attributes }) =>
-      parseScore(attributes.score),
-    ).map(parseSettingSet);
+    sortByPrecedence(children(node, setName), ({ attributes }) => parseScore(attributes.score)).map(parseSettingSet);
   return {
     id: node.attributes.id ?? "",
     attributes: readSets("instance_attributes"),

@@ -31,8 +31,7 @@ export interface SimulatedAction {
 export function parseSimulatedActions(text: string): SimulatedAction[] {
   const root = parseXml(text);
   const actions = child(root, "actions");
-  if (!actions)
-    throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
+  if (!actions) throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
   return [
     ...children(actions, "rsc_action").map(({ attributes }) => ({
       resource: withoutInstanceNumber(attributes.resource ?? ""),
@@ -62,19 +61,14 @@ export interface SchedulerSnapshot {
  */
 export function parseSchedulerSnapshot(text: string): SchedulerSnapshot {
   const status = child(parseXml(text), "cluster_status");
-  return {
-    actions: parseSimulatedActions(text),
-    resources: parseResourceStatuses(child(status, "resources")),
-  };
+  return { actions: parseSimulatedActions(text), resources: parseResourceStatuses(child(status, "resources")) };
 }
 
 /**
  * Returns the steps that clear the history of deleted resources. crm_simulate lists these only under `<transition>`,
  * not under `<actions>`.
  */
-function parseHistoryDeletions(
-  transition: XmlElement | undefined,
-): SimulatedAction[] {
+function parseHistoryDeletions(transition: XmlElement | undefined): SimulatedAction[] {
   return children(transition, "rsc_action")
     .filter(({ attributes }) => attributes.op === "delete")
     .map(({ attributes }) => ({
@@ -86,9 +80,6 @@ function parseHistoryDeletions(
 }
 
 /** Returns `{ [key]: value }`, or an empty object if the value is undefined. */
-function optionalProperty<Key extends string>(
-  key: Key,
-  value: string | undefined,
-): Partial<Record<Key, string>> {
+function optionalProperty<Key extends string>(key: Key, value: string | undefined): Partial<Record<Key, string>> {
   return value === undefined ? {} : ({ [key]: value } as Record<Key, string>);
 }

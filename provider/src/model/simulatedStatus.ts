@@ -50,8 +50,7 @@ export interface SimulatedStatus {
 export function parseSimulatedStatus(text: string): SimulatedStatus {
   const root = parseXml(text);
   const status = child(root, "cluster_status");
-  if (!status || !child(root, "actions"))
-    throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
+  if (!status || !child(root, "actions")) throw new Error(`expected crm_simulate's actions, found <${root.name}>`);
   return {
     nodes: nodeElementsIn(status).map(parseNode),
     instances: parseInstances(child(status, "resources")),
@@ -69,8 +68,7 @@ function parseAllocationScores(allocations: XmlElement | undefined): Scores {
   }
   const scores: Scores = new Map();
   for (const [id, nodes] of instanceScores)
-    for (const [node, score] of nodes)
-      recordScore(scores, withoutInstanceNumber(id), node, score, Math.max);
+    for (const [node, score] of nodes) recordScore(scores, withoutInstanceNumber(id), node, score, Math.max);
   return scores;
 }
 
@@ -101,9 +99,7 @@ function parseNode({ attributes }: XmlElement): SimulatedNode {
   };
 }
 
-function parseInstances(
-  resources: XmlElement | undefined,
-): Map<string, readonly SimulatedInstance[]> {
+function parseInstances(resources: XmlElement | undefined): Map<string, readonly SimulatedInstance[]> {
   const instances = new Map<string, SimulatedInstance[]>();
   for (const element of resources ? descendants(resources) : []) {
     if (element.name !== "resource") continue;
@@ -112,9 +108,7 @@ function parseInstances(
     instances.set(withoutInstanceNumber(id), resourceInstances);
     resourceInstances.push({
       role,
-      nodes: children(element, "node").map(
-        (node) => node.attributes.name ?? "",
-      ),
+      nodes: children(element, "node").map((node) => node.attributes.name ?? ""),
       ...(lockedTo === undefined ? {} : { lockedTo }),
     });
   }
@@ -132,12 +126,9 @@ export function withoutInstanceNumber(id: string): string {
  *
  * @throws Error if the text is not crm_simulate output.
  */
-export function parseSimulatedOutcome(
-  text: string,
-): ReadonlyMap<string, readonly SimulatedInstance[]> {
+export function parseSimulatedOutcome(text: string): ReadonlyMap<string, readonly SimulatedInstance[]> {
   const root = parseXml(text);
   const revised = child(root, "revised_cluster_status");
-  if (!revised)
-    throw new Error(`expected crm_simulate's outcome, found <${root.name}>`);
+  if (!revised) throw new Error(`expected crm_simulate's outcome, found <${root.name}>`);
   return parseInstances(child(revised, "resources"));
 }

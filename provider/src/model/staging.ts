@@ -43,20 +43,10 @@ export function hotToColdMeta(group: string): Record<string, string> {
  * Returns the commands that remove the meta attributes of `hotToColdMeta` from those of the given resources that have
  * them.
  */
-export function clearHotToColdCommands(
-  cib: Cib,
-  ids: readonly string[],
-): PcsCommand[] {
-  const marked = ids.filter(
-    (id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}),
-  );
+export function clearHotToColdCommands(cib: Cib, ids: readonly string[]): PcsCommand[] {
+  const marked = ids.filter((id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}));
   return marked.length > 0
-    ? [
-        clearMeta(marked, [hotToColdMark], {
-          name: "multiple-active",
-          besides: hotToColdMark,
-        }),
-      ]
+    ? [clearMeta(marked, [hotToColdMark], { name: "multiple-active", besides: hotToColdMark })]
     : [];
 }
 
@@ -73,35 +63,19 @@ export function heldStoppedMeta(group: string): Record<string, string> {
  * Returns the commands that let held-stopped resources start. They remove the `pulumi-staged` and `pulumi-moves-to`
  * marks, and the target-role that was set together with `pulumi-staged`.
  */
-export function releaseHeldStoppedCommands(
-  ids: readonly string[],
-): PcsCommand[] {
-  return ids.length > 0
-    ? [
-        clearMeta(ids, [stagedMark, movingMark], {
-          name: "target-role",
-          besides: stagedMark,
-        }),
-      ]
-    : [];
+export function releaseHeldStoppedCommands(ids: readonly string[]): PcsCommand[] {
+  return ids.length > 0 ? [clearMeta(ids, [stagedMark, movingMark], { name: "target-role", besides: stagedMark })] : [];
 }
 
 /**
  * Returns the commands that clear the marks of members that are now in their declared group. Members that the provider
  * held stopped start. A target-role that an operator set is kept.
  */
-export function finishMoveCommands(
-  cib: Cib,
-  members: readonly string[],
-): PcsCommand[] {
+export function finishMoveCommands(cib: Cib, members: readonly string[]): PcsCommand[] {
   const primitives = members.flatMap((id) => cib.primitives.get(id) ?? []);
-  const movedOnly = primitives.filter(
-    (primitive) => !hasStagedMark(primitive) && movingMark in primitive.meta,
-  );
+  const movedOnly = primitives.filter((primitive) => !hasStagedMark(primitive) && movingMark in primitive.meta);
   return [
-    ...releaseHeldStoppedCommands(
-      primitives.filter(hasStagedMark).map(({ id }) => id),
-    ),
+    ...releaseHeldStoppedCommands(primitives.filter(hasStagedMark).map(({ id }) => id)),
     ...(movedOnly.length > 0
       ? [
           clearMeta(
@@ -135,11 +109,7 @@ export function isTargetRoleStopped({ meta }: WithMeta): boolean {
  * @param starter the id of the object that will start the primitive again. Defaults to the first of: the target of its
  *   `pulumi-moves-to` mark, its current `pulumi-staged` mark, its group, and its own id.
  */
-export function holdStoppedCommands(
-  cib: Cib,
-  id: string,
-  starter?: string,
-): PcsCommand[] {
+export function holdStoppedCommands(cib: Cib, id: string, starter?: string): PcsCommand[] {
   const primitive = cib.primitives.get(id);
   if (!primitive) return [];
   if (isTargetRoleStopped(primitive))
@@ -151,12 +121,7 @@ export function holdStoppedCommands(
       primitive.meta[stagedMark] !== starter
       ? [setMarks(cib, primitive, { [stagedMark]: starter })]
       : [];
-  const mark =
-    starter ??
-    primitive.meta[movingMark] ??
-    primitive.meta[stagedMark] ??
-    primitive.group ??
-    id;
+  const mark = starter ?? primitive.meta[movingMark] ?? primitive.meta[stagedMark] ?? primitive.group ?? id;
   return [setMarks(cib, primitive, heldStoppedMeta(mark))];
 }
 
@@ -176,21 +141,13 @@ export function primitivesWaitingFor(cib: Cib, id: string): Primitive[] {
 }
 
 function indexByMark(primitives: Cib["primitives"]): Lookup<Primitive> {
-  return indexBy(
-    [...primitives.values()],
-    ({ meta }) => meta[stagedMark]?.split(",") ?? [],
-  );
+  return indexBy([...primitives.values()], ({ meta }) => meta[stagedMark]?.split(",") ?? []);
 }
 
 /**
  * Whether a mark shows that the primitive's own restart, or its move out of a group, was not completed. The Pulumi
  * state must then record it as incomplete, so that it is updated although its inputs are unchanged.
  */
-export function hasUnfinishedMark(
-  primitive: WithMeta & { readonly id: string },
-) {
-  return (
-    primitive.meta[stagedMark] === primitive.id ||
-    primitive.meta[movingMark] === primitive.id
-  );
+export function hasUnfinishedMark(primitive: WithMeta & { readonly id: string }) {
+  return primitive.meta[stagedMark] === primitive.id || primitive.meta[movingMark] === primitive.id;
 }

@@ -104,16 +104,13 @@ export function parseStatus(text: string): ClusterStatus {
   const root = parseXml(text);
   const summary = child(root, "summary");
   const dc = child(summary, "current_dc");
-  if (!summary)
-    throw new Error(`expected crm_mon's summary, found <${root.name}>`);
+  if (!summary) throw new Error(`expected crm_mon's summary, found <${root.name}>`);
   const options = child(summary, "cluster_options")?.attributes ?? {};
   const fencings = parseFenceHistory(child(root, "fence_history"));
   return {
     ...(dc?.attributes.name === undefined ? {} : { dc: dc.attributes.name }),
     quorate: dc?.attributes.with_quorum === "true",
-    ...(options["no-quorum-policy"] === undefined
-      ? {}
-      : { quorumPolicy: options["no-quorum-policy"] }),
+    ...(options["no-quorum-policy"] === undefined ? {} : { quorumPolicy: options["no-quorum-policy"] }),
     maintenance: options["maintenance-mode"] === "true",
     stopAll: options["stop-all-resources"] === "true",
     fencing: findProperty(options, "stonith-enabled").value === "true",
@@ -147,8 +144,7 @@ export function nodeElementsIn(status: XmlElement): XmlElement[] {
   );
   return children(child(status, "nodes"), "node").filter(
     ({ attributes }) =>
-      attributes.type !== "remote" ||
-      !bundlePartIds.has(attributes.id_as_resource ?? attributes.name),
+      attributes.type !== "remote" || !bundlePartIds.has(attributes.id_as_resource ?? attributes.name),
   );
 }
 
@@ -168,9 +164,7 @@ function parseNodeStatus({ attributes }: XmlElement): NodeStatus {
  * Parses the `<resources>` element of crm_mon or crm_simulate output into a map by resource id. The instances of a
  * clone are merged into one entry.
  */
-export function parseResourceStatuses(
-  element: XmlElement | undefined,
-): Map<string, ResourceStatus> {
+export function parseResourceStatuses(element: XmlElement | undefined): Map<string, ResourceStatus> {
   const resources = new Map<string, ResourceStatus>();
   for (const resourceElement of element ? descendants(element) : []) {
     if (resourceElement.name !== "resource") continue;
@@ -186,15 +180,9 @@ export function parseResourceStatuses(
       blocked: attributes.blocked === "true",
       managed: attributes.managed !== "false",
       failed: attributes.failed === "true",
-      nodes: children(resourceElement, "node").map(
-        (node) => node.attributes.name ?? "",
-      ),
-      ...(attributes.pending === undefined
-        ? {}
-        : { pending: attributes.pending }),
-      ...(attributes.failure_ignored === "true"
-        ? { isFailureIgnored: true }
-        : {}),
+      nodes: children(resourceElement, "node").map((node) => node.attributes.name ?? ""),
+      ...(attributes.pending === undefined ? {} : { pending: attributes.pending }),
+      ...(attributes.failure_ignored === "true" ? { isFailureIgnored: true } : {}),
     };
     resources.set(id, merged ? mergeInstances(merged, instance) : instance);
   }
@@ -212,18 +200,13 @@ function withoutInstanceNumber(id: string): string {
 /** The roles that a resource has while it is being started, stopped, migrated, promoted or demoted. */
 const transitionalRoles = /^(Starting|Stopping|Migrating|Promoting|Demoting)$/;
 
-const isMonitorOperation = (pending: string): boolean =>
-  /^(monitoring|checking)$/i.test(pending);
+const isMonitorOperation = (pending: string): boolean => /^(monitoring|checking)$/i.test(pending);
 
 /** Whether any instance of the resource has an operation in progress, other than a monitor or probe. */
-export function hasOperationInProgress(
-  resource: ResourceStatus | undefined,
-): boolean {
+export function hasOperationInProgress(resource: ResourceStatus | undefined): boolean {
   if (!resource) return false;
   return (resource.instances ?? [resource]).some(
-    ({ role, pending }) =>
-      transitionalRoles.test(role) ||
-      (pending !== undefined && !isMonitorOperation(pending)),
+    ({ role, pending }) => transitionalRoles.test(role) || (pending !== undefined && !isMonitorOperation(pending)),
   );
 }
 
@@ -231,10 +214,7 @@ export function hasOperationInProgress(
  * Merges the status of another clone instance into the status so far. The first active instance supplies the role. The
  * result is blocked, failed or unmanaged if any instance is.
  */
-function mergeInstances(
-  merged: ResourceStatus,
-  instance: ResourceStatus,
-): ResourceStatus {
+function mergeInstances(merged: ResourceStatus, instance: ResourceStatus): ResourceStatus {
   const representative = !merged.active && instance.active ? instance : merged;
   return {
     ...representative,
@@ -249,15 +229,12 @@ function mergeInstances(
 function parseFailure({ attributes }: XmlElement): FailureStatus {
   const operationKey = attributes.op_key ?? attributes.id ?? "";
   // The key has the form RESOURCE_TASK_INTERVAL, and both the resource id and the task name may contain "_".
-  const [, guessedResource, guessedTask] =
-    /^(.*)_([a-z]+)_\d+$/.exec(operationKey) ?? [];
+  const [, guessedResource, guessedTask] = /^(.*)_([a-z]+)_\d+$/.exec(operationKey) ?? [];
   const task = attributes.task ?? guessedTask ?? "";
   const end = operationKey.search(new RegExp(`_${task}_\\d+$`));
   return {
     operationKey,
-    resource: withoutInstanceNumber(
-      end < 0 ? (guessedResource ?? operationKey) : operationKey.slice(0, end),
-    ),
+    resource: withoutInstanceNumber(end < 0 ? (guessedResource ?? operationKey) : operationKey.slice(0, end)),
     task,
     node: attributes.node ?? "",
     exitStatus: attributes.exitstatus ?? "",
@@ -274,19 +251,12 @@ export function withoutPendingMonitors(status: ClusterStatus): ClusterStatus {
     const { pending, instances, ...rest } = resource;
     return {
       ...rest,
-      ...(pending === undefined || isMonitorOperation(pending)
-        ? {}
-        : { pending }),
+      ...(pending === undefined || isMonitorOperation(pending) ? {} : { pending }),
       ...(instances ? { instances: instances.map(dropPendingMonitor) } : {}),
     };
   };
   return {
     ...status,
-    resources: new Map(
-      [...status.resources].map(([id, resource]) => [
-        id,
-        dropPendingMonitor(resource),
-      ]),
-    ),
+    resources: new Map([...status.resources].map(([id, resource]) => [id, dropPendingMonitor(resource)])),
   };
 }

@@ -6,15 +6,9 @@ type Value = string | number | boolean;
 export function toTypedValue(text: string): Value {
   if (text === "true" || text === "false") return text === "true";
   const number = Number(text);
-  return Number.isSafeInteger(number) && String(number) === text
-    ? number
-    : text;
+  return Number.isSafeInteger(number) && String(number) === text ? number : text;
 }
 
-export function toTypedValues(
-  values: Readonly<Record<string, string>>,
-): Record<string, Value> {
-  return Object.fromEntries(
-    Object.entries(values).map(([name, value]) => [name, toTypedValue(value)]),
-  );
+export function toTypedValues(values: Readonly<Record<string, string>>): Record<string, Value> {
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, toTypedValue(value)]));
 }

@@ -115,37 +115,26 @@ export function parseUnit(requestedName: string, text: string): Unit {
     isEnabled: values.get("UnitFileState") === "enabled",
     ...(values.get("UnitFileState") === "static" ? { isStatic: true } : {}),
     isActive: isActive(values),
-    isWrapper:
-      values.get("Type") === "oneshot" &&
-      values.get("RemainAfterExit") === "yes",
+    isWrapper: values.get("Type") === "oneshot" && values.get("RemainAfterExit") === "yes",
     starts: [...listProperty("Wants"), ...listProperty("Requires")],
     startedBy: [...listProperty("WantedBy"), ...listProperty("RequiredBy")],
     startLinks: Object.entries(startProperties).flatMap(([setting, property]) =>
-      listProperty(property).map((by) => ({
-        by,
-        setting: setting as StartSetting,
-      })),
+      listProperty(property).map((by) => ({ by, setting: setting as StartSetting })),
     ),
     stops: [
       ...new Set(
-        [
-          ...["RequiredBy", "RequisiteOf", "BoundBy"],
-          ...["ConsistsOf", "PropagatesStopTo"],
-        ].flatMap(listProperty),
+        [...["RequiredBy", "RequisiteOf", "BoundBy"], ...["ConsistsOf", "PropagatesStopTo"]].flatMap(listProperty),
       ),
     ],
     partOf: listProperty("PartOf"),
-    conflicts: [
-      ...new Set(["Conflicts", "ConflictedBy"].flatMap(listProperty)),
-    ],
+    conflicts: [...new Set(["Conflicts", "ConflictedBy"].flatMap(listProperty))],
     triggeredBy: listProperty("TriggeredBy"),
     isScript: values.get("UnitFileState") === "generated",
   };
 }
 
 /** Removes the shell-style quotes that systemctl puts around a unit name in a list if the name contains a backslash. */
-const unquote = (word: string): string =>
-  /^".*"$/.test(word) ? word.slice(1, -1).replace(/\\(.)/g, "$1") : word;
+const unquote = (word: string): string => (/^".*"$/.test(word) ? word.slice(1, -1).replace(/\\(.)/g, "$1") : word);
 
 function parseProperties(text: string): ReadonlyMap<string, string> {
   return new Map(
@@ -154,10 +143,7 @@ function parseProperties(text: string): ReadonlyMap<string, string> {
       .filter((line) => line.includes("="))
       .map((line) => {
         const separator = line.indexOf("=");
-        return [
-          line.slice(0, separator),
-          line.slice(separator + 1).trim(),
-        ] as const;
+        return [line.slice(0, separator), line.slice(separator + 1).trim()] as const;
       }),
   );
 }
@@ -183,9 +169,7 @@ export function parseUnitIds(text: string): (string | undefined)[] {
     .split(/\n\s*\n/)
     .map(parseProperties)
     .filter((values) => values.has("Id"))
-    .map((values) =>
-      values.get("LoadState") === "not-found" ? undefined : values.get("Id"),
-    );
+    .map((values) => (values.get("LoadState") === "not-found" ? undefined : values.get("Id")));
 }
 
 /**
@@ -194,20 +178,12 @@ export function parseUnitIds(text: string): (string | undefined)[] {
  *
  * @param grepOutput lines as `grep -H` prints them: `/lib/systemd/system/ssh.service:Alias=sshd.service`
  */
-export function findUnitWithAlias(
-  alias: string,
-  grepOutput: string,
-): string | undefined {
-  const [, templatePrefix = "", instance = "", suffix = ""] =
-    /^([^@]+@)(.*)(\.\w+)$/.exec(alias) ?? [];
+export function findUnitWithAlias(alias: string, grepOutput: string): string | undefined {
+  const [, templatePrefix = "", instance = "", suffix = ""] = /^([^@]+@)(.*)(\.\w+)$/.exec(alias) ?? [];
   for (const line of grepOutput.split("\n")) {
-    const [, path = "", values = ""] =
-      /^([^:]+):\s*Alias\s*=(.*)$/.exec(line) ?? [];
+    const [, path = "", values = ""] = /^([^:]+):\s*Alias\s*=(.*)$/.exec(line) ?? [];
     const aliases = values.trim().split(/\s+/);
-    const [, file = ""] =
-      /\/([^/]+\.(?:service|socket|timer|path|target))(?:\.d\/[^/]+)?$/.exec(
-        path,
-      ) ?? [];
+    const [, file = ""] = /\/([^/]+\.(?:service|socket|timer|path|target))(?:\.d\/[^/]+)?$/.exec(path) ?? [];
     if (file === "" || file === alias) continue;
     if (aliases.includes(alias)) return file;
     if (templatePrefix !== "" && aliases.includes(`${templatePrefix}${suffix}`))
@@ -233,20 +209,14 @@ export interface InstallSection {
  * that contain a specifier such as "%i" are omitted.
  */
 export function parseInstallSection(text: string): InstallSection {
-  const values = {
-    Also: [] as string[],
-    Alias: [] as string[],
-    UpheldBy: [] as string[],
-  };
+  const values = { Also: [] as string[], Alias: [] as string[], UpheldBy: [] as string[] };
   for (const line of text.split("\n")) {
-    const [, name, value = ""] =
-      /^\s*(Also|Alias|UpheldBy)\s*=(.*)$/.exec(line) ?? [];
+    const [, name, value = ""] = /^\s*(Also|Alias|UpheldBy)\s*=(.*)$/.exec(line) ?? [];
     if (name !== "Also" && name !== "Alias" && name !== "UpheldBy") continue;
     const words = value.split(/\s+/).filter((word) => word !== "");
     values[name] = words.length === 0 ? [] : [...values[name], ...words];
   }
-  const literalNames = (names: string[]): string[] =>
-    [...new Set(names)].filter((name) => !name.includes("%"));
+  const literalNames = (names: string[]): string[] => [...new Set(names)].filter((name) => !name.includes("%"));
   return {
     also: literalNames(values.Also),
     aliases: literalNames(values.Alias),
@@ -262,9 +232,7 @@ export function parseInstallSection(text: string): InstallSection {
 export function wrappedInstances(unit: Unit): string[] {
   if (!unit.isWrapper) return [];
   return unit.starts
-    .filter(
-      (name) => name.startsWith(`${unit.name}@`) && name.endsWith(".service"),
-    )
+    .filter((name) => name.startsWith(`${unit.name}@`) && name.endsWith(".service"))
     .map((name) => name.slice(0, -".service".length));
 }
 
@@ -273,9 +241,7 @@ export function wrappedInstances(unit: Unit): string[] {
  * dots.
  */
 export function hasUnitSuffix(name: string): boolean {
-  return /.\.(service|socket|timer|path|target|mount|automount|swap|slice|scope|device)$/.test(
-    name,
-  );
+  return /.\.(service|socket|timer|path|target|mount|automount|swap|slice|scope|device)$/.test(name);
 }
 
 /** Returns the unit name as systemd writes it, with ".service" appended if it has no type suffix. */

@@ -1,11 +1,6 @@
 /** Finds the units that make systemd start a unit that only Pacemaker should start. */
 import { quoteArgv } from "../ssh/quote";
-import {
-  wrappedInstances,
-  type StartLink,
-  type StartSetting,
-  type Unit,
-} from "./unit";
+import { wrappedInstances, type StartLink, type StartSetting, type Unit } from "./unit";
 
 /** A setting of another unit that makes systemd start a unit outside of Pacemaker's control. */
 export interface OutsideStart extends StartLink {
@@ -18,8 +13,7 @@ export interface OutsideStart extends StartLink {
 const isService = (name: string): boolean => name.endsWith(".service");
 const isTarget = (name: string): boolean => name.endsWith(".target");
 
-const isDependency = (setting: StartSetting): boolean =>
-  ["Wants", "Requires", "BindsTo"].includes(setting);
+const isDependency = (setting: StartSetting): boolean => ["Wants", "Requires", "BindsTo"].includes(setting);
 
 /**
  * Returns the links that can still start the unit after it is disabled. `systemctl enable` makes targets want a unit,
@@ -28,17 +22,10 @@ const isDependency = (setting: StartSetting): boolean =>
  *
  * @param upheldByInstall the units that uphold this unit only because of `UpheldBy=` in its own [Install] section
  */
-export function linksAfterDisable(
-  unit: Unit,
-  upheldByInstall: readonly string[],
-): StartLink[] {
+export function linksAfterDisable(unit: Unit, upheldByInstall: readonly string[]): StartLink[] {
   const isCreatedByEnable = ({ by, setting }: StartLink): boolean =>
-    setting === "Upholds"
-      ? upheldByInstall.includes(by)
-      : ["Wants", "Requires"].includes(setting) && !isService(by);
-  return unit.startLinks.filter(
-    (link) => !((unit.isEnabled || unit.isScript) && isCreatedByEnable(link)),
-  );
+    setting === "Upholds" ? upheldByInstall.includes(by) : ["Wants", "Requires"].includes(setting) && !isService(by);
+  return unit.startLinks.filter((link) => !((unit.isEnabled || unit.isScript) && isCreatedByEnable(link)));
 }
 
 /**
@@ -47,46 +34,27 @@ export function linksAfterDisable(
  *
  * @param starter the unit that has the link's setting
  */
-export function findOutsideStart(
-  unit: Unit,
-  link: StartLink,
-  starter: Unit,
-): OutsideStart | undefined {
+export function findOutsideStart(unit: Unit, link: StartLink, starter: Unit): OutsideStart | undefined {
   const { by, setting } = link;
   // A wrapper is stopped and disabled together with its instance.
-  if (isDependency(setting) && wrappedInstances(starter).includes(unit.name))
-    return undefined;
+  if (isDependency(setting) && wrappedInstances(starter).includes(unit.name)) return undefined;
   if (setting === "Triggers") {
     // A socket that the service requires is active whenever the service runs, and stopping the socket would stop the
     // service.
-    const isRequiredByRunningUnit =
-      unit.isActive && starter.stops.some((name) => unit.names.includes(name));
-    if (!starter.isEnabled && (!starter.isActive || isRequiredByRunningUnit))
-      return undefined;
-    return {
-      ...link,
-      disable: quoteArgv(isRequiredByRunningUnit ? [by] : ["--now", by]),
-    };
+    const isRequiredByRunningUnit = unit.isActive && starter.stops.some((name) => unit.names.includes(name));
+    if (!starter.isEnabled && (!starter.isActive || isRequiredByRunningUnit)) return undefined;
+    return { ...link, disable: quoteArgv(isRequiredByRunningUnit ? [by] : ["--now", by]) };
   }
   // Upholds=, OnFailure= and OnSuccess= take effect while the other unit runs or when it ends, no matter what started
   // it.
-  if (!isDependency(setting))
-    return starter.isActive || startsWithoutPacemaker(starter)
-      ? link
-      : undefined;
+  if (!isDependency(setting)) return starter.isActive || startsWithoutPacemaker(starter) ? link : undefined;
   // A dependency takes effect when the other unit starts. It is harmless if only this unit starts the other one. If the
   // other unit is a socket that triggers this unit, the trigger is reported instead.
   const isHelper =
-    starter.startLinks.length > 0 &&
-    starter.startLinks.every((starterLink) =>
-      unit.names.includes(starterLink.by),
-    );
+    starter.startLinks.length > 0 && starter.startLinks.every((starterLink) => unit.names.includes(starterLink.by));
   if (isHelper || unit.triggeredBy.includes(by)) return undefined;
-  if (starter.isEnabled && !isTarget(by))
-    return { ...link, disable: quoteArgv([by]) };
-  return startsWithoutPacemaker(starter) || (starter.isActive && !isService(by))
-    ? link
-    : undefined;
+  if (starter.isEnabled && !isTarget(by)) return { ...link, disable: quoteArgv([by]) };
+  return startsWithoutPacemaker(starter) || (starter.isActive && !isService(by)) ? link : undefined;
 }
 
 /** Whether systemd starts a unit at boot or on an event. */
@@ -94,9 +62,7 @@ function startsWithoutPacemaker(unit: Unit): boolean {
   return (
     unit.isEnabled ||
     unit.startLinks.some(({ by, setting }) =>
-      isDependency(setting)
-        ? unit.isActive && isTarget(by)
-        : ["Triggers", "Upholds"].includes(setting),
+      isDependency(setting) ? unit.isActive && isTarget(by) : ["Triggers", "Upholds"].includes(setting),
     )
   );
 }
@@ -113,10 +79,7 @@ const triggerPhrases: Readonly<Record<StartSetting, string>> = {
 };
 
 /** Describes a link for the user, for example "a.service starts b.service whenever it fails (OnFailure=)". */
-export function describeStartLink(
-  { by, setting }: StartLink,
-  unit: string,
-): string {
+export function describeStartLink({ by, setting }: StartLink, unit: string): string {
   const origin = setting === "Triggers" ? "" : ` (${setting}=)`;
   return `${by} starts ${unit} ${triggerPhrases[setting]}${origin}`;
 }
@@ -125,10 +88,7 @@ export function describeStartLink(
  * Returns instructions for removing a link. They point to the original unit files, because a drop-in can add a
  * dependency but cannot remove one.
  */
-export function startLinkRemedy(
-  { by, setting }: StartLink,
-  unit: string,
-): string {
+export function startLinkRemedy({ by, setting }: StartLink, unit: string): string {
   const hasFolder = ["Wants", "Requires", "Upholds"].includes(setting);
   return (
     `Remove ${unit} from ${setting}= in the files that "systemctl cat ${quoteArgv([by])}" shows` +

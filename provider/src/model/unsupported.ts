@@ -23,9 +23,7 @@ export function assertNotInCloneOrBundle(
 /**
  * Returns a message, for a list of problems, if the resource is part of a clone or bundle. Otherwise returns undefined.
  */
-export function cloneOrBundleProblem(
-  resource: Primitive | Group | undefined,
-): string | undefined {
+export function cloneOrBundleProblem(resource: Primitive | Group | undefined): string | undefined {
   return resource?.parent
     ? `${resource.id} is part of the ${resource.parent.kind} ${resource.parent.id}, ${formatReasonAndRemedy(resource)}`
     : undefined;
@@ -45,9 +43,7 @@ function formatReasonAndRemedy({ id, parent }: Primitive | Group): string {
  *
  * @throws PacemakerError (conflict) that names the referring resources.
  */
-export function assertNoSharedParts(
-  resource: Primitive | Group | undefined,
-): void {
+export function assertNoSharedParts(resource: Primitive | Group | undefined): void {
   const [shared] = resource?.source?.sharedParts ?? [];
   if (shared)
     throw new PacemakerError(

@@ -61,9 +61,7 @@ const durationAttributes: ReadonlySet<string> = new Set([
   ...["transition-delay", "failure-timeout", "remote-connect-timeout"],
   ...["interval", "timeout", "start-delay", "reconnect_interval"],
   ...["pcmk_delay_max", "pcmk_delay_base"],
-  ...["reboot", "off", "on", "list", "monitor", "status"].map(
-    (action) => `pcmk_${action}_timeout`,
-  ),
+  ...["reboot", "off", "on", "list", "monitor", "status"].map((action) => `pcmk_${action}_timeout`),
 ]);
 
 /** The cluster properties and meta attributes that Pacemaker reads as scores. */
@@ -80,53 +78,30 @@ const hostSeparators: ReadonlyMap<string, RegExp> = new Map([
 ]);
 
 /** Tests whether an attribute's value in the CIB is equivalent to its declared value. */
-export type ValueComparison = (
-  name: string,
-  actual: string | undefined,
-  declared: string,
-) => boolean;
+export type ValueComparison = (name: string, actual: string | undefined, declared: string) => boolean;
 
 /** Compares values as plain text. Use it for values that Pacemaker passes on without interpreting them. */
-export const sameText: ValueComparison = (_name, actual, declared) =>
-  actual === declared;
+export const sameText: ValueComparison = (_name, actual, declared) => actual === declared;
 
 /**
  * Whether two values of an attribute mean the same to Pacemaker. The attribute's name determines how the values are
  * parsed, and values of unknown attributes are compared as text. For resource options, whose names the agent defines,
  * use `sameOption`.
  */
-export function sameValue(
-  name: string,
-  actual: string | undefined,
-  declared: string,
-): boolean {
+export function sameValue(name: string, actual: string | undefined, declared: string): boolean {
   if (actual === undefined) return false;
   if (actual === declared) return true;
   const equalWhenParsedBy = (parse: (text: string) => unknown): boolean =>
     parse(actual) !== undefined && parse(actual) === parse(declared);
   if (booleanAttributes.has(name)) return equalWhenParsedBy(parseBoolean);
   if (durationAttributes.has(name)) return sameDuration(actual, declared);
-  if (scoreAttributes.has(name))
-    return equalWhenParsedBy((text) => text.replace(/^\+/, ""));
+  if (scoreAttributes.has(name)) return equalWhenParsedBy((text) => text.replace(/^\+/, ""));
   if (name === "role") return equalWhenParsedBy(normalizeRole);
   if (name === "cidr_netmask") return equalWhenParsedBy(parsePrefix);
-  if (name === "ip")
-    return (
-      isIP(actual) !== 0 &&
-      isIP(declared) !== 0 &&
-      sameAddress(actual, declared)
-    );
+  if (name === "ip") return isIP(actual) !== 0 && isIP(declared) !== 0 && sameAddress(actual, declared);
   const separators = hostSeparators.get(name);
   return (
     separators !== undefined &&
-    equalWhenParsedBy((text) =>
-      text
-        .replace(separators, " ")
-        .replace(/=/g, ":")
-        .trim()
-        .split(" ")
-        .sort()
-        .join(" "),
-    )
+    equalWhenParsedBy((text) => text.replace(separators, " ").replace(/=/g, ":").trim().split(" ").sort().join(" "))
   );
 }

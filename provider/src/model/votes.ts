@@ -12,13 +12,10 @@ export interface Votes {
 
 /** Parses the output of `corosync-quorumtool -s`. Returns undefined if the output has no vote counts. */
 export function parseVotes(text: string): Votes | undefined {
-  const readCount = (name: string): number =>
-    Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);
+  const readCount = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(text)?.[1]);
   const [total, needed] = [readCount("Total votes"), readCount("Quorum")];
   if (Number.isNaN(total + needed)) return undefined;
-  const rows = text.matchAll(
-    /^\s+\d+\s+(\d+)\s+(?:\S+\s+)*?(\S+)(?: \(local\))?$/gm,
-  );
+  const rows = text.matchAll(/^\s+\d+\s+(\d+)\s+(?:\S+\s+)*?(\S+)(?: \(local\))?$/gm);
   return {
     total,
     needed,
@@ -39,12 +36,8 @@ export function parseQuorumFlags(text: string): string[] | undefined {
  *
  * @param lostNodes node names. A node that corosync knows by a different name is assumed to have one vote.
  */
-export function explainQuorumLoss(
-  votes: Votes | undefined,
-  lostNodes: readonly string[],
-): string | undefined {
-  if (!votes)
-    return "the votes cannot be read from the output of corosync-quorumtool";
+export function explainQuorumLoss(votes: Votes | undefined, lostNodes: readonly string[]): string | undefined {
+  if (!votes) return "the votes cannot be read from the output of corosync-quorumtool";
   const { total, needed, byNode: of, flags } = votes;
   const missing = lostNodes.reduce((sum, node) => sum + (of.get(node) ?? 1), 0);
   if (total - missing >= needed) return undefined;
@@ -53,14 +46,10 @@ export function explainQuorumLoss(
   return [
     `quorum needs ${needed} of ${total} votes, and ${missing === 1 ? "one" : missing} would be lost`,
     ...(flags.includes("AutoTieBreaker") && 2 * missing === total
-      ? [
-          "auto_tie_breaker is not taken into account, and may keep quorum for the remaining half",
-        ]
+      ? ["auto_tie_breaker is not taken into account, and may keep quorum for the remaining half"]
       : []),
     ...(flags.includes("LastManStanding") && lostNodes.length > 1
-      ? [
-          "last_man_standing is not taken into account, and may keep quorum if the nodes are lost one at a time",
-        ]
+      ? ["last_man_standing is not taken into account, and may keep quorum if the nodes are lost one at a time"]
       : []),
   ].join("; ");
 }

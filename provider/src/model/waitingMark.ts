@@ -8,11 +8,7 @@ import type { Cib } from "./cib";
 import { holdsWaitingFor, removeHolds } from "./holds";
 import { indexById } from "./lookup";
 import type { Reference } from "./references";
-import {
-  primitivesWaitingFor,
-  stagedMark,
-  releaseHeldStoppedCommands,
-} from "./staging";
+import { primitivesWaitingFor, stagedMark, releaseHeldStoppedCommands } from "./staging";
 
 /**
  * Returns the value of the `pulumi-staged` mark for a resource that waits for these objects. Ids cannot contain commas.
@@ -38,16 +34,9 @@ export function releaseWaitersCommands(cib: Cib, id: string): PcsCommand[] {
       ownIds.includes(referencedId) || cib.ids.get(referencedId) === "tag";
     return (meta[stagedMark] ?? "")
       .split(",")
-      .every(
-        (awaitedId) =>
-          awaitedId === id ||
-          isAwaitedObjectPresent(cib, awaitedId, refersToResource),
-      );
+      .every((awaitedId) => awaitedId === id || isAwaitedObjectPresent(cib, awaitedId, refersToResource));
   });
-  return [
-    ...releaseHeldStoppedCommands(ready),
-    ...removeHolds(holdsWaitingFor(cib, id)),
-  ];
+  return [...releaseHeldStoppedCommands(ready), ...removeHolds(holdsWaitingFor(cib, id))];
 }
 
 /**

@@ -21,8 +21,7 @@ interface MutableElement {
  * A cache of the most recently parsed large documents, because several callers parse the same text in turn. The trees
  * are read-only, so they can be shared.
  */
-const recentDocuments: { readonly text: string; readonly root: XmlElement }[] =
-  [];
+const recentDocuments: { readonly text: string; readonly root: XmlElement }[] = [];
 
 /** The number of documents that the cache keeps. */
 const maxCachedDocuments = 4;
@@ -63,13 +62,8 @@ function parseUncached(text: string): XmlElement {
     throw error;
   });
   parser.on("opentag", (tag) => {
-    if (openElements.length === maxXmlDepth)
-      throw createDepthError(openElements);
-    const element: MutableElement = {
-      name: tag.name,
-      attributes: { ...tag.attributes },
-      children: [],
-    };
+    if (openElements.length === maxXmlDepth) throw createDepthError(openElements);
+    const element: MutableElement = { name: tag.name, attributes: { ...tag.attributes }, children: [] };
     const parent = openElements.at(-1);
     if (parent) parent.children.push(element);
     else root = element;
@@ -77,8 +71,7 @@ function parseUncached(text: string): XmlElement {
   });
   const addText = (text: string): void => {
     const element = openElements.at(-1);
-    if (element && text.trim() !== "")
-      element.text = (element.text ?? "") + text;
+    if (element && text.trim() !== "") element.text = (element.text ?? "") + text;
   };
   parser.on("text", addText);
   parser.on("cdata", addText);
@@ -95,30 +88,18 @@ function parseUncached(text: string): XmlElement {
  * constraint that contains a rule.
  */
 function createDepthError(openElements: readonly XmlElement[]): XmlDepthError {
-  const identified = openElements.find(
-    ({ attributes }) => attributes.id !== undefined,
-  );
-  const place = identified
-    ? `<${identified.name} id="${identified.attributes.id}">`
-    : `<${openElements[0]!.name}>`;
-  return new XmlDepthError(
-    `the XML in ${place} is nested deeper than the limit of ${maxXmlDepth} elements`,
-  );
+  const identified = openElements.find(({ attributes }) => attributes.id !== undefined);
+  const place = identified ? `<${identified.name} id="${identified.attributes.id}">` : `<${openElements[0]!.name}>`;
+  return new XmlDepthError(`the XML in ${place} is nested deeper than the limit of ${maxXmlDepth} elements`);
 }
 
 /** Returns the first child element with this name. */
-export function child(
-  element: XmlElement | undefined,
-  name: string,
-): XmlElement | undefined {
+export function child(element: XmlElement | undefined, name: string): XmlElement | undefined {
   return element?.children.find((candidate) => candidate.name === name);
 }
 
 /** Returns all child elements with this name, in document order. */
-export function children(
-  element: XmlElement | undefined,
-  name: string,
-): XmlElement[] {
+export function children(element: XmlElement | undefined, name: string): XmlElement[] {
   return element?.children.filter((candidate) => candidate.name === name) ?? [];
 }
 
@@ -132,9 +113,7 @@ export function* descendants(element: XmlElement): Generator<XmlElement> {
 
 /** Serializes an element with its attributes and children. Text content is omitted. */
 export function renderXml({ name, attributes, children }: XmlElement): string {
-  const renderedAttributes = Object.entries(attributes).map(
-    ([key, value]) => ` ${key}="${escapeXml(value)}"`,
-  );
+  const renderedAttributes = Object.entries(attributes).map(([key, value]) => ` ${key}="${escapeXml(value)}"`);
   return children.length > 0
     ? `<${name}${renderedAttributes.join("")}>${children.map(renderXml).join("")}</${name}>`
     : `<${name}${renderedAttributes.join("")}/>`;

@@ -32,13 +32,10 @@ export interface Survivors {
 
 type Container = Group | Clone;
 
-export const isAbandoned = (
-  container: Container | undefined,
-): container is Container =>
+export const isAbandoned = (container: Container | undefined): container is Container =>
   container !== undefined && abandonedMark in container.meta;
 
-const findContainer = (cib: Cib, id: string): Container | undefined =>
-  cib.groups.get(id) ?? cib.clones.get(id);
+const findContainer = (cib: Cib, id: string): Container | undefined => cib.groups.get(id) ?? cib.clones.get(id);
 
 /** Sets the `pulumi-deleted` mark of a group or clone. An empty value removes the mark. */
 async function setAbandonedMark(
@@ -49,11 +46,8 @@ async function setAbandonedMark(
 ): Promise<void> {
   await transact(session, description, ({ cib }) => {
     const container = findContainer(cib, containerId);
-    if (!container || (container.meta[abandonedMark] ?? "") === value)
-      return [];
-    return setAttributes(cib, container, "meta_attributes", {
-      [abandonedMark]: value,
-    });
+    if (!container || (container.meta[abandonedMark] ?? "") === value) return [];
+    return setAttributes(cib, container, "meta_attributes", { [abandonedMark]: value });
   });
 }
 
@@ -69,18 +63,11 @@ export async function abandonContainer(
   containerId: string,
   { staying, uncertain }: Survivors,
 ): Promise<void> {
-  await setAbandonedMark(
-    session,
-    `delete ${id}`,
-    containerId,
-    [id, ...uncertain].join(),
-  );
+  await setAbandonedMark(session, `delete ${id}`, containerId, [id, ...uncertain].join());
   // Remove the container's holds, which must not outlast the run. Constraints whose removal was deferred stay in force
   // for the remaining resources.
   await transact(session, `delete ${id}`, ({ cib }) =>
-    removeHolds(
-      holdsIn(cib).filter(({ resource }) => resource === containerId),
-    ),
+    removeHolds(holdsIn(cib).filter(({ resource }) => resource === containerId)),
   );
   session.reporter.warn(
     id,
@@ -90,22 +77,15 @@ export async function abandonContainer(
 }
 
 /** Removes the `pulumi-deleted` mark from an abandoned group or clone that the program declares again. */
-export async function reclaimContainer(
-  session: ClusterSession,
-  container: Container | undefined,
-): Promise<void> {
-  if (isAbandoned(container))
-    await setAbandonedMark(session, container.id, container.id, "");
+export async function reclaimContainer(session: ClusterSession, container: Container | undefined): Promise<void> {
+  if (isAbandoned(container)) await setAbandonedMark(session, container.id, container.id, "");
 }
 
 /**
  * Moves a member that is now declared as standalone out of an abandoned group, and starts it. The group's update would
  * normally do this, but Pulumi no longer manages the group.
  */
-export async function leaveAbandonedGroup(
-  session: ClusterSession,
-  id: string,
-): Promise<void> {
+export async function leaveAbandonedGroup(session: ClusterSession, id: string): Promise<void> {
   const { cib } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
   const group = cib.groups.get(primitive?.group ?? "");
@@ -133,8 +113,7 @@ export async function removeMember(
   const group = isAbandoned(parentGroup) ? parentGroup.id : ownGroup;
   const clone = isAbandoned(parentClone) ? parentClone.id : ownClone;
   const dependents = isBeingReplaced ? [] : findUncertainDependents(cib, id);
-  if (dependents.length === 0)
-    return removePrimitive(session, id, group, clone, isBeingReplaced);
+  if (dependents.length === 0) return removePrimitive(session, id, group, clone, isBeingReplaced);
   await waitForDependentDeletes(session, id);
   await stopResources(session, id, () => [id, ...dependents], group);
   // As during a replacement, the dependents are not started again.
@@ -142,11 +121,7 @@ export async function removeMember(
   const { cib: cibAfter } = await observeRecent(session);
   const stopped = dependents.filter((dependent) => {
     const primitive = cibAfter.primitives.get(dependent);
-    return (
-      primitive &&
-      hasStagedMark(primitive) &&
-      !session.journal.removed.deleting.has(dependent)
-    );
+    return primitive && hasStagedMark(primitive) && !session.journal.removed.deleting.has(dependent);
   });
   if (stopped.length > 0)
     session.reporter.warn(
@@ -163,9 +138,7 @@ export async function removeMember(
 function findUncertainDependents(cib: Cib, id: string): readonly string[] {
   const { container, dependents } = findContainerAndDependents(cib, id);
   const [, ...uncertain] = container?.meta[abandonedMark]?.split(",") ?? [];
-  return dependents.every((dependent) => uncertain.includes(dependent))
-    ? dependents
-    : [];
+  return dependents.every((dependent) => uncertain.includes(dependent)) ? dependents : [];
 }
 
 /** Returns the group or hot-standby clone that a primitive belongs to, and the members that cannot run without it. */
@@ -174,20 +147,14 @@ function findContainerAndDependents(
   id: string,
 ): { container?: Container | undefined; dependents: readonly string[] } {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
-  if (group)
-    return {
-      container: group,
-      dependents: group.members.slice(group.members.indexOf(id) + 1),
-    };
+  if (group) return { container: group, dependents: group.members.slice(group.members.indexOf(id) + 1) };
   const standby = findHotStandby(cib, id);
   if (!standby) return { dependents: [] };
   // The addresses depend on the service, and the further addresses on the first one.
   const chain = [standby.service, ...standby.addresses];
   const index = chain.indexOf(id);
   return {
-    container: cib.clones.get(
-      cib.primitives.get(standby.service)?.parent?.id ?? "",
-    ),
+    container: cib.clones.get(cib.primitives.get(standby.service)?.parent?.id ?? ""),
     dependents: index === 0 || index === 1 ? chain.slice(index + 1) : [],
   };
 }

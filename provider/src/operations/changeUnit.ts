@@ -1,21 +1,10 @@
 /** Hands a systemd unit over to Pacemaker, and changes the unit of an existing systemd resource. */
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
-import {
-  releaseHeldStoppedCommands,
-  idsWaitingOnlyFor,
-} from "../model/staging";
+import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
 import { changeAgentType } from "../pcs/commands";
 import { PacemakerError } from "../common/errors";
-import {
-  formatChangedUnits,
-  restoreUnits,
-  formatRestoreCommands,
-  type UnitChange,
-} from "../cluster/systemd/restore";
-import {
-  disableUnit,
-  findUnitsRunningOutsideCluster,
-} from "../cluster/systemd/disable";
+import { formatChangedUnits, restoreUnits, formatRestoreCommands, type UnitChange } from "../cluster/systemd/restore";
+import { disableUnit, findUnitsRunningOutsideCluster } from "../cluster/systemd/disable";
 import type { UnitOnNodes } from "../cluster/systemd/findUnit";
 import { findOperatorHold } from "../diagnosis/explain";
 import { explainNoEligibleNode } from "../diagnosis/noEligibleNode";
@@ -48,10 +37,7 @@ export async function checkUnitTakeover(
   const { cib, status } = observation;
   const resourceStatus = status.resources.get(id);
   const isInCib = cib.primitives.has(id);
-  const strayUnits = findUnitsRunningOutsideCluster(
-    units,
-    new Set(resourceStatus?.nodes ?? []),
-  );
+  const strayUnits = findUnitsRunningOutsideCluster(units, new Set(resourceStatus?.nodes ?? []));
   if (strayUnits.size === 0) return undefined;
   const operatorHold = isInCib && findOperatorHold(status, cib, [id]);
   if (operatorHold) return operatorHold.why;
@@ -62,9 +48,7 @@ export async function checkUnitTakeover(
   throw new PacemakerError(
     "conflict",
     `${id}: Pacemaker would not start it in the cluster's current state, so the service would be down: it now runs outside the cluster (` +
-      [...strayUnits]
-        .map(([name, nodes]) => `${name} on ${nodes.join(", ")}`)
-        .join("; ") +
+      [...strayUnits].map(([name, nodes]) => `${name} on ${nodes.join(", ")}`).join("; ") +
       `) and would be stopped there first.\n${reasons.map((line) => `- ${line}`).join("\n")}\n` +
       `Fix that, or stop the service there yourself, and run this again. Nothing was changed.`,
   );
@@ -75,11 +59,7 @@ export async function checkUnitTakeover(
  * node, but does not stop an instance that Pacemaker already runs. Its `undo` restores the units, unless a resource in
  * the CIB manages the unit by then.
  */
-export function stopAndDisableUnitHook(
-  session: ClusterSession,
-  service: Service,
-  units: UnitOnNodes,
-): PreCommitHook {
+export function stopAndDisableUnitHook(session: ClusterSession, service: Service, units: UnitOnNodes): PreCommitHook {
   const { resourceId: id } = service;
   const changedUnits: UnitChange[] = [];
   let running: Promise<void> | undefined;
@@ -91,14 +71,7 @@ export function stopAndDisableUnitHook(
     const current = isInCib ? await observe(session) : before;
     const activeNodes = new Set(current.status.resources.get(id)?.nodes ?? []);
     const downReason = await checkUnitTakeover(current, service, units);
-    await disableUnit(
-      session,
-      id,
-      units,
-      activeNodes,
-      downReason,
-      changedUnits,
-    );
+    await disableUnit(session, id, units, activeNodes, downReason, changedUnits);
   };
   return {
     run: () => (running ??= run()),
@@ -125,9 +98,7 @@ export function stopAndDisableUnitHook(
 
 /** Returns the primitive that manages the systemd unit, if there is one. */
 function findUnitManager(cib: Cib, unit: string): Primitive | undefined {
-  return [...cib.primitives.values()].find(
-    ({ agent }) => /^systemd:(.+?)(\.service)?$/.exec(agent)?.[1] === unit,
-  );
+  return [...cib.primitives.values()].find(({ agent }) => /^systemd:(.+?)(\.service)?$/.exec(agent)?.[1] === unit);
 }
 
 /**
@@ -151,40 +122,25 @@ export async function changeUnit(
   const change: Plan = ({ cib }) => {
     const primitive = cib.primitives.get(id);
     if (!primitive || primitive.agent === `systemd:${unit}`) return [];
-    return [
-      changeAgentType(id, "systemd", unit),
-      ...releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
-    ];
+    return [changeAgentType(id, "systemd", unit), ...releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id))];
   };
   // Validate both changes on a copy of the CIB first, so that nothing is stopped for a change that would be rejected.
   await validateOnCopy(session, (observation, createdInBatch) => [
     ...change(observation, createdInBatch),
-    ...followUp(
-      { ...observation, cib: withUnit(observation.cib, id, unit) },
-      createdInBatch,
-    ),
+    ...followUp({ ...observation, cib: withUnit(observation.cib, id, unit) }, createdInBatch),
   ]);
   const { cib: cibBefore } = await observeRecent(session);
-  await withStoppedResourcesInError(
-    session,
-    withLaterGroupMembers(cibBefore, id),
-    async () => {
-      await stopResources(
-        session,
-        id,
-        (cib) => withLaterGroupMembers(cib, id),
-        id,
-      );
-      try {
-        await transact(session, description, change, { preparation });
-      } catch (error) {
-        await transact(session, `start ${id} again`, ({ cib }) =>
-          releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
-        ).catch(() => undefined);
-        throw error;
-      }
-    },
-  );
+  await withStoppedResourcesInError(session, withLaterGroupMembers(cibBefore, id), async () => {
+    await stopResources(session, id, (cib) => withLaterGroupMembers(cib, id), id);
+    try {
+      await transact(session, description, change, { preparation });
+    } catch (error) {
+      await transact(session, `start ${id} again`, ({ cib }) =>
+        releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
+      ).catch(() => undefined);
+      throw error;
+    }
+  });
 }
 
 /** Returns a copy of the parsed CIB in which the primitive manages the given unit. */

@@ -1,21 +1,9 @@
 /** Stops a primitive and removes it from the CIB. */
 import { PacemakerError } from "../common/errors";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
-import {
-  assertNotInCloneOrBundle,
-  assertNoSharedParts,
-} from "../model/unsupported";
-import {
-  removeFromTagsCommands,
-  deletePrimitiveCommand,
-  deletePrimitiveByXPathCommands,
-} from "../model/removal";
-import {
-  isTargetRoleStopped,
-  stagedMark,
-  releaseHeldStoppedCommands,
-  idsWaitingOnlyFor,
-} from "../model/staging";
+import { assertNotInCloneOrBundle, assertNoSharedParts } from "../model/unsupported";
+import { removeFromTagsCommands, deletePrimitiveCommand, deletePrimitiveByXPathCommands } from "../model/removal";
+import { isTargetRoleStopped, stagedMark, releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
 import { findHotStandby } from "../model/hotStandby";
 import { asResourceDeletion } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
@@ -28,22 +16,11 @@ import {
   warnAboutLostReferences,
 } from "./references";
 import { holdDependents } from "./holdDependents";
-import {
-  hasStopped,
-  withStoppedResourcesInError,
-  stopResources,
-  stopTimeoutSeconds,
-  waitUntilStopped,
-} from "./stop";
+import { hasStopped, withStoppedResourcesInError, stopResources, stopTimeoutSeconds, waitUntilStopped } from "./stop";
 import { waitForDependentDeletes } from "./deleteOrder";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import {
-  membersCreatedInBatch,
-  markDependentsDirty,
-  recordPosition,
-  snapshotHotStandby,
-} from "./restore";
+import { membersCreatedInBatch, markDependentsDirty, recordPosition, snapshotHotStandby } from "./restore";
 import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 
@@ -67,13 +44,7 @@ export async function removePrimitive(
   let hadLaterMembers: boolean;
   try {
     await waitForDependentDeletes(session, id);
-    hadLaterMembers = await stopAndRemove(
-      session,
-      id,
-      ownGroup,
-      ownClone,
-      isBeingReplaced,
-    );
+    hadLaterMembers = await stopAndRemove(session, id, ownGroup, ownClone, isBeingReplaced);
   } finally {
     deleting.delete(id);
   }
@@ -93,15 +64,10 @@ async function startLaterMembers(
 ): Promise<void> {
   await transact(session, `start the group members after ${id}`, ({ cib }) => {
     const members = cib.groups.get(group)?.members ?? [];
-    const isWaiting = (member: string) =>
-      cib.primitives.get(member)?.meta[stagedMark] === group;
-    const firstDeletingIndex = members.findIndex((member) =>
-      deleting.has(member),
-    );
+    const isWaiting = (member: string) => cib.primitives.get(member)?.meta[stagedMark] === group;
+    const firstDeletingIndex = members.findIndex((member) => deleting.has(member));
     return releaseHeldStoppedCommands(
-      members
-        .slice(0, firstDeletingIndex < 0 ? members.length : firstDeletingIndex)
-        .filter(isWaiting),
+      members.slice(0, firstDeletingIndex < 0 ? members.length : firstDeletingIndex).filter(isWaiting),
     );
   });
 }
@@ -120,16 +86,12 @@ async function stopAndRemove(
   isBeingReplaced: boolean,
 ): Promise<boolean> {
   const { cib, status: statusBefore } = await observeRecent(session);
-  if (!cib.primitives.has(id))
-    return (
-      ownGroup !== undefined && idsWaitingOnlyFor(cib, ownGroup).length > 0
-    );
+  if (!cib.primitives.has(id)) return ownGroup !== undefined && idsWaitingOnlyFor(cib, ownGroup).length > 0;
   assertRemovable(cib, id, ownGroup, ownClone);
   warnAboutLostReferences(session, cib, id);
   warnAboutEmptiedGroup(session, cib, [id]);
   warnAboutLaterMembers(session, statusBefore, cib, id);
-  const resourcesToStop = (current: Cib) =>
-    listResourcesToStop(current, id, isBeingReplaced);
+  const resourcesToStop = (current: Cib) => listResourcesToStop(current, id, isBeingReplaced);
   await withStoppedResourcesInError(session, resourcesToStop(cib), async () => {
     await stopResources(
       session,
@@ -142,10 +104,8 @@ async function stopAndRemove(
       ownGroup,
     );
     const deadline = Date.now() + stopTimeoutSeconds * 1000;
-    const tryRemove = () =>
-      removeStopped(session, id, Date.now() < deadline, ownGroup, ownClone);
-    while ((await tryRemove()) === "retry")
-      await waitUntilStopped(session, cib, [id]);
+    const tryRemove = () => removeStopped(session, id, Date.now() < deadline, ownGroup, ownClone);
+    while ((await tryRemove()) === "retry") await waitUntilStopped(session, cib, [id]);
     await waitFor(session, {
       description: `${id} to be removed`,
       resources: [id],
@@ -191,8 +151,7 @@ async function removeStopped(
     }
     // Removing the last member also removes the group, including any member that this transaction puts back into it.
     // Leave the removal to a later transaction in that case.
-    mustRetry =
-      mayRetry && isGroupGainingMember(session, cib, primitive, createdInBatch);
+    mustRetry = mayRetry && isGroupGainingMember(session, cib, primitive, createdInBatch);
     if (mustRetry) return [];
     recordPosition(session, cib, id, ownGroup);
     markDependentsDirty(session, cib, id);
@@ -201,9 +160,7 @@ async function removeStopped(
       ...holdDependents(session, observation, id, createdInBatch),
       ...asResourceDeletion([
         ...removeFromTagsCommands(cib, ...(emptied ? [emptied.id] : []), id),
-        ...(cib.hasTemplates
-          ? deletePrimitiveByXPathCommands(cib, id)
-          : [deletePrimitiveCommand(cib, id)]),
+        ...(cib.hasTemplates ? deletePrimitiveByXPathCommands(cib, id) : [deletePrimitiveCommand(cib, id)]),
       ]),
     ];
   };
@@ -224,9 +181,7 @@ function isGroupGainingMember(
   return (
     group !== undefined &&
     cib.groups.get(group)?.members.length === 1 &&
-    membersCreatedInBatch(session, group, createdInBatch).some(
-      (member) => !cib.primitives.has(member),
-    )
+    membersCreatedInBatch(session, group, createdInBatch).some((member) => !cib.primitives.has(member))
   );
 }
 
@@ -234,22 +189,13 @@ function isGroupGainingMember(
  * Returns the resources to hold stopped for the removal of a primitive: the primitive and the later members of its
  * group, or the service and addresses of a hot standby whose service is being replaced.
  */
-function listResourcesToStop(
-  cib: Cib,
-  id: string,
-  isBeingReplaced: boolean,
-): readonly string[] {
+function listResourcesToStop(cib: Cib, id: string, isBeingReplaced: boolean): readonly string[] {
   // If the service is not replaced, its addresses are not held: Pacemaker stops them anyway, and no later step would
   // release them.
-  const standby =
-    isBeingReplaced &&
-    cib.primitives.get(id)?.parent &&
-    findHotStandby(cib, id);
+  const standby = isBeingReplaced && cib.primitives.get(id)?.parent && findHotStandby(cib, id);
   // Addresses of other groups are not held, because this run might never release them. Their own constraints stop them.
   return standby
-    ? snapshotHotStandby(cib, standby).members.filter((member) =>
-        cib.primitives.has(member),
-      )
+    ? snapshotHotStandby(cib, standby).members.filter((member) => cib.primitives.has(member))
     : withLaterGroupMembers(cib, id);
 }
 
@@ -257,16 +203,8 @@ function listResourcesToStop(
  * Throws if the primitive is in a group, clone or bundle that was not declared for it, or shares parts with other
  * objects.
  */
-function assertRemovable(
-  cib: Cib,
-  id: string,
-  ownGroup: string | undefined,
-  ownClone: string | undefined,
-): void {
-  assertNotInCloneOrBundle(
-    cib.primitives.get(id),
-    ownClone === undefined ? [] : [ownClone],
-  );
+function assertRemovable(cib: Cib, id: string, ownGroup: string | undefined, ownClone: string | undefined): void {
+  assertNotInCloneOrBundle(cib.primitives.get(id), ownClone === undefined ? [] : [ownClone]);
   assertNoSharedParts(cib.primitives.get(id));
   const group = cib.primitives.get(id)?.group;
   if (group !== undefined && group !== ownGroup)
@@ -278,15 +216,9 @@ function assertRemovable(
 }
 
 /** Warns that the running members after the primitive in its group must stop for its removal. */
-function warnAboutLaterMembers(
-  session: ClusterSession,
-  status: ClusterStatus,
-  cib: Cib,
-  id: string,
-): void {
+function warnAboutLaterMembers(session: ClusterSession, status: ClusterStatus, cib: Cib, id: string): void {
   const stopping = withLaterGroupMembers(cib, id).filter(
-    (member) =>
-      member !== id && (status.resources.get(member)?.nodes ?? []).length > 0,
+    (member) => member !== id && (status.resources.get(member)?.nodes ?? []).length > 0,
   );
   if (stopping.length > 0)
     session.reporter.warn(

@@ -11,11 +11,7 @@ import type { ClusterSession } from "../session/clusterSession";
 type StartOrder = readonly [first: string, then: string];
 
 /** Runs a delete handler and records its promise in the journal, so that other deletes can wait for it. */
-export async function trackDelete(
-  session: ClusterSession,
-  id: string,
-  work: () => Promise<void>,
-): Promise<void> {
+export async function trackDelete(session: ClusterSession, id: string, work: () => Promise<void>): Promise<void> {
   const { deleteCalls: deletions } = session.journal.removed;
   const deletion = work();
   deletions.set(id, deletion);
@@ -34,12 +30,8 @@ const concurrentDeleteWindowMs = 200;
  * @throws PacemakerError (conflict) if one of those deletes failed, because its resource may still run and need this
  *   one.
  */
-export async function waitForDependentDeletes(
-  session: ClusterSession,
-  id: string,
-): Promise<void> {
-  const { startOrders: orders, deleteCalls: deletions } =
-    session.journal.removed;
+export async function waitForDependentDeletes(session: ClusterSession, id: string): Promise<void> {
+  const { startOrders: orders, deleteCalls: deletions } = session.journal.removed;
   // A rollback or a dry run is not a delete call from Pulumi, so it has no concurrent deletes to wait for.
   if (!deletions.has(id) || !orders.some(([first]) => first === id)) return;
   await sleep(concurrentDeleteWindowMs);
@@ -48,12 +40,8 @@ export async function waitForDependentDeletes(
   const dependents = orders.flatMap(([first, then]) =>
     first === id && !collectOrderedAfter(orders, then).has(id) ? [then] : [],
   );
-  const results = await Promise.allSettled(
-    dependents.map((then) => deletions.get(then)),
-  );
-  const failed = dependents.filter(
-    (_, index) => results[index]!.status === "rejected",
-  );
+  const results = await Promise.allSettled(dependents.map((then) => deletions.get(then)));
+  const failed = dependents.filter((_, index) => results[index]!.status === "rejected");
   if (failed.length > 0)
     throw new PacemakerError(
       "conflict",
@@ -63,14 +51,9 @@ export async function waitForDependentDeletes(
 }
 
 /** Returns the resource and all resources that are ordered after it, directly or indirectly. */
-function collectOrderedAfter(
-  orders: readonly StartOrder[],
-  id: string,
-): Set<string> {
+function collectOrderedAfter(orders: readonly StartOrder[], id: string): Set<string> {
   const reached = new Set([id]);
   // This follows the start orders transitively: the loop also visits the resources that it adds to the Set.
-  for (const current of reached)
-    for (const [first, then] of orders)
-      if (first === current) reached.add(then);
+  for (const current of reached) for (const [first, then] of orders) if (first === current) reached.add(then);
   return reached;
 }

@@ -3,17 +3,9 @@
  * concurrently.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  observeRecent,
-  observeShared,
-  waitForPush,
-  type Observation,
-} from "../cluster/cibReader";
+import { observeRecent, observeShared, waitForPush, type Observation } from "../cluster/cibReader";
 import type { ChangeOptions, Plan } from "../cluster/transaction/changes";
-import {
-  replayLostCreates,
-  transactBlocked,
-} from "../cluster/transaction/transact";
+import { replayLostCreates, transactBlocked } from "../cluster/transaction/transact";
 import type { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
@@ -59,15 +51,10 @@ export async function waitForDependencies(
   /** What the next round waits for: nothing, this run's next push, or only a short pause. */
   let awaited: "nothing" | "push" | "pause" = "nothing";
   const rounds = poll({
-    intervalMs: () =>
-      awaited === "push"
-        ? 2 * pollIntervalMs - (Date.now() % pollIntervalMs)
-        : 200,
+    intervalMs: () => (awaited === "push" ? 2 * pollIntervalMs - (Date.now() % pollIntervalMs) : 200),
     pause: async (delayMs) => {
-      if (awaited === "push")
-        await waitForPush(session, pushCount, delayMs, signal);
-      else if (awaited === "pause")
-        await sleep(delayMs, undefined, { signal }).catch(() => undefined);
+      if (awaited === "push") await waitForPush(session, pushCount, delayMs, signal);
+      else if (awaited === "pause") await sleep(delayMs, undefined, { signal }).catch(() => undefined);
     },
   });
   for await (const round of rounds) {
@@ -79,25 +66,18 @@ export async function waitForDependencies(
     observation = await (observation ? observeRecent : firstRead)(session);
     const missing = findMissing(observation.cib);
     if (missing.length === 0) return observation;
-    if (round.isPast(dependencyTimeoutSeconds))
-      throw timeoutError(missing.join(", "));
+    if (round.isPast(dependencyTimeoutSeconds)) throw timeoutError(missing.join(", "));
     // Recreate objects that another writer has overwritten. Skip this if we pushed during the read, which may then be
     // stale.
-    if (
-      pushCount === session.cibCache.pushCount &&
-      (await replayLostCreates(session, missing))
-    ) {
+    if (pushCount === session.cibCache.pushCount && (await replayLostCreates(session, missing))) {
       awaited = "nothing";
       continue;
     }
     const isCreatedByThisRun = missing.every(
-      (id) =>
-        isDeclared(session.program, id) &&
-        session.program.unchanged.get(id) !== false,
+      (id) => isDeclared(session.program, id) && session.program.unchanged.get(id) !== false,
     );
     // In a dry run, no other process can add an object to the shadow CIB, so waiting is pointless.
-    if (!isCreatedByThisRun && session.isShadow)
-      throw timeoutError(missing.join(", "));
+    if (!isCreatedByThisRun && session.isShadow) throw timeoutError(missing.join(", "));
     awaited = isCreatedByThisRun ? "push" : "pause";
   }
   return pollNeverEnds();
@@ -117,17 +97,9 @@ export async function transactWithDependencies(
   {
     tooLate,
     ...options
-  }: ChangeOptions &
-    Required<Pick<ChangeOptions, "needs">> & {
-      readonly tooLate: (missing: string) => PacemakerError;
-    },
+  }: ChangeOptions & Required<Pick<ChangeOptions, "needs">> & { readonly tooLate: (missing: string) => PacemakerError },
 ): Promise<Observation> {
-  const {
-    applied: made,
-    isBlocked: isHeldBack,
-    begin,
-    giveUp,
-  } = transactBlocked(session, description, plan, options);
+  const { applied: made, isBlocked: isHeldBack, begin, giveUp } = transactBlocked(session, description, plan, options);
   const waiting = new AbortController();
   const stopWaiting = (): void => waiting.abort();
   made.then(stopWaiting, stopWaiting);

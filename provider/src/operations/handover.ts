@@ -11,11 +11,7 @@ import { waitTimeoutSeconds } from "../cluster/await/timeout";
 import { diagnoseNotStopped } from "../diagnosis/explain";
 import { waitFor } from "../cluster/await/wait";
 import { stopTimeoutSeconds } from "./stop";
-import {
-  observeRecent,
-  observeShared,
-  type Observation,
-} from "../cluster/cibReader";
+import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { poll, pollNeverEnds } from "../common/poll";
 
@@ -30,20 +26,11 @@ export interface HandoverRequest {
 }
 
 /** Returns the CIB without the resources that currently have the unit or address, but will release it in this run. */
-export function withoutReleasingResources(
-  session: ClusterSession,
-  cib: Cib,
-  request: HandoverRequest,
-): Cib {
+export function withoutReleasingResources(session: ClusterSession, cib: Cib, request: HandoverRequest): Cib {
   const releasing = findReleasingHolders(session, cib, request);
   return releasing.length === 0
     ? cib
-    : {
-        ...cib,
-        primitives: new Map(
-          [...cib.primitives].filter(([id]) => !releasing.includes(id)),
-        ),
-      };
+    : { ...cib, primitives: new Map([...cib.primitives].filter(([id]) => !releasing.includes(id))) };
 }
 
 /**
@@ -52,18 +39,13 @@ export function withoutReleasingResources(
  *
  * @throws PacemakerError (conflict) if a resource still has the unit or address after the timeout.
  */
-export async function awaitHandover(
-  session: ClusterSession,
-  request: HandoverRequest,
-): Promise<Observation> {
+export async function awaitHandover(session: ClusterSession, request: HandoverRequest): Promise<Observation> {
   const awaited = new Set<string>();
   // Without a unit or address there is nothing to wait for, so the shared read from before our first change is recent
   // enough.
   const takesNothing = request.unit === undefined && request.ip === undefined;
   for await (const round of poll({ intervalMs: 200 })) {
-    const observation = await (takesNothing ? observeShared : observeRecent)(
-      session,
-    );
+    const observation = await (takesNothing ? observeShared : observeRecent)(session);
     const releasing = findReleasingHolders(session, observation.cib, request);
     const elapsedMs = round.elapsedMs();
     if (releasing.length === 0 && awaited.size > 0) {
@@ -74,12 +56,7 @@ export async function awaitHandover(
     for (const id of releasing) awaited.add(id);
     const { resourceId, unit, ip } = request;
     // A resource must stop to release its unit, so allow for its stop timeout.
-    const timeoutSeconds = waitTimeoutSeconds(
-      observation.cib,
-      releasing,
-      handoverTimeoutSeconds,
-      ["stop"],
-    );
+    const timeoutSeconds = waitTimeoutSeconds(observation.cib, releasing, handoverTimeoutSeconds, ["stop"]);
     if (elapsedMs > timeoutSeconds * 1000)
       throw new PacemakerError(
         "conflict",
@@ -103,17 +80,11 @@ export async function awaitHandover(
  * Waits until the cluster has settled. A reconfigured resource keeps its old unit or address until Pacemaker has
  * stopped it.
  */
-async function waitUntilReleased(
-  session: ClusterSession,
-  cib: Cib,
-  resources: readonly string[],
-): Promise<void> {
+async function waitUntilReleased(session: ClusterSession, cib: Cib, resources: readonly string[]): Promise<void> {
   await waitFor(session, {
     description: `${resources.join(" and ")} to release the previous unit or address`,
     resources,
-    timeoutSeconds: waitTimeoutSeconds(cib, resources, stopTimeoutSeconds, [
-      "stop",
-    ]),
+    timeoutSeconds: waitTimeoutSeconds(cib, resources, stopTimeoutSeconds, ["stop"]),
     reached: () => true,
     untilSettled: true,
     explain: (status) => diagnoseNotStopped(status, cib, resources),
@@ -124,11 +95,7 @@ async function waitUntilReleased(
  * Returns the ids of the other resources that have the unit or address in the CIB, but that the program changes to a
  * different one. Resources that in turn wait for the taking resource are left out.
  */
-function findReleasingHolders(
-  session: ClusterSession,
-  cib: Cib,
-  request: HandoverRequest,
-): string[] {
+function findReleasingHolders(session: ClusterSession, cib: Cib, request: HandoverRequest): string[] {
   const declared = session.program.exclusiveValues;
   const { resourceId, unit, ip } = request;
   /**
@@ -139,9 +106,7 @@ function findReleasingHolders(
     (declared[id] ?? []).some((value) =>
       findHolders(cib, value).some(
         (holder) =>
-          !visited.includes(holder.id) &&
-          (holder.id === resourceId ||
-            formsCycle(holder.id, [...visited, holder.id])),
+          !visited.includes(holder.id) && (holder.id === resourceId || formsCycle(holder.id, [...visited, holder.id])),
       ),
     );
   return findHolders(cib, unit ?? ip ?? "")
@@ -162,11 +127,7 @@ function findReleasingHolders(
 function findHolders(cib: Cib, value: string): Primitive[] {
   const unit = shortUnitName(value);
   const template = templateOf(unit);
-  const keys = [
-    canonicalAddress(value),
-    unit,
-    unit.includes("@") ? template : `${template}@*`,
-  ];
+  const keys = [canonicalAddress(value), unit, unit.includes("@") ? template : `${template}@*`];
   return cib
     .memo(
       indexHolders,
@@ -178,8 +139,7 @@ function findHolders(cib: Cib, value: string): Primitive[] {
 /** Indexes primitives by their IP address, or by their unit and its template. */
 function indexHolders(primitives: Cib["primitives"]): Lookup<Primitive> {
   return indexBy([...primitives.values()], ({ agent, options }) => {
-    if (!agent.startsWith("systemd:"))
-      return options.ip === undefined ? [] : [canonicalAddress(options.ip)];
+    if (!agent.startsWith("systemd:")) return options.ip === undefined ? [] : [canonicalAddress(options.ip)];
     const unit = shortUnitName(agent.slice("systemd:".length));
     return [unit, `${templateOf(unit)}@*`];
   });
@@ -189,19 +149,11 @@ function indexHolders(primitives: Cib["primitives"]): Lookup<Primitive> {
  * Whether a primitive has the address or manages the unit. A wrapper unit, such as `postfix`, matches each of its
  * instances.
  */
-function hasUnitOrAddress(
-  { agent, options }: Primitive,
-  value: string,
-): boolean {
-  if (agent === "ocf:heartbeat:IPaddr2")
-    return options.ip !== undefined && sameAddress(options.ip, value);
+function hasUnitOrAddress({ agent, options }: Primitive, value: string): boolean {
+  if (agent === "ocf:heartbeat:IPaddr2") return options.ip !== undefined && sameAddress(options.ip, value);
   if (!agent.startsWith("systemd:")) return false;
-  const [unit, other] = [agent.slice("systemd:".length), value].map(
-    shortUnitName,
-  );
-  return unit!.includes("@") && other!.includes("@")
-    ? unit === other
-    : templateOf(unit!) === templateOf(other!);
+  const [unit, other] = [agent.slice("systemd:".length), value].map(shortUnitName);
+  return unit!.includes("@") && other!.includes("@") ? unit === other : templateOf(unit!) === templateOf(other!);
 }
 
 /** Returns the part of a unit name before "@". */

@@ -28,11 +28,7 @@ export function changesAddress(
     agent === "ocf:heartbeat:IPaddr2" &&
     addressOptions.some((name) => {
       const value = options[name];
-      return (
-        currentOptions[name] !== undefined &&
-        value !== undefined &&
-        !sameValue(name, currentOptions[name], value)
-      );
+      return currentOptions[name] !== undefined && value !== undefined && !sameValue(name, currentOptions[name], value);
     })
   );
 }
@@ -51,21 +47,13 @@ export function assertAddressChangeable(
   const { id, options } = desired;
   const primitive = cib.primitives.get(id);
   const nodes = status.resources.get(id)?.nodes ?? [];
-  if (!primitive || nodes.length === 0 || !changesAddress(primitive, options))
-    return;
+  if (!primitive || nodes.length === 0 || !changesAddress(primitive, options)) return;
   const operatorHold = findOperatorHold(status, cib, [id]);
   if (!operatorHold) return;
-  const undeclaredMeta = Object.entries(primitive.meta).filter(
-    ([name]) => previous?.meta?.[name] === undefined,
-  );
+  const undeclaredMeta = Object.entries(primitive.meta).filter(([name]) => previous?.meta?.[name] === undefined);
   const metaAfter = { ...Object.fromEntries(undeclaredMeta), ...desired.meta };
   // Allow the change if it also makes the resource managed again.
-  if (
-    !findMaintenanceHold(status, [id]) &&
-    isUnmanagedByMeta(primitive.meta) &&
-    !isUnmanagedByMeta(metaAfter)
-  )
-    return;
+  if (!findMaintenanceHold(status, [id]) && isUnmanagedByMeta(primitive.meta) && !isUnmanagedByMeta(metaAfter)) return;
   throw new PacemakerError(
     "conflict",
     `${id}: its address cannot be changed, because ${operatorHold.why}: the old address would stay on ${nodes.join(", ")}. ` +

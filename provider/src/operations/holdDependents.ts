@@ -4,17 +4,10 @@
  */
 import { clonedPrimitives } from "../model/cib";
 import { holdBanningAllExcept, holdsIn, type NewHold } from "../model/holds";
-import {
-  isFalse,
-  parsePlacement,
-  resolveResourceIds,
-} from "../model/placement";
+import { isFalse, parsePlacement, resolveResourceIds } from "../model/placement";
 import { infinityScore } from "../model/score";
 import type { PcsCommand } from "../pcs/commands";
-import {
-  listColocations,
-  listMandatoryOrders,
-} from "../diagnosis/causes/dependencies";
+import { listColocations, listMandatoryOrders } from "../diagnosis/causes/dependencies";
 import type { Observation } from "../cluster/cibReader";
 import { objectsRemovedWith } from "./restore";
 import type { ClusterSession } from "../session/clusterSession";
@@ -49,38 +42,27 @@ export function holdDependents(
   );
   if (!replacement && deleting.size === 0) return [];
   const removed = objectsRemovedWith(session, cib, id);
-  const holds = findDependents(observation, removed).flatMap(
-    ({ resource, role, constraint }): NewHold[] => {
-      const hold = { resource, role, cause: id };
-      if (deleting.has(resource))
-        return [{ ...hold, purpose: "deleting", constraint }];
-      return (replacement?.constraintsToAwait(cib, resource, constraint) ?? [])
-        .filter((awaited) => !createdInBatch.has(awaited))
-        .map((awaited) => ({
-          ...hold,
-          purpose: "waiting",
-          constraint: awaited,
-        }));
-    },
-  );
+  const holds = findDependents(observation, removed).flatMap(({ resource, role, constraint }): NewHold[] => {
+    const hold = { resource, role, cause: id };
+    if (deleting.has(resource)) return [{ ...hold, purpose: "deleting", constraint }];
+    return (replacement?.constraintsToAwait(cib, resource, constraint) ?? [])
+      .filter((awaited) => !createdInBatch.has(awaited))
+      .map((awaited) => ({ ...hold, purpose: "waiting", constraint: awaited }));
+  });
   // Also hold the group's dependents. Pacemaker would consider the group started without the member that is being
   // replaced.
   const group = cib.primitives.get(id)?.group;
   if (replacement?.isInSameGroup && group && !removed.includes(group))
     holds.push(
-      ...findDependents(observation, [group], "by name").map(
-        (dependent): NewHold => ({
-          ...dependent,
-          purpose: "waiting",
-          cause: id,
-        }),
-      ),
+      ...findDependents(observation, [group], "by name").map((dependent): NewHold => ({
+        ...dependent,
+        purpose: "waiting",
+        cause: id,
+      })),
     );
   // A colocation and an order between the same two resources can ask for the same hold.
   const unique = new Map(holds.map((hold) => [JSON.stringify(hold), hold]));
-  return [...unique.values()].flatMap((hold) =>
-    holdBanningAllExcept(cib, hold),
-  );
+  return [...unique.values()].flatMap((hold) => holdBanningAllExcept(cib, hold));
 }
 
 /**
@@ -101,25 +83,15 @@ function findDependents(
     );
   return (["start", "promote"] as const).flatMap((action) =>
     [
-      ...listColocations(placement, action).filter(
-        ({ score }) => score >= infinityScore,
-      ),
-      ...listMandatoryOrders(placement, action).map(({ id, first, then }) => ({
-        id,
-        primary: first,
-        dependent: then,
-      })),
+      ...listColocations(placement, action).filter(({ score }) => score >= infinityScore),
+      ...listMandatoryOrders(placement, action).map(({ id, first, then }) => ({ id, primary: first, dependent: then })),
     ]
       .filter(({ primary }) =>
-        matching === "by name"
-          ? isRemoved(primary)
-          : resolveResourceIds(placement, primary).some(isRemoved),
+        matching === "by name" ? isRemoved(primary) : resolveResourceIds(placement, primary).some(isRemoved),
       )
       .flatMap(({ id, dependent }) => {
         // An asymmetrical order lets a dependent that already runs keep running.
-        const mayKeepRunning = isFalse(
-          placement.byId.get(id)?.attributes.symmetrical,
-        );
+        const mayKeepRunning = isFalse(placement.byId.get(id)?.attributes.symmetrical);
         return resolveResourceIds(placement, dependent)
           .filter((resource) => !isRemoved(resource))
           .filter((resource) => !(mayKeepRunning && isActive(resource)))

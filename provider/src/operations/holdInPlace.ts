@@ -31,15 +31,11 @@ export function holdInPlace(
         ? holdBanningAllExcept(cib, hold, nodes)
         : nodes.flatMap((node) => holdOnNode(cib, hold, node));
     const hold: NewHold = { purpose: "deleting", constraint, resource };
-    const activeNodes = primitives.flatMap(
-      (id) => status.resources.get(id)?.nodes ?? [],
-    );
+    const activeNodes = primitives.flatMap((id) => status.resources.get(id)?.nodes ?? []);
     const { promotedNodes } = findCloneInstances(status, primitives);
     return [
       ...keepOn(hold, [...new Set(activeNodes)]),
-      ...(isTrue(clone?.meta.promotable)
-        ? keepOn({ ...hold, role: "Promoted" }, promotedNodes)
-        : []),
+      ...(isTrue(clone?.meta.promotable) ? keepOn({ ...hold, role: "Promoted" }, promotedNodes) : []),
     ];
   });
 }
@@ -50,10 +46,7 @@ export function holdInPlace(
  */
 export function constrainedObjects(cib: Cib, id: string): string[] {
   const [tag] = cib.memo(indexById<Reference>, cib.references)([id]);
-  if (tag?.kind === "tag")
-    return tag.resources.flatMap((resource) =>
-      constrainedObjects(cib, resource),
-    );
+  if (tag?.kind === "tag") return tag.resources.flatMap((resource) => constrainedObjects(cib, resource));
   const { parent } = cib.primitives.get(id) ?? cib.groups.get(id) ?? {};
   const clone = cib.clones.get(parent?.id ?? "");
   return [clone?.content === id ? clone.id : id];

@@ -15,11 +15,7 @@ import {
   releaseHeldStoppedCommands,
 } from "../model/staging";
 import { observe, observeRecent } from "../cluster/cibReader";
-import {
-  untagEmptiedGroupCommands,
-  assertNoDisabledGroupEmptied,
-  warnAboutEmptiedGroup,
-} from "./references";
+import { untagEmptiedGroupCommands, assertNoDisabledGroupEmptied, warnAboutEmptiedGroup } from "./references";
 import { waitForStart } from "../cluster/await/start";
 import { assertStoppable, waitUntilStopped } from "./stop";
 import { transact } from "../cluster/transaction/transact";
@@ -43,42 +39,30 @@ export async function leaveGroup(
   if (members.length === 0) return;
   warnAboutEmptiedGroup(session, (await observeRecent(session)).cib, members);
   for (const id of [...members].reverse()) {
-    const { cib } = await transact(
-      session,
-      `take ${id} out of ${group}`,
-      (observation) => {
-        const { cib: current } = observation;
-        const currentGroup = current.groups.get(group);
-        if (!currentGroup?.members.includes(id)) return [];
-        assertNotInCloneOrBundle(
-          currentGroup,
-          clone === undefined ? [] : [clone],
-        );
-        assertStoppable(observation, group, [id]);
-        assertNoDisabledGroupEmptied(current, [id]);
-        // The member has no destination yet. Its own update may declare it as standalone a moment later.
-        const hasNoDestination =
-          targetGroup === undefined &&
-          !current.primitives.get(id)?.meta[movingMark];
-        if (hasNoDestination && isDisabled(currentGroup))
-          session.journal.removed.disabled.add(id);
-        return [
-          ...untagEmptiedGroupCommands(current, [id]),
-          ...removeMembersCommands(current, currentGroup, [id]),
-          ...holdStoppedCommands(current, id, targetGroup),
-          ...keepDisabledCommands(current, currentGroup, [id]),
-        ];
-      },
-    );
+    const { cib } = await transact(session, `take ${id} out of ${group}`, (observation) => {
+      const { cib: current } = observation;
+      const currentGroup = current.groups.get(group);
+      if (!currentGroup?.members.includes(id)) return [];
+      assertNotInCloneOrBundle(currentGroup, clone === undefined ? [] : [clone]);
+      assertStoppable(observation, group, [id]);
+      assertNoDisabledGroupEmptied(current, [id]);
+      // The member has no destination yet. Its own update may declare it as standalone a moment later.
+      const hasNoDestination = targetGroup === undefined && !current.primitives.get(id)?.meta[movingMark];
+      if (hasNoDestination && isDisabled(currentGroup)) session.journal.removed.disabled.add(id);
+      return [
+        ...untagEmptiedGroupCommands(current, [id]),
+        ...removeMembersCommands(current, currentGroup, [id]),
+        ...holdStoppedCommands(current, id, targetGroup),
+        ...keepDisabledCommands(current, currentGroup, [id]),
+      ];
+    });
     try {
       await waitUntilStopped(session, cib, [id]);
     } catch (error) {
       const { cib: current } = await observe(session);
       const primitive = current.primitives.get(id);
       // Ignore the error if the member has already joined another group or been started again.
-      const isTakenOver =
-        primitive &&
-        (primitive.group !== undefined || !hasStagedMark(primitive));
+      const isTakenOver = primitive && (primitive.group !== undefined || !hasStagedMark(primitive));
       if (!isTakenOver) throw error;
     }
   }
@@ -88,11 +72,7 @@ export async function leaveGroup(
  * Returns the ids of the declared objects, such as constraints, that must be created before a standalone resource may
  * start. The last of them to be created starts the resource.
  */
-export type FindStartBlockers = (
-  cib: Cib,
-  id: string,
-  createdInBatch: ReadonlySet<string>,
-) => readonly string[];
+export type FindStartBlockers = (cib: Cib, id: string, createdInBatch: ReadonlySet<string>) => readonly string[];
 
 /**
  * Returns the held-stopped resources among `ids` that still have start blockers, each with the command that records
@@ -126,30 +106,17 @@ export async function startStandalone(
   findBlockers: FindStartBlockers = () => [],
 ): Promise<void> {
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
-  const { cib } = await transact(
-    session,
-    `start ${members.join(" and ")}`,
-    ({ cib: current }, createdInBatch) => {
-      const standalone = filterStandalone(current, members);
-      waiting = planBlockedStarts(
-        current,
-        standalone,
-        findBlockers,
-        createdInBatch,
-      );
-      const starting = standalone.filter((id) => !waiting.has(id));
-      return [...finishMoveCommands(current, starting), ...waiting.values()];
-    },
-  );
-  for (const id of filterStandalone(cib, members))
-    if (!waiting.has(id)) await waitForStart(session, id, [id]);
+  const { cib } = await transact(session, `start ${members.join(" and ")}`, ({ cib: current }, createdInBatch) => {
+    const standalone = filterStandalone(current, members);
+    waiting = planBlockedStarts(current, standalone, findBlockers, createdInBatch);
+    const starting = standalone.filter((id) => !waiting.has(id));
+    return [...finishMoveCommands(current, starting), ...waiting.values()];
+  });
+  for (const id of filterStandalone(cib, members)) if (!waiting.has(id)) await waitForStart(session, id, [id]);
 }
 
 /** Returns the members that have left their group and whose `pulumi-moves-to` mark declares them as standalone. */
-export function filterStandalone(
-  cib: Cib,
-  members: readonly string[],
-): string[] {
+export function filterStandalone(cib: Cib, members: readonly string[]): string[] {
   return members.filter((id) => {
     const primitive = cib.primitives.get(id);
     return primitive?.group === undefined && primitive?.meta[movingMark] === id;
@@ -159,43 +126,30 @@ export function filterStandalone(
 /**
  * Returns the commands that keep members disabled when they become standalone, if an operator has disabled their group.
  */
-export function keepDisabledCommands(
-  cib: Cib,
-  group: Group,
-  members: readonly string[],
-): PcsCommand[] {
+export function keepDisabledCommands(cib: Cib, group: Group, members: readonly string[]): PcsCommand[] {
   const inheritsDisabledRole = (id: string) => {
     const meta = cib.primitives.get(id)?.meta ?? {};
     // A member's own target-role takes precedence over that of its group.
     const hasRole = "target-role" in meta && !hasStagedMark({ meta });
     return meta[movingMark] === id && !hasRole;
   };
-  return isDisabled(group)
-    ? convertToDisabledCommands(cib, members.filter(inheritsDisabledRole))
-    : [];
+  return isDisabled(group) ? convertToDisabledCommands(cib, members.filter(inheritsDisabledRole)) : [];
 }
 
 /**
  * Returns the commands that turn resources that we hold stopped into ordinary disabled resources. Our marks are
  * removed, and target-role stays Stopped.
  */
-export function convertToDisabledCommands(
-  cib: Cib,
-  ids: readonly string[],
-): PcsCommand[] {
+export function convertToDisabledCommands(cib: Cib, ids: readonly string[]): PcsCommand[] {
   // If our marks are in a separate attribute set, target-role is removed with that set and must be set again.
   const [withMarksSet, withoutMarksSet] = [true, false].map((hasSet) =>
     ids.filter((id) => hasMarksSet(cib, cib.primitives.get(id)!) === hasSet),
   ) as [string[], string[]];
   return [
-    ...(withoutMarksSet.length > 0
-      ? [clearMeta(withoutMarksSet, [stagedMark, movingMark])]
-      : []),
+    ...(withoutMarksSet.length > 0 ? [clearMeta(withoutMarksSet, [stagedMark, movingMark])] : []),
     ...releaseHeldStoppedCommands(withMarksSet),
     ...withMarksSet.flatMap((id) =>
-      setAttributes(cib, cib.primitives.get(id)!, "meta_attributes", {
-        "target-role": "Stopped",
-      }),
+      setAttributes(cib, cib.primitives.get(id)!, "meta_attributes", { "target-role": "Stopped" }),
     ),
   ];
 }

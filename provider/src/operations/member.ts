@@ -6,11 +6,7 @@ import type { Cib } from "../model/cib";
 import { hasStagedMark, movingMark } from "../model/staging";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { normalizeRole } from "../model/values";
-import {
-  cleanUpResource,
-  observeRecent,
-  observeShared,
-} from "../cluster/cibReader";
+import { cleanUpResource, observeRecent, observeShared } from "../cluster/cibReader";
 import { leaveGroup, startStandalone } from "./leaveGroup";
 import { recordFailedFollowers } from "../cluster/await/start";
 import { hasRecordedPosition } from "./restore";
@@ -52,20 +48,12 @@ export async function recordAppliedMember(
   const { resourceId, group } = member;
   const existed = before.primitives.has(resourceId);
   const hasStarted =
-    hasRecordedPosition(session, member) &&
-    !isStagedIn((await observeRecent(session)).cib, resourceId);
+    hasRecordedPosition(session, member) && !isStagedIn((await observeRecent(session)).cib, resourceId);
   // An existing member also counts as new if an interrupted run created it and never added it to its group.
-  const isNewMember =
-    group !== undefined &&
-    !hasStarted &&
-    (!existed || isStagedOutsideGroup(before, resourceId));
-  if (isNewMember)
-    session.journal.reconcile.stagedMembers.set(resourceId, group);
+  const isNewMember = group !== undefined && !hasStarted && (!existed || isStagedOutsideGroup(before, resourceId));
+  if (isNewMember) session.journal.reconcile.stagedMembers.set(resourceId, group);
   // A standalone resource may be held stopped until its declared constraints or clone exist.
-  const isStaged =
-    isNewMember ||
-    (group === undefined &&
-      isStagedIn((await observeRecent(session)).cib, resourceId));
+  const isStaged = isNewMember || (group === undefined && isStagedIn((await observeRecent(session)).cib, resourceId));
   // Prefetch the CIB for the group's handler, which runs next. That handler reports any read error itself.
   if (isStaged) observeRecent(session).catch(() => undefined);
   return { existed, isStaged };
@@ -95,8 +83,7 @@ async function leaveFormerGroup(
   if (!previous || previous.group !== undefined || group !== undefined) return;
   const { cib } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
-  if (primitive?.group === undefined || primitive.meta[movingMark] !== id)
-    return;
+  if (primitive?.group === undefined || primitive.meta[movingMark] !== id) return;
   await leaveGroup(session, primitive.group, [id]);
   await startStandalone(session, [id]);
 }
@@ -110,8 +97,7 @@ export async function cleanUpFailures(
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of findFailedResources(status, resources))
-    await cleanUpResource(session, id);
+  for (const id of findFailedResources(status, resources)) await cleanUpResource(session, id);
 }
 
 /**
@@ -121,11 +107,7 @@ export async function cleanUpFailures(
  * @param before the status before the change. A resource that was running then is only restarting, so its old failures
  *   are kept and still ban it from those nodes.
  */
-export async function cleanUpAfterChange(
-  session: ClusterSession,
-  id: string,
-  before: ClusterStatus,
-): Promise<void> {
+export async function cleanUpAfterChange(session: ClusterSession, id: string, before: ClusterStatus): Promise<void> {
   const role = before.resources.get(id)?.role;
   if (role === undefined || isRunning(role)) return;
   const { status } = await observeRecent(session);
@@ -140,11 +122,8 @@ export async function cleanUpFailedInstances(
 ): Promise<void> {
   for (const id of primitives) {
     const nodes = resources.get(id)?.nodes ?? [];
-    const hasFailedElsewhere = failures.some(
-      ({ resource, node }) => resource === id && !nodes.includes(node),
-    );
-    if (nodes.length > 0 && hasFailedElsewhere)
-      await cleanUpResource(session, id);
+    const hasFailedElsewhere = failures.some(({ resource, node }) => resource === id && !nodes.includes(node));
+    if (nodes.length > 0 && hasFailedElsewhere) await cleanUpResource(session, id);
   }
 }
 
@@ -152,20 +131,11 @@ export async function cleanUpFailedInstances(
  * Returns the resources that need a cleanup: they have failures, and are not running, blocked or in the middle of an
  * operation.
  */
-export function findFailedResources(
-  status: ClusterStatus,
-  resources: readonly string[],
-): string[] {
+export function findFailedResources(status: ClusterStatus, resources: readonly string[]): string[] {
   return resources.filter((id) => {
     const failed = status.failures.some((failure) => failure.resource === id);
     const resourceStatus = status.resources.get(id);
-    if (
-      !failed ||
-      !resourceStatus ||
-      resourceStatus.blocked ||
-      hasOperationInProgress(resourceStatus)
-    )
-      return false;
+    if (!failed || !resourceStatus || resourceStatus.blocked || hasOperationInProgress(resourceStatus)) return false;
     return !isRunning(resourceStatus.role);
   });
 }
@@ -173,8 +143,7 @@ export function findFailedResources(
 /**
  * Whether a role means that the resource runs. Instances of a promotable clone are Promoted or Unpromoted, not Started.
  */
-const isRunning = (role: string): boolean =>
-  ["started", "promoted", "unpromoted"].includes(normalizeRole(role));
+const isRunning = (role: string): boolean => ["started", "promoted", "unpromoted"].includes(normalizeRole(role));
 
 /**
  * Cleans up resources that are blocked after a failed stop, so that Pacemaker manages them again. Call it only once
@@ -187,15 +156,11 @@ export async function cleanUpBlocked(
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of findBlockedResources(status, resources))
-    await cleanUpResource(session, id);
+  for (const id of findBlockedResources(status, resources)) await cleanUpResource(session, id);
 }
 
 /** Returns the resources that are both failed and blocked, as they are after a failed stop. */
-export function findBlockedResources(
-  status: ClusterStatus,
-  resources: readonly string[],
-): string[] {
+export function findBlockedResources(status: ClusterStatus, resources: readonly string[]): string[] {
   return resources.filter((id) => {
     const resourceStatus = status.resources.get(id);
     return resourceStatus?.blocked === true && resourceStatus.failed;

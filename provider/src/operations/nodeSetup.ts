@@ -2,12 +2,7 @@
 import { observeRecent } from "../cluster/cibReader";
 import { findNodeByName } from "../cluster/nodes/nodeSet";
 import { transact } from "../cluster/transaction/transact";
-import {
-  joiningBans,
-  registerSetup,
-  removeBans,
-  unregisterSetup,
-} from "../model/nodeSetup";
+import { joiningBans, registerSetup, removeBans, unregisterSetup } from "../model/nodeSetup";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** Only a connection that comes from a Cluster takes part, so other programs leave no marks. */
@@ -30,27 +25,18 @@ export async function confirmNodeSetup(
     ({ awaited, node }) => awaited === resource && !pendingNodes.includes(node),
   );
   // The connection of another stack may not list the new node yet.
-  const reached = await Promise.all(
-    waiting.map(({ node }) => findNodeByName(session, node)),
-  );
+  const reached = await Promise.all(waiting.map(({ node }) => findNodeByName(session, node)));
   await transact(session, resource, ({ cib }) => [
     ...registerSetup(cib, resource),
-    ...removeBans(
-      waiting.filter(({ id }, index) => reached[index] && cib.ids.has(id)),
-    ),
+    ...removeBans(waiting.filter(({ id }, index) => reached[index] && cib.ids.has(id))),
   ]);
 }
 
 /** Unregisters a deleted resource, so that no node waits for it. */
-export async function withdrawNodeSetup(
-  session: ClusterSession,
-  resource: string,
-): Promise<void> {
+export async function withdrawNodeSetup(session: ClusterSession, resource: string): Promise<void> {
   if (!takesPart(session)) return;
   await transact(session, `delete ${resource}`, ({ cib }) => [
     ...unregisterSetup(cib, resource),
-    ...removeBans(
-      joiningBans(cib).filter(({ awaited }) => awaited === resource),
-    ),
+    ...removeBans(joiningBans(cib).filter(({ awaited }) => awaited === resource)),
   ]);
 }

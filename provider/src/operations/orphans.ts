@@ -24,12 +24,7 @@ export async function restoreOrphan(
 ): Promise<void> {
   const { cib, status } = await observeRecent(session);
   const resourceStatus = status.resources.get(id);
-  if (
-    cib.primitives.has(id) ||
-    !resourceStatus ||
-    resourceStatus.nodes.length === 0
-  )
-    return;
+  if (cib.primitives.has(id) || !resourceStatus || resourceStatus.nodes.length === 0) return;
   session.reporter.warn(
     id,
     `is no longer in the configuration, but still runs on ${resourceStatus.nodes.join(", ")}. It is added to the configuration again, so that it can be stopped ` +
@@ -37,9 +32,7 @@ export async function restoreOrphan(
   );
   await transact(session, `stop ${id}`, (observation) => {
     assertStoppable(observation, id, [id]);
-    return observation.cib.primitives.has(id)
-      ? []
-      : recreateCommands(observation.cib);
+    return observation.cib.primitives.has(id) ? [] : recreateCommands(observation.cib);
   });
   // Pacemaker does not stop the resource until its failure is cleaned up.
   await cleanUpResource(session, id);
@@ -51,8 +44,7 @@ export async function restoreOrphan(
     timeoutSeconds: stopTimeoutSeconds,
     reached: () => true,
     untilSettled: true,
-    explain: (currentStatus) =>
-      diagnoseNotStopped(currentStatus, restoredCib, [id]),
+    explain: (currentStatus) => diagnoseNotStopped(currentStatus, restoredCib, [id]),
   });
 }
 
@@ -60,11 +52,7 @@ export async function restoreOrphan(
  * Waits until those of the nodes that are online have a result for the resource again. A cleanup erases the operation
  * history, so a running resource is shown as stopped until its probe ends. crm_simulate does not list probes as actions.
  */
-async function waitUntilProbed(
-  session: ClusterSession,
-  id: string,
-  nodes: readonly string[],
-): Promise<void> {
+async function waitUntilProbed(session: ClusterSession, id: string, nodes: readonly string[]): Promise<void> {
   for await (const round of poll({ intervalMs: 100 })) {
     const { fullXml, status } = await observe(session);
     const history = parseOperationHistory(fullXml);

@@ -4,10 +4,7 @@
  * leave the old address on the interface.
  */
 import { parseOperationHistory } from "../model/history";
-import {
-  releaseHeldStoppedCommands,
-  idsWaitingOnlyFor,
-} from "../model/staging";
+import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
 import type { DeclaredPrimitive } from "../plan/primitive";
 import type { Plan } from "../cluster/transaction/changes";
 import type { Observation } from "../cluster/cibReader";
@@ -55,23 +52,15 @@ function changesProbedAddress(
   { id, group, options }: DeclaredPrimitive,
 ): boolean {
   const primitive = cib.primitives.get(id);
-  if (
-    !primitive ||
-    primitive.group !== group ||
-    !changesAddress(primitive, options)
-  )
-    return false;
+  if (!primitive || primitive.group !== group || !changesAddress(primitive, options)) return false;
   // An address that Pacemaker does not manage cannot be stopped.
   const { nodes = [], managed } = status.resources.get(id) ?? {};
   if (!managed) return false;
   const history = parseOperationHistory(whole).filter(
-    ({ resource, interval, exitCode }) =>
-      resource === id && interval === 0 && exitCode === 0,
+    ({ resource, interval, exitCode }) => resource === id && interval === 0 && exitCode === 0,
   );
   return nodes.some((node) => {
-    const tasks = history
-      .filter((operation) => operation.node === node)
-      .map(({ task }) => task);
+    const tasks = history.filter((operation) => operation.node === node).map(({ task }) => task);
     return tasks.includes("monitor") && !tasks.includes("start");
   });
 }

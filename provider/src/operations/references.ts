@@ -16,48 +16,29 @@ import type { ClusterSession } from "../session/clusterSession";
  * Returns the constraints that pcs deletes together with the resources. Constraints with resource sets are not
  * included, because pcs only removes the resources from the sets.
  */
-export const constraintsRemovedWith = (
-  cib: Cib,
-  ids: readonly string[],
-): Constraint[] =>
+export const constraintsRemovedWith = (cib: Cib, ids: readonly string[]): Constraint[] =>
   cib.constraints.filter(({ element }) => {
-    const hasSets = element.children.some(
-      ({ name }) => name === "resource_set",
-    );
-    return (
-      !hasSets && directResourceIds(element).some((id) => ids.includes(id))
-    );
+    const hasSets = element.children.some(({ name }) => name === "resource_set");
+    return !hasSets && directResourceIds(element).some((id) => ids.includes(id));
   });
 
 /**
  * Returns a predicate for the constraints that are meant to be removed with their resources: our holds, and constraints
  * that Pulumi has deleted but whose removal was deferred.
  */
-export function expectedRemovalPredicate(
-  session: ClusterSession,
-  cib: Cib,
-): (constraint: string) => boolean {
+export function expectedRemovalPredicate(session: ClusterSession, cib: Cib): (constraint: string) => boolean {
   const deferred = deferredConstraints(cib);
-  return (id) =>
-    isHold(id) ||
-    deferred.has(id) ||
-    session.journal.removed.deferredConstraints.has(id);
+  return (id) => isHold(id) || deferred.has(id) || session.journal.removed.deferredConstraints.has(id);
 }
 
 /**
  * Warns about the constraints, tags and ACL roles that refer to a resource that is about to be removed. Those
  * references are removed with it, because the CIB would otherwise be invalid.
  */
-export function warnAboutLostReferences(
-  session: ClusterSession,
-  cib: Cib,
-  id: string,
-): void {
+export function warnAboutLostReferences(session: ClusterSession, cib: Cib, id: string): void {
   const removedIds = [id, ...tagsEmptiedBy(cib, id)];
   const isExpectedRemoval = expectedRemovalPredicate(session, cib);
-  const restoredLater = session.journal.replacements.sameId.has(id)
-    ? constraintsRemovedWith(cib, [id])
-    : [];
+  const restoredLater = session.journal.replacements.sameId.has(id) ? constraintsRemovedWith(cib, [id]) : [];
   const references = cib.references.filter(
     (reference) =>
       reference.resources.some((resource) => removedIds.includes(resource)) &&
@@ -77,25 +58,17 @@ export function warnAboutLostReferences(
  */
 export function findEmptiedGroup(cib: Cib, leaving: readonly string[]) {
   const group = cib.groups.get(cib.primitives.get(leaving[0]!)?.group ?? "");
-  return group?.members.every((member) => leaving.includes(member))
-    ? group
-    : undefined;
+  return group?.members.every((member) => leaving.includes(member)) ? group : undefined;
 }
 
 /**
  * Warns if a group is removed with its last member, and lists the references and meta attributes that are lost with it.
  */
-export function warnAboutEmptiedGroup(
-  session: ClusterSession,
-  cib: Cib,
-  leaving: readonly string[],
-): void {
+export function warnAboutEmptiedGroup(session: ClusterSession, cib: Cib, leaving: readonly string[]): void {
   const group = findEmptiedGroup(cib, leaving);
   if (!group) return;
   warnAboutLostReferences(session, cib, group.id);
-  const meta = Object.entries(group.meta).map(
-    ([name, value]) => `${name}=${value}`,
-  );
+  const meta = Object.entries(group.meta).map(([name, value]) => `${name}=${value}`);
   session.reporter.warn(
     group.id,
     `is removed together with its last member ${leaving.join(", ")}` +
@@ -107,10 +80,7 @@ export function warnAboutEmptiedGroup(
  * Throws if a disabled group would be removed with its last member. A new group with the same id would start the
  * resources that an operator has stopped.
  */
-export function assertNoDisabledGroupEmptied(
-  cib: Cib,
-  leaving: readonly string[],
-): void {
+export function assertNoDisabledGroupEmptied(cib: Cib, leaving: readonly string[]): void {
   const group = findEmptiedGroup(cib, leaving);
   if (group && isDisabled(group))
     throw new PacemakerError(
@@ -122,10 +92,7 @@ export function assertNoDisabledGroupEmptied(
 }
 
 /** Returns the commands that remove a group from its tags, if the leaving members are its last ones. */
-export function untagEmptiedGroupCommands(
-  cib: Cib,
-  leaving: readonly string[],
-): PcsCommand[] {
+export function untagEmptiedGroupCommands(cib: Cib, leaving: readonly string[]): PcsCommand[] {
   const group = findEmptiedGroup(cib, leaving);
   return group ? removeFromTagsCommands(cib, group.id) : [];
 }

@@ -1,9 +1,6 @@
 /** Restarts a resource through Pacemaker, and resumes a restart that was interrupted. */
 import { withLaterGroupMembers } from "../model/cib";
-import {
-  releaseHeldStoppedCommands,
-  idsWaitingOnlyFor,
-} from "../model/staging";
+import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
 import { waitForStart } from "../cluster/await/start";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
@@ -14,15 +11,10 @@ import type { ClusterSession } from "../session/clusterSession";
  * Starts the resources that an interrupted restart has left stopped. Resources that an operator has disabled stay
  * stopped.
  */
-export async function resumeInterruptedRestart(
-  session: ClusterSession,
-  id: string,
-): Promise<void> {
+export async function resumeInterruptedRestart(session: ClusterSession, id: string): Promise<void> {
   const { cib: cibBefore } = await observeRecent(session);
   if (idsWaitingOnlyFor(cibBefore, id).length === 0) return;
-  await transact(session, `start ${id} again`, ({ cib }) =>
-    releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
-  );
+  await transact(session, `start ${id} again`, ({ cib }) => releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)));
   await waitForStart(session, id, withLaterGroupMembers(cibBefore, id));
 }
 
@@ -32,22 +24,12 @@ export async function resumeInterruptedRestart(
  *
  * @throws PacemakerError if a resource does not stop, or does not start again.
  */
-export async function restartResource(
-  session: ClusterSession,
-  id: string,
-): Promise<void> {
+export async function restartResource(session: ClusterSession, id: string): Promise<void> {
   const { cib: cibBefore } = await observeRecent(session);
   let stopped = withLaterGroupMembers(cibBefore, id);
   await withStoppedResourcesInError(session, stopped, async () => {
-    await stopResources(
-      session,
-      id,
-      (cib) => (stopped = withLaterGroupMembers(cib, id)),
-      id,
-    );
-    await transact(session, `start ${id} again`, ({ cib }) =>
-      releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)),
-    );
+    await stopResources(session, id, (cib) => (stopped = withLaterGroupMembers(cib, id)), id);
+    await transact(session, `start ${id} again`, ({ cib }) => releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)));
   });
   await waitForStart(session, id, stopped);
 }

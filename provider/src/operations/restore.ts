@@ -4,19 +4,10 @@
  * tells neither call about the other, and does not update a group whose inputs are unchanged.
  */
 import type { Cib } from "../model/cib";
-import {
-  holdsWaitingFor,
-  holdsWaitingForGroup,
-  removeHolds,
-} from "../model/holds";
+import { holdsWaitingFor, holdsWaitingForGroup, removeHolds } from "../model/holds";
 import { directResourceIds } from "../model/references";
 import { renderXml } from "../model/xml";
-import {
-  addConstraint,
-  clearMeta,
-  setMeta,
-  type PcsCommand,
-} from "../pcs/commands";
+import { addConstraint, clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
 import { isDisabled, hasStagedMark, stagedMark } from "../model/staging";
 import { tagsEmptiedBy } from "../model/removal";
 import { setAttributes } from "../model/cibEdits";
@@ -27,16 +18,8 @@ import {
   findHotStandby,
   type StandbyConstraint,
 } from "../model/hotStandby";
-import {
-  snapshotGroup,
-  restoreGroupPosition,
-  type GroupSnapshot,
-} from "../model/groupPosition";
-import {
-  findEmptiedGroup,
-  constraintsRemovedWith,
-  expectedRemovalPredicate,
-} from "./references";
+import { snapshotGroup, restoreGroupPosition, type GroupSnapshot } from "../model/groupPosition";
+import { findEmptiedGroup, constraintsRemovedWith, expectedRemovalPredicate } from "./references";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** How the dependents of a resource are held while it is replaced. */
@@ -48,11 +31,7 @@ export interface ReplacementPlan {
    *
    * @param lost the constraint that ties the dependent to the replaced resource
    */
-  readonly constraintsToAwait: (
-    cib: Cib,
-    dependent: string,
-    lost: string,
-  ) => readonly string[];
+  readonly constraintsToAwait: (cib: Cib, dependent: string, lost: string) => readonly string[];
 }
 
 /** A hot standby as it was before its first member was deleted. */
@@ -69,18 +48,12 @@ export interface HotStandbySnapshot {
  * Returns the declared order of a group's members. A new member whose position is not known yet is assumed to come
  * first.
  */
-function declaredOrder(
-  session: ClusterSession,
-  snapshot: GroupSnapshot,
-): string[] {
+function declaredOrder(session: ClusterSession, snapshot: GroupSnapshot): string[] {
   const { memberOrders } = session.program;
   const { declaredGroups } = session.journal.reconcile;
   const order = memberOrders.get(snapshot.id) ?? snapshot.members;
   const unplaced = [...declaredGroups.keys()].filter(
-    (id) =>
-      declaredGroups.get(id) === snapshot.id &&
-      !order.includes(id) &&
-      !snapshot.members.includes(id),
+    (id) => declaredGroups.get(id) === snapshot.id && !order.includes(id) && !snapshot.members.includes(id),
   );
   return [...unplaced, ...order];
 }
@@ -99,21 +72,14 @@ export function membersCreatedInBatch(
  * Records a primitive's position in its group or hot standby, and whether it is disabled, before it is deleted. A
  * replacement restores both.
  */
-export function recordPosition(
-  session: ClusterSession,
-  cib: Cib,
-  id: string,
-  ownGroup?: string,
-): void {
+export function recordPosition(session: ClusterSession, cib: Cib, id: string, ownGroup?: string): void {
   const { groups, hotStandbys } = session.journal.removed;
   const primitive = cib.primitives.get(id);
   // A member of a group element is in cold standby, even if it is colocated with a clone.
-  const hotStandby =
-    primitive?.group === undefined ? findHotStandby(cib, id) : undefined;
+  const hotStandby = primitive?.group === undefined ? findHotStandby(cib, id) : undefined;
   if (hotStandby && ownGroup !== undefined && !hotStandbys.has(ownGroup))
     hotStandbys.set(ownGroup, snapshotHotStandby(cib, hotStandby));
-  if (primitive?.isAlone && isDisabled(primitive))
-    session.journal.removed.disabled.add(id);
+  if (primitive?.isAlone && isDisabled(primitive)) session.journal.removed.disabled.add(id);
   const group = primitive?.group ?? "";
   const snapshot = snapshotGroup(cib, id, groups.get(group));
   if (snapshot) groups.set(group, snapshot);
@@ -129,18 +95,11 @@ export function snapshotHotStandby(
 ): HotStandbySnapshot {
   const clone = hotStandbyCloneId(service);
   const isInCib = (expected: StandbyConstraint): boolean =>
-    cib.constraints.some((constraint) =>
-      matchesStandbyConstraint(constraint, expected),
-    );
+    cib.constraints.some((constraint) => matchesStandbyConstraint(constraint, expected));
   // An address is the group's own if it has all of the standby constraints. Other addresses may follow the service too.
-  const ownAddresses = addresses.filter((address) =>
-    desiredStandbyConstraints([address], clone).every(isInCib),
-  );
-  const [first = "", ...others] =
-    ownAddresses.length > 0 ? ownAddresses : addresses;
-  const boundToFirst = others.filter((address) =>
-    isInCib(desiredStandbyConstraints([first, address], clone).at(-1)!),
-  );
+  const ownAddresses = addresses.filter((address) => desiredStandbyConstraints([address], clone).every(isInCib));
+  const [first = "", ...others] = ownAddresses.length > 0 ? ownAddresses : addresses;
+  const boundToFirst = others.filter((address) => isInCib(desiredStandbyConstraints([first, address], clone).at(-1)!));
   const members = [first, ...boundToFirst];
   return {
     members: [...members, service],
@@ -164,9 +123,7 @@ export function restoreContainerCommands(
 ): PcsCommand[] {
   if (cib.ids.has(id)) return [];
   return [
-    ...(session.journal.removed.disabled.has(replacedId)
-      ? [setMeta(id, { "target-role": "Stopped" })]
-      : []),
+    ...(session.journal.removed.disabled.has(replacedId) ? [setMeta(id, { "target-role": "Stopped" })] : []),
     ...restoreConstraintsCommands(session, cib, [id], createdInBatch),
   ];
 }
@@ -184,20 +141,10 @@ export function restoreConstraintsCommands(
   createdInBatch: ReadonlySet<string>,
   incompleteGroup?: string,
 ): PcsCommand[] {
-  return findRestorableConstraints(
-    session,
-    cib,
-    created,
-    createdInBatch,
-  ).flatMap((id) => {
+  return findRestorableConstraints(session, cib, created, createdInBatch).flatMap((id) => {
     const element = session.journal.removed.lostConstraints.get(id)!;
-    const staysHeld = directResourceIds(element).some(
-      (resource) => resource === incompleteGroup,
-    );
-    return [
-      addConstraint(renderXml(element)),
-      ...(staysHeld ? [] : removeHolds(holdsWaitingFor(cib, id))),
-    ];
+    const staysHeld = directResourceIds(element).some((resource) => resource === incompleteGroup);
+    return [addConstraint(renderXml(element)), ...(staysHeld ? [] : removeHolds(holdsWaitingFor(cib, id)))];
   });
 }
 
@@ -213,26 +160,17 @@ export function findRestorableConstraints(
   created: readonly string[],
   createdInBatch: ReadonlySet<string> = new Set(),
 ): string[] {
-  return [...session.journal.removed.lostConstraints].flatMap(
-    ([id, element]) => {
-      const absent = directResourceIds(element).filter(
-        (resource) => !ids.has(resource),
-      );
-      const isCreated = (resource: string): boolean =>
-        created.includes(resource);
-      // If the transaction creates several of the constraint's resources, the last one restores the constraint.
-      const last = [...createdInBatch].findLast((resource) =>
-        absent.includes(resource),
-      );
-      const isRestorable =
-        absent.every(
-          (resource) => isCreated(resource) || createdInBatch.has(resource),
-        ) &&
-        absent.some(isCreated) &&
-        (last === undefined || isCreated(last));
-      return isRestorable && !ids.has(id) ? [id] : [];
-    },
-  );
+  return [...session.journal.removed.lostConstraints].flatMap(([id, element]) => {
+    const absent = directResourceIds(element).filter((resource) => !ids.has(resource));
+    const isCreated = (resource: string): boolean => created.includes(resource);
+    // If the transaction creates several of the constraint's resources, the last one restores the constraint.
+    const last = [...createdInBatch].findLast((resource) => absent.includes(resource));
+    const isRestorable =
+      absent.every((resource) => isCreated(resource) || createdInBatch.has(resource)) &&
+      absent.some(isCreated) &&
+      (last === undefined || isCreated(last));
+    return isRestorable && !ids.has(id) ? [id] : [];
+  });
 }
 
 /**
@@ -253,18 +191,12 @@ export function restorePrimitiveCommands(
   const createdMembers = membersCreatedInBatch(session, group, createdInBatch);
   const wasInGroup = snapshot?.members.includes(resourceId) === true;
   // If the transaction recreates several members, the last one restores the constraints of the group.
-  const last = createdMembers.findLast((member) =>
-    snapshot?.members.includes(member),
-  );
-  const restoresGroupConstraints =
-    wasInGroup && (last === undefined || last === resourceId);
+  const last = createdMembers.findLast((member) => snapshot?.members.includes(member));
+  const restoresGroupConstraints = wasInGroup && (last === undefined || last === resourceId);
   const isComplete =
     wasInGroup &&
     snapshot.members.every(
-      (member) =>
-        member === resourceId ||
-        createdMembers.includes(member) ||
-        cib.primitives.has(member),
+      (member) => member === resourceId || createdMembers.includes(member) || cib.primitives.has(member),
     );
   return [
     ...(isComplete ? removeHolds(holdsWaitingForGroup(cib, group!)) : []),
@@ -274,19 +206,11 @@ export function restorePrimitiveCommands(
           deleting,
           order: declaredOrder(session, snapshot),
         })
-      : restoreDisabledCommands(
-          session,
-          cib,
-          { resourceId, group },
-          replacedId,
-        )),
+      : restoreDisabledCommands(session, cib, { resourceId, group }, replacedId)),
     ...restoreConstraintsCommands(
       session,
       cib,
-      [
-        resourceId,
-        ...(restoresGroupConstraints && group !== undefined ? [group] : []),
-      ],
+      [resourceId, ...(restoresGroupConstraints && group !== undefined ? [group] : [])],
       createdInBatch,
       isComplete ? undefined : group,
     ),
@@ -305,14 +229,8 @@ function restoreDisabledCommands(
   if (group === undefined && session.journal.removed.disabled.has(replacedId)) {
     const primitive = cib.primitives.get(resourceId);
     const stopped = { "target-role": "Stopped" };
-    if (primitive)
-      return hasStagedMark(primitive)
-        ? setAttributes(cib, primitive, "meta_attributes", stopped)
-        : [];
-    return [
-      setMeta(resourceId, stopped),
-      clearMeta([resourceId], [stagedMark]),
-    ];
+    if (primitive) return hasStagedMark(primitive) ? setAttributes(cib, primitive, "meta_attributes", stopped) : [];
+    return [setMeta(resourceId, stopped), clearMeta([resourceId], [stagedMark])];
   }
   return [];
 }
@@ -335,17 +253,11 @@ export function hasRecordedPosition(
   { resourceId, group }: { resourceId: string; group?: string },
 ): boolean {
   const { groups, hotStandbys } = session.journal.removed;
-  return [groups, hotStandbys].some((snapshots) =>
-    snapshots.get(group ?? "")?.members.includes(resourceId),
-  );
+  return [groups, hotStandbys].some((snapshots) => snapshots.get(group ?? "")?.members.includes(resourceId));
 }
 
 /** Clears the journal's records for a group once the group has its declared members. */
-export function markGroupReconciled(
-  session: ClusterSession,
-  group: string,
-  members: readonly string[],
-): void {
+export function markGroupReconciled(session: ClusterSession, group: string, members: readonly string[]): void {
   const { groups, hotStandbys } = session.journal.removed;
   const { stagedMembers } = session.journal.reconcile;
   groups.delete(group);
@@ -357,11 +269,7 @@ export function markGroupReconciled(
  * Whether this run has created members that wait for the group. The group then needs an update even if its inputs are
  * unchanged.
  */
-export function hasWaitingMembers(
-  session: ClusterSession,
-  group: string,
-  members: readonly string[],
-): boolean {
+export function hasWaitingMembers(session: ClusterSession, group: string, members: readonly string[]): boolean {
   const { stagedMembers } = session.journal.reconcile;
   return members.some((member) => stagedMembers.get(member) === group);
 }
@@ -370,15 +278,8 @@ export function hasWaitingMembers(
  * Returns the objects that leave the CIB with a resource: itself, a group that it leaves empty, and the clone of a hot
  * standby.
  */
-export function objectsRemovedWith(
-  session: ClusterSession,
-  cib: Cib,
-  id: string,
-): string[] {
-  const emptied = findEmptiedGroup(cib, [
-    id,
-    ...session.journal.removed.deletedOrDeleting,
-  ]);
+export function objectsRemovedWith(session: ClusterSession, cib: Cib, id: string): string[] {
+  const emptied = findEmptiedGroup(cib, [id, ...session.journal.removed.deletedOrDeleting]);
   return [
     id,
     ...(emptied ? [emptied.id] : []),
@@ -390,41 +291,24 @@ export function objectsRemovedWith(
  * Records the constraints that are lost with a resource that is about to be removed, and marks every object that refers
  * to it as dirty. If the resource is recreated, those objects are updated to refer to it again.
  */
-export function markDependentsDirty(
-  session: ClusterSession,
-  cib: Cib,
-  id: string,
-): void {
+export function markDependentsDirty(session: ClusterSession, cib: Cib, id: string): void {
   const { dirty } = session.journal.reconcile;
-  const { lostConstraints, lostWithTag, deletedOrDeleting } =
-    session.journal.removed;
+  const { lostConstraints, lostWithTag, deletedOrDeleting } = session.journal.removed;
   deletedOrDeleting.add(id);
   const removedObjects = objectsRemovedWith(session, cib, id);
   // A tag is removed with its last resource, and so are the constraints on that tag.
   const tags = tagsEmptiedBy(cib, ...removedObjects, ...deletedOrDeleting);
-  for (const constraint of constraintsRemovedWith(cib, tags))
-    lostWithTag.add(constraint.id);
+  for (const constraint of constraintsRemovedWith(cib, tags)) lostWithTag.add(constraint.id);
   const removedIds = [...removedObjects, ...tags];
   // The constraints of a declared hot standby are not recorded, because they are recreated together with its members.
   const { members } =
-    [...session.journal.removed.hotStandbys.values()].find((snapshot) =>
-      snapshot.members.includes(id),
-    ) ?? {};
+    [...session.journal.removed.hotStandbys.values()].find((snapshot) => snapshot.members.includes(id)) ?? {};
   const standbyConstraints = members
-    ? desiredStandbyConstraints(
-        members.slice(0, -1),
-        hotStandbyCloneId(members.at(-1)!),
-      )
+    ? desiredStandbyConstraints(members.slice(0, -1), hotStandbyCloneId(members.at(-1)!))
     : [];
   const isExpectedRemoval = expectedRemovalPredicate(session, cib);
-  for (const { id: constraintId, element } of constraintsRemovedWith(
-    cib,
-    removedIds,
-  ))
-    if (
-      !isExpectedRemoval(constraintId) &&
-      !standbyConstraints.some((constraint) => constraint.id === constraintId)
-    )
+  for (const { id: constraintId, element } of constraintsRemovedWith(cib, removedIds))
+    if (!isExpectedRemoval(constraintId) && !standbyConstraints.some((constraint) => constraint.id === constraintId))
       lostConstraints.set(constraintId, element);
   for (const reference of cib.references)
     if (reference.resources.some((resource) => removedIds.includes(resource))) {
@@ -438,16 +322,10 @@ export function markDependentsDirty(
  *
  * @param names the object's id and its claims
  */
-export function isDirty(
-  session: ClusterSession,
-  names: readonly string[],
-): boolean {
+export function isDirty(session: ClusterSession, names: readonly string[]): boolean {
   return names.some((name) => session.journal.reconcile.dirty.has(name));
 }
 
-export function markClean(
-  session: ClusterSession,
-  names: readonly string[],
-): void {
+export function markClean(session: ClusterSession, names: readonly string[]): void {
   for (const name of names) session.journal.reconcile.dirty.delete(name);
 }

@@ -40,29 +40,17 @@ export function withStartBlockers<Declared extends object>(
 ): Declared & { readonly awaits: readonly string[]; readonly clone?: string } {
   return {
     ...withClone(session.program, cib, resourceId, declared),
-    awaits:
-      group === undefined
-        ? recordStartBlockers(session, cib, [resourceId], createdInBatch)
-        : [],
+    awaits: group === undefined ? recordStartBlockers(session, cib, [resourceId], createdInBatch) : [],
   };
 }
 
 /** Returns the declared constraints and clones of the resources that the CIB lacks, or that do not name them yet. */
-function missingConstraints(
-  { program }: ClusterSession,
-  cib: Cib,
-  ids: readonly string[],
-): string[] {
+function missingConstraints({ program }: ClusterSession, cib: Cib, ids: readonly string[]): string[] {
   const declared = declaredOn(program, ids);
-  const isOurs = (id: string): boolean =>
-    ids.includes(id) || declared.includes(id);
+  const isOurs = (id: string): boolean => ids.includes(id) || declared.includes(id);
   const namesResource = (named: string): boolean =>
     cib.ids.get(named) === "tag"
-      ? cib.references.some(
-          ({ id, resources }) => id === named && resources.some(isOurs),
-        )
+      ? cib.references.some(({ id, resources }) => id === named && resources.some(isOurs))
       : isOurs(named);
-  return declared.filter(
-    (id) => !isAwaitedObjectPresent(cib, id, namesResource),
-  );
+  return declared.filter((id) => !isAwaitedObjectPresent(cib, id, namesResource));
 }

@@ -2,19 +2,11 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { waitTimeoutSeconds } from "../cluster/await/timeout";
-import {
-  findOperatorHold,
-  type OperatorHold,
-  diagnoseNotStopped,
-} from "../diagnosis/explain";
+import { findOperatorHold, type OperatorHold, diagnoseNotStopped } from "../diagnosis/explain";
 import { findDisablingResource } from "../cluster/await/start";
 import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
 import { resourceAndAncestors, parsePlacement } from "../model/placement";
-import {
-  hasStagedMark,
-  holdStoppedCommands,
-  releaseHeldStoppedCommands,
-} from "../model/staging";
+import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../model/staging";
 import type { ClusterStatus } from "../model/status";
 import { observe, type Observation } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
@@ -41,9 +33,7 @@ export async function stopResources(
   const { cib } = await transact(session, `stop ${subject}`, (observation) => {
     const stopping = selectResources(observation.cib);
     assertStoppable(observation, subject, stopping);
-    return stopping.flatMap((id) =>
-      holdStoppedCommands(observation.cib, id, starter),
-    );
+    return stopping.flatMap((id) => holdStoppedCommands(observation.cib, id, starter));
   });
   let stopping = selectResources(cib);
   while (stopping.length > 0)
@@ -52,9 +42,7 @@ export async function stopResources(
     } catch (error) {
       const remaining = await filterStillStopping(session, stopping);
       if (remaining.length === stopping.length) {
-        const stoppedByUs = stopping.filter(
-          (id) => holdStoppedCommands(cib, id).length > 0,
-        );
+        const stoppedByUs = stopping.filter((id) => holdStoppedCommands(cib, id).length > 0);
         await cancelStopIfUnmanaged(session, subject, stoppedByUs);
         throw error;
       }
@@ -66,18 +54,11 @@ export async function stopResources(
  * Returns the resources that are still meant to stop. Another change in this run may have moved and started some of
  * them.
  */
-async function filterStillStopping(
-  session: ClusterSession,
-  stopping: readonly string[],
-): Promise<readonly string[]> {
+async function filterStillStopping(session: ClusterSession, stopping: readonly string[]): Promise<readonly string[]> {
   const observation = await observe(session).catch(() => undefined);
   return stopping.filter((id) => {
     const primitive = observation?.cib.primitives.get(id);
-    return (
-      !primitive ||
-      findDisablingResource(observation!.cib, id) !== undefined ||
-      hasStagedMark(primitive)
-    );
+    return !primitive || findDisablingResource(observation!.cib, id) !== undefined || hasStagedMark(primitive);
   });
 }
 
@@ -99,9 +80,7 @@ export async function withStoppedResourcesInError<Result>(
     const observation = await observe(session).catch(() => undefined);
     const stopped = resources.filter((id) => {
       const primitive = observation?.cib.primitives.get(id);
-      return (
-        !observation || (primitive !== undefined && hasStagedMark(primitive))
-      );
+      return !observation || (primitive !== undefined && hasStagedMark(primitive));
     });
     if (stopped.length === 0) throw error;
     throw new PacemakerError(
@@ -117,16 +96,9 @@ export async function withStoppedResourcesInError<Result>(
  * Throws if any of the running resources is unmanaged or in maintenance. Pacemaker would not stop it now, but would
  * stop it unexpectedly when the operator ends that state.
  */
-export function assertStoppable(
-  { status, cib }: Observation,
-  subject: string,
-  stopping: readonly string[],
-): void {
-  const running = stopping.filter(
-    (id) => (status.resources.get(id)?.nodes ?? []).length > 0,
-  );
-  const operatorHold =
-    running.length > 0 && findOperatorHold(status, cib, running);
+export function assertStoppable({ status, cib }: Observation, subject: string, stopping: readonly string[]): void {
+  const running = stopping.filter((id) => (status.resources.get(id)?.nodes ?? []).length > 0);
+  const operatorHold = running.length > 0 && findOperatorHold(status, cib, running);
   if (operatorHold) throw cannotStopError(subject, running, operatorHold);
 }
 
@@ -166,22 +138,14 @@ async function cancelStopIfUnmanaged(
 }
 
 /** Waits until none of the resources runs. Throws if one is blocked or the timeout expires. */
-export async function waitUntilStopped(
-  session: ClusterSession,
-  cib: Cib,
-  stopping: readonly string[],
-): Promise<void> {
+export async function waitUntilStopped(session: ClusterSession, cib: Cib, stopping: readonly string[]): Promise<void> {
   await waitFor(session, {
     description: `${stopping.join(" and ")} to stop`,
     resources: stopping,
-    timeoutSeconds: waitTimeoutSeconds(cib, stopping, stopTimeoutSeconds, [
-      "stop",
-    ]),
+    timeoutSeconds: waitTimeoutSeconds(cib, stopping, stopTimeoutSeconds, ["stop"]),
     // Check every resource on each poll, so that a blocked one throws at once. It would keep earlier members from ever
     // stopping.
-    reached: (status) =>
-      stopping.map((id) => hasStopped(status, cib, id)).every(Boolean) ||
-      undefined,
+    reached: (status) => stopping.map((id) => hasStopped(status, cib, id)).every(Boolean) || undefined,
     explain: (status) => diagnoseNotStopped(status, cib, stopping),
   });
 }
@@ -191,11 +155,7 @@ export async function waitUntilStopped(
  *
  * @throws PacemakerError (cluster) if the resource is blocked, because it will never stop.
  */
-export function hasStopped(
-  status: ClusterStatus,
-  cib: Cib,
-  id: string,
-): boolean {
+export function hasStopped(status: ClusterStatus, cib: Cib, id: string): boolean {
   const resourceStatus = status.resources.get(id);
   if (!resourceStatus) return true;
   if (resourceStatus.blocked && !resourceStatus.failed)

@@ -16,19 +16,12 @@ export type PcsCommand = readonly string[] & {
 };
 
 /** Marks the commands that delete a resource and the references to it. */
-export function asResourceDeletion(
-  commands: readonly PcsCommand[],
-): PcsCommand[] {
-  return commands.map((command) =>
-    Object.assign([...command], command, { deletesResource: true } as const),
-  );
+export function asResourceDeletion(commands: readonly PcsCommand[]): PcsCommand[] {
+  return commands.map((command) => Object.assign([...command], command, { deletesResource: true } as const));
 }
 
 /** Returns a copy of the command that lists the values which must not appear in any message. */
-export function withSecrets(
-  command: PcsCommand,
-  secrets: readonly string[],
-): PcsCommand {
+export function withSecrets(command: PcsCommand, secrets: readonly string[]): PcsCommand {
   return Object.assign([...command], { secrets });
 }
 
@@ -37,13 +30,10 @@ export function formatCommand(command: PcsCommand): string {
   const { secrets = [] } = command;
   const words = command.map((word) => {
     // XML that was copied from the CIB may contain secrets that the command does not list.
-    const mayContainSecret =
-      secrets.length > 0 || /<(instance_attributes|recipient)\b/.test(word);
+    const mayContainSecret = secrets.length > 0 || /<(instance_attributes|recipient)\b/.test(word);
     if (mayContainSecret && word.startsWith("<")) return "...";
     const secret = secrets.find((value) => word.endsWith(`=${value}`));
-    return secret === undefined
-      ? word
-      : `${word.slice(0, word.length - secret.length)}...`;
+    return secret === undefined ? word : `${word.slice(0, word.length - secret.length)}...`;
   });
   return [...(command[0] === cibadminWord ? [] : ["pcs"]), ...words].join(" ");
 }
@@ -54,29 +44,19 @@ const fencingAgentPrefix = "stonith:";
  * Rewrites a "pcs resource" command on a fencing device as a "pcs stonith" command, and returns other commands
  * unchanged. pcs 0.12 requires this form, and all earlier versions accept it.
  */
-export function toStonithCommand(
-  command: PcsCommand,
-  isDevice: (id: string) => boolean,
-): PcsCommand {
+export function toStonithCommand(command: PcsCommand, isDevice: (id: string) => boolean): PcsCommand {
   const [tool, verb = "", id = "", ...rest] = command;
   if (tool !== "resource") return command;
   const { secrets } = command;
-  const keepSecrets = (words: readonly string[]): PcsCommand =>
-    secrets ? withSecrets(words, secrets) : words;
+  const keepSecrets = (words: readonly string[]): PcsCommand => (secrets ? withSecrets(words, secrets) : words);
   if (verb === "create" && rest[0]?.startsWith(fencingAgentPrefix))
-    return keepSecrets([
-      ...["stonith", "create", id, rest[0].slice(fencingAgentPrefix.length)],
-      ...rest.slice(1),
-    ]);
+    return keepSecrets([...["stonith", "create", id, rest[0].slice(fencingAgentPrefix.length)], ...rest.slice(1)]);
   if (!isDevice(id)) return command;
-  if (verb === "meta")
-    return keepSecrets(["stonith", "update", id, verb, ...rest]);
+  if (verb === "meta") return keepSecrets(["stonith", "update", id, verb, ...rest]);
   if (verb === "delete")
     // From 0.11.10 and 0.12.1 on, pcs requires --force to delete the last fencing device.
     return keepSecrets(["stonith", verb, id, "--force"]);
-  return verb === "update"
-    ? keepSecrets(["stonith", verb, id, ...rest])
-    : command;
+  return verb === "update" ? keepSecrets(["stonith", verb, id, ...rest]) : command;
 }
 
 /**
@@ -84,9 +64,7 @@ export function toStonithCommand(
  * attribute.
  */
 export type FencingTarget =
-  | { readonly node: string }
-  | { readonly pattern: string }
-  | { readonly attribute: string; readonly value: string };
+  { readonly node: string } | { readonly pattern: string } | { readonly attribute: string; readonly value: string };
 
 /** Creates or updates a fencing level with the given id. Uses cibadmin, because pcs before 0.12 cannot set the id. */
 export function writeFencingLevel(
@@ -100,16 +78,10 @@ export function writeFencingLevel(
       ? [["target", target.node] as const]
       : "pattern" in target
         ? [["target-pattern", target.pattern] as const]
-        : [
-            ["target-attribute", target.attribute] as const,
-            ["target-value", target.value] as const,
-          ];
+        : [["target-attribute", target.attribute] as const, ["target-value", target.value] as const];
   const pairs = [
     ...[["id", id] as const, [name!, value!] as const, ...otherTargetPairs],
-    ...[
-      ["index", `${level}`] as const,
-      ["devices", devices.join(",")] as const,
-    ],
+    ...[["index", `${level}`] as const, ["devices", devices.join(",")] as const],
   ].map(([key, text]) => `${key}="${escapeXml(text)}"`);
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
@@ -118,10 +90,7 @@ export function writeFencingLevel(
 }
 
 /** Replaces the device list of a fencing level. */
-export function changeFencingLevel(
-  id: string,
-  devices: readonly string[],
-): PcsCommand {
+export function changeFencingLevel(id: string, devices: readonly string[]): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--xml-text"],
     `<configuration><fencing-topology><fencing-level id="${escapeXml(id)}" devices="${escapeXml(devices.join(","))}"/></fencing-topology></configuration>`,
@@ -145,11 +114,7 @@ export interface NewPrimitive {
    * several operations with that name.
    */
   readonly operations: Readonly<
-    Record<
-      string,
-      | Readonly<Record<string, string>>
-      | readonly Readonly<Record<string, string>>[]
-    >
+    Record<string, Readonly<Record<string, string>> | readonly Readonly<Record<string, string>>[]>
   >;
   readonly meta: Readonly<Record<string, string>>;
 }
@@ -158,11 +123,7 @@ export interface NewPrimitive {
 export function createPrimitive(primitive: NewPrimitive): PcsCommand {
   const meta = assignments(primitive.meta);
   const operations = Object.entries(primitive.operations)
-    .flatMap(([name, definitions]) =>
-      [definitions]
-        .flat()
-        .map((attributes) => [name, ...assignments(attributes)]),
-    )
+    .flatMap(([name, definitions]) => [definitions].flat().map((attributes) => [name, ...assignments(attributes)]))
     .filter((words) => words.length > 1);
   return [
     "resource",
@@ -175,10 +136,7 @@ export function createPrimitive(primitive: NewPrimitive): PcsCommand {
   ];
 }
 
-export function setOptions(
-  id: string,
-  options: Readonly<Record<string, string>>,
-): PcsCommand {
+export function setOptions(id: string, options: Readonly<Record<string, string>>): PcsCommand {
   return ["resource", "update", id, ...assignments(options)];
 }
 
@@ -186,32 +144,16 @@ export function setOptions(
  * Creates an operation, or replaces the first operation with that name. Pass all attributes, including the unchanged
  * ones.
  */
-export function setOperation(
-  id: string,
-  operation: string,
-  attributes: Readonly<Record<string, string>>,
-): PcsCommand {
-  return [
-    "resource",
-    "update",
-    id,
-    "op",
-    operation,
-    ...assignments(attributes),
-  ];
+export function setOperation(id: string, operation: string, attributes: Readonly<Record<string, string>>): PcsCommand {
+  return ["resource", "update", id, "op", operation, ...assignments(attributes)];
 }
 
 /**
  * Sets attributes of the operation with the given id. Uses cibadmin, because pcs would change the first operation with
  * the same name, and would drop its nested elements.
  */
-export function changeOperation(
-  id: string,
-  attributes: Readonly<Record<string, string>>,
-): PcsCommand {
-  const pairs = Object.entries({ id, ...attributes }).map(
-    ([name, value]) => `${name}="${escapeXml(value)}"`,
-  );
+export function changeOperation(id: string, attributes: Readonly<Record<string, string>>): PcsCommand {
+  const pairs = Object.entries({ id, ...attributes }).map(([name, value]) => `${name}="${escapeXml(value)}"`);
   return [cibadminWord, "--modify", "--xml-text", `<op ${pairs.join(" ")}/>`];
 }
 
@@ -227,20 +169,12 @@ export function replaceOperation(id: string, xml: string): PcsCommand {
 }
 
 /** Sets a primitive's utilization attributes. Returns no command if `values` is empty. */
-export function setUtilization(
-  id: string,
-  values: Readonly<Record<string, string>>,
-): PcsCommand[] {
-  return Object.keys(values).length === 0
-    ? []
-    : [["resource", "utilization", id, ...assignments(values)]];
+export function setUtilization(id: string, values: Readonly<Record<string, string>>): PcsCommand[] {
+  return Object.keys(values).length === 0 ? [] : [["resource", "utilization", id, ...assignments(values)]];
 }
 
 /** Sets meta attributes of a primitive or a group. */
-export function setMeta(
-  id: string,
-  meta: Readonly<Record<string, string>>,
-): PcsCommand {
+export function setMeta(id: string, meta: Readonly<Record<string, string>>): PcsCommand {
   return ["resource", "meta", id, ...assignments(meta)];
 }
 
@@ -258,11 +192,7 @@ export function clearMeta(
 ): PcsCommand {
   const pairFilter = [
     ...names.map((name) => `@name="${name}"`),
-    ...(companion
-      ? [
-          `(@name="${companion.name}" and ../nvpair/@name="${companion.besides}")`,
-        ]
-      : []),
+    ...(companion ? [`(@name="${companion.name}" and ../nvpair/@name="${companion.besides}")`] : []),
   ].join(" or ");
   const sets = `//primitive[${anyOf("id", ids)}]/meta_attributes[not(rule)]`;
   return deleteByXPath(removalXPath(sets, pairFilter));
@@ -288,10 +218,7 @@ export function clearAttributes(
  */
 function removalXPath(sets: string, pairFilter: string): string {
   const setIsKept = `*[not(${pairFilter})] or @id=//@id-ref`;
-  return (
-    `${sets}[nvpair[${pairFilter}] and not(${setIsKept})]` +
-    ` | ${sets}[${setIsKept}]/nvpair[${pairFilter}]`
-  );
+  return `${sets}[nvpair[${pairFilter}] and not(${setIsKept})]` + ` | ${sets}[${setIsKept}]/nvpair[${pairFilter}]`;
 }
 
 /** Returns an XPath condition that is true if the attribute has any of the values. */
@@ -315,8 +242,7 @@ export function modifyResourceSet(
 ): PcsCommand {
   const score = set.score === undefined ? "" : ` score="${set.score}"`;
   const pairs = values.map(
-    (pair) =>
-      `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
+    (pair) => `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
   );
   return [
     cibadminWord,
@@ -327,9 +253,7 @@ export function modifyResourceSet(
 }
 
 /** Sets cluster properties. An empty value removes the property. */
-export function setProperties(
-  values: Readonly<Record<string, string>>,
-): PcsCommand {
+export function setProperties(values: Readonly<Record<string, string>>): PcsCommand {
   return ["property", "set", ...assignments(values)];
 }
 
@@ -349,8 +273,7 @@ export function modifySectionSet(
   values: readonly { id: string; name: string; value: string }[],
 ): PcsCommand {
   const pairs = values.map(
-    (pair) =>
-      `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
+    (pair) => `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
   );
   return [
     ...[cibadminWord, "--modify", "--scope", section, "--xml-text"],
@@ -368,33 +291,21 @@ export function addRemoteNode(node: string): PcsCommand {
 }
 
 /** Sets a node attribute. An empty value removes the attribute, which must exist in that case. */
-export function setNodeAttribute(
-  node: string,
-  name: string,
-  value: string,
-): PcsCommand {
+export function setNodeAttribute(node: string, name: string, value: string): PcsCommand {
   return ["node", "attribute", node, `${name}=${value}`];
 }
 
 /** Changes the value of the `<nvpair>` with the given id, anywhere in the CIB. */
 export function changeNvpair(id: string, value: string): PcsCommand {
-  return [
-    ...[cibadminWord, "--modify", "--xml-text"],
-    `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`,
-  ];
+  return [...[cibadminWord, "--modify", "--xml-text"], `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`];
 }
 
 /**
  * Sets a node's utilization attributes (its capacity). An empty value removes the attribute. Returns no command if
  * `values` is empty.
  */
-export function setNodeUtilization(
-  node: string,
-  values: Readonly<Record<string, string>>,
-): PcsCommand[] {
-  return Object.keys(values).length === 0
-    ? []
-    : [["node", "utilization", node, ...assignments(values)]];
+export function setNodeUtilization(node: string, values: Readonly<Record<string, string>>): PcsCommand[] {
+  return Object.keys(values).length === 0 ? [] : [["node", "utilization", node, ...assignments(values)]];
 }
 
 /** Selects resource defaults (`rsc_defaults`) or operation defaults (`op_defaults`). */
@@ -426,18 +337,8 @@ export function createDefaults(set: NewDefaults): PcsCommand {
 }
 
 /** Sets values in a set of defaults. An empty value removes the attribute. */
-export function setDefaults(
-  scope: DefaultsScope,
-  id: string,
-  values: Readonly<Record<string, string>>,
-): PcsCommand {
-  return [
-    ...defaultsSetArgs(scope),
-    "update",
-    id,
-    "meta",
-    ...assignments(values),
-  ];
+export function setDefaults(scope: DefaultsScope, id: string, values: Readonly<Record<string, string>>): PcsCommand {
+  return [...defaultsSetArgs(scope), "update", id, "meta", ...assignments(values)];
 }
 
 export function deleteDefaults(scope: DefaultsScope, id: string): PcsCommand {
@@ -445,12 +346,7 @@ export function deleteDefaults(scope: DefaultsScope, id: string): PcsCommand {
 }
 
 /** Changes the score of an attribute set. Uses cibadmin, because pcs cannot change the score. */
-export function changeSetScore(
-  section: string,
-  setName: string,
-  id: string,
-  score: string,
-): PcsCommand {
+export function changeSetScore(section: string, setName: string, id: string, score: string): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--scope", section, "--xml-text"],
     `<${setName} id="${escapeXml(id)}" score="${escapeXml(score)}"/>`,
@@ -476,18 +372,11 @@ export function addToGroup(
   position?: { after: string } | { before: string },
 ): PcsCommand {
   const positionArgs =
-    position === undefined
-      ? []
-      : "after" in position
-        ? ["--after", position.after]
-        : ["--before", position.before];
+    position === undefined ? [] : "after" in position ? ["--after", position.after] : ["--before", position.before];
   return ["resource", "group", "add", group, ...positionArgs, ...members];
 }
 
-export function removeFromGroup(
-  group: string,
-  members: readonly string[],
-): PcsCommand {
+export function removeFromGroup(group: string, members: readonly string[]): PcsCommand {
   return ["resource", "group", "remove", group, ...members];
 }
 
@@ -509,21 +398,13 @@ export function createConstraint(
   name: "rsc_colocation" | "rsc_order",
   attributes: Readonly<Record<string, string>>,
 ): PcsCommand {
-  const pairs = Object.entries(attributes).map(
-    ([key, value]) => `${key}="${escapeXml(value)}"`,
-  );
-  return [
-    ...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"],
-    `<${name} ${pairs.join(" ")}/>`,
-  ];
+  const pairs = Object.entries(attributes).map(([key, value]) => `${key}="${escapeXml(value)}"`);
+  return [...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"], `<${name} ${pairs.join(" ")}/>`];
 }
 
 /** Creates any type of constraint from its XML. */
 export function addConstraint(xml: string): PcsCommand {
-  return [
-    ...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"],
-    xml,
-  ];
+  return [...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"], xml];
 }
 
 /** Replaces a constraint's XML in one step. */
@@ -569,12 +450,7 @@ export function createPlaceholderPrimitive(id: string): PcsCommand {
  * to search for references.
  */
 export function deleteUnreferencedPrimitive(id: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--delete",
-    "--xpath",
-    `/cib/configuration/resources/primitive[@id="${id}"]`,
-  ];
+  return [cibadminWord, "--delete", "--xpath", `/cib/configuration/resources/primitive[@id="${id}"]`];
 }
 
 /**
@@ -582,10 +458,7 @@ export function deleteUnreferencedPrimitive(id: string): PcsCommand {
  * resource in the new XML stay valid throughout.
  */
 export function replaceResource(xpath: string, xml: string): PcsCommand {
-  return [
-    ...[cibadminWord, "--replace", "--force", "--xpath", xpath],
-    ...["--xml-text", xml],
-  ];
+  return [...[cibadminWord, "--replace", "--force", "--xpath", xpath], ...["--xml-text", xml]];
 }
 
 /**
@@ -593,9 +466,7 @@ export function replaceResource(xpath: string, xml: string): PcsCommand {
  * deleted when it loses its last resource.
  */
 export function writeTag(id: string, resources: readonly string[]): PcsCommand {
-  const references = resources.map(
-    (resource) => `<obj_ref id="${escapeXml(resource)}"/>`,
-  );
+  const references = resources.map((resource) => `<obj_ref id="${escapeXml(resource)}"/>`);
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
     `<configuration><tags><tag id="${escapeXml(id)}">${references.join("")}</tag></tags></configuration>`,
@@ -621,23 +492,12 @@ export interface AlertElement {
  * Creates an alert with its recipients, or updates the given parts. Uses cibadmin, because pcs needs separate commands
  * for the alert and for each recipient, and their ids would have to be queried first.
  */
-export function writeAlert(
-  alert: AlertElement,
-  recipients: readonly AlertElement[],
-): PcsCommand {
-  const formatAttributes = (
-    pairs: Readonly<Record<string, string | undefined>>,
-  ) =>
+export function writeAlert(alert: AlertElement, recipients: readonly AlertElement[]): PcsCommand {
+  const formatAttributes = (pairs: Readonly<Record<string, string | undefined>>) =>
     Object.entries(pairs)
-      .flatMap(([name, value]) =>
-        value === undefined ? [] : [` ${name}="${escapeXml(value)}"`],
-      )
+      .flatMap(([name, value]) => (value === undefined ? [] : [` ${name}="${escapeXml(value)}"`]))
       .join("");
-  const renderElement = (
-    tag: string,
-    { id, attributes, description, sets }: AlertElement,
-    inner = "",
-  ): string =>
+  const renderElement = (tag: string, { id, attributes, description, sets }: AlertElement, inner = ""): string =>
     `<${tag}${formatAttributes({ id, ...attributes, description })}>` +
     sets
       .map(
@@ -646,9 +506,7 @@ export function writeAlert(
       )
       .join("") +
     `${inner}</${tag}>`;
-  const inner = recipients
-    .map((recipient) => renderElement("recipient", recipient))
-    .join("");
+  const inner = recipients.map((recipient) => renderElement("recipient", recipient)).join("");
   return withSecrets(
     [
       ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
@@ -656,9 +514,7 @@ export function writeAlert(
     ],
     // Treat all instance attribute values as secrets, because this function cannot tell which of them are.
     [alert, ...recipients].flatMap(({ sets }) =>
-      sets.flatMap(({ kind, pairs }) =>
-        kind === "instance_attributes" ? pairs.map(({ value }) => value) : [],
-      ),
+      sets.flatMap(({ kind, pairs }) => (kind === "instance_attributes" ? pairs.map(({ value }) => value) : [])),
     ),
   );
 }
@@ -685,13 +541,9 @@ export function writeAclRole(
   description: string | undefined,
   permissions: readonly (AclPermission & { readonly id: string })[],
 ): PcsCommand {
-  const formatAttributes = (
-    pairs: Readonly<Record<string, string | undefined>>,
-  ) =>
+  const formatAttributes = (pairs: Readonly<Record<string, string | undefined>>) =>
     Object.entries(pairs)
-      .flatMap(([name, value]) =>
-        value === undefined ? [] : [` ${name}="${escapeXml(value)}"`],
-      )
+      .flatMap(([name, value]) => (value === undefined ? [] : [` ${name}="${escapeXml(value)}"`]))
       .join("");
   const inner = permissions.map(
     ({ id: permissionId, access, xpath, reference }) =>
@@ -704,11 +556,7 @@ export function writeAclRole(
 }
 
 /** Assigns an ACL role to a user or group, and adds the user or group to the CIB if it is missing. */
-export function assignAclRole(
-  kind: AclSubject,
-  id: string,
-  companion: string,
-): PcsCommand {
+export function assignAclRole(kind: AclSubject, id: string, companion: string): PcsCommand {
   return [
     ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
     `<configuration><acls><${kind} id="${escapeXml(id)}"><role id="${escapeXml(companion)}"/></${kind}></acls></configuration>`,
@@ -719,25 +567,15 @@ export function assignAclRole(
  * Removes a resource from a tag, or deletes the tag if this is its last resource. pcs 0.11 refuses to delete a tagged
  * resource.
  */
-export function removeFromTag(
-  tag: string,
-  resource: string,
-  isLast: boolean,
-): PcsCommand {
-  return isLast
-    ? ["tag", "remove", tag]
-    : ["tag", "update", tag, "remove", resource];
+export function removeFromTag(tag: string, resource: string, isLast: boolean): PcsCommand {
+  return isLast ? ["tag", "remove", tag] : ["tag", "update", tag, "remove", resource];
 }
 
 /**
  * Changes the class and type of a primitive's agent in place. pcs could only delete and re-create the primitive, which
  * would drop all references to it.
  */
-export function changeAgentType(
-  id: string,
-  standard: string,
-  type: string,
-): PcsCommand {
+export function changeAgentType(id: string, standard: string, type: string): PcsCommand {
   return [
     cibadminWord,
     "--modify",
@@ -747,8 +585,5 @@ export function changeAgentType(
 }
 
 function escapeXml(value: string): string {
-  return value
-    .replace(/&/g, "&amp;")
-    .replace(/</g, "&lt;")
-    .replace(/"/g, "&quot;");
+  return value.replace(/&/g, "&amp;").replace(/</g, "&lt;").replace(/"/g, "&quot;");
 }

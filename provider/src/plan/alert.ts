@@ -1,21 +1,11 @@
 /** Plans the creation, update and deletion of an alert and its recipients. */
 import { containsSecret } from "../model/secrets";
 import type { Cib } from "../model/cib";
-import {
-  configurationOf,
-  parseSettingSet,
-  type SettingSet,
-} from "../model/settings";
+import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
 import { sameText, sameValue } from "../model/values";
 import { unusedId as freeId } from "../model/cibEdits";
 import { child, children, type XmlElement } from "../model/xml";
-import {
-  deleteByXPath,
-  writeAlert,
-  type PcsCommand,
-  type AlertElement,
-  type AlertAttributeSet,
-} from "../pcs/commands";
+import { deleteByXPath, writeAlert, type PcsCommand, type AlertElement, type AlertAttributeSet } from "../pcs/commands";
 import { diffAttributes } from "./primitive";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
@@ -42,9 +32,7 @@ export interface DeclaredAlert extends AlertSettings {
 const attributeSetNames = ["instance_attributes", "meta_attributes"] as const;
 
 const findAlertElement = (cib: Cib, id: string): XmlElement | undefined =>
-  children(child(configurationOf(cib), "alerts"), "alert").find(
-    ({ attributes }) => attributes.id === id,
-  );
+  children(child(configurationOf(cib), "alerts"), "alert").find(({ attributes }) => attributes.id === id);
 
 /**
  * Returns the element's first attribute set of this kind that has no rule. This is the only set that the provider
@@ -99,8 +87,7 @@ export function planAlert(
   const element = findAlertElement(cib, id);
   if (!element) assertIdUnused(cib, id);
   const existing = readAlert(cib, id);
-  if (existing && !previous && !adopts)
-    assertNoDifferences(id, alertDifferences(existing, declared));
+  if (existing && !previous && !adopts) assertNoDifferences(id, alertDifferences(existing, declared));
   const ids = new Map(cib.ids);
   const allocateId = (preferredId: string): string => {
     const unusedId = freeId({ ...cib, ids }, preferredId);
@@ -108,63 +95,38 @@ export function planAlert(
     return unusedId;
   };
   const findRecipient = (value: string) =>
-    children(element, "recipient").find(
-      ({ attributes }) => attributes.value === value,
-    );
+    children(element, "recipient").find(({ attributes }) => attributes.value === value);
   const alertPlan = planSettings(element, id, declared, previous, allocateId);
   const recipientPlans = declared.recipients.map((recipient) => {
     const existingRecipient = findRecipient(recipient.value);
-    const recipientId =
-      existingRecipient?.attributes.id ?? allocateId(`${id}-recipient`);
-    const previousRecipient = previous?.recipients.find(
-      ({ value }) => value === recipient.value,
-    );
+    const recipientId = existingRecipient?.attributes.id ?? allocateId(`${id}-recipient`);
+    const previousRecipient = previous?.recipients.find(({ value }) => value === recipient.value);
     return {
-      ...planSettings(
-        existingRecipient,
-        recipientId,
-        recipient,
-        previousRecipient,
-        allocateId,
-      ),
+      ...planSettings(existingRecipient, recipientId, recipient, previousRecipient, allocateId),
       attributes: { value: recipient.value },
       isNew: !existingRecipient,
     };
   });
   const removedRecipientIds = (previous?.recipients ?? [])
-    .filter(
-      ({ value }) =>
-        !declared.recipients.some((recipient) => recipient.value === value),
-    )
+    .filter(({ value }) => !declared.recipients.some((recipient) => recipient.value === value))
     .flatMap(({ value }) => findRecipient(value)?.attributes.id ?? []);
-  const isChanged =
-    !existing ||
-    existing.path !== path ||
-    alertPlan.isChanged ||
-    recipientPlans.some(needsWrite);
+  const isChanged = !existing || existing.path !== path || alertPlan.isChanged || recipientPlans.some(needsWrite);
   return [
     ...(isChanged
       ? [
           writeAlert(
             { ...alertPlan.part, attributes: { path } },
-            recipientPlans.filter(needsWrite).map(({ part, attributes }) => ({
-              ...part,
-              attributes,
-            })),
+            recipientPlans.filter(needsWrite).map(({ part, attributes }) => ({ ...part, attributes })),
           ),
         ]
       : []),
     ...[alertPlan, ...recipientPlans].flatMap(({ removals }) => removals),
-    ...removedRecipientIds.map((recipientId) =>
-      deleteByXPath(`//alerts/alert/recipient[@id="${recipientId}"]`),
-    ),
+    ...removedRecipientIds.map((recipientId) => deleteByXPath(`//alerts/alert/recipient[@id="${recipientId}"]`)),
   ];
 }
 
-const needsWrite = (recipientPlan: {
-  isNew: boolean;
-  isChanged: boolean;
-}): boolean => recipientPlan.isNew || recipientPlan.isChanged;
+const needsWrite = (recipientPlan: { isNew: boolean; isChanged: boolean }): boolean =>
+  recipientPlan.isNew || recipientPlan.isChanged;
 
 /**
  * Plans the description, options and meta attributes of an alert or a recipient. Returns the values to write, and the
@@ -176,11 +138,7 @@ function planSettings(
   declared: AlertSettings,
   previous: AlertSettings | undefined,
   allocateId: (preferredId: string) => string,
-): {
-  part: Omit<AlertElement, "attributes">;
-  isChanged: boolean;
-  removals: PcsCommand[];
-} {
+): { part: Omit<AlertElement, "attributes">; isChanged: boolean; removals: PcsCommand[] } {
   const removals: PcsCommand[] = [];
   const setsToWrite = attributeSetNames.flatMap((kind): AlertAttributeSet[] => {
     const set = findSetWithoutRule(element, kind);
@@ -196,10 +154,7 @@ function planSettings(
     const setId = set?.id ?? allocateId(`${id}-${kind}`);
     const pairs = Object.entries(changes).flatMap(([key, value]) => {
       const pairId = set?.ids[key];
-      if (value !== "")
-        return [
-          { id: pairId ?? allocateId(`${setId}-${key}`), name: key, value },
-        ];
+      if (value !== "") return [{ id: pairId ?? allocateId(`${setId}-${key}`), name: key, value }];
       removals.push(deleteByXPath(`//alerts//nvpair[@id="${pairId}"]`));
       return [];
     });
@@ -208,12 +163,9 @@ function planSettings(
   const existingDescription = element?.attributes.description;
   // An empty string clears the description, and undefined leaves it unchanged.
   const description =
-    declared.description !== undefined &&
-    declared.description !== existingDescription
+    declared.description !== undefined && declared.description !== existingDescription
       ? declared.description
-      : declared.description === undefined &&
-          previous?.description !== undefined &&
-          existingDescription !== undefined
+      : declared.description === undefined && previous?.description !== undefined && existingDescription !== undefined
         ? ""
         : undefined;
   return {
@@ -235,8 +187,7 @@ export function planAlertDeletion(
   const element = findAlertElement(cib, id);
   if (!element) return { commands: [], kept: [] };
   const kept = describeUndeclaredParts(element, declared);
-  if (kept.length === 0)
-    return { commands: [deleteByXPath(`//alerts/alert[@id="${id}"]`)], kept };
+  if (kept.length === 0) return { commands: [deleteByXPath(`//alerts/alert[@id="${id}"]`)], kept };
   const { path = "" } = element.attributes;
   const emptyAlert = { id, path, options: {}, meta: {}, recipients: [] };
   return { commands: planAlert(cib, emptyAlert, declared, false), kept };
@@ -245,33 +196,19 @@ export function planAlertDeletion(
 /**
  * Returns a recipient's value for a message, or `fallback` if the value may contain a secret, such as a webhook token.
  */
-const recipientLabel = (value: string, fallback: string): string =>
-  containsSecret(value) ? fallback : value;
+const recipientLabel = (value: string, fallback: string): string => (containsSecret(value) ? fallback : value);
 
 /** Describes the recipients, options, meta attributes and filter of an alert that the program did not declare. */
-function describeUndeclaredParts(
-  element: XmlElement,
-  declared: DeclaredAlert,
-): string[] {
-  const describeUndeclared = (
-    kind: (typeof attributeSetNames)[number],
-    label: string,
-    declaredValues: Values,
-  ) =>
+function describeUndeclaredParts(element: XmlElement, declared: DeclaredAlert): string[] {
+  const describeUndeclared = (kind: (typeof attributeSetNames)[number], label: string, declaredValues: Values) =>
     children(element, kind)
       .map(parseSettingSet)
-      .flatMap(({ isRuled, values }) =>
-        Object.keys(values).filter(
-          (name) => isRuled || !(name in declaredValues),
-        ),
-      )
+      .flatMap(({ isRuled, values }) => Object.keys(values).filter((name) => isRuled || !(name in declaredValues)))
       .map((name) => `the ${label} ${name}`);
   return [
     ...children(element, "recipient")
       .map(({ attributes: { id = "", value = "" } }) => ({ id, value }))
-      .filter((recipient) =>
-        declared.recipients.every(({ value }) => value !== recipient.value),
-      )
+      .filter((recipient) => declared.recipients.every(({ value }) => value !== recipient.value))
       .map(({ id, value }) => `the recipient ${recipientLabel(value, id)}`),
     ...describeUndeclared("instance_attributes", "option", declared.options),
     ...describeUndeclared("meta_attributes", "meta attribute", declared.meta),
@@ -280,28 +217,17 @@ function describeUndeclaredParts(
 }
 
 /** Returns one line of text for each declared part of the alert that is missing or different in the CIB. */
-function alertDifferences(
-  existing: DeclaredAlert,
-  declared: DeclaredAlert,
-): string[] {
+function alertDifferences(existing: DeclaredAlert, declared: DeclaredAlert): string[] {
   return [
     ...(existing.path === declared.path
       ? []
-      : [
-          `its path is ${existing.path}, but the program declares ${declared.path}`,
-        ]),
+      : [`its path is ${existing.path}, but the program declares ${declared.path}`]),
     ...settingsDifferences("its", existing, declared),
     ...declared.recipients.flatMap((recipient, index) => {
-      const existingRecipient = existing.recipients.find(
-        ({ value }) => value === recipient.value,
-      );
+      const existingRecipient = existing.recipients.find(({ value }) => value === recipient.value);
       const name = recipientLabel(recipient.value, `#${index + 1}`);
       return existingRecipient
-        ? settingsDifferences(
-            `the recipient ${name}'s`,
-            existingRecipient,
-            recipient,
-          )
+        ? settingsDifferences(`the recipient ${name}'s`, existingRecipient, recipient)
         : [`it has no recipient ${name}`];
     }),
   ];
@@ -313,29 +239,17 @@ function alertDifferences(
  *
  * @param possessive the start of each line, such as "its"
  */
-function settingsDifferences(
-  possessive: string,
-  existing: AlertSettings,
-  declared: AlertSettings,
-): string[] {
-  const valueDifferences = (
-    existingValues: Values,
-    declaredValues: Values,
-    isMeta: boolean,
-  ) =>
+function settingsDifferences(possessive: string, existing: AlertSettings, declared: AlertSettings): string[] {
+  const valueDifferences = (existingValues: Values, declaredValues: Values, isMeta: boolean) =>
     Object.entries(declaredValues)
-      .filter(
-        ([name, value]) =>
-          !(isMeta ? sameValue : sameText)(name, existingValues[name], value),
-      )
+      .filter(([name, value]) => !(isMeta ? sameValue : sameText)(name, existingValues[name], value))
       .map(([name, value]) =>
         isMeta
           ? `${possessive} ${name} is ${existingValues[name] ?? "not set"}, but the program declares ${value}`
           : `${possessive} option ${name} ${name in existingValues ? "differs from the declared value" : "is not set"}`,
       );
   return [
-    ...(declared.description === undefined ||
-    declared.description === existing.description
+    ...(declared.description === undefined || declared.description === existing.description
       ? []
       : [
           `${possessive} description is ${existing.description ?? "none"}, but the program declares ${declared.description}`,

@@ -2,28 +2,16 @@
 import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, elementNameOf, type Cib } from "../model/cib";
 import { stagedMark, releaseHeldStoppedCommands } from "../model/staging";
-import {
-  deleteReferencesCommands,
-  removeFromTagsCommands,
-  uncloneCommands,
-} from "../model/removal";
+import { deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
-import {
-  releaseWaitersCommands,
-  formatWaitingMark,
-} from "../model/waitingMark";
+import { releaseWaitersCommands, formatWaitingMark } from "../model/waitingMark";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { sameValue } from "../model/values";
 import { indexBy, indexById, type Lookup } from "../model/lookup";
 import { mapResourceIds } from "../model/references";
 import type { Constraint } from "../model/constraints";
 import { child, descendants, renderXml } from "../model/xml";
-import {
-  cloneResource,
-  replaceConstraint,
-  setMeta,
-  type PcsCommand,
-} from "../pcs/commands";
+import { cloneResource, replaceConstraint, setMeta, type PcsCommand } from "../pcs/commands";
 import { diffAttributes } from "./primitive";
 
 /** A clone as a program declares it. */
@@ -56,23 +44,14 @@ export function planClone(
   const { id, content, meta } = declared;
   const existing = cib.clones.get(id);
   assertNoCloneConflict(cib, declared, previous !== undefined);
-  const metaChanges = diffAttributes(
-    existing?.meta ?? {},
-    meta,
-    previous?.meta,
-  );
+  const metaChanges = diffAttributes(existing?.meta ?? {}, meta, previous?.meta);
   const remainingBlockers = startBlockers.filter((blocker) => blocker !== id);
   // Primitives that are held stopped, but not for a group, may still be waiting for an earlier clone of the same
   // content.
-  const heldPrimitives = clonedPrimitives(cib, content).filter(
-    (primitiveId) => {
-      const mark = cib.primitives.get(primitiveId)?.meta[stagedMark];
-      return (
-        mark !== undefined &&
-        !mark.split(",").some((part) => cib.groups.has(part))
-      );
-    },
-  );
+  const heldPrimitives = clonedPrimitives(cib, content).filter((primitiveId) => {
+    const mark = cib.primitives.get(primitiveId)?.meta[stagedMark];
+    return mark !== undefined && !mark.split(",").some((part) => cib.groups.has(part));
+  });
   // If constraints are still missing, the content must wait for those instead, because the earlier clone never comes
   // back.
   const markUpdates = heldPrimitives.flatMap((primitiveId) => {
@@ -80,44 +59,29 @@ export function planClone(
     const awaitedIds = primitive.meta[stagedMark]!.split(",");
     return remainingBlockers.every((missing) => awaitedIds.includes(missing))
       ? []
-      : [
-          setMarks(cib, primitive, {
-            [stagedMark]: formatWaitingMark(remainingBlockers),
-          }),
-        ];
+      : [setMarks(cib, primitive, { [stagedMark]: formatWaitingMark(remainingBlockers) })];
   });
   return [
     ...(existing
       ? setAttributes(cib, existing, "meta_attributes", metaChanges)
-      : [
-          cloneResource(content, id),
-          ...(Object.keys(metaChanges).length > 0
-            ? [setMeta(id, metaChanges)]
-            : []),
-        ]),
+      : [cloneResource(content, id), ...(Object.keys(metaChanges).length > 0 ? [setMeta(id, metaChanges)] : [])]),
     // When pcs creates the clone, it updates all constraints to name the clone, except tickets and those with sets.
     ...retargetConstraints(
       cib,
       (constraintId) =>
-        isDeclaredConstraint(constraintId) &&
-        (existing !== undefined || isNotRenamedByPcs(cib, constraintId)),
+        isDeclaredConstraint(constraintId) && (existing !== undefined || isNotRenamedByPcs(cib, constraintId)),
       content,
       id,
     ),
     ...releaseWaitersCommands(cib, id),
-    ...(remainingBlockers.length === 0
-      ? releaseHeldStoppedCommands(heldPrimitives)
-      : markUpdates),
+    ...(remainingBlockers.length === 0 ? releaseHeldStoppedCommands(heldPrimitives) : markUpdates),
   ];
 }
 
 /** Whether `pcs resource clone` leaves this constraint naming the content: a ticket constraint, or one with sets. */
 function isNotRenamedByPcs({ constraints, memo }: Cib, id: string): boolean {
   const [constraint] = memo(indexById<Constraint>, constraints)([id]);
-  return (
-    constraint?.kind === "ticket" ||
-    !!child(constraint?.element, "resource_set")
-  );
+  return constraint?.kind === "ticket" || !!child(constraint?.element, "resource_set");
 }
 
 /**
@@ -155,29 +119,20 @@ export function retargetConstraints(
   )([from])
     .filter(({ id }) => isSelected(id))
     .flatMap(({ id, element }) => {
-      const xml = renderXml(
-        mapResourceIds(element, (name) => (name === from ? to : name)),
-      );
+      const xml = renderXml(mapResourceIds(element, (name) => (name === from ? to : name)));
       return xml === renderXml(element) ? [] : [replaceConstraint(id, xml)];
     });
 }
 
 /** Indexes constraints by the value of every attribute, including those of nested elements. */
-function indexByValue(
-  constraints: Cib["constraints"],
-): Lookup<Cib["constraints"][number]> {
+function indexByValue(constraints: Cib["constraints"]): Lookup<Cib["constraints"][number]> {
   return indexBy(constraints, ({ element }) =>
-    [element, ...descendants(element)].flatMap(({ attributes }) =>
-      Object.values(attributes),
-    ),
+    [element, ...descendants(element)].flatMap(({ attributes }) => Object.values(attributes)),
   );
 }
 
 /** Pacemaker's defaults for these meta attributes of a clone. */
-const cloneMetaDefaults: Readonly<Record<string, string>> = {
-  promotable: "false",
-  "globally-unique": "false",
-};
+const cloneMetaDefaults: Readonly<Record<string, string>> = { promotable: "false", "globally-unique": "false" };
 
 /**
  * Checks that the clone can be created or updated as declared.
@@ -199,39 +154,25 @@ export function assertNoCloneConflict(
   const group = cib.primitives.get(content)?.group;
   const hasOtherParent = resource?.parent && resource.parent.id !== id;
   const isFixedByMasterTag = (name: string) =>
-    name === "promotable" &&
-    existing !== undefined &&
-    elementNameOf(existing) === "master";
+    name === "promotable" && existing !== undefined && elementNameOf(existing) === "master";
   const different = Object.entries(meta).filter(
-    ([name, value]) =>
-      !sameValue(name, existing?.meta[name] ?? cloneMetaDefaults[name], value),
+    ([name, value]) => !sameValue(name, existing?.meta[name] ?? cloneMetaDefaults[name], value),
   );
   const problems = [
     ...(!existing && elementWithId !== undefined
-      ? [
-          `the cluster's configuration already uses this id for a <${elementWithId}>`,
-        ]
+      ? [`the cluster's configuration already uses this id for a <${elementWithId}>`]
       : []),
     ...(existing && existing.content !== content
-      ? [
-          `the clone ${id} contains ${existing.content}, but the program declares ${content}: choose another resourceId`,
-        ]
+      ? [`the clone ${id} contains ${existing.content}, but the program declares ${content}: choose another resourceId`]
       : []),
     ...(!resource && !allowMissingContent
       ? [`${content} is not a resource or group in the cluster's configuration`]
       : []),
     ...(hasOtherParent ? [cloneOrBundleProblem(resource) ?? ""] : []),
-    ...(group !== undefined
-      ? [
-          `${content} is a member of the group ${group}: clone the group instead`,
-        ]
-      : []),
+    ...(group !== undefined ? [`${content} is a member of the group ${group}: clone the group instead`] : []),
     ...different
       .filter(([name]) => isFixedByMasterTag(name))
-      .map(
-        () =>
-          `it is a legacy <master> element, which is always promotable: set promotable to true`,
-      ),
+      .map(() => `it is a legacy <master> element, which is always promotable: set promotable to true`),
     ...(existing && !isManaged
       ? different
           .filter(([name]) => !isFixedByMasterTag(name))
@@ -246,14 +187,9 @@ export function assertNoCloneConflict(
       ? ["promotable", "globally-unique"]
           .filter(
             (name) =>
-              !(name in meta) &&
-              existing.meta[name] !== undefined &&
-              !sameValue(name, existing.meta[name], "false"),
+              !(name in meta) && existing.meta[name] !== undefined && !sameValue(name, existing.meta[name], "false"),
           )
-          .map(
-            (name) =>
-              `its ${name} is ${existing.meta[name]}, but the program declares none`,
-          )
+          .map((name) => `its ${name} is ${existing.meta[name]}, but the program declares none`)
       : []),
   ];
   if (problems.length > 0)

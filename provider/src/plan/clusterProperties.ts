@@ -7,25 +7,10 @@ import {
   propertyNames,
   withoutOverriddenProperties,
 } from "../model/propertyNames";
-import {
-  bootstrapPropertySetId,
-  propertySets,
-  unconditionalValues,
-  type SettingSet,
-} from "../model/settings";
+import { bootstrapPropertySetId, propertySets, unconditionalValues, type SettingSet } from "../model/settings";
 import { sameValue } from "../model/values";
-import {
-  deleteByXPath,
-  modifySectionSet,
-  setProperties,
-  type PcsCommand,
-} from "../pcs/commands";
-import {
-  planOwnedValues,
-  type DeclaredValues,
-  type OwnedValues,
-  type ValueChanges,
-} from "./values";
+import { deleteByXPath, modifySectionSet, setProperties, type PcsCommand } from "../pcs/commands";
+import { planOwnedValues, type DeclaredValues, type OwnedValues, type ValueChanges } from "./values";
 
 export interface PropertiesPlan extends ValueChanges {
   readonly commands: readonly PcsCommand[];
@@ -48,12 +33,8 @@ export function planClusterProperties(
   assertNotSetUnderRule(cib, sets, declared);
   const existing = unconditionalValues(sets);
   const plan = planOwnedValues(existing, declared, owned, declaredElsewhere);
-  if (acceptsNewPropertyNames(cib.text))
-    assertNoAliasConflict(cib, existing, declared, plan.changes, owned);
-  return {
-    ...plan,
-    commands: writePropertyCommands(cib, sets, declared.what, plan.changes),
-  };
+  if (acceptsNewPropertyNames(cib.text)) assertNoAliasConflict(cib, existing, declared, plan.changes, owned);
+  return { ...plan, commands: writePropertyCommands(cib, sets, declared.what, plan.changes) };
 }
 
 /**
@@ -68,11 +49,7 @@ function assertNoAliasConflict(
   changes: Readonly<Record<string, string>>,
   owned: OwnedValues | undefined,
 ): void {
-  const after = Object.fromEntries(
-    Object.entries({ ...existing, ...changes }).filter(
-      ([, value]) => value !== "",
-    ),
-  );
+  const after = Object.fromEntries(Object.entries({ ...existing, ...changes }).filter(([, value]) => value !== ""));
   const effectiveBefore = withoutOverriddenProperties(existing, cib.text);
   const effectiveAfter = withoutOverriddenProperties(after, cib.text);
   for (const [name, value] of Object.entries(values)) {
@@ -86,9 +63,7 @@ function assertNoAliasConflict(
           `one property. Declare only ${winner.name}, or run "pcs property unset ${winner.name}". Nothing was changed.`,
       );
     const current = findProperty(effectiveBefore, name);
-    const isOwned = propertyNames(name).some(
-      (alias) => alias in (owned?.values ?? {}),
-    );
+    const isOwned = propertyNames(name).some((alias) => alias in (owned?.values ?? {}));
     if (differs(current) && !isOwned && !adopts)
       throw new PacemakerError(
         "conflict",
@@ -101,11 +76,7 @@ function assertNoAliasConflict(
 /**
  * Throws if a declared property is also in a set with a rule, because one of the two values would override the other.
  */
-function assertNotSetUnderRule(
-  cib: Cib,
-  sets: readonly SettingSet[],
-  { what, values }: DeclaredValues,
-): void {
+function assertNotSetUnderRule(cib: Cib, sets: readonly SettingSet[], { what, values }: DeclaredValues): void {
   const names = Object.keys(values).flatMap((name) =>
     acceptsNewPropertyNames(cib.text) ? propertyNames(name) : [name],
   );
@@ -137,8 +108,7 @@ function writePropertyCommands(
   const [firstSet, ...otherSets] = sets;
   // pcs writes to the first set in the XML regardless of precedence, so it is only safe with at most one set, without a
   // rule.
-  if (otherSets.length === 0 && !firstSet?.isRuled)
-    return [setProperties(changes)];
+  if (otherSets.length === 0 && !firstSet?.isRuled) return [setProperties(changes)];
   const bootstrapSet = sets.find(({ id }) => id === bootstrapPropertySetId);
   if (!bootstrapSet || bootstrapSet.isRuled)
     throw new PacemakerError(
@@ -151,9 +121,7 @@ function writePropertyCommands(
   const toRemove = Object.keys(changes).filter((name) => changes[name] === "");
   return [
     ...toRemove.map((name) =>
-      deleteByXPath(
-        `//cluster_property_set[@id="${bootstrapSet.id}"]/nvpair[@name="${name}"]`,
-      ),
+      deleteByXPath(`//cluster_property_set[@id="${bootstrapSet.id}"]/nvpair[@name="${name}"]`),
     ),
     ...(toSet.length > 0
       ? [
@@ -162,9 +130,7 @@ function writePropertyCommands(
             "cluster_property_set",
             bootstrapSet.id,
             toSet.map(([name, value]) => ({
-              id:
-                bootstrapSet.ids[name] ??
-                freeId(cib, `${bootstrapSet.id}-${name}`),
+              id: bootstrapSet.ids[name] ?? freeId(cib, `${bootstrapSet.id}-${name}`),
               name,
               value,
             })),
@@ -176,7 +142,6 @@ function writePropertyCommands(
 
 function freeId(cib: Cib, preferredId: string): string {
   let id = preferredId;
-  for (let count = 1; cib.ids.has(id); count += 1)
-    id = `${preferredId}-${count}`;
+  for (let count = 1; cib.ids.has(id); count += 1) id = `${preferredId}-${count}`;
   return id;
 }

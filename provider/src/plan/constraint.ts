@@ -13,19 +13,8 @@ import { parseScore } from "../model/score";
 import { releaseWaitersCommands } from "../model/waitingMark";
 import { parseBoolean, normalizeRole } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
-import {
-  child,
-  children,
-  descendants,
-  renderXml,
-  type XmlElement,
-} from "../model/xml";
-import {
-  addConstraint,
-  deleteByXPath,
-  replaceConstraint,
-  type PcsCommand,
-} from "../pcs/commands";
+import { child, children, descendants, renderXml, type XmlElement } from "../model/xml";
+import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../pcs/commands";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
 type Values = Readonly<Record<string, string>>;
@@ -58,9 +47,7 @@ export const adoptedConstraintBaseline: PreviousConstraint = { attributes: {} };
  * The attributes that define what a constraint applies to, and a location constraint's node and score. Unlike other
  * attributes, these are removed if they are not declared, even if the program never set them.
  */
-const definingAttributes: Readonly<
-  Record<Constraint["kind"], readonly string[]>
-> = {
+const definingAttributes: Readonly<Record<Constraint["kind"], readonly string[]>> = {
   location: ["rsc", "rsc-pattern", "node", "score"],
   colocation: ["rsc", "with-rsc"],
   order: ["first", "then"],
@@ -68,44 +55,25 @@ const definingAttributes: Readonly<
 };
 
 /** Pacemaker's defaults for the attributes of each kind of constraint. */
-export const constraintDefaults: Readonly<Record<Constraint["kind"], Values>> =
-  {
-    location: { role: "Started", "resource-discovery": "always" },
-    colocation: {
-      "rsc-role": "Started",
-      "with-rsc-role": "Started",
-      influence: "true",
-    },
-    order: {
-      kind: "Mandatory",
-      symmetrical: "true",
-      "first-action": "start",
-      "then-action": "start",
-    },
-    ticket: { "rsc-role": "Started", "loss-policy": "stop" },
-  };
+export const constraintDefaults: Readonly<Record<Constraint["kind"], Values>> = {
+  location: { role: "Started", "resource-discovery": "always" },
+  colocation: { "rsc-role": "Started", "with-rsc-role": "Started", influence: "true" },
+  order: { kind: "Mandatory", symmetrical: "true", "first-action": "start", "then-action": "start" },
+  ticket: { "rsc-role": "Started", "loss-policy": "stop" },
+};
 
 /**
  * Returns the defaults for a constraint that has these attributes. Some defaults depend on other attributes: for
  * example, `then-action` defaults to `first-action`.
  */
-export function constraintDefaultsFor(
-  kind: Constraint["kind"],
-  attributes: Values,
-): Values {
-  const {
-    "first-action": firstAction,
-    "rsc-role": role = "",
-    score,
-  } = attributes;
+export function constraintDefaultsFor(kind: Constraint["kind"], attributes: Values): Values {
+  const { "first-action": firstAction, "rsc-role": role = "", score } = attributes;
   const isSerialized = attributes.kind?.toLowerCase() === "serialize";
   if (kind === "order")
     return {
       ...constraintDefaults.order,
       ...(firstAction === undefined ? {} : { "then-action": firstAction }),
-      ...(score !== undefined && parseScore(score) === 0
-        ? { kind: "Optional" }
-        : {}),
+      ...(score !== undefined && parseScore(score) === 0 ? { kind: "Optional" } : {}),
       ...(isSerialized ? { symmetrical: "false" } : {}),
     };
   return kind === "ticket" && normalizeRole(role) === "promoted"
@@ -140,23 +108,12 @@ export function planConstraint(
 ): PcsCommand[] {
   const { id } = declared;
   const [stored] = cib.memo(indexById<Constraint>, cib.constraints)([id]);
-  const existing =
-    stored && withDeclaredIds(cib, stored, previous ?? declared, declared);
-  assertNoConstraintConflict(
-    cib,
-    declared,
-    existing,
-    previous !== undefined,
-    isAboutToChange,
-  );
+  const existing = stored && withDeclaredIds(cib, stored, previous ?? declared, declared);
+  assertNoConstraintConflict(cib, declared, existing, previous !== undefined, isAboutToChange);
   const desired = buildConstraintElement(cib, declared, previous, existing);
   const xml = renderXml(renamed(desired, cloneIdResolver(cib)));
   return [
-    ...(!stored
-      ? [addConstraint(xml)]
-      : xml === renderXml(stored.element)
-        ? []
-        : [replaceConstraint(id, xml)]),
+    ...(!stored ? [addConstraint(xml)] : xml === renderXml(stored.element) ? [] : [replaceConstraint(id, xml)]),
     ...releaseWaitersCommands(cib, id),
   ];
 }
@@ -176,16 +133,8 @@ const clonesByContent = (clones: Cib["clones"]): Map<string, string> =>
 /**
  * Returns the constraint with each clone id replaced by the id of the cloned resource, if the declarations use that id.
  */
-function withDeclaredIds(
-  cib: Cib,
-  constraint: Constraint,
-  ...declarations: readonly PreviousConstraint[]
-): Constraint {
-  const declaredIds = new Map(
-    declarations
-      .flatMap(constraintResourceIds)
-      .map((id) => [cloneIdResolver(cib)(id), id]),
-  );
+function withDeclaredIds(cib: Cib, constraint: Constraint, ...declarations: readonly PreviousConstraint[]): Constraint {
+  const declaredIds = new Map(declarations.flatMap(constraintResourceIds).map((id) => [cloneIdResolver(cib)(id), id]));
   return mapResourceIds(constraint, (id) => declaredIds.get(id) ?? id);
 }
 
@@ -194,57 +143,36 @@ function withDeclaredIds(
  * the CIB wrongly names a cloned resource instead of its clone, the clone's id is recorded. That causes a diff, so the
  * next update repairs the constraint.
  */
-export function constraintForRefresh(
-  cib: Cib,
-  constraint: Constraint,
-  declared: PreviousConstraint,
-): Constraint {
+export function constraintForRefresh(cib: Cib, constraint: Constraint, declared: PreviousConstraint): Constraint {
   const corrected = mapResourceIds(constraint, cloneIdResolver(cib));
   return renderXml(corrected.element) === renderXml(constraint.element)
     ? withDeclaredIds(cib, constraint, declared)
     : corrected;
 }
 
-function mapResourceIds(
-  constraint: Constraint,
-  mapId: (id: string) => string,
-): Constraint {
+function mapResourceIds(constraint: Constraint, mapId: (id: string) => string): Constraint {
   const element = renamed(constraint.element, mapId);
   return { ...constraint, element, attributes: element.attributes };
 }
 
 /** Returns the command that deletes the constraint, or no command if it does not exist. */
-export function planConstraintDeletion(
-  cib: Cib,
-  kind: Constraint["kind"],
-  id: string,
-): PcsCommand[] {
-  return cib.constraints.some(
-    (constraint) => constraint.id === id && constraint.kind === kind,
-  )
+export function planConstraintDeletion(cib: Cib, kind: Constraint["kind"], id: string): PcsCommand[] {
+  return cib.constraints.some((constraint) => constraint.id === id && constraint.kind === kind)
     ? [deleteByXPath(`//constraints/*[@id="${id}"]`)]
     : [];
 }
 
 /** Returns the ids of the resources, groups, clones and tags that a declared constraint refers to. */
-export function constraintResourceIds({
-  attributes,
-  sets = [],
-}: PreviousConstraint) {
+export function constraintResourceIds({ attributes, sets = [] }: PreviousConstraint) {
   const ids = [
-    ...["rsc", "with-rsc", "first", "then"].flatMap(
-      (name) => attributes[name] ?? [],
-    ),
+    ...["rsc", "with-rsc", "first", "then"].flatMap((name) => attributes[name] ?? []),
     ...sets.flatMap(({ resources }) => resources),
   ];
   return [...new Set(ids)];
 }
 
 /** Returns the ids that a declared constraint refers to and that are not in the CIB. */
-export function missingConstraintResources(
-  cib: Cib,
-  declared: PreviousConstraint,
-): string[] {
+export function missingConstraintResources(cib: Cib, declared: PreviousConstraint): string[] {
   return constraintResourceIds(declared).filter((id) => !cib.ids.has(id));
 }
 
@@ -255,10 +183,7 @@ export function missingConstraintResources(
 export function stopOrderPairs({
   kind,
   attributes,
-  sets = constraintResourceIds({ attributes }).map((id): DeclaredSet => ({
-    resources: [id],
-    attributes: {},
-  })),
+  sets = constraintResourceIds({ attributes }).map((id): DeclaredSet => ({ resources: [id], attributes: {} })),
 }: DeclaredConstraint): [first: string, then: string][] {
   const values: Values = { ...constraintDefaults.order, ...attributes };
   const actions = [
@@ -272,18 +197,11 @@ export function stopOrderPairs({
     actions.every((action) => action === "start" || action === "promote");
   if (!ordersStops) return [];
   return sets.flatMap((set, setIndex) => {
-    const inLaterSets = sets
-      .slice(setIndex + 1)
-      .flatMap(({ resources }) => resources);
+    const inLaterSets = sets.slice(setIndex + 1).flatMap(({ resources }) => resources);
     return set.resources.flatMap((first, memberIndex) => {
       const isSequential = parseBoolean(set.attributes.sequential ?? "true");
-      const laterInSet = isSequential
-        ? set.resources.slice(memberIndex + 1)
-        : [];
-      return [...laterInSet, ...inLaterSets].map((then): [string, string] => [
-        first,
-        then,
-      ]);
+      const laterInSet = isSequential ? set.resources.slice(memberIndex + 1) : [];
+      return [...laterInSet, ...inLaterSets].map((then): [string, string] => [first, then]);
     });
   });
 }
@@ -301,8 +219,7 @@ function assertNoConstraintConflict(
 ): void {
   const { id, kind } = declared;
   if (existing?.kind !== kind) assertIdUnused(cib, id);
-  if (existing && !isManaged)
-    assertNoDifferences(id, constraintDifferences(existing, declared));
+  if (existing && !isManaged) assertNoDifferences(id, constraintDifferences(existing, declared));
   const duplicate =
     existing || isManaged
       ? undefined
@@ -313,10 +230,7 @@ function assertNoConstraintConflict(
             // is not.
             !asTemporaryConstraint(constraint) &&
             !isAboutToChange(constraint.id) &&
-            constraintDifferences(
-              withDeclaredIds(cib, constraint, declared),
-              declared,
-            ).length === 0,
+            constraintDifferences(withDeclaredIds(cib, constraint, declared), declared).length === 0,
         );
   if (duplicate)
     throw new PacemakerError(
@@ -336,25 +250,16 @@ function assertNoConstraintConflict(
  * Returns one line of text for each difference between a constraint in the CIB and its declaration. An undeclared
  * attribute counts as a difference unless it has its default value.
  */
-export function constraintDifferences(
-  { element, kind }: Constraint,
-  declared: DeclaredConstraint,
-): string[] {
+export function constraintDifferences({ element, kind }: Constraint, declared: DeclaredConstraint): string[] {
   const { rule, sets } = declared;
   const defaults = constraintDefaultsFor(kind, element.attributes);
   const existingRule = child(element, "rule");
   const existingSets = children(element, "resource_set");
   const unsupportedChildren = element.children.filter(
-    (element) =>
-      element !== existingRule &&
-      (element.name !== "resource_set" || "id-ref" in element.attributes),
+    (element) => element !== existingRule && (element.name !== "resource_set" || "id-ref" in element.attributes),
   );
-  const quoteOrNone = (ruleText: string | undefined) =>
-    ruleText === undefined ? "none" : `"${ruleText}"`;
-  const isSameRule =
-    rule && existingRule
-      ? ruleMatchesText(existingRule, rule.text)
-      : rule === existingRule;
+  const quoteOrNone = (ruleText: string | undefined) => (ruleText === undefined ? "none" : `"${ruleText}"`);
+  const isSameRule = rule && existingRule ? ruleMatchesText(existingRule, rule.text) : rule === existingRule;
   const isSameSets =
     (sets ?? []).length === existingSets.length &&
     (sets ?? []).every((set, index) => isSameSet(existingSets[index]!, set));
@@ -386,17 +291,12 @@ export function constraintDifferences(
           `its sets are ${existingSets.length > 0 ? existingSets.map(formatSetElement).join("; ") : "none"}, but the program declares ` +
             `${sets ? sets.map(formatSet).join("; ") : "none"}`,
         ]),
-    ...unsupportedChildren.map(
-      ({ name }) =>
-        `it contains an additional <${name}>, which cannot be declared`,
-    ),
+    ...unsupportedChildren.map(({ name }) => `it contains an additional <${name}>, which cannot be declared`),
   ];
 }
 
 function omitAttributes(values: Values, names: readonly string[]): Values {
-  return Object.fromEntries(
-    Object.entries(values).filter(([name]) => !names.includes(name)),
-  );
+  return Object.fromEntries(Object.entries(values).filter(([name]) => !names.includes(name)));
 }
 
 /** Returns one line of text for each attribute that differs, after applying the defaults to both sides. */
@@ -411,48 +311,33 @@ function attributeDifferences(
   return [...names].flatMap((name) => {
     const actual = existing[name] ?? existingDefaults[name];
     const desired = declared[name] ?? declaredDefaults[name];
-    if (desired !== undefined && sameConstraintAttribute(name, actual, desired))
-      return [];
-    return [
-      `its ${name} is ${actual ?? "not set"}, but the program declares ${desired ?? "none"}`,
-    ];
+    if (desired !== undefined && sameConstraintAttribute(name, actual, desired)) return [];
+    return [`its ${name} is ${actual ?? "not set"}, but the program declares ${desired ?? "none"}`];
   });
 }
 
 /** Whether two spellings of an attribute of a constraint mean the same. */
-export function sameConstraintAttribute(
-  name: string,
-  actual: string | undefined,
-  declared: string,
-): boolean {
+export function sameConstraintAttribute(name: string, actual: string | undefined, declared: string): boolean {
   if (actual === undefined) return false;
   if (actual === declared) return true;
   if (name === "score") return parseScore(actual) === parseScore(declared);
-  if (name.endsWith("role"))
-    return normalizeRole(actual) === normalizeRole(declared);
+  if (name.endsWith("role")) return normalizeRole(actual) === normalizeRole(declared);
   if (["symmetrical", "sequential", "require-all", "influence"].includes(name))
     return parseBoolean(actual) === parseBoolean(declared);
   return (
-    ["kind", "action", "first-action", "then-action"].includes(name) &&
-    actual.toLowerCase() === declared.toLowerCase()
+    ["kind", "action", "first-action", "then-action"].includes(name) && actual.toLowerCase() === declared.toLowerCase()
   );
 }
 
 function isSameSet(existing: XmlElement, declared: DeclaredSet): boolean {
   return (
     membersOf(existing).join() === declared.resources.join() &&
-    attributeDifferences(
-      existing.attributes,
-      declared.attributes,
-      resourceSetDefaults,
-    ).length === 0
+    attributeDifferences(existing.attributes, declared.attributes, resourceSetDefaults).length === 0
   );
 }
 
 function membersOf(set: XmlElement): string[] {
-  return children(set, "resource_ref").map(
-    ({ attributes }) => attributes.id ?? "",
-  );
+  return children(set, "resource_ref").map(({ attributes }) => attributes.id ?? "");
 }
 
 function formatSetElement(set: XmlElement): string {
@@ -462,10 +347,7 @@ function formatSetElement(set: XmlElement): string {
 }
 
 function formatSet({ resources, attributes }: DeclaredSet): string {
-  return [
-    ...resources,
-    ...Object.entries(attributes).map(([name, value]) => `${name}=${value}`),
-  ].join(" ");
+  return [...resources, ...Object.entries(attributes).map(([name, value]) => `${name}=${value}`)].join(" ");
 }
 
 /** Builds the XML element to write: the declared constraint, merged with undeclared parts of the existing one. */
@@ -477,9 +359,7 @@ function buildConstraintElement(
 ): XmlElement {
   const { id, kind, rule, sets } = declared;
   const spellForSchema = roleNameTranslator(cib);
-  const undeclaredDefining = definingAttributes[kind].filter(
-    (name) => !(name in declared.attributes),
-  );
+  const undeclaredDefining = definingAttributes[kind].filter((name) => !(name in declared.attributes));
   const attributes = mergeAttributes(
     existing?.element.attributes ?? { id },
     declared.attributes,
@@ -495,19 +375,10 @@ function buildConstraintElement(
     attributes,
     children: [
       ...buildRuleElements(cib, rule, previous, existing, id, spellForSchema),
-      ...buildSetElements(
-        sets,
-        previous,
-        existing,
-        id,
-        idAllocator(cib),
-        spellForSchema,
-      ),
+      ...buildSetElements(sets, previous, existing, id, idAllocator(cib), spellForSchema),
       // Keep all other child elements. Undeclared rules and sets are not copied here, because they would change what
       // the constraint applies to.
-      ...(existing?.element.children ?? []).filter(
-        ({ name }) => !["rule", "resource_set"].includes(name),
-      ),
+      ...(existing?.element.children ?? []).filter(({ name }) => !["rule", "resource_set"].includes(name)),
     ],
   };
 }
@@ -517,14 +388,9 @@ function buildConstraintElement(
  *
  * @param replaced the elements that the change removes. Their ids may be used again.
  */
-function idAllocator(
-  cib: Cib,
-  replaced: readonly XmlElement[] = [],
-): (preferredId: string) => string {
+function idAllocator(cib: Cib, replaced: readonly XmlElement[] = []): (preferredId: string) => string {
   const freedIds = new Set(
-    replaced
-      .flatMap((element) => [element, ...descendants(element)])
-      .map(({ attributes }) => attributes.id),
+    replaced.flatMap((element) => [element, ...descendants(element)]).map(({ attributes }) => attributes.id),
   );
   let usedIds: Map<string, string> | undefined;
   return (preferredId) => {
@@ -539,11 +405,7 @@ function idAllocator(
 /**
  * For each attribute, the alternative attribute that it replaces. The CIB schema does not allow both on one element.
  */
-const exclusiveAttributes: Values = {
-  score: "score-attribute",
-  "score-attribute": "score",
-  kind: "score",
-};
+const exclusiveAttributes: Values = { score: "score-attribute", "score-attribute": "score", kind: "score" };
 
 /**
  * Returns the existing attributes with the declared ones applied, and without those that are no longer declared. A
@@ -556,9 +418,7 @@ function mergeAttributes(
   spellForSchema: (name: string, value: string) => string,
   defaultsFor: (mergedAttributes: Values) => Values,
 ): Record<string, string> {
-  const kept = Object.entries(existing).filter(
-    ([name]) => name in declared || !(name in previous),
-  );
+  const kept = Object.entries(existing).filter(([name]) => name in declared || !(name in previous));
   const defaults = defaultsFor({ ...Object.fromEntries(kept), ...declared });
   const changed = Object.entries(declared).filter(
     ([name, value]) =>
@@ -569,9 +429,7 @@ function mergeAttributes(
   const replaced = changed.map(([name]) => exclusiveAttributes[name] ?? "");
   return {
     ...omitAttributes(Object.fromEntries(kept), replaced),
-    ...Object.fromEntries(
-      changed.map(([name, value]) => [name, spellForSchema(name, value)]),
-    ),
+    ...Object.fromEntries(changed.map(([name, value]) => [name, spellForSchema(name, value)])),
   };
 }
 
@@ -603,23 +461,16 @@ function buildRuleElements(
     spellForSchema,
   );
   return keepsOthers
-    ? existingRules.map((element) =>
-        element === existingRule ? desiredRule : element,
-      )
+    ? existingRules.map((element) => (element === existingRule ? desiredRule : element))
     : [desiredRule];
 }
 
 /**
  * Returns the constraint's rule that matches one of the texts, preferring earlier texts. Falls back to the first rule.
  */
-function findDeclaredRule(
-  constraint: XmlElement | undefined,
-  texts: readonly string[],
-): XmlElement | undefined {
+function findDeclaredRule(constraint: XmlElement | undefined, texts: readonly string[]): XmlElement | undefined {
   const rules = children(constraint, "rule");
-  const matches = texts.flatMap(
-    (text) => rules.find((rule) => ruleMatchesText(rule, text)) ?? [],
-  );
+  const matches = texts.flatMap((text) => rules.find((rule) => ruleMatchesText(rule, text)) ?? []);
   return matches[0] ?? rules[0];
 }
 
@@ -653,15 +504,11 @@ function buildRuleElement(
 ): XmlElement {
   const parsedRule = parseRule(rule.text);
   const isSame = existingRule && ruleMatchesText(existingRule, rule.text);
-  const base = isSame
-    ? existingRule
-    : withRuleIds(parsedRule, `${id}-rule`, allocateId);
+  const base = isSame ? existingRule : withRuleIds(parsedRule, `${id}-rule`, allocateId);
   return {
     ...base,
     attributes: mergeAttributes(
-      isSame
-        ? existingRule.attributes
-        : { ...existingRule?.attributes, ...base.attributes },
+      isSame ? existingRule.attributes : { ...existingRule?.attributes, ...base.attributes },
       rule.attributes,
       previous?.rule?.attributes ?? {},
       spellForSchema,
@@ -687,9 +534,7 @@ function buildSetElements(
   const managedSets = matchResourceSets(existingSets, previous?.sets ?? []);
   // If no sets were declared before, as on adoption, a declared set may match any existing set.
   const matchedSets = matchResourceSets(
-    previous?.sets
-      ? managedSets.filter((set) => set !== undefined)
-      : existingSets,
+    previous?.sets ? managedSets.filter((set) => set !== undefined) : existingSets,
     sets,
   );
   const desiredSets = sets.map((set, index) => {
@@ -698,9 +543,7 @@ function buildSetElements(
     const foreignMembers = existingSet
       ? membersOf(existingSet).filter(
           (member) =>
-            previousSet !== undefined &&
-            !previousSet.resources.includes(member) &&
-            !set.resources.includes(member),
+            previousSet !== undefined && !previousSet.resources.includes(member) && !set.resources.includes(member),
         )
       : [];
     return {
@@ -712,31 +555,18 @@ function buildSetElements(
         spellForSchema,
         () => (existingSet ? resourceSetDefaults : {}),
       ),
-      children: insertForeignIds(
-        set.resources,
-        existingSet ? membersOf(existingSet) : [],
-        foreignMembers,
-      ).map((member) => ({
-        name: "resource_ref",
-        attributes: { id: member },
-        children: [],
-      })),
+      children: insertForeignIds(set.resources, existingSet ? membersOf(existingSet) : [], foreignMembers).map(
+        (member) => ({ name: "resource_ref", attributes: { id: member }, children: [] }),
+      ),
     };
   });
   // If no sets were declared before, as on adoption, the declared sets replace all existing sets.
-  const foreignSets = previous?.sets
-    ? existingSets.filter((set) => !managedSets.includes(set))
-    : [];
-  const keyOf = ({ attributes }: XmlElement) =>
-    attributes.id ?? attributes["id-ref"]!;
-  const setsById = new Map(
-    [...desiredSets, ...foreignSets].map((set) => [keyOf(set), set]),
+  const foreignSets = previous?.sets ? existingSets.filter((set) => !managedSets.includes(set)) : [];
+  const keyOf = ({ attributes }: XmlElement) => attributes.id ?? attributes["id-ref"]!;
+  const setsById = new Map([...desiredSets, ...foreignSets].map((set) => [keyOf(set), set]));
+  return insertForeignIds(desiredSets.map(keyOf), existingSets.map(keyOf), foreignSets.map(keyOf)).map((setId) =>
+    setsById.get(setId)!,
   );
-  return insertForeignIds(
-    desiredSets.map(keyOf),
-    existingSets.map(keyOf),
-    foreignSets.map(keyOf),
-  ).map((setId) => setsById.get(setId)!);
 }
 
 /**
@@ -750,9 +580,7 @@ function insertForeignIds(
 ): string[] {
   const result = [...declared];
   for (const foreignId of existing.filter((id) => foreign.includes(id))) {
-    const predecessors = existing
-      .slice(0, existing.indexOf(foreignId))
-      .filter((id) => result.includes(id));
+    const predecessors = existing.slice(0, existing.indexOf(foreignId)).filter((id) => result.includes(id));
     result.splice(result.indexOf(predecessors.at(-1) ?? "") + 1, 0, foreignId);
   }
   return result;
@@ -771,37 +599,24 @@ export function matchResourceSets(
     if (element) unmatched.splice(unmatched.indexOf(element), 1);
     return element;
   };
-  const exactMatches = sets.map((set) =>
-    take(unmatched.find((element) => isSameSet(element, set))),
-  );
+  const exactMatches = sets.map((set) => take(unmatched.find((element) => isSameSet(element, set))));
   return exactMatches.map((element) => element ?? take(unmatched[0]));
 }
 
 /**
  * Reads the declared parts of a constraint from the CIB for a refresh. An equivalent value keeps its declared spelling.
  */
-export function readConstraint(
-  { element, kind }: Constraint,
-  declared: DeclaredConstraint,
-): PreviousConstraint {
+export function readConstraint({ element, kind }: Constraint, declared: DeclaredConstraint): PreviousConstraint {
   const rule = declared.rule && findDeclaredRule(element, [declared.rule.text]);
   const sets = children(element, "resource_set");
   const matchedSets = matchResourceSets(sets, declared.sets ?? []);
   return {
-    attributes: readValues(
-      element.attributes,
-      declared.attributes,
-      constraintDefaultsFor(kind, element.attributes),
-    ),
+    attributes: readValues(element.attributes, declared.attributes, constraintDefaultsFor(kind, element.attributes)),
     ...(declared.rule && rule
       ? {
           rule: {
-            text: ruleMatchesText(rule, declared.rule.text)
-              ? declared.rule.text
-              : formatRule(rule),
-            attributes: readValues(rule.attributes, declared.rule.attributes, {
-              role: "Started",
-            }),
+            text: ruleMatchesText(rule, declared.rule.text) ? declared.rule.text : formatRule(rule),
+            attributes: readValues(rule.attributes, declared.rule.attributes, { role: "Started" }),
           },
         }
       : {}),
@@ -813,14 +628,8 @@ export function readConstraint(
             return [
               {
                 // Ignore members that were added outside Pulumi, so that they cause no diff.
-                resources: membersOf(existingSet).filter((member) =>
-                  set.resources.includes(member),
-                ),
-                attributes: readValues(
-                  existingSet.attributes,
-                  set.attributes,
-                  resourceSetDefaults,
-                ),
+                resources: membersOf(existingSet).filter((member) => set.resources.includes(member)),
+                attributes: readValues(existingSet.attributes, set.attributes, resourceSetDefaults),
               },
             ];
           }),
@@ -833,18 +642,12 @@ export function readConstraint(
  * Returns the actual value, or else the default, of each declared attribute. An equivalent value keeps its declared
  * spelling.
  */
-function readValues(
-  existing: Values,
-  declared: Values,
-  defaults: Values,
-): Record<string, string> {
+function readValues(existing: Values, declared: Values, defaults: Values): Record<string, string> {
   return Object.fromEntries(
     Object.entries(declared).flatMap(([name, value]) => {
       const actual = existing[name] ?? defaults[name];
       if (actual === undefined) return [];
-      return [
-        [name, sameConstraintAttribute(name, actual, value) ? value : actual],
-      ];
+      return [[name, sameConstraintAttribute(name, actual, value) ? value : actual]];
     }),
   );
 }

@@ -2,11 +2,7 @@
 import type { Cib } from "../model/cib";
 import { sameRuleText, formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
-import {
-  configurationOf,
-  parseSettingSet,
-  type SettingSet,
-} from "../model/settings";
+import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
 import { sameValue } from "../model/values";
 import { child, children } from "../model/xml";
 import {
@@ -33,10 +29,7 @@ export interface DeclaredDefaults {
 }
 
 /** The previous declaration of a set of defaults, with the outputs that were recorded for it. */
-export interface PreviousDefaults extends Pick<
-  DeclaredDefaults,
-  "values" | "rule" | "score"
-> {
+export interface PreviousDefaults extends Pick<DeclaredDefaults, "values" | "rule" | "score"> {
   /** The rule as it was read back from the CIB after the last update, in pcs syntax. */
   readonly spelledRule?: string | undefined;
   /** The original values from before the program declared them. */
@@ -46,15 +39,10 @@ export interface PreviousDefaults extends Pick<
 const sections = { resources: "rsc_defaults", operations: "op_defaults" };
 
 /** Returns the set of resource or operation defaults with this id, or undefined if it does not exist. */
-export function findDefaultsSet(
-  cib: Cib,
-  of: DefaultsScope,
-  id: string,
-): SettingSet | undefined {
-  const element = children(
-    child(configurationOf(cib), sections[of]),
-    "meta_attributes",
-  ).find(({ attributes }) => attributes.id === id);
+export function findDefaultsSet(cib: Cib, of: DefaultsScope, id: string): SettingSet | undefined {
+  const element = children(child(configurationOf(cib), sections[of]), "meta_attributes").find(
+    ({ attributes }) => attributes.id === id,
+  );
   return element && parseSettingSet(element);
 }
 
@@ -84,17 +72,12 @@ export function planDefaults(
     assertIdUnused(cib, id);
     return [createDefaults(declared)];
   }
-  if (!previous && !adopts)
-    assertNoDifferences(id, defaultsDifferences(existing, declared));
+  if (!previous && !adopts) assertNoDifferences(id, defaultsDifferences(existing, declared));
   const changes = {
     ...diffAttributes(existing.values, values),
     ...restoreOriginalValues(
       existing,
-      Object.fromEntries(
-        Object.entries(previous?.values ?? {}).filter(
-          ([name]) => !(name in values),
-        ),
-      ),
+      Object.fromEntries(Object.entries(previous?.values ?? {}).filter(([name]) => !(name in values))),
       previous?.before,
     ),
   };
@@ -106,14 +89,11 @@ export function planDefaults(
       createDefaults({
         ...declared,
         score: declared.score ?? scoreToKeep(existing, previous),
-        values: Object.fromEntries(
-          Object.entries(mergedValues).filter(([, value]) => value !== ""),
-        ),
+        values: Object.fromEntries(Object.entries(mergedValues).filter(([, value]) => value !== "")),
       }),
     ];
   }
-  const score =
-    declared.score ?? (previous?.score === undefined ? undefined : "0");
+  const score = declared.score ?? (previous?.score === undefined ? undefined : "0");
   return [
     ...(Object.keys(changes).length > 0 ? [setDefaults(of, id, changes)] : []),
     ...(score !== undefined && !hasScore(existing, score)
@@ -132,9 +112,7 @@ export function originalDefaultValues(
   return Object.fromEntries(
     Object.keys(values).flatMap((name) => {
       const wasDeclared = previous !== undefined && name in previous.values;
-      const value = wasDeclared
-        ? previous.before?.[name]
-        : existingValues[name];
+      const value = wasDeclared ? previous.before?.[name] : existingValues[name];
       return value === undefined ? [] : [[name, value] as const];
     }),
   );
@@ -158,10 +136,7 @@ function restoreOriginalValues(
 }
 
 /** Returns the set's current score if an operator set it, or undefined if the program declared the score before. */
-function scoreToKeep(
-  { element }: SettingSet,
-  previous: PreviousDefaults | undefined,
-): string | undefined {
+function scoreToKeep({ element }: SettingSet, previous: PreviousDefaults | undefined): string | undefined {
   return previous?.score === undefined ? element.attributes.score : undefined;
 }
 
@@ -174,11 +149,7 @@ function hasScore({ element }: SettingSet, score: string): boolean {
  * unchanged declaration also matches if the CIB still has the spelling recorded after the last update, or if none was
  * recorded.
  */
-function isSameRule(
-  existing: SettingSet,
-  { rule }: DeclaredDefaults,
-  previous: PreviousDefaults | undefined,
-): boolean {
+function isSameRule(existing: SettingSet, { rule }: DeclaredDefaults, previous: PreviousDefaults | undefined): boolean {
   const actual = readDefaultsRule(existing);
   if (sameRuleText(actual, rule)) return true;
   return (
@@ -189,29 +160,21 @@ function isSameRule(
 }
 
 /** Returns one line of text for each difference between an existing set of defaults and its declaration. */
-function defaultsDifferences(
-  existing: SettingSet,
-  declared: DeclaredDefaults,
-): string[] {
+function defaultsDifferences(existing: SettingSet, declared: DeclaredDefaults): string[] {
   const { values, rule, score } = declared;
   const actual = readDefaultsRule(existing);
   return [
     ...Object.entries(values)
       .filter(([name, value]) => !sameValue(name, existing.values[name], value))
       .map(
-        ([name, value]) =>
-          `its ${name} is ${existing.values[name] ?? "not set"}, but the program declares ${value}`,
+        ([name, value]) => `its ${name} is ${existing.values[name] ?? "not set"}, but the program declares ${value}`,
       ),
     ...(sameRuleText(actual, rule)
       ? []
-      : [
-          `its rule is ${actual ?? "none"}, but the program declares ${rule ?? "none"}`,
-        ]),
+      : [`its rule is ${actual ?? "none"}, but the program declares ${rule ?? "none"}`]),
     ...(score === undefined || hasScore(existing, score)
       ? []
-      : [
-          `its score is ${existing.element.attributes.score ?? "0"}, but the program declares ${score}`,
-        ]),
+      : [`its score is ${existing.element.attributes.score ?? "0"}, but the program declares ${score}`]),
   ];
 }
 
@@ -221,24 +184,12 @@ function defaultsDifferences(
  */
 export function planDefaultsDeletion(
   cib: Cib,
-  {
-    of,
-    id,
-    values,
-    before,
-  }: Pick<DeclaredDefaults, "of" | "id" | "values"> &
-    Pick<PreviousDefaults, "before">,
+  { of, id, values, before }: Pick<DeclaredDefaults, "of" | "id" | "values"> & Pick<PreviousDefaults, "before">,
 ): { commands: PcsCommand[]; kept: readonly string[] } {
   const existing = findDefaultsSet(cib, of, id);
   if (!existing) return { commands: [], kept: [] };
   const changes = restoreOriginalValues(existing, values, before);
-  const kept = Object.keys(existing.values).filter(
-    (name) => changes[name] !== "",
-  );
+  const kept = Object.keys(existing.values).filter((name) => changes[name] !== "");
   if (kept.length === 0) return { commands: [deleteDefaults(of, id)], kept };
-  return {
-    commands:
-      Object.keys(changes).length > 0 ? [setDefaults(of, id, changes)] : [],
-    kept,
-  };
+  return { commands: Object.keys(changes).length > 0 ? [setDefaults(of, id, changes)] : [], kept };
 }

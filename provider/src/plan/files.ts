@@ -30,35 +30,18 @@ export interface FilesPlan {
 }
 
 /** Compares the desired files with those found on a node, and returns the changes that the node needs. */
-export function planFiles(
-  { files, builds }: DesiredFiles,
-  actualFiles: ObservedFiles,
-): FilesPlan {
+export function planFiles({ files, builds }: DesiredFiles, actualFiles: ObservedFiles): FilesPlan {
   const differingFiles = [
-    ...files.map(
-      (file) =>
-        [file.path, fileDifferences(file, actualFiles[file.path])] as const,
-    ),
-    ...builds.map(
-      (build) => [build.makes, buildDifferences(build, actualFiles)] as const,
-    ),
+    ...files.map((file) => [file.path, fileDifferences(file, actualFiles[file.path])] as const),
+    ...builds.map((build) => [build.makes, buildDifferences(build, actualFiles)] as const),
   ].filter(([, descriptions]) => descriptions.length > 0);
   const changedPaths = new Set(differingFiles.map(([path]) => path));
-  const staleBuilds = builds.filter(
-    ({ makes, from }) => changedPaths.has(makes) || changedPaths.has(from),
-  );
+  const staleBuilds = builds.filter(({ makes, from }) => changedPaths.has(makes) || changedPaths.has(from));
   return {
-    paths: [
-      ...new Set([...changedPaths, ...staleBuilds.map(({ makes }) => makes)]),
-    ],
+    paths: [...new Set([...changedPaths, ...staleBuilds.map(({ makes }) => makes)])],
     builds: staleBuilds,
     isUnfinished: Object.values(actualFiles).some((file) => file.isUnfinished),
-    differences: Object.fromEntries(
-      differingFiles.map(([path, descriptions]) => [
-        path,
-        descriptions.join(", "),
-      ]),
-    ),
+    differences: Object.fromEntries(differingFiles.map(([path, descriptions]) => [path, descriptions.join(", ")])),
   };
 }
 
@@ -68,11 +51,6 @@ export function isFilesPlanEmpty({ paths, isUnfinished }: FilesPlan): boolean {
 }
 
 /** Returns the check commands, as argument lists, that cover at least one file that the plan replaces. */
-export function checkCommandsForPlan(
-  { checks = [] }: DesiredFiles,
-  plan: FilesPlan,
-): (readonly string[])[] {
-  return checks
-    .filter(({ paths }) => paths.some((path) => plan.paths.includes(path)))
-    .map(({ argv }) => argv);
+export function checkCommandsForPlan({ checks = [] }: DesiredFiles, plan: FilesPlan): (readonly string[])[] {
+  return checks.filter(({ paths }) => paths.some((path) => plan.paths.includes(path))).map(({ argv }) => argv);
 }

@@ -4,18 +4,8 @@ import type { Cib, Group } from "../model/cib";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { formatWaitingMark } from "../model/waitingMark";
 import { setAttributes, setMarks } from "../model/cibEdits";
-import {
-  addToGroup,
-  removeFromGroup,
-  setMeta,
-  type PcsCommand,
-} from "../pcs/commands";
-import {
-  finishMoveCommands,
-  hasStagedMark,
-  movingMark,
-  stagedMark,
-} from "../model/staging";
+import { addToGroup, removeFromGroup, setMeta, type PcsCommand } from "../pcs/commands";
+import { finishMoveCommands, hasStagedMark, movingMark, stagedMark } from "../model/staging";
 import { diffAttributes } from "./primitive";
 
 /** A group as a program declares it. */
@@ -50,15 +40,9 @@ export function planGroup(
   const { id, members } = declared;
   const existing = cib.groups.get(id);
   assertNoGroupConflict(cib, declared, existing, previous !== undefined);
-  const meta = diffAttributes(
-    existing?.meta ?? {},
-    declared.meta,
-    previous?.meta,
-  );
+  const meta = diffAttributes(existing?.meta ?? {}, declared.meta, previous?.meta);
   return [
-    ...(existing
-      ? planMemberOrder(existing, members)
-      : [addToGroup(id, members)]),
+    ...(existing ? planMemberOrder(existing, members) : [addToGroup(id, members)]),
     ...(existing
       ? setAttributes(cib, existing, "meta_attributes", meta)
       : Object.keys(meta).length > 0
@@ -66,10 +50,7 @@ export function planGroup(
         : []),
     ...planMemberStarts(
       cib,
-      [
-        ...members,
-        ...heldForeignMembers(cib, declared, existing, previous?.members ?? []),
-      ],
+      [...members, ...heldForeignMembers(cib, declared, existing, previous?.members ?? [])],
       declared.awaits,
     ),
   ];
@@ -79,32 +60,18 @@ export function planGroup(
  * Returns the commands that start the members that are held stopped. If objects such as constraints are still missing,
  * those members stay stopped instead, and their `pulumi-staged` mark is set to the missing ids.
  */
-function planMemberStarts(
-  cib: Cib,
-  members: readonly string[],
-  awaits: readonly string[] = [],
-): PcsCommand[] {
+function planMemberStarts(cib: Cib, members: readonly string[], awaits: readonly string[] = []): PcsCommand[] {
   if (awaits.length === 0) return finishMoveCommands(cib, members);
-  const existing = members.flatMap(
-    (member) => cib.primitives.get(member) ?? [],
-  );
+  const existing = members.flatMap((member) => cib.primitives.get(member) ?? []);
   const stagedMarkValue = formatWaitingMark(awaits);
   return [
     ...finishMoveCommands(
       cib,
-      existing
-        .filter((primitive) => !hasStagedMark(primitive))
-        .map((primitive) => primitive.id),
+      existing.filter((primitive) => !hasStagedMark(primitive)).map((primitive) => primitive.id),
     ),
     ...existing
-      .filter(
-        (primitive) =>
-          hasStagedMark(primitive) &&
-          primitive.meta[stagedMark] !== stagedMarkValue,
-      )
-      .map((primitive) =>
-        setMarks(cib, primitive, { [stagedMark]: stagedMarkValue }),
-      ),
+      .filter((primitive) => hasStagedMark(primitive) && primitive.meta[stagedMark] !== stagedMarkValue)
+      .map((primitive) => setMarks(cib, primitive, { [stagedMark]: stagedMarkValue })),
   ];
 }
 
@@ -117,9 +84,7 @@ function heldForeignMembers(
 ): string[] {
   return (existing?.members ?? []).filter(
     (member) =>
-      !members.includes(member) &&
-      !previous.includes(member) &&
-      cib.primitives.get(member)?.meta[stagedMark] === id,
+      !members.includes(member) && !previous.includes(member) && cib.primitives.get(member)?.meta[stagedMark] === id,
   );
 }
 
@@ -130,11 +95,7 @@ function isMovingToGroup(
   member: string,
 ): boolean {
   const meta = cib.primitives.get(member)?.meta;
-  return (
-    meta?.[movingMark] === id ||
-    meta?.[stagedMark] === id ||
-    expected.includes(member)
-  );
+  return meta?.[movingMark] === id || meta?.[stagedMark] === id || expected.includes(member);
 }
 
 /** Throws a conflict error that lists every reason why the group cannot be created or updated as declared. */
@@ -145,30 +106,20 @@ function assertNoGroupConflict(
   isManaged: boolean,
 ): void {
   const elementWithId = cib.ids.get(id);
-  const resources = [
-    existing,
-    ...members.map((member) => cib.primitives.get(member)),
-  ];
+  const resources = [existing, ...members.map((member) => cib.primitives.get(member))];
   const problems = [
     ...resources.flatMap((resource) => {
-      const isInDeclaredClone =
-        resource?.parent && resource.parent.id === clone;
-      const problem = isInDeclaredClone
-        ? undefined
-        : cloneOrBundleProblem(resource);
+      const isInDeclaredClone = resource?.parent && resource.parent.id === clone;
+      const problem = isInDeclaredClone ? undefined : cloneOrBundleProblem(resource);
       return problem === undefined ? [] : [problem];
     }),
     ...(!existing && elementWithId !== undefined
-      ? [
-          `the cluster's configuration already uses this id for a <${elementWithId}>`,
-        ]
+      ? [`the cluster's configuration already uses this id for a <${elementWithId}>`]
       : []),
     ...members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
       const group = primitive?.group;
-      return group !== undefined &&
-        group !== id &&
-        !isMovingToGroup(cib, { id, expected }, member)
+      return group !== undefined && group !== id && !isMovingToGroup(cib, { id, expected }, member)
         ? [
             `${member} is a member of the group ${group}: remove it from that group first ` +
               `("pcs resource group remove ${group} ${member}")`,
@@ -179,9 +130,7 @@ function assertNoGroupConflict(
       ? [
           ...(existing.members.join() === members.join()
             ? []
-            : [
-                `its members are ${existing.members.join(", ")}, but the program declares ${members.join(", ")}`,
-              ]),
+            : [`its members are ${existing.members.join(", ")}, but the program declares ${members.join(", ")}`]),
           ...Object.entries(diffAttributes(existing.meta, meta)).map(
             ([name, value]) =>
               `meta: its ${name} is ${existing.meta[name] ?? "not set"}, but the program declares ${value}`,
@@ -200,10 +149,7 @@ function assertNoGroupConflict(
  * Returns the commands that put the declared members in order, moving as few as possible. Undeclared members are not
  * moved.
  */
-function planMemberOrder(
-  { id, members: current }: Group,
-  desired: readonly string[],
-): PcsCommand[] {
+function planMemberOrder({ id, members: current }: Group, desired: readonly string[]): PcsCommand[] {
   const unmoved = longestCommonOrder(current, desired);
   const anchor = desired.find((member) => unmoved.has(member)) ?? current[0];
   return desired.flatMap((member, index) => {
@@ -214,27 +160,18 @@ function planMemberOrder(
       addToGroup(
         id,
         [member],
-        predecessor !== undefined
-          ? { after: predecessor }
-          : anchor !== undefined
-            ? { before: anchor }
-            : undefined,
+        predecessor !== undefined ? { after: predecessor } : anchor !== undefined ? { before: anchor } : undefined,
       ),
     ];
   });
 }
 
 /** Returns the members that this group is to take from other groups, by the id of the group that holds them now. */
-export function incomingMembersByGroup(
-  cib: Cib,
-  { id, members, expected = [] }: DeclaredGroup,
-): Map<string, string[]> {
+export function incomingMembersByGroup(cib: Cib, { id, members, expected = [] }: DeclaredGroup): Map<string, string[]> {
   const groups = new Map<string, string[]>();
   for (const group of cib.groups.values()) {
     const arriving = group.members.filter(
-      (member) =>
-        members.includes(member) &&
-        isMovingToGroup(cib, { id, expected }, member),
+      (member) => members.includes(member) && isMovingToGroup(cib, { id, expected }, member),
     );
     if (group.id !== id && arriving.length > 0) groups.set(group.id, arriving);
   }
@@ -242,39 +179,20 @@ export function incomingMembersByGroup(
 }
 
 /** Returns the members that are still in the group but are no longer declared, in the group's order. */
-export function departingMembers(
-  cib: Cib,
-  { id, members }: DeclaredGroup,
-  previous: readonly string[],
-): string[] {
-  return (cib.groups.get(id)?.members ?? []).filter(
-    (member) => previous.includes(member) && !members.includes(member),
-  );
+export function departingMembers(cib: Cib, { id, members }: DeclaredGroup, previous: readonly string[]): string[] {
+  return (cib.groups.get(id)?.members ?? []).filter((member) => previous.includes(member) && !members.includes(member));
 }
 
 /** Returns the largest set of members that have the same relative order in both lists. */
-export function longestCommonOrder(
-  current: readonly string[],
-  desired: readonly string[],
-): Set<string> {
+export function longestCommonOrder(current: readonly string[], desired: readonly string[]): Set<string> {
   const common = desired.filter((member) => current.includes(member));
   const chains: string[][] = [];
   for (const [index, member] of common.entries()) {
     const longestPrefix = chains
       .slice(0, index)
-      .filter(
-        (chain) => current.indexOf(chain.at(-1)!) < current.indexOf(member),
-      )
-      .reduce<string[]>(
-        (longest, chain) => (chain.length > longest.length ? chain : longest),
-        [],
-      );
+      .filter((chain) => current.indexOf(chain.at(-1)!) < current.indexOf(member))
+      .reduce<string[]>((longest, chain) => (chain.length > longest.length ? chain : longest), []);
     chains.push([...longestPrefix, member]);
   }
-  return new Set(
-    chains.reduce<string[]>(
-      (longest, chain) => (chain.length > longest.length ? chain : longest),
-      [],
-    ),
-  );
+  return new Set(chains.reduce<string[]>((longest, chain) => (chain.length > longest.length ? chain : longest), []));
 }

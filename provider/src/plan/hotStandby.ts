@@ -12,27 +12,12 @@ import {
   hotStandbyCloneId,
   matchesStandbyConstraint,
 } from "../model/hotStandby";
-import {
-  finishMoveCommands,
-  isDisabled,
-  hotToColdMeta,
-} from "../model/staging";
-import {
-  ungroupCommands,
-  deleteReferencesCommands,
-  removeFromTagsCommands,
-  uncloneCommands,
-} from "../model/removal";
+import { finishMoveCommands, isDisabled, hotToColdMeta } from "../model/staging";
+import { ungroupCommands, deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { sameValue } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
-import {
-  cloneResource,
-  createConstraint,
-  deleteByXPath,
-  setMeta,
-  type PcsCommand,
-} from "../pcs/commands";
+import { cloneResource, createConstraint, deleteByXPath, setMeta, type PcsCommand } from "../pcs/commands";
 import { retargetConstraints } from "./clone";
 import { planGroup, type DeclaredGroup } from "./group";
 import { diffAttributes } from "./primitive";
@@ -53,18 +38,13 @@ export function planGroupOrHotStandby(
   previous: PreviousGroup | undefined,
   isDeclaredConstraint?: (constraint: string) => boolean,
 ): PcsCommand[] {
-  if (declared.standby === "hot")
-    return planHotStandby(cib, declared, previous);
+  if (declared.standby === "hot") return planHotStandby(cib, declared, previous);
   if (previous?.standby !== "hot") return planGroup(cib, declared, previous);
   // Switch from hot to cold. Find the service in the previous member list, because the new list may have members after
   // it.
   const { service, clone } = hotStandbyParts(previous, cib);
   assertNotDisabled(declared, clone);
-  const teardown = planHotStandbyTeardown(
-    cib,
-    previous.members,
-    isDeclaredConstraint,
-  );
+  const teardown = planHotStandbyTeardown(cib, previous.members, isDeclaredConstraint);
   const servicePrimitive = cib.primitives.get(service);
   return [
     ...teardown.commands,
@@ -72,13 +52,7 @@ export function planGroupOrHotStandby(
     // Have Pacemaker stop only the extra instances, so that the service keeps running on the node that has the
     // addresses.
     ...(clone && servicePrimitive && declared.members.includes(service)
-      ? [
-          setMarks(
-            teardown.cib,
-            teardown.cib.primitives.get(service)!,
-            hotToColdMeta(declared.id),
-          ),
-        ]
+      ? [setMarks(teardown.cib, teardown.cib.primitives.get(service)!, hotToColdMeta(declared.id))]
       : []),
   ];
 }
@@ -90,17 +64,9 @@ export function planGroupOrHotStandby(
 export function hotStandbyParts(
   { members }: Pick<DeclaredGroup, "members">,
   cib: Cib,
-): {
-  readonly service: string;
-  readonly addresses: readonly string[];
-  readonly clone: Clone | undefined;
-} {
+): { readonly service: string; readonly addresses: readonly string[]; readonly clone: Clone | undefined } {
   const service = members.at(-1) ?? "";
-  return {
-    service,
-    addresses: members.slice(0, -1),
-    clone: cib.clones.get(hotStandbyCloneId(service)),
-  };
+  return { service, addresses: members.slice(0, -1), clone: cib.clones.get(hotStandbyCloneId(service)) };
 }
 
 /**
@@ -115,34 +81,24 @@ function cloneMeta({ meta }: Pick<DeclaredGroup, "meta">) {
  * Returns the commands that set up or update hot standby: dissolve the group if there is one, clone the service, and
  * bind the addresses to the clone with colocation and order constraints.
  */
-function planHotStandby(
-  cib: Cib,
-  declared: DeclaredGroup,
-  previous: PreviousGroup | undefined,
-): PcsCommand[] {
+function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGroup | undefined): PcsCommand[] {
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
   const group = cib.groups.get(declared.id);
   const previousHot = previous?.standby === "hot" ? previous : undefined;
   assertHotStandbyPossible(cib, declared, previous, group);
-  const groupRemoval = group
-    ? [...removeFromTagsCommands(cib, group.id), ...ungroupCommands(cib, group)]
-    : [];
+  const groupRemoval = group ? [...removeFromTagsCommands(cib, group.id), ...ungroupCommands(cib, group)] : [];
   const desiredMeta = cloneMeta(declared);
   const existingBindings = findStandbyConstraints(
     cib,
     [...new Set([...addresses, ...(previousHot?.members ?? [])])],
     hotStandbyCloneId(service),
   );
-  const bindings = desiredStandbyConstraints(
-    addresses,
-    hotStandbyCloneId(service),
-  );
+  const bindings = desiredStandbyConstraints(addresses, hotStandbyCloneId(service));
   const kept = existingBindings.filter((constraint) =>
     bindings.some((binding) => matchesStandbyConstraint(constraint, binding)),
   );
   const missing = bindings.filter(
-    (binding) =>
-      !kept.some((constraint) => matchesStandbyConstraint(constraint, binding)),
+    (binding) => !kept.some((constraint) => matchesStandbyConstraint(constraint, binding)),
   );
   // Delete a constraint that has one of our ids but was edited outside Pulumi, and any that binds an address which is
   // no longer declared.
@@ -150,41 +106,24 @@ function planHotStandby(
     (constraint) =>
       !kept.includes(constraint) &&
       (missing.some(({ id }) => id === constraint.id) ||
-        previousHot?.members
-          .slice(0, -1)
-          .some((member) => bindsRemovedAddress(constraint, member))),
+        previousHot?.members.slice(0, -1).some((member) => bindsRemovedAddress(constraint, member))),
   );
-  function bindsRemovedAddress(
-    { attributes }: (typeof existingBindings)[number],
-    member: string,
-  ) {
-    return (
-      !addresses.includes(member) &&
-      [attributes.rsc, attributes.then, attributes["with-rsc"]].includes(member)
-    );
+  function bindsRemovedAddress({ attributes }: (typeof existingBindings)[number], member: string) {
+    return !addresses.includes(member) && [attributes.rsc, attributes.then, attributes["with-rsc"]].includes(member);
   }
   return [
     ...groupRemoval,
     ...(clone
       ? setAttributes(
           ...[cib, clone, "meta_attributes" as const],
-          diffAttributes(
-            clone.meta,
-            desiredMeta,
-            previousHot && cloneMeta(previousHot),
-          ),
+          diffAttributes(clone.meta, desiredMeta, previousHot && cloneMeta(previousHot)),
         )
-      : [
-          cloneResource(service, hotStandbyCloneId(service)),
-          setMeta(hotStandbyCloneId(service), desiredMeta),
-        ]),
+      : [cloneResource(service, hotStandbyCloneId(service)), setMeta(hotStandbyCloneId(service), desiredMeta)]),
     ...[...stale, ...previousServiceBindings(cib, previousHot, service)]
       // Keep the constraints that bind the addresses to each other.
       .filter((constraint) => !kept.includes(constraint))
       .map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
-    ...missing.map(({ name, id, attributes }) =>
-      createConstraint(name, { id, ...attributes }),
-    ),
+    ...missing.map(({ name, id, attributes }) => createConstraint(name, { id, ...attributes })),
     ...releaseAddresses(cib, addresses, service),
     ...finishMoveCommands(cib, declared.members),
   ];
@@ -194,34 +133,24 @@ function planHotStandby(
  * While a member is replaced, holds keep the addresses stopped in place of the constraints that bind them. Returns the
  * commands that remove those holds, for the transaction that writes the constraints or ends the hot standby.
  */
-function releaseAddresses(
-  cib: Cib,
-  addresses: readonly string[],
-  service: string,
-): PcsCommand[] {
-  return desiredStandbyConstraints(
-    addresses,
-    hotStandbyCloneId(service),
-  ).flatMap(({ id }) => removeHolds(holdsWaitingFor(cib, id)));
+function releaseAddresses(cib: Cib, addresses: readonly string[], service: string): PcsCommand[] {
+  return desiredStandbyConstraints(addresses, hotStandbyCloneId(service)).flatMap(({ id }) =>
+    removeHolds(holdsWaitingFor(cib, id)),
+  );
 }
 
 /**
  * If the service has changed, returns the constraints that were created for the previous service and its addresses.
  * They must be deleted, or the addresses would stop when the previous service is deleted.
  */
-function previousServiceBindings(
-  cib: Cib,
-  previous: PreviousGroup | undefined,
-  service: string,
-): Constraint[] {
+function previousServiceBindings(cib: Cib, previous: PreviousGroup | undefined, service: string): Constraint[] {
   if (!previous) return [];
   const parts = hotStandbyParts(previous, cib);
   if (parts.service === service) return [];
   const clone = hotStandbyCloneId(parts.service);
   const bindings = desiredStandbyConstraints(parts.addresses, clone);
-  return findStandbyConstraints(cib, parts.addresses, clone).filter(
-    (constraint) =>
-      bindings.some((binding) => matchesStandbyConstraint(constraint, binding)),
+  return findStandbyConstraints(cib, parts.addresses, clone).filter((constraint) =>
+    bindings.some((binding) => matchesStandbyConstraint(constraint, binding)),
   );
 }
 
@@ -238,11 +167,7 @@ export function planHotStandbyTeardown(
   isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): { readonly commands: PcsCommand[]; readonly cib: Cib } {
   const { service, addresses, clone } = hotStandbyParts({ members }, cib);
-  const bindings = findStandbyConstraints(
-    cib,
-    addresses,
-    hotStandbyCloneId(service),
-  );
+  const bindings = findStandbyConstraints(cib, addresses, hotStandbyCloneId(service));
   const primitives = new Map(cib.primitives);
   const servicePrimitive = primitives.get(service);
   if (servicePrimitive && clone) {
@@ -252,35 +177,21 @@ export function planHotStandbyTeardown(
   }
   const clones = new Map(cib.clones);
   clones.delete(hotStandbyCloneId(service));
-  const constraints = cib.constraints.filter(
-    (constraint) => !bindings.includes(constraint),
-  );
+  const constraints = cib.constraints.filter((constraint) => !bindings.includes(constraint));
   return {
     commands: [
-      ...bindings.map(({ id }) =>
-        deleteByXPath(`//constraints/*[@id="${id}"]`),
-      ),
+      ...bindings.map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
       ...releaseAddresses(cib, addresses, service),
       ...(clone && clone.content === service
         ? [
             ...removeFromTagsCommands(cib, clone.id),
-            ...retargetConstraints(
-              { ...cib, constraints },
-              isDeclaredConstraint,
-              clone.id,
-              service,
-            ),
+            ...retargetConstraints({ ...cib, constraints }, isDeclaredConstraint, clone.id, service),
             ...deleteReferencesCommands(clone.id),
             ...uncloneCommands(cib, clone),
           ]
         : []),
     ],
-    cib: {
-      ...cib,
-      primitives,
-      clones,
-      constraints,
-    },
+    cib: { ...cib, primitives, clones, constraints },
   };
 }
 
@@ -288,10 +199,7 @@ export function planHotStandbyTeardown(
  * Throws if an operator has disabled the group or clone. Switching the standby mode deletes that object, so its
  * `target-role=Stopped` would be lost.
  */
-function assertNotDisabled(
-  { id }: DeclaredGroup,
-  resource: Group | Clone | undefined,
-): void {
+function assertNotDisabled({ id }: DeclaredGroup, resource: Group | Clone | undefined): void {
   if (resource && isDisabled(resource))
     throw new PacemakerError(
       "conflict",
@@ -311,13 +219,10 @@ function assertHotStandbyPossible(
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
   const elementWithCloneId = cib.ids.get(hotStandbyCloneId(service));
   assertNotDisabled(declared, group);
-  const undeclaredMembers = (group?.members ?? []).filter(
-    (member) => !members.includes(member),
-  );
+  const undeclaredMembers = (group?.members ?? []).filter((member) => !members.includes(member));
   // Pulumi deletes resources that were removed from the program only after this update, so they are still in the group.
   const wereAllDeclaredBefore =
-    undeclaredMembers.length > 0 &&
-    undeclaredMembers.every((member) => previous?.members.includes(member));
+    undeclaredMembers.length > 0 && undeclaredMembers.every((member) => previous?.members.includes(member));
   const agentOf = (member: string) => cib.primitives.get(member)?.agent ?? "";
   const problems = [
     ...(addresses.length === 0 || service === ""
@@ -331,9 +236,7 @@ function assertHotStandbyPossible(
           `because any other member would have to run on every node too. Leave it out of members, or set standby to "cold"`,
       ),
     ...(agentOf(service) === floatingIpAgent
-      ? [
-          `its last member ${service} is an address, but the last member must be the service`,
-        ]
+      ? [`its last member ${service} is an address, but the last member must be the service`]
       : []),
     ...(undeclaredMembers.length > 0
       ? [
@@ -344,34 +247,21 @@ function assertHotStandbyPossible(
         ]
       : []),
     ...(group && !previous
-      ? [
-          `${id} is a group in the cluster, but the program declares standby "hot": set adopt to "update" to convert it`,
-        ]
+      ? [`${id} is a group in the cluster, but the program declares standby "hot": set adopt to "update" to convert it`]
       : []),
     ...(!clone && elementWithCloneId !== undefined
-      ? [
-          `the cluster's configuration already uses the id ${hotStandbyCloneId(service)} for a <${elementWithCloneId}>`,
-        ]
+      ? [`the cluster's configuration already uses the id ${hotStandbyCloneId(service)} for a <${elementWithCloneId}>`]
       : []),
     ...(clone && clone.content !== service
-      ? [
-          `the clone ${clone.id} contains ${clone.content}, but the program declares ${service}`,
-        ]
+      ? [`the clone ${clone.id} contains ${clone.content}, but the program declares ${service}`]
       : []),
-    ...(clone?.meta.promotable !== undefined &&
-    !sameValue("promotable", clone.meta.promotable, "false")
-      ? [
-          `the clone ${clone.id} is promotable, so the service would be "Unpromoted"`,
-        ]
+    ...(clone?.meta.promotable !== undefined && !sameValue("promotable", clone.meta.promotable, "false")
+      ? [`the clone ${clone.id} is promotable, so the service would be "Unpromoted"`]
       : []),
     ...members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
-      const isInServiceClone =
-        member === service &&
-        primitive?.parent?.id === hotStandbyCloneId(service);
-      const problem = isInServiceClone
-        ? undefined
-        : cloneOrBundleProblem(primitive);
+      const isInServiceClone = member === service && primitive?.parent?.id === hotStandbyCloneId(service);
+      const problem = isInServiceClone ? undefined : cloneOrBundleProblem(primitive);
       return [
         ...(problem === undefined ? [] : [problem]),
         ...(primitive?.group !== undefined && primitive.group !== id

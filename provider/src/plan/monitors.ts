@@ -11,9 +11,7 @@ const monitorRoles = ["Started", "Stopped", "Promoted", "Unpromoted"];
 
 /** Returns the current spelling of a monitor's role, or undefined if it is not a role. No role means "Started". */
 export function canonicalMonitorRole(role = "Started"): string | undefined {
-  return monitorRoles.find(
-    (candidate) => normalizeRole(candidate) === normalizeRole(role),
-  );
+  return monitorRoles.find((candidate) => normalizeRole(candidate) === normalizeRole(role));
 }
 
 /** Whether two role names mean the same, such as "Master" and "Promoted". No role means "Started". */
@@ -22,23 +20,13 @@ export function sameRole(left = "Started", right = "Started"): boolean {
 }
 
 /** Returns the primitive's monitor operations that have an interval above zero, which excludes probes. */
-export function recurringMonitors({
-  operations,
-}: Primitive): ConfiguredOperation[] {
-  return operations.filter(
-    ({ name, interval }) =>
-      name === "monitor" && (parseDuration(interval) ?? 0) > 0,
-  );
+export function recurringMonitors({ operations }: Primitive): ConfiguredOperation[] {
+  return operations.filter(({ name, interval }) => name === "monitor" && (parseDuration(interval) ?? 0) > 0);
 }
 
 /** Returns the primitive's first recurring monitor for a role. The default role is "Started". */
-export function findMonitor(
-  primitive: Primitive,
-  role?: string,
-): ConfiguredOperation | undefined {
-  return recurringMonitors(primitive).find(({ attributes }) =>
-    sameRole(attributes.role, role),
-  );
+export function findMonitor(primitive: Primitive, role?: string): ConfiguredOperation | undefined {
+  return recurringMonitors(primitive).find(({ attributes }) => sameRole(attributes.role, role));
 }
 
 /**
@@ -69,11 +57,7 @@ export function findMonitorsForRoles(
  * @param except the monitor whose role the program is removing; it does not count as a per-role monitor
  * @throws PacemakerError (conflict) that shows the list of monitors to declare instead
  */
-export function assertMonitorUnambiguous(
-  primitive: Primitive,
-  declared: Values,
-  except?: ConfiguredOperation,
-): void {
+export function assertMonitorUnambiguous(primitive: Primitive, declared: Values, except?: ConfiguredOperation): void {
   if (declared.role !== undefined || Object.keys(declared).length === 0) return;
   if (findMonitor(primitive)) return;
   const perRole = ["Promoted", "Unpromoted"].flatMap((role) => {
@@ -83,11 +67,7 @@ export function assertMonitorUnambiguous(
   if (perRole.every(({ monitor }) => monitor === except)) return;
   // In the suggested list, each monitor keeps its current interval, because no two monitors may share an interval.
   const entries = perRole.map(({ role, monitor }) =>
-    formatObjectLiteral({
-      role,
-      ...declared,
-      interval: formatAsSeconds(monitor.interval),
-    }),
+    formatObjectLiteral({ role, ...declared, interval: formatAsSeconds(monitor.interval) }),
   );
   throw new PacemakerError(
     "conflict",
@@ -97,14 +77,12 @@ export function assertMonitorUnambiguous(
   );
 }
 
-const formatAsSeconds = (interval: string): string =>
-  `${(parseDuration(interval) ?? 0) / 1000}s`;
+const formatAsSeconds = (interval: string): string => `${(parseDuration(interval) ?? 0) / 1000}s`;
 
 /** Formats values as a TypeScript object literal that the user can paste into a program. */
 function formatObjectLiteral(values: Values): string {
   const pairs = Object.entries(values).map(
-    ([name, value]) =>
-      `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${JSON.stringify(value)}`,
+    ([name, value]) => `${/^\w+$/.test(name) ? name : JSON.stringify(name)}: ${JSON.stringify(value)}`,
   );
   return `{ ${pairs.join(", ")} }`;
 }
@@ -122,14 +100,8 @@ export function unusedInterval(used: readonly string[]): string {
  *
  * @param used the intervals of the resource's other monitors
  */
-export function withDefaultIntervals(
-  monitors: readonly Values[],
-  used: readonly string[] = [],
-): Values[] {
-  const usedIntervals = [
-    ...used,
-    ...monitors.flatMap((monitor) => monitor.interval ?? []),
-  ];
+export function withDefaultIntervals(monitors: readonly Values[], used: readonly string[] = []): Values[] {
+  const usedIntervals = [...used, ...monitors.flatMap((monitor) => monitor.interval ?? [])];
   return monitors.map((monitor) => {
     if (monitor.interval !== undefined) return monitor;
     const interval = unusedInterval(usedIntervals);
@@ -145,16 +117,8 @@ export function withDefaultIntervals(
  * @param otherIntervals the intervals of the monitors that are not being changed
  * @throws PacemakerError (conflict) if the interval is in use
  */
-export function assertIntervalUnused(
-  { id }: Primitive,
-  interval: string,
-  otherIntervals: readonly string[],
-): void {
-  if (
-    otherIntervals.some(
-      (other) => parseDuration(other) === parseDuration(interval),
-    )
-  )
+export function assertIntervalUnused({ id }: Primitive, interval: string, otherIntervals: readonly string[]): void {
+  if (otherIntervals.some((other) => parseDuration(other) === parseDuration(interval)))
     throw new PacemakerError(
       "conflict",
       `${id} would have two monitors with the interval ${interval}, and Pacemaker runs only one of them. Declare another ` +

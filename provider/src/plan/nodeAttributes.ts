@@ -2,12 +2,7 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
-import {
-  nodeSettings,
-  unconditionalValues,
-  type NodeSettings,
-  type SettingSet,
-} from "../model/settings";
+import { nodeSettings, unconditionalValues, type NodeSettings, type SettingSet } from "../model/settings";
 import { unusedId } from "../model/cibEdits";
 import {
   addRemoteNode,
@@ -50,10 +45,7 @@ export interface OwnedNodeSettings {
 export interface NodeSettingsPlan {
   readonly commands: readonly PcsCommand[];
   /** The original values of the declared names, to be restored when they are no longer declared. */
-  readonly before: {
-    readonly attributes: Values;
-    readonly utilization: Values;
-  };
+  readonly before: { readonly attributes: Values; readonly utilization: Values };
   /** The names that are no longer declared, but are not restored because their values were changed outside Pulumi. */
   readonly left: readonly string[];
 }
@@ -62,14 +54,10 @@ export interface NodeSettingsPlan {
 const modeOff = "off";
 
 /** Converts the declared modes to node attributes with the value "on" or "off". */
-export function nodeModesToAttributes(
-  declaredModes: Readonly<Partial<Record<NodeMode, boolean>>>,
-): Values {
+export function nodeModesToAttributes(declaredModes: Readonly<Partial<Record<NodeMode, boolean>>>): Values {
   return Object.fromEntries(
     nodeModes.flatMap((mode) =>
-      declaredModes[mode] === undefined
-        ? []
-        : [[mode, declaredModes[mode] ? "on" : modeOff]],
+      declaredModes[mode] === undefined ? [] : [[mode, declaredModes[mode] ? "on" : modeOff]],
     ),
   );
 }
@@ -81,9 +69,7 @@ export function nodeModesToAttributes(
 function findNodeSettings(cib: Cib, node: string): NodeSettings | undefined {
   return (
     nodeSettings(cib, node) ??
-    (nodeNames(cib).includes(node)
-      ? { id: node, attributes: [], utilization: [] }
-      : undefined)
+    (nodeNames(cib).includes(node) ? { id: node, attributes: [], utilization: [] } : undefined)
   );
 }
 
@@ -93,23 +79,12 @@ function findNodeSettings(cib: Cib, node: string): NodeSettings | undefined {
  */
 export function readNodeAttributes(cib: Cib, node: string): Values | undefined {
   const settings = findNodeSettings(cib, node);
-  return (
-    settings && {
-      ...defaultModeAttributes,
-      ...unconditionalValues(settings.attributes),
-    }
-  );
+  return settings && { ...defaultModeAttributes, ...unconditionalValues(settings.attributes) };
 }
 
-const defaultModeAttributes = nodeModesToAttributes({
-  standby: false,
-  maintenance: false,
-});
+const defaultModeAttributes = nodeModesToAttributes({ standby: false, maintenance: false });
 
-export function readNodeUtilization(
-  cib: Cib,
-  node: string,
-): Values | undefined {
+export function readNodeUtilization(cib: Cib, node: string): Values | undefined {
   const settings = findNodeSettings(cib, node);
   return settings && unconditionalValues(settings.utilization);
 }
@@ -124,13 +99,8 @@ export function readNodeUtilization(
 export function planNodeSettings(
   cib: Cib,
   declared: DeclaredNodeSettings,
-  owned: OwnedNodeSettings = {
-    attributes: noOwnedValues,
-    utilization: noOwnedValues,
-  },
-  declaredElsewhere: Partial<
-    Record<keyof OwnedNodeSettings, ReadonlySet<string>>
-  > = {},
+  owned: OwnedNodeSettings = { attributes: noOwnedValues, utilization: noOwnedValues },
+  declaredElsewhere: Partial<Record<keyof OwnedNodeSettings, ReadonlySet<string>>> = {},
 ): NodeSettingsPlan {
   const { what, node, adopts } = declared;
   const settings = findNodeSettings(cib, node);
@@ -139,10 +109,7 @@ export function planNodeSettings(
       "conflict",
       `${what}: the cluster has no node ${node}: it has ${nodeNames(cib).join(", ")}. Correct "node". Nothing was changed.`,
     );
-  const desired = {
-    ...declared.attributes,
-    ...nodeModesToAttributes(declared.modes),
-  };
+  const desired = { ...declared.attributes, ...nodeModesToAttributes(declared.modes) };
   assertNotSetUnderRule(what, node, settings.attributes, desired);
   const actual = unconditionalValues(settings.attributes);
   const attributes = planOwnedValues(
@@ -157,24 +124,15 @@ export function planNodeSettings(
   );
   const utilization = planOwnedValues(
     unconditionalValues(settings.utilization),
-    {
-      what: `${what} (${node}, utilization)`,
-      values: declared.utilization,
-      adopts,
-      comparesAsText: true,
-    },
+    { what: `${what} (${node}, utilization)`, values: declared.utilization, adopts, comparesAsText: true },
     owned.utilization,
     declaredElsewhere.utilization,
   );
-  const isMode = (name: string) =>
-    (nodeModes as readonly string[]).includes(name);
+  const isMode = (name: string) => (nodeModes as readonly string[]).includes(name);
   const commands = [
     ...Object.entries(attributes.changes).flatMap(([name, value]) => {
-      const setsWithName = settings.attributes.filter(
-        (set) => name in set.values,
-      );
-      if (setsWithName.length > 1 && name in actual)
-        return [changeInEffectiveSet(setsWithName, name, value)];
+      const setsWithName = settings.attributes.filter((set) => name in set.values);
+      if (setsWithName.length > 1 && name in actual) return [changeInEffectiveSet(setsWithName, name, value)];
       // Turn a mode off by removing its attribute, as `pcs node unstandby` does.
       const valueToWrite = isMode(name) && value === modeOff ? "" : value;
       if (valueToWrite === "" && !(name in actual)) return [];
@@ -187,10 +145,7 @@ export function planNodeSettings(
   const needsEntry = commands.length > 0 && !cib.nodes.includes(node);
   return {
     commands: needsEntry ? [addRemoteNode(node), ...commands] : commands,
-    before: {
-      attributes: attributes.before,
-      utilization: utilization.before,
-    },
+    before: { attributes: attributes.before, utilization: utilization.before },
     left: [...attributes.left, ...utilization.left],
   };
 }
@@ -199,52 +154,29 @@ export function planNodeSettings(
  * Returns a command that writes a secret node attribute as XML. pcs would pass the value to another program as an
  * argument, which every user on the node can read.
  */
-function setSecretAttribute(
-  cib: Cib,
-  { id, attributes }: NodeSettings,
-  name: string,
-  value: string,
-): PcsCommand {
+function setSecretAttribute(cib: Cib, { id, attributes }: NodeSettings, name: string, value: string): PcsCommand {
   const setsWithoutRule = attributes.filter(({ isRuled }) => !isRuled);
-  const set =
-    setsWithoutRule.find((candidate) => name in candidate.values) ??
-    setsWithoutRule[0];
+  const set = setsWithoutRule.find((candidate) => name in candidate.values) ?? setsWithoutRule[0];
   const setId = set?.id ?? unusedId(cib, `nodes-${id}`);
   const pairId = set?.ids[name] ?? unusedId(cib, `${setId}-${name}`);
   const pair = { id: pairId, name, value };
-  return withSecrets(
-    modifyResourceSet("node", id, "instance_attributes", { id: setId }, [pair]),
-    [value],
-  );
+  return withSecrets(modifyResourceSet("node", id, "instance_attributes", { id: setId }, [pair]), [value]);
 }
 
 /**
  * Returns the command that changes or removes an attribute that several sets contain. pcs cannot choose among the sets,
  * so this edits the nvpair in the set that takes precedence.
  */
-function changeInEffectiveSet(
-  setsWithName: readonly SettingSet[],
-  name: string,
-  value: string,
-): PcsCommand {
+function changeInEffectiveSet(setsWithName: readonly SettingSet[], name: string, value: string): PcsCommand {
   const id = setsWithName.find(({ isRuled }) => !isRuled)!.ids[name]!;
-  return value === ""
-    ? deleteByXPath(`//nodes/node/instance_attributes/nvpair[@id="${id}"]`)
-    : changeNvpair(id, value);
+  return value === "" ? deleteByXPath(`//nodes/node/instance_attributes/nvpair[@id="${id}"]`) : changeNvpair(id, value);
 }
 
 /**
  * Throws if a declared attribute is also in a set with a rule, because one of the two values would override the other.
  */
-function assertNotSetUnderRule(
-  label: string,
-  node: string,
-  sets: readonly SettingSet[],
-  values: Values,
-): void {
-  const name = Object.keys(values).find((candidate) =>
-    sets.some((set) => set.isRuled && candidate in set.values),
-  );
+function assertNotSetUnderRule(label: string, node: string, sets: readonly SettingSet[], values: Values): void {
+  const name = Object.keys(values).find((candidate) => sets.some((set) => set.isRuled && candidate in set.values));
   if (name !== undefined)
     throw new PacemakerError(
       "conflict",

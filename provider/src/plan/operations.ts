@@ -35,15 +35,11 @@ type OneOrList<Attributes> = Attributes | readonly Attributes[];
 /** The declared operations of a resource, by operation name, such as `monitor`. */
 export type Operations = Readonly<Record<string, OneOrList<Values>>>;
 
-function isList<Attributes>(
-  declared: OneOrList<Attributes> | undefined,
-): declared is readonly Attributes[] {
+function isList<Attributes>(declared: OneOrList<Attributes> | undefined): declared is readonly Attributes[] {
   return Array.isArray(declared);
 }
 
-function entriesOf<Attributes>(
-  declared: OneOrList<Attributes> | undefined,
-): readonly Attributes[] {
+function entriesOf<Attributes>(declared: OneOrList<Attributes> | undefined): readonly Attributes[] {
   return isList(declared) ? declared : declared === undefined ? [] : [declared];
 }
 
@@ -68,16 +64,10 @@ export interface Timeouts {
 }
 
 /** Converts the `monitorInterval` and `timeouts` inputs to operations. */
-export function operationsFromInputs(
-  monitorInterval: string,
-  timeouts: Timeouts | undefined,
-): Operations {
+export function operationsFromInputs(monitorInterval: string, timeouts: Timeouts | undefined): Operations {
   const { monitor, ...startAndStop } = timeouts ?? {};
   return {
-    monitor: {
-      interval: monitorInterval,
-      ...(monitor === undefined ? {} : { timeout: monitor }),
-    },
+    monitor: { interval: monitorInterval, ...(monitor === undefined ? {} : { timeout: monitor }) },
     ...Object.fromEntries(
       Object.entries(startAndStop).flatMap(([name, timeout]) =>
         timeout === undefined ? [] : [[name, { timeout }] as const],
@@ -99,18 +89,13 @@ const agentTimeouts: readonly [agent: RegExp, timeouts: Values][] = [
 const defaultTimeout = "20s";
 
 /** Returns the timeout that an operation of this agent has if the program declares none. */
-export function impliedOperationTimeout(
-  agent: string,
-  operation: string,
-): string {
-  const [, timeouts = {}] =
-    agentTimeouts.find(([pattern]) => pattern.test(agent)) ?? [];
+export function impliedOperationTimeout(agent: string, operation: string): string {
+  const [, timeouts = {}] = agentTimeouts.find(([pattern]) => pattern.test(agent)) ?? [];
   return timeouts[operation] ?? defaultTimeout;
 }
 
 /** Returns the interval of an operation that declares none: pcs's default for a monitor, and zero for all others. */
-const defaultInterval = (name: string): string =>
-  name === "monitor" ? "60s" : "0s";
+const defaultInterval = (name: string): string => (name === "monitor" ? "60s" : "0s");
 
 /** Returns the matching operation in the CIB, or undefined, for each declared entry of the operation `name`. */
 function matchOperations(
@@ -118,9 +103,7 @@ function matchOperations(
   name: string,
   declared: OneOrList<InputValues> | undefined,
 ): (ConfiguredOperation | undefined)[] {
-  const roles = entriesOf(declared).map(({ role }) =>
-    role === undefined ? undefined : String(role),
-  );
+  const roles = entriesOf(declared).map(({ role }) => (role === undefined ? undefined : String(role)));
   // A single declared monitor without a role never matches a monitor in the CIB that has a role.
   return name === "monitor" && (isList(declared) || roles[0] !== undefined)
     ? findMonitorsForRoles(primitive, roles)
@@ -132,26 +115,16 @@ function matchOperations(
  *
  * @throws PacemakerError (conflict) if a monitor is declared without a role, but the CIB only has per-role monitors
  */
-export function operationDifferences(
-  primitive: Primitive,
-  declared: Operations,
-): string[] {
+export function operationDifferences(primitive: Primitive, declared: Operations): string[] {
   return Object.entries(declared).flatMap(([name, entries]) => {
-    if (name === "monitor" && !isList(entries))
-      assertMonitorUnambiguous(primitive, entries);
+    if (name === "monitor" && !isList(entries)) assertMonitorUnambiguous(primitive, entries);
     const operations = matchOperations(primitive, name, entries);
     return entriesOf(entries).flatMap((values, index) => {
       const operation = operations[index];
-      const label =
-        isList(entries) && values.role !== undefined
-          ? `${values.role} ${name}`
-          : name;
+      const label = isList(entries) && values.role !== undefined ? `${values.role} ${name}` : name;
       if (isList(entries) && !operation) return [`it has no ${label}`];
       return Object.entries(values)
-        .filter(
-          ([key, value]) =>
-            !sameValue(key, operationAttribute(operation, key), value),
-        )
+        .filter(([key, value]) => !sameValue(key, operationAttribute(operation, key), value))
         .map(
           ([key, value]) =>
             `its ${label} ${key} is ${operationAttribute(operation, key) ?? "not set"}, but the program declares ${value}`,
@@ -175,8 +148,7 @@ export function planOperations(
   const names = new Set([...Object.keys(declared), ...Object.keys(previous)]);
   return [...names].flatMap((name) => {
     const [declaredEntries, previousEntries] = [declared[name], previous[name]];
-    if (name === "monitor")
-      return planMonitors(cib, primitive, declaredEntries, previousEntries);
+    if (name === "monitor") return planMonitors(cib, primitive, declaredEntries, previousEntries);
     const operation = findOperation(primitive, name);
     const values = changedValues(
       primitive,
@@ -185,9 +157,7 @@ export function planOperations(
       entriesOf(declaredEntries)[0],
       entriesOf(previousEntries)[0],
     );
-    return isEmpty(values)
-      ? []
-      : [writeOperationCommand(cib, primitive, name, operation, values)];
+    return isEmpty(values) ? [] : [writeOperationCommand(cib, primitive, name, operation, values)];
   });
 }
 
@@ -204,45 +174,25 @@ function planMonitors(
   const declaredMonitors = matchOperations(primitive, "monitor", declared);
   const hasList = isList(declared) || isList(previous);
   if (declared !== undefined && !isList(declared)) {
-    assertMonitorUnambiguous(
-      primitive,
-      declared,
-      hasList ? undefined : previousMonitors[0],
-    );
+    assertMonitorUnambiguous(primitive, declared, hasList ? undefined : previousMonitors[0]);
     // If the role of a single monitor changes, it is still the same monitor.
     if (!hasList) declaredMonitors[0] ??= previousMonitors[0];
   }
-  const previousValuesOf = (
-    operation: ConfiguredOperation | undefined,
-  ): Values | undefined =>
+  const previousValuesOf = (operation: ConfiguredOperation | undefined): Values | undefined =>
     operation && entriesOf(previous)[previousMonitors.indexOf(operation)];
   const dropped = previousMonitors.filter(
-    (monitor): monitor is ConfiguredOperation =>
-      monitor !== undefined && !declaredMonitors.includes(monitor),
+    (monitor): monitor is ConfiguredOperation => monitor !== undefined && !declaredMonitors.includes(monitor),
   );
   // A monitor that is removed from a list is deleted. If the program declares no monitor at all, the existing monitors
   // are kept.
-  const deleted = dropped.filter(
-    (monitor) => hasList && declared !== undefined && !monitor.isForeign,
-  );
+  const deleted = dropped.filter((monitor) => hasList && declared !== undefined && !monitor.isForeign);
 
   const updates = [
     ...entriesOf(declared).flatMap((values, index) => {
       const operation = declaredMonitors[index];
       const previousValues = previousValuesOf(operation);
       return operation
-        ? [
-            {
-              operation,
-              values: changedValues(
-                primitive,
-                "monitor",
-                operation,
-                values,
-                previousValues,
-              ),
-            },
-          ]
+        ? [{ operation, values: changedValues(primitive, "monitor", operation, values, previousValues) }]
         : [];
     }),
     ...dropped
@@ -252,48 +202,25 @@ function planMonitors(
         // in that role.
         const { role } = operation.attributes;
         const kept: Values = role === undefined ? {} : { role };
-        return {
-          operation,
-          values: changedValues(
-            primitive,
-            "monitor",
-            operation,
-            kept,
-            previousValuesOf(operation),
-          ),
-        };
+        return { operation, values: changedValues(primitive, "monitor", operation, kept, previousValuesOf(operation)) };
       }),
   ].filter(({ values }) => !isEmpty(values));
   const missing = entriesOf(declared).filter(
-    (values, index) =>
-      !declaredMonitors[index] && (isList(declared) || !isEmpty(values)),
+    (values, index) => !declaredMonitors[index] && (isList(declared) || !isEmpty(values)),
   );
 
   const intervalUpdates = updates.filter(({ values }) => "interval" in values);
   const unchangedIntervals = recurringMonitors(primitive)
-    .filter(
-      (monitor) =>
-        !deleted.includes(monitor) &&
-        !intervalUpdates.some(({ operation }) => operation === monitor),
-    )
+    .filter((monitor) => !deleted.includes(monitor) && !intervalUpdates.some(({ operation }) => operation === monitor))
     .map(({ interval }) => interval);
-  const newIntervals = [
-    ...intervalUpdates.map(({ values }) => values),
-    ...missing,
-  ].flatMap(({ interval }) => interval ?? []);
-  for (const interval of newIntervals)
-    assertIntervalUnused(primitive, interval, unchangedIntervals);
+  const newIntervals = [...intervalUpdates.map(({ values }) => values), ...missing].flatMap(
+    ({ interval }) => interval ?? [],
+  );
+  for (const interval of newIntervals) assertIntervalUnused(primitive, interval, unchangedIntervals);
   return [
-    ...deleted.map(({ id }) =>
-      deleteByXPath(`/cib/configuration/resources//op[@id="${id}"]`),
-    ),
-    ...updates.map(({ operation, values }) =>
-      writeOperationCommand(cib, primitive, "monitor", operation, values),
-    ),
-    ...withDefaultIntervals(missing, [
-      ...unchangedIntervals,
-      ...newIntervals,
-    ]).map((values) =>
+    ...deleted.map(({ id }) => deleteByXPath(`/cib/configuration/resources//op[@id="${id}"]`)),
+    ...updates.map(({ operation, values }) => writeOperationCommand(cib, primitive, "monitor", operation, values)),
+    ...withDefaultIntervals(missing, [...unchangedIntervals, ...newIntervals]).map((values) =>
       writeOperationCommand(cib, primitive, "monitor", undefined, values),
     ),
   ];
@@ -310,22 +237,16 @@ function changedValues(
   declared: Values = {},
   previous: Values = {},
 ): Record<string, string> {
-  const defaults =
-    agentTimeouts.find(([agent]) => agent.test(primitive.agent))?.[1] ?? {};
+  const defaults = agentTimeouts.find(([agent]) => agent.test(primitive.agent))?.[1] ?? {};
   const resets = Object.keys(previous)
     // The interval is never removed, because every operation needs one. A start or stop timeout is kept if the agent's
     // default is not known here, because a slow agent would fail with Pacemaker's default of 20 s.
     .filter(
       (key) =>
-        !(key in declared) &&
-        key !== "interval" &&
-        (key !== "timeout" || name === "monitor" || name in defaults),
+        !(key in declared) && key !== "interval" && (key !== "timeout" || name === "monitor" || name in defaults),
     )
     .map((key) => [key, key === "timeout" ? (defaults[name] ?? "") : ""]);
-  const desired = [
-    ...Object.entries(declared),
-    ...(resets as [key: string, value: string][]),
-  ];
+  const desired = [...Object.entries(declared), ...(resets as [key: string, value: string][])];
   return Object.fromEntries(
     desired.filter(([key, value]) => {
       const actual = operationAttribute(operation, key);
@@ -356,20 +277,11 @@ function writeOperationCommand(
       key,
       key === "timeout" && value === ""
         ? defaultTimeout
-        : spellForSchema(
-            key,
-            key === "role" ? (canonicalMonitorRole(value) ?? value) : value,
-          ),
+        : spellForSchema(key, key === "role" ? (canonicalMonitorRole(value) ?? value) : value),
     ]),
   );
   const { [checkLevelAttribute]: level, ...attributes } = xmlValues;
-  const newOperationId = idForXmlOperation(
-    cib,
-    primitive,
-    name,
-    operation,
-    values.role,
-  );
+  const newOperationId = idForXmlOperation(cib, primitive, name, operation, values.role);
   if (newOperationId !== undefined)
     return addOperation(
       id,
@@ -384,18 +296,12 @@ function writeOperationCommand(
           }),
         },
         children: applyCheckLevel(
-          (operation?.nested ?? []).map((element) =>
-            copyWithNewIds(cib, element, newOperationId),
-          ),
+          (operation?.nested ?? []).map((element) => copyWithNewIds(cib, element, newOperationId)),
           ...([newOperationId, level] as const),
         ),
       }),
     );
-  if (!operation)
-    return setOperation(id, name, {
-      interval: defaultInterval(name),
-      ...withoutEmpty(values),
-    });
+  if (!operation) return setOperation(id, name, { interval: defaultInterval(name), ...withoutEmpty(values) });
   // `pcs resource update` is only safe for a simple operation. It derives the id from the interval, changes the first
   // of several operations with the same name, drops nested elements, and removes attributes that are not repeated. It
   // also treats a different role as a different operation, and pcs versions spell roles differently.
@@ -409,12 +315,7 @@ function writeOperationCommand(
   return setOperation(
     id,
     name,
-    withoutEmpty({
-      interval: operation.interval,
-      ...rest,
-      ...(timeout === undefined ? {} : { timeout }),
-      ...values,
-    }),
+    withoutEmpty({ interval: operation.interval, ...rest, ...(timeout === undefined ? {} : { timeout }), ...values }),
   );
 }
 
@@ -423,26 +324,18 @@ const applyCheckLevel = (
   nested: readonly XmlElement[],
   operationId: string,
   level: string | undefined,
-): readonly XmlElement[] =>
-  level === undefined ? nested : withCheckLevel(nested, operationId, level);
+): readonly XmlElement[] => (level === undefined ? nested : withCheckLevel(nested, operationId, level));
 
 /**
  * Returns a deep copy of an element for use in another operation. Each id is replaced by an unused id that starts with
  * `operationId`.
  */
-function copyWithNewIds(
-  cib: Cib,
-  element: XmlElement,
-  operationId: string,
-): XmlElement {
+function copyWithNewIds(cib: Cib, element: XmlElement, operationId: string): XmlElement {
   const { attributes, children } = element;
   const { id } = attributes;
   return {
     ...element,
-    attributes:
-      id === undefined
-        ? attributes
-        : { ...attributes, id: unusedId(cib, `${operationId}-${id}`) },
+    attributes: id === undefined ? attributes : { ...attributes, id: unusedId(cib, `${operationId}-${id}`) },
     children: children.map((child) => copyWithNewIds(cib, child, operationId)),
   };
 }
@@ -455,23 +348,16 @@ function updateOperationAsXml(
   { id, name, interval, attributes, nested = [] }: ConfiguredOperation,
   { [checkLevelAttribute]: level, ...values }: Values,
 ): PcsCommand {
-  if (level === undefined && !Object.values(values).includes(""))
-    return changeOperation(id, values);
+  if (level === undefined && !Object.values(values).includes("")) return changeOperation(id, values);
   const mergedAttributes = { id, name, interval, ...attributes, ...values };
   return replaceOperation(
     id,
-    renderXml({
-      name: "op",
-      attributes: withoutEmpty(mergedAttributes),
-      children: applyCheckLevel(nested, id, level),
-    }),
+    renderXml({ name: "op", attributes: withoutEmpty(mergedAttributes), children: applyCheckLevel(nested, id, level) }),
   );
 }
 
 function withoutEmpty(values: Values): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(values).filter(([, value]) => value !== ""),
-  );
+  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== ""));
 }
 
 /**
@@ -492,10 +378,7 @@ function idForXmlOperation(
   const sharesOperations = primitive.source?.element.children.some(
     (part) => part.name === "operations" && "id-ref" in part.attributes,
   );
-  if (
-    sharesOperations ||
-    (operation?.isForeign && primitive.template === undefined)
-  )
+  if (sharesOperations || (operation?.isForeign && primitive.template === undefined))
     throw new PacemakerError(
       "conflict",
       `${primitive.id}: its operations belong to another resource (id-ref), so changing its ${name} would change that resource too. ` +
@@ -505,28 +388,19 @@ function idForXmlOperation(
   const role = declaredRole ?? operation?.attributes.role;
   const hasRole = !sameRole(role, "Started");
   if (primitive.template === undefined && !hasRole) return undefined;
-  const suffix = hasRole
-    ? (canonicalMonitorRole(role) ?? "own").toLowerCase()
-    : "own";
+  const suffix = hasRole ? (canonicalMonitorRole(role) ?? "own").toLowerCase() : "own";
   return unusedId(cib, `${primitive.id}-${name}-${suffix}`);
 }
 
 /** Returns the primitive's operation with this name. For `monitor`, returns the recurring monitor for `role`. */
-export function findOperation(
-  primitive: Primitive,
-  name: string,
-  role?: string,
-) {
+export function findOperation(primitive: Primitive, name: string, role?: string) {
   return name === "monitor"
     ? findMonitor(primitive, role)
     : primitive.operations.find((operation) => operation.name === name);
 }
 
 /** Returns an attribute of an operation, including `interval` and the nested `OCF_CHECK_LEVEL`. */
-function operationAttribute(
-  operation: ConfiguredOperation | undefined,
-  key: string,
-): string | undefined {
+function operationAttribute(operation: ConfiguredOperation | undefined, key: string): string | undefined {
   if (key === checkLevelAttribute) return operation && checkLevelOf(operation);
   return key === "interval" ? operation?.interval : operation?.attributes[key];
 }
@@ -534,22 +408,14 @@ function operationAttribute(
 /** pcs accepts this name like any attribute of an operation, but the CIB stores it as a nested instance attribute. */
 export const checkLevelAttribute = "OCF_CHECK_LEVEL";
 
-const isCheckLevel = ({ attributes }: XmlElement): boolean =>
-  attributes.name === checkLevelAttribute;
+const isCheckLevel = ({ attributes }: XmlElement): boolean => attributes.name === checkLevelAttribute;
 
-export function checkLevelOf({
-  nested = [],
-}: Pick<ConfiguredOperation, "nested">): string | undefined {
-  return nested.flatMap(({ children }) => children).find(isCheckLevel)
-    ?.attributes.value;
+export function checkLevelOf({ nested = [] }: Pick<ConfiguredOperation, "nested">): string | undefined {
+  return nested.flatMap(({ children }) => children).find(isCheckLevel)?.attributes.value;
 }
 
 /** Returns an operation's nested elements with `OCF_CHECK_LEVEL` set to `level`, or removed if `level` is empty. */
-export function withCheckLevel(
-  nested: readonly XmlElement[],
-  operationId: string,
-  level: string,
-): XmlElement[] {
+export function withCheckLevel(nested: readonly XmlElement[], operationId: string, level: string): XmlElement[] {
   const otherSets = nested.flatMap((set) => {
     const remaining = set.children.filter((pair) => !isCheckLevel(pair));
     if (remaining.length === set.children.length) return [set];
@@ -557,15 +423,9 @@ export function withCheckLevel(
   });
   if (level === "") return otherSets;
   const id = `${operationId}-${checkLevelAttribute}`;
-  const pair = {
-    ...{ name: "nvpair", children: [] },
-    attributes: { id, name: checkLevelAttribute, value: level },
-  };
+  const pair = { ...{ name: "nvpair", children: [] }, attributes: { id, name: checkLevelAttribute, value: level } };
   const set = { id: `${operationId}-check-level` };
-  return [
-    ...otherSets,
-    { name: "instance_attributes", attributes: set, children: [pair] },
-  ];
+  return [...otherSets, { name: "instance_attributes", attributes: set, children: [pair] }];
 }
 
 /**
@@ -578,29 +438,21 @@ export function readOperations(
 ): Record<string, InputValues | InputValues[]> | undefined {
   if (declared === undefined) return undefined;
   return Object.fromEntries(
-    Object.entries(declared).flatMap(
-      ([name, entries]): [string, InputValues | InputValues[]][] => {
-        const operations = matchOperations(primitive, name, entries);
-        if (isList(entries)) {
-          const list = entries.flatMap((values, index) =>
-            operations[index] ? [readOperation(operations[index], values)] : [],
-          );
-          return list.length > 0 ? [[name, list]] : [];
-        }
-        const actualValues = readOperation(operations[0], entries);
-        return Object.keys(actualValues).length > 0 ||
-          Object.keys(entries).length === 0
-          ? [[name, actualValues]]
-          : [];
-      },
-    ),
+    Object.entries(declared).flatMap(([name, entries]): [string, InputValues | InputValues[]][] => {
+      const operations = matchOperations(primitive, name, entries);
+      if (isList(entries)) {
+        const list = entries.flatMap((values, index) =>
+          operations[index] ? [readOperation(operations[index], values)] : [],
+        );
+        return list.length > 0 ? [[name, list]] : [];
+      }
+      const actualValues = readOperation(operations[0], entries);
+      return Object.keys(actualValues).length > 0 || Object.keys(entries).length === 0 ? [[name, actualValues]] : [];
+    }),
   );
 }
 
-function readOperation(
-  operation: ConfiguredOperation | undefined,
-  declared: InputValues,
-): InputValues {
+function readOperation(operation: ConfiguredOperation | undefined, declared: InputValues): InputValues {
   return Object.fromEntries(
     Object.entries(declared).flatMap(([key, value]) => {
       const actual = operationAttribute(operation, key);
@@ -611,17 +463,11 @@ function readOperation(
 }
 
 /** Reads the declared timeouts from the CIB for a refresh. An equivalent duration keeps its declared spelling. */
-export function readTimeouts(
-  primitive: Primitive,
-  declared: Timeouts | undefined,
-): Timeouts | undefined {
+export function readTimeouts(primitive: Primitive, declared: Timeouts | undefined): Timeouts | undefined {
   if (declared === undefined) return undefined;
   return Object.fromEntries(
     Object.entries(declared).flatMap(([name, value]) => {
-      const actual = operationAttribute(
-        findOperation(primitive, name),
-        "timeout",
-      );
+      const actual = operationAttribute(findOperation(primitive, name), "timeout");
       if (actual === undefined) return [];
       return [[name, sameValue("timeout", actual, value) ? value : actual]];
     }),
@@ -632,10 +478,7 @@ export function readTimeouts(
  * Reads the monitor interval from the CIB for a refresh. An equivalent duration keeps its declared spelling. Returns
  * "0s" if there is no recurring monitor.
  */
-export function readMonitorInterval(
-  primitive: Primitive,
-  declared: string,
-): string {
+export function readMonitorInterval(primitive: Primitive, declared: string): string {
   const actual = findMonitor(primitive)?.interval ?? "0s";
   return sameDuration(actual, declared) ? declared : actual;
 }

@@ -5,21 +5,10 @@ import { assertNotInCloneOrBundle } from "../model/unsupported";
 import { respelledOptions, sameOption } from "../model/options";
 import { sameText, sameValue, type ValueComparison } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
-import {
-  clearMeta,
-  createPrimitive,
-  setUtilization,
-  withSecrets,
-  type PcsCommand,
-} from "../pcs/commands";
+import { clearMeta, createPrimitive, setUtilization, withSecrets, type PcsCommand } from "../pcs/commands";
 import { formatWaitingMark } from "../model/waitingMark";
 import { children, type XmlElement } from "../model/xml";
-import {
-  planOperations,
-  operationDifferences,
-  operationsToCreate,
-  type Operations,
-} from "./operations";
+import { planOperations, operationDifferences, operationsToCreate, type Operations } from "./operations";
 import {
   hasStagedMark,
   hasUnfinishedMark,
@@ -65,11 +54,7 @@ export interface PreviousPrimitive extends Pick<
 }
 
 /** The previous declaration to pass when adopting a primitive: nothing was declared, but differences are updated. */
-export const adoptedPrimitiveBaseline: PreviousPrimitive = {
-  options: {},
-  meta: {},
-  anyGroup: true,
-};
+export const adoptedPrimitiveBaseline: PreviousPrimitive = { options: {}, meta: {}, anyGroup: true };
 
 /**
  * Returns the commands that create or update the primitive. Attributes that were never declared are not touched.
@@ -79,11 +64,7 @@ export const adoptedPrimitiveBaseline: PreviousPrimitive = {
  * @throws PacemakerError (conflict) if the id is in use, an existing primitive differs, or a group member was deleted
  *   outside Pulumi
  */
-export function planPrimitive(
-  cib: Cib,
-  declared: DeclaredPrimitive,
-  previous?: PreviousPrimitive,
-): PcsCommand[] {
+export function planPrimitive(cib: Cib, declared: DeclaredPrimitive, previous?: PreviousPrimitive): PcsCommand[] {
   const { id } = declared;
   const existing = cib.primitives.get(id);
   if (!existing) {
@@ -99,17 +80,11 @@ export function planPrimitive(
   }
   assertNotInCloneOrBundle(
     existing,
-    [declared.clone, previous?.clone].filter(
-      (cloneId) => cloneId !== undefined,
-    ),
+    [declared.clone, previous?.clone].filter((cloneId) => cloneId !== undefined),
   );
   const isSameAgent = declared.agents.includes(existing.agent);
   const conflicts = [
-    ...(isSameAgent
-      ? []
-      : [
-          `its agent is ${existing.agent}, but the program declares ${declared.agents[0]}`,
-        ]),
+    ...(isSameAgent ? [] : [`its agent is ${existing.agent}, but the program declares ${declared.agents[0]}`]),
     ...(previous ? [] : primitiveDifferences(existing, declared)),
   ];
   if (conflicts.length > 0)
@@ -120,10 +95,7 @@ export function planPrimitive(
         `\nDeclare what the cluster has, ${!previous && (isSameAgent || isUnitChange(existing, declared)) ? `choose another resourceId, or set adopt to "update" to adopt and change it` : `or choose another resourceId`}. ` +
         `Nothing was changed.`,
     );
-  return [
-    ...planUpdate(cib, existing, declared, previous),
-    ...planMembershipMarks(cib, existing, declared, previous),
-  ];
+  return [...planUpdate(cib, existing, declared, previous), ...planMembershipMarks(cib, existing, declared, previous)];
 }
 
 /**
@@ -147,15 +119,10 @@ function assertGroupUsable(cib: Cib, { id, group }: DeclaredPrimitive): void {
  * Whether the existing and the declared agents are all systemd units, and the primitive uses no template. Only then can
  * the agent be changed in place; any other change of agent needs a new resource.
  */
-function isUnitChange(
-  existing: Primitive,
-  declared: DeclaredPrimitive,
-): boolean {
+function isUnitChange(existing: Primitive, declared: DeclaredPrimitive): boolean {
   return (
     existing.template === undefined &&
-    [existing.agent, ...declared.agents].every((agent) =>
-      agent.startsWith("systemd:"),
-    )
+    [existing.agent, ...declared.agents].every((agent) => agent.startsWith("systemd:"))
   );
 }
 
@@ -163,10 +130,7 @@ function isUnitChange(
  * Returns the commands that recreate a primitive, stopped and outside any group. This is for a resource that is gone
  * from the CIB but still running, so that it can be stopped and deleted normally.
  */
-export function planRecreateForDeletion(
-  cib: Cib,
-  declared: DeclaredPrimitive,
-): PcsCommand[] {
+export function planRecreateForDeletion(cib: Cib, declared: DeclaredPrimitive): PcsCommand[] {
   assertIdUnused(cib, declared.id);
   return planCreation({ ...declared, group: declared.id });
 }
@@ -177,8 +141,7 @@ export function planRecreateForDeletion(
  */
 function planCreation(declared: DeclaredPrimitive): PcsCommand[] {
   const { id, group, awaits = [], utilization = {} } = declared;
-  const stagedMarkValue =
-    group ?? (awaits.length > 0 ? formatWaitingMark(awaits) : undefined);
+  const stagedMarkValue = group ?? (awaits.length > 0 ? formatWaitingMark(awaits) : undefined);
   return [
     withSecretOptions(
       createPrimitive({
@@ -186,10 +149,7 @@ function planCreation(declared: DeclaredPrimitive): PcsCommand[] {
         agent: declared.agents[0]!,
         options: declared.options,
         operations: operationsToCreate(declared.operations),
-        meta: {
-          ...declared.meta,
-          ...(stagedMarkValue ? heldStoppedMeta(stagedMarkValue) : {}),
-        },
+        meta: { ...declared.meta, ...(stagedMarkValue ? heldStoppedMeta(stagedMarkValue) : {}) },
       }),
       declared,
     ),
@@ -198,18 +158,12 @@ function planCreation(declared: DeclaredPrimitive): PcsCommand[] {
 }
 
 /** Marks the option values in a command as secrets, if the declaration says that they may be secret. */
-function withSecretOptions(
-  command: PcsCommand,
-  { hidesOptions, options }: DeclaredPrimitive,
-): PcsCommand {
+function withSecretOptions(command: PcsCommand, { hidesOptions, options }: DeclaredPrimitive): PcsCommand {
   return hidesOptions ? withSecrets(command, Object.values(options)) : command;
 }
 
 /** Returns one line of text for each difference that prevents adopting the existing primitive as it is. */
-function primitiveDifferences(
-  existing: Primitive,
-  declared: DeclaredPrimitive,
-): string[] {
+function primitiveDifferences(existing: Primitive, declared: DeclaredPrimitive): string[] {
   return [
     ...attributeDifferences(
       existing.options,
@@ -219,24 +173,15 @@ function primitiveDifferences(
     ),
     ...(declared.absent ?? [])
       .filter((name) => name in existing.options)
-      .map(
-        (name) =>
-          `its ${name} is ${existing.options[name]}, but the program declares none`,
-      ),
+      .map((name) => `its ${name} is ${existing.options[name]}, but the program declares none`),
     ...operationDifferences(existing, declared.operations),
-    ...attributeDifferences(existing.meta, declared.meta, sameValue).map(
-      (line) => `meta: ${line}`,
+    ...attributeDifferences(existing.meta, declared.meta, sameValue).map((line) => `meta: ${line}`),
+    ...attributeDifferences(primitiveUtilization(existing), declared.utilization ?? {}, sameText).map(
+      (line) => `utilization: ${line}`,
     ),
-    ...attributeDifferences(
-      primitiveUtilization(existing),
-      declared.utilization ?? {},
-      sameText,
-    ).map((line) => `utilization: ${line}`),
     ...(existing.group === undefined || existing.group === declared.group
       ? []
-      : [
-          `it is a member of the group ${existing.group}, but the program declares ${declared.group ?? "none"}`,
-        ]),
+      : [`it is a member of the group ${existing.group}, but the program declares ${declared.group ?? "none"}`]),
   ];
 }
 
@@ -250,8 +195,7 @@ function attributeDifferences(
     .filter(([name, value]) => !isSame(name, existing[name], value))
     .map(([name, value]) => {
       const actual = existing[name];
-      if (!hidesValues)
-        return `its ${name} is ${actual ?? "not set"}, but the program declares ${value}`;
+      if (!hidesValues) return `its ${name} is ${actual ?? "not set"}, but the program declares ${value}`;
       return `its ${name} ${actual === undefined ? "is not set" : "differs from the declared value"}`;
     });
 }
@@ -265,9 +209,7 @@ export function optionsKeepingCibSpelling(
   declared: Readonly<Record<string, string>>,
   previous: Readonly<Record<string, string>>,
 ): string[] {
-  return respelledOptions(existing, declared).filter(
-    (name) => previous[name] === declared[name],
-  );
+  return respelledOptions(existing, declared).filter((name) => previous[name] === declared[name]);
 }
 
 /**
@@ -287,15 +229,9 @@ function planUpdate(
       existing.options,
       declared.options,
       previous?.options,
-      (name, actual, value) =>
-        keptSpellings.includes(name) ||
-        sameOption(existing.agent, name, actual, value),
+      (name, actual, value) => keptSpellings.includes(name) || sameOption(existing.agent, name, actual, value),
     ),
-    ...Object.fromEntries(
-      (declared.absent ?? [])
-        .filter((name) => name in existing.options)
-        .map((name) => [name, ""]),
-    ),
+    ...Object.fromEntries((declared.absent ?? []).filter((name) => name in existing.options).map((name) => [name, ""])),
   };
   const meta = diffAttributes(existing.meta, declared.meta, previous?.meta);
   const utilization = diffAttributes(
@@ -307,45 +243,27 @@ function planUpdate(
   // A utilization value that is inherited from a template cannot be removed from the primitive.
   const ownUtilization = readUtilization(existing.source?.element);
   return [
-    ...setAttributes(cib, existing, "instance_attributes", options).map(
-      (command) => withSecretOptions(command, declared),
+    ...setAttributes(cib, existing, "instance_attributes", options).map((command) =>
+      withSecretOptions(command, declared),
     ),
     // pcs validates the options on every update, so these commands could print secret options too.
     ...[
-      ...planOperations(
-        cib,
-        existing,
-        declared.operations,
-        previous?.operations,
-      ),
+      ...planOperations(cib, existing, declared.operations, previous?.operations),
       ...setAttributes(cib, existing, "meta_attributes", meta),
-    ].map((command) =>
-      declared.hidesOptions ? withSecrets(command, []) : command,
-    ),
+    ].map((command) => (declared.hidesOptions ? withSecrets(command, []) : command)),
     ...setUtilization(
       existing.id,
-      Object.fromEntries(
-        Object.entries(utilization).filter(
-          ([name, value]) => value !== "" || name in ownUtilization,
-        ),
-      ),
+      Object.fromEntries(Object.entries(utilization).filter(([name, value]) => value !== "" || name in ownUtilization)),
     ),
   ];
 }
 
 /** Returns the primitive's utilization, including values that it inherits from its template. */
-export function primitiveUtilization({
-  source,
-}: Primitive): Record<string, string> {
-  return {
-    ...readUtilization(source?.template),
-    ...readUtilization(source?.element),
-  };
+export function primitiveUtilization({ source }: Primitive): Record<string, string> {
+  return { ...readUtilization(source?.template), ...readUtilization(source?.element) };
 }
 
-function readUtilization(
-  element: XmlElement | undefined,
-): Record<string, string> {
+function readUtilization(element: XmlElement | undefined): Record<string, string> {
   return Object.fromEntries(
     children(element, "utilization")
       .flatMap((set) => children(set, "nvpair"))
@@ -371,9 +289,7 @@ function planMembershipMarks(
     const idsToStart = new Set([
       // Resources that were stopped for a change of this primitive, and that an interrupted run left stopped.
       ...idsWaitingOnlyFor(cib, id),
-      ...(group === undefined && hasStagedMark(existing) && awaits.length === 0
-        ? [id]
-        : []),
+      ...(group === undefined && hasStagedMark(existing) && awaits.length === 0 ? [id] : []),
     ]);
     // A primitive that has left its group stays stopped until the constraints or the clone declared for it exist.
     const stagedMarkValue = formatWaitingMark(awaits);
@@ -384,23 +300,16 @@ function planMembershipMarks(
       existing.meta[stagedMark] !== stagedMarkValue;
     return [
       ...releaseHeldStoppedCommands([...idsToStart]),
-      ...(needsNewStagedMark
-        ? [setMarks(cib, existing, { [stagedMark]: stagedMarkValue })]
-        : []),
-      ...(currentMoveTarget !== undefined && !idsToStart.has(id)
-        ? [clearMeta([id], [movingMark])]
-        : []),
+      ...(needsNewStagedMark ? [setMarks(cib, existing, { [stagedMark]: stagedMarkValue })] : []),
+      ...(currentMoveTarget !== undefined && !idsToStart.has(id) ? [clearMeta([id], [movingMark])] : []),
     ];
   }
   const moveTarget = group ?? id;
   const needsMoveMark =
     existing.group !== undefined &&
     currentMoveTarget !== moveTarget &&
-    (existing.group === previous?.group ||
-      (previous?.anyGroup === true && group !== undefined));
-  return needsMoveMark
-    ? [setMarks(cib, existing, { [movingMark]: moveTarget })]
-    : [];
+    (existing.group === previous?.group || (previous?.anyGroup === true && group !== undefined));
+  return needsMoveMark ? [setMarks(cib, existing, { [movingMark]: moveTarget })] : [];
 }
 
 /**
@@ -414,10 +323,8 @@ export function diffAttributes(
   isSame: ValueComparison = sameValue,
 ): Record<string, string> {
   const changes: Record<string, string> = {};
-  for (const [name, value] of Object.entries(declared))
-    if (!isSame(name, existing[name], value)) changes[name] = value;
-  for (const name of Object.keys(previous))
-    if (!(name in declared) && name in existing) changes[name] = "";
+  for (const [name, value] of Object.entries(declared)) if (!isSame(name, existing[name], value)) changes[name] = value;
+  for (const name of Object.keys(previous)) if (!(name in declared) && name in existing) changes[name] = "";
   return changes;
 }
 
@@ -434,9 +341,7 @@ export function readAttributes(
   const entries = Object.entries(declared).flatMap(([name, value]) => {
     const actual = existing[name];
     if (actual === undefined) return [];
-    return [
-      [name, isSame(name, actual, String(value)) ? value : actual] as const,
-    ];
+    return [[name, isSame(name, actual, String(value)) ? value : actual] as const];
   });
   return Object.fromEntries(entries);
 }
@@ -445,20 +350,13 @@ export function readAttributes(
  * Returns `incomplete` for the state if a primitive outside a group is still held stopped. The next update then checks
  * it again, because the object that it waits for may no longer be declared.
  */
-export function incompleteIfHeldStopped(
-  primitive: Primitive,
-  group: string | undefined,
-): { incomplete?: true } {
-  return group === undefined && hasStagedMark(primitive)
-    ? { incomplete: true }
-    : {};
+export function incompleteIfHeldStopped(primitive: Primitive, group: string | undefined): { incomplete?: true } {
+  return group === undefined && hasStagedMark(primitive) ? { incomplete: true } : {};
 }
 
 /**
  * Returns `incomplete` for the state if a change of the primitive was interrupted, so that the next update resumes it.
  */
-export function incompleteIfInterrupted(primitive: Primitive): {
-  incomplete?: true;
-} {
+export function incompleteIfInterrupted(primitive: Primitive): { incomplete?: true } {
   return hasUnfinishedMark(primitive) ? { incomplete: true } : {};
 }

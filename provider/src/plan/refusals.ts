@@ -24,10 +24,7 @@ export function assertIdUnused(cib: Cib, id: string): void {
  * @param differences one line of text for each difference; empty if the object matches
  * @throws PacemakerError (conflict) that lists the differences, if there are any
  */
-export function assertNoDifferences(
-  id: string,
-  differences: readonly string[],
-): void {
+export function assertNoDifferences(id: string, differences: readonly string[]): void {
   if (differences.length === 0) return;
   throw new PacemakerError(
     "conflict",

@@ -4,12 +4,7 @@ import type { Cib } from "../model/cib";
 import { nodeNames } from "../model/nodeNames";
 import { configurationOf } from "../model/settings";
 import { child, children, type XmlElement } from "../model/xml";
-import {
-  deleteByXPath,
-  writeFencingLevel,
-  type FencingTarget,
-  type PcsCommand,
-} from "../pcs/commands";
+import { deleteByXPath, writeFencingLevel, type FencingTarget, type PcsCommand } from "../pcs/commands";
 import { unusedId } from "../model/cibEdits";
 import { assertIdUnused } from "./refusals";
 
@@ -27,10 +22,7 @@ export interface FencingLevelInCib extends DeclaredFencingLevel {
 }
 
 export function readFencingLevels(cib: Cib): FencingLevelInCib[] {
-  return children(
-    child(configurationOf(cib), "fencing-topology"),
-    "fencing-level",
-  ).map(readLevel);
+  return children(child(configurationOf(cib), "fencing-topology"), "fencing-level").map(readLevel);
 }
 
 function readLevel({ attributes }: XmlElement): FencingLevelInCib {
@@ -42,14 +34,9 @@ function readLevel({ attributes }: XmlElement): FencingLevelInCib {
         ? { node: target }
         : pattern !== undefined
           ? { pattern }
-          : {
-              attribute: attributes["target-attribute"] ?? "",
-              value: attributes["target-value"] ?? "",
-            },
+          : { attribute: attributes["target-attribute"] ?? "", value: attributes["target-value"] ?? "" },
     level: Number(attributes.index),
-    devices: (attributes.devices ?? "")
-      .split(",")
-      .filter((device) => device !== ""),
+    devices: (attributes.devices ?? "").split(",").filter((device) => device !== ""),
   };
 }
 
@@ -61,18 +48,11 @@ const formatTarget = (target: FencingTarget): string =>
       : `the nodes with ${target.attribute}=${target.value}`;
 
 /** Whether two levels have the same number and target. Their ids and devices are not compared. */
-const isSameLevel = (
-  left: DeclaredFencingLevel,
-  right: DeclaredFencingLevel,
-): boolean =>
-  left.level === right.level &&
-  formatTarget(left.target) === formatTarget(right.target);
+const isSameLevel = (left: DeclaredFencingLevel, right: DeclaredFencingLevel): boolean =>
+  left.level === right.level && formatTarget(left.target) === formatTarget(right.target);
 
 /** Returns the level in the CIB that has the same number and target as the declared one, regardless of its id. */
-export const findMatchingFencingLevel = (
-  cib: Cib,
-  declared: DeclaredFencingLevel,
-): FencingLevelInCib | undefined =>
+export const findMatchingFencingLevel = (cib: Cib, declared: DeclaredFencingLevel): FencingLevelInCib | undefined =>
   readFencingLevels(cib).find((level) => isSameLevel(level, declared));
 
 /**
@@ -100,12 +80,8 @@ export function planFencingLevel(
   // A matching id only shows ownership if there is a previous declaration. Otherwise the level may have been created
   // outside Pulumi.
   const isManaged =
-    existing !== undefined &&
-    previous !== undefined &&
-    (existing.id === id || isSameLevel(previous, declared));
-  const deletions = isPreviousHandedOver
-    ? []
-    : planPreviousLevelDeletion(cib, declared, previous);
+    existing !== undefined && previous !== undefined && (existing.id === id || isSameLevel(previous, declared));
+  const deletions = isPreviousHandedOver ? [] : planPreviousLevelDeletion(cib, declared, previous);
   if (existing?.devices.join() === devices.join()) return deletions;
   if (existing && !isManaged && !adopts)
     throw new PacemakerError(
@@ -114,14 +90,10 @@ export function planFencingLevel(
         `- its devices are ${existing.devices.join(", ")}, but the program declares ${devices.join(", ")}\n` +
         `Declare what the cluster has, or set adopt to "update" to adopt and change it. Nothing was changed.`,
     );
-  const isUpdate =
-    previous && readFencingLevels(cib).some((other) => other.id === id);
+  const isUpdate = previous && readFencingLevels(cib).some((other) => other.id === id);
   if (!existing && !isUpdate) assertIdUnused(cib, id);
   const newLevelId = isPreviousHandedOver ? unusedId(cib, id) : id;
-  return [
-    ...deletions,
-    writeFencingLevel(existing?.id ?? newLevelId, target, level, devices),
-  ];
+  return [...deletions, writeFencingLevel(existing?.id ?? newLevelId, target, level, devices)];
 }
 
 /** Returns the commands that delete the previously declared level, if its target or number has changed. */
@@ -130,21 +102,14 @@ function planPreviousLevelDeletion(
   declared: DeclaredFencingLevel,
   previous: DeclaredFencingLevel | undefined,
 ): PcsCommand[] {
-  return previous && !isSameLevel(previous, declared)
-    ? planFencingLevelDeletion(cib, previous)
-    : [];
+  return previous && !isSameLevel(previous, declared) ? planFencingLevelDeletion(cib, previous) : [];
 }
 
 /** Returns the commands that delete every level with the declared number and target, regardless of its id. */
-export function planFencingLevelDeletion(
-  cib: Cib,
-  declared: DeclaredFencingLevel,
-): PcsCommand[] {
+export function planFencingLevelDeletion(cib: Cib, declared: DeclaredFencingLevel): PcsCommand[] {
   return readFencingLevels(cib)
     .filter((level) => isSameLevel(level, declared))
-    .map(({ id }) =>
-      deleteByXPath(`//fencing-topology/fencing-level[@id="${id}"]`),
-    );
+    .map(({ id }) => deleteByXPath(`//fencing-topology/fencing-level[@id="${id}"]`));
 }
 
 /** Throws a conflict error if the target node or a fencing device neither exists nor will be created by the program. */
@@ -167,9 +132,7 @@ function assertNodeAndDevicesExist(
       `${id}: the cluster has no node ${target.node}: it has ${nodes.join(", ")}. Correct "node". Nothing was changed.`,
     );
   const missing = devices.filter(
-    (device) =>
-      !cib.primitives.get(device)?.agent.startsWith("stonith:") &&
-      !willBeCreated(device),
+    (device) => !cib.primitives.get(device)?.agent.startsWith("stonith:") && !willBeCreated(device),
   );
   if (missing.length > 0)
     throw new PacemakerError(

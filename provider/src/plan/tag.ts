@@ -18,31 +18,17 @@ export interface DeclaredTag {
 const taggableElements = ["primitive", "group", "clone", "master", "bundle"];
 
 /** Returns the ids of the resources in a tag, or undefined if the tag does not exist. */
-export function readTagResources(
-  cib: Cib,
-  id: string,
-): readonly string[] | undefined {
+export function readTagResources(cib: Cib, id: string): readonly string[] | undefined {
   const [element] = cib.memo(indexTags, configurationOf(cib))([id]);
-  return (
-    element &&
-    children(element, "obj_ref").flatMap(
-      ({ attributes }) => attributes.id ?? [],
-    )
-  );
+  return element && children(element, "obj_ref").flatMap(({ attributes }) => attributes.id ?? []);
 }
 
 function indexTags(configuration: XmlElement): Lookup<XmlElement> {
-  return indexBy(
-    children(child(configuration, "tags"), "tag"),
-    ({ attributes }) => [attributes.id ?? ""],
-  );
+  return indexBy(children(child(configuration, "tags"), "tag"), ({ attributes }) => [attributes.id ?? ""]);
 }
 
 /** Returns the declared resources of a tag that are not in the CIB. */
-export function missingTagResources(
-  cib: Cib,
-  { resources }: DeclaredTag,
-): string[] {
+export function missingTagResources(cib: Cib, { resources }: DeclaredTag): string[] {
   return resources.filter((resource) => !cib.ids.has(resource));
 }
 
@@ -66,14 +52,10 @@ export function planTag(
   const existingIds = new Set(existing);
   const toAdd = resources.filter((resource) => !existingIds.has(resource));
   if (existing && !previous && !adopts && toAdd.length > 0)
-    assertNoDifferences(id, [
-      `it contains ${existing.join(", ")}, but the program declares ${resources.join(", ")}`,
-    ]);
+    assertNoDifferences(id, [`it contains ${existing.join(", ")}, but the program declares ${resources.join(", ")}`]);
   // In a preview, `resources` is empty if none of them exists yet. Remove nothing then, because an empty tag is
   // invalid.
-  const toRemove = (
-    resources.length > 0 ? (previous?.resources ?? []) : []
-  ).filter(
+  const toRemove = (resources.length > 0 ? (previous?.resources ?? []) : []).filter(
     (resource) => existing?.includes(resource) && !resources.includes(resource),
   );
   return [
@@ -93,11 +75,7 @@ export function planTag(
 export function planTagDeletion(
   cib: Cib,
   { id, resources }: DeclaredTag,
-): {
-  commands: PcsCommand[];
-  kept: readonly string[];
-  named: readonly string[];
-} {
+): { commands: PcsCommand[]; kept: readonly string[]; named: readonly string[] } {
   const existing = readTagResources(cib, id);
   if (!existing) return { commands: [], kept: [], named: [] };
   const named = cib.references
@@ -105,14 +83,8 @@ export function planTagDeletion(
     .map((reference) => `the ${reference.kind} ${reference.id}`);
   const kept = existing.filter((resource) => !resources.includes(resource));
   if (kept.length > 0) {
-    const toRemove = existing.filter((resource) =>
-      resources.includes(resource),
-    );
-    return {
-      commands: toRemove.map((resource) => untagCommand(id, resource)),
-      kept,
-      named,
-    };
+    const toRemove = existing.filter((resource) => resources.includes(resource));
+    return { commands: toRemove.map((resource) => untagCommand(id, resource)), kept, named };
   }
   if (named.length > 0)
     throw new PacemakerError(
@@ -120,11 +92,7 @@ export function planTagDeletion(
       `${id} is still referenced by ${named.join(", ")}, which would not apply to any resource ` +
         `without the tag. Nothing was changed. Remove those references first, then run this again.`,
     );
-  return {
-    commands: [deleteByXPath(`//tags/tag[@id="${id}"]`)],
-    kept: [],
-    named: [],
-  };
+  return { commands: [deleteByXPath(`//tags/tag[@id="${id}"]`)], kept: [], named: [] };
 }
 
 const untagCommand = (tag: string, resource: string): PcsCommand =>
@@ -144,9 +112,7 @@ function assertNoTagConflict(cib: Cib, declared: DeclaredTag): void {
       `${id}: ${missing.join(", ")} is not in the cluster's configuration. Pass the resource objects (resources: [spool]), ` +
         `so that they are created before the tag, or fix the id. Nothing was changed.`,
     );
-  const untaggable = resources.filter(
-    (resource) => !taggableElements.includes(cib.ids.get(resource) ?? ""),
-  );
+  const untaggable = resources.filter((resource) => !taggableElements.includes(cib.ids.get(resource) ?? ""));
   if (untaggable.length > 0)
     throw new PacemakerError(
       "conflict",

@@ -64,13 +64,10 @@ export function planOwnedValues(
     declared.comparesAsText && !(name in (declared.unset ?? {}))
       ? effective[name] === value
       : sameValue(name, effective[name], value);
-  const isOwned = (name: string) =>
-    name in owned.values || name in owned.before;
+  const isOwned = (name: string) => name in owned.values || name in owned.before;
   const entries = Object.entries(declared.values);
   const different = entries.filter(([name, value]) => !isSame(name, value));
-  const conflicting = different.filter(
-    ([name]) => name in configured && !isOwned(name) && !declared.adopts,
-  );
+  const conflicting = different.filter(([name]) => name in configured && !isOwned(name) && !declared.adopts);
   if (conflicting.length > 0)
     throw new PacemakerError(
       "conflict",
@@ -85,19 +82,14 @@ export function planOwnedValues(
         `Change the program to the values that the cluster has, or set adopt to "update" to change the cluster; deleting the resource then restores ` +
         `the old values. Nothing was changed.`,
     );
-  const noLongerDeclared = [
-    ...new Set([...Object.keys(owned.values), ...Object.keys(owned.before)]),
-  ].filter(
+  const noLongerDeclared = [...new Set([...Object.keys(owned.values), ...Object.keys(owned.before)])].filter(
     (name) => !(name in declared.values) && !declaredElsewhere.has(name),
   );
   const canRestore = (name: string) =>
-    !(name in effective) ||
-    !(name in owned.values) ||
-    isSame(name, owned.values[name]!);
+    !(name in effective) || !(name in owned.values) || isSame(name, owned.values[name]!);
   const restored = noLongerDeclared.filter(canRestore).flatMap((name) => {
     const value = owned.before[name];
-    if (value === undefined)
-      return name in effective ? [[name, ""] as const] : [];
+    if (value === undefined) return name in effective ? [[name, ""] as const] : [];
     return effective[name] === value ? [] : [[name, value] as const];
   });
   return {

@@ -4,11 +4,7 @@ import { asInputs } from "../lifecycle/context";
 import type { Properties, ResourceType } from "../lifecycle/resourceType";
 import { holdsUnknown } from "../lifecycle/schema";
 import { encodeManifest, type ManifestExcerpt } from "../manifest/codec";
-import {
-  buildManifest,
-  describeResource,
-  type Declaration,
-} from "../manifest/manifest";
+import { buildManifest, describeResource, type Declaration } from "../manifest/manifest";
 import { displayName } from "../sdk/collectManifest";
 import { resourceNameFromUrn, classNameFromUrn } from "./typeTokens";
 
@@ -29,22 +25,14 @@ export class PluginProgram {
    * @param isNew whether Pulumi checks it without stored inputs. A delete of this URN before its create then refers to
    *   the old resource.
    */
-  declare(
-    urn: string,
-    type: ResourceType,
-    inputs: Properties,
-    isNew: boolean,
-    settings: ManifestExcerpt,
-  ): Properties {
+  declare(urn: string, type: ResourceType, inputs: Properties, isNew: boolean, settings: ManifestExcerpt): Properties {
     const { connection } = asInputs(inputs);
     const declaration = describeResource(type, inputs);
     this.declarations.set(urn, { declaration, connection });
     if (isNew) this.live.delete(urn);
     const declared = [...this.declarations.values()];
     // The exclusive values cover all clusters of the program, and the limits only this resource's cluster.
-    const { exclusiveValues } = buildManifest(
-      declared.map((other) => other.declaration),
-    );
+    const { exclusiveValues } = buildManifest(declared.map((other) => other.declaration));
     const { limits } = buildManifest(
       declared
         .filter(
@@ -57,10 +45,7 @@ export class PluginProgram {
         .map((other) => other.declaration),
     );
     const excerpt = { exclusiveValues, limits, isPartial: true, ...settings };
-    return {
-      __manifest: encodeManifest(excerpt),
-      __resource: { displayName: this.displayNameOf(urn) },
-    };
+    return { __manifest: encodeManifest(excerpt), __resource: { displayName: this.displayNameOf(urn) } };
   }
 
   markCreated(urn: string, inputs: Properties): void {
@@ -73,8 +58,7 @@ export class PluginProgram {
    * of a dependency, also diffs resources that the program may no longer declare.
    */
   markKept(urn: string, inputs: Properties): void {
-    if (this.declarations.has(urn) && !holdsUnknown(inputs))
-      this.live.set(urn, inputs);
+    if (this.declarations.has(urn) && !holdsUnknown(inputs)) this.live.set(urn, inputs);
   }
 
   /**
@@ -85,9 +69,7 @@ export class PluginProgram {
     const current = this.live.get(urn);
     if (!current || current.resourceId !== state.resourceId) return false;
     const { hosts } = asInputs(state).connection;
-    return asInputs(current).connection.hosts.some((host) =>
-      hosts.includes(host),
-    );
+    return asInputs(current).connection.hosts.some((host) => hosts.includes(host));
   }
 
   /** Returns the name for messages. Resources of the same type with the same Pulumi name get distinct numbers. */

@@ -22,9 +22,7 @@ export function constructComponent(
   options: pulumi.ComponentResourceOptions,
 ): ConstructResult {
   if (type !== "pacemaker:index:SmtpStack")
-    throw new Error(
-      `${type} is not a component of this version of pacemaker: update the plugin`,
-    );
+    throw new Error(`${type} is not a component of this version of pacemaker: update the plugin`);
   const args = {
     ...inputs,
     connection: inputs.connection ?? configuredConnection(config),
@@ -33,20 +31,11 @@ export function constructComponent(
   } as unknown as SmtpStackArgs;
   const stack = new SmtpStack(name, args, {
     ...options,
-    transformations: [
-      ...(options.transformations ?? []),
-      pinPluginVersion(config),
-    ],
+    transformations: [...(options.transformations ?? []), pinPluginVersion(config)],
   });
   const outputNames = Object.keys(schema.resources[type]?.properties ?? {});
-  const outputs = outputNames.map((name) => [
-    name,
-    stack[name as keyof SmtpStack],
-  ]);
-  return {
-    urn: stack.urn,
-    state: Object.fromEntries(outputs) as pulumi.Inputs,
-  };
+  const outputs = outputNames.map((name) => [name, stack[name as keyof SmtpStack]]);
+  return { urn: stack.urn, state: Object.fromEntries(outputs) as pulumi.Inputs };
 }
 
 /**
@@ -55,18 +44,12 @@ export function constructComponent(
  */
 const pinPluginVersion =
   ({ version }: PluginConfig): pulumi.ResourceTransformation =>
-  ({ props, opts }) => ({
-    props,
-    opts: { ...opts, version },
-  });
+  ({ props, opts }) => ({ props, opts: { ...opts, version } });
 
 /** Turns an Output of an object into an object of Outputs: the component must know at once whether the input is set. */
 function splitOutput(input: unknown, fields: readonly string[]): unknown {
   if (!pulumi.Output.isInstance(input)) return input;
   return Object.fromEntries(
-    fields.map((field) => [
-      field,
-      input.apply((object) => (object as Record<string, unknown>)[field]),
-    ]),
+    fields.map((field) => [field, input.apply((object) => (object as Record<string, unknown>)[field])]),
   );
 }

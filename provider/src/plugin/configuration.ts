@@ -9,8 +9,7 @@ import { isObject, omitNullsDeep, wrapSecret } from "./secrets";
 import type { PluginConfig } from "./service";
 import type { Properties } from "../lifecycle/resourceType";
 
-export const isProviderUrn = (urn: string): boolean =>
-  /[:$]pulumi:providers:pacemaker::/.test(urn);
+export const isProviderUrn = (urn: string): boolean => /[:$]pulumi:providers:pacemaker::/.test(urn);
 
 /**
  * Validates the provider's configuration, and returns it with its secrets marked. A connection that arrives as a JSON
@@ -18,20 +17,12 @@ export const isProviderUrn = (urn: string): boolean =>
  */
 export function checkProviderConfig(news: Properties): CheckResult {
   const { connection } = news;
-  const refusal = jumpHostRefusal(connection, (value) =>
-    parseIfJson(unwrapRpcSecret(value)),
-  );
+  const refusal = jumpHostRefusal(connection, (value) => parseIfJson(unwrapRpcSecret(value)));
   if (refusal) return refusal;
   const isInvalid =
-    typeof connection === "string" &&
-    connection !== unknownValue &&
-    parseConnection(connection) === undefined;
+    typeof connection === "string" && connection !== unknownValue && parseConnection(connection) === undefined;
   return {
-    inputs: markSecrets(
-      news,
-      (name) => (name === "connection" ? connectionSecrets : undefined),
-      wrapSecret,
-    ),
+    inputs: markSecrets(news, (name) => (name === "connection" ? connectionSecrets : undefined), wrapSecret),
     failures: isInvalid
       ? [
           {
@@ -49,9 +40,7 @@ export function checkProviderConfig(news: Properties): CheckResult {
 /**
  * Returns the connection in the provider's configuration. It is the default for resources without a `connection` input.
  */
-export function configuredConnection(
-  config: PluginConfig,
-): Connection | undefined {
+export function configuredConnection(config: PluginConfig): Connection | undefined {
   const text = config.text("connection");
   return text === undefined ? undefined : parseConnection(text);
 }
@@ -69,9 +58,7 @@ function parseIfJson(value: unknown): unknown {
 function parseConnection(json: string): Connection | undefined {
   try {
     const value = omitNullsDeep(JSON.parse(json));
-    return isObject(value)
-      ? (sortKeys(toCamelCaseKeys(value)) as Connection)
-      : undefined;
+    return isObject(value) ? (sortKeys(toCamelCaseKeys(value)) as Connection) : undefined;
   } catch {
     return undefined;
   }

@@ -3,22 +3,14 @@
  * provider's configuration.
  */
 import { convertObjects } from "../adopt";
-import {
-  isDeclaration,
-  type Declaration,
-  type ConvertedObject,
-} from "../adopt/declaration";
+import { isDeclaration, type Declaration, type ConvertedObject } from "../adopt/declaration";
 import { isSecretInput } from "../model/secrets";
 import { selectableNames } from "../adopt/select";
 import { omit } from "../adopt/spelling";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
-import {
-  classNameToTypeName,
-  typeNameToClassName,
-  resourceTypeFor,
-} from "./typeTokens";
+import { classNameToTypeName, typeNameToClassName, resourceTypeFor } from "./typeTokens";
 import { isObject, wrapSecret } from "./secrets";
 import type { Properties } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
@@ -30,13 +22,8 @@ import type { ClusterSession } from "../session/clusterSession";
  * @throws PacemakerError if the cluster has no such object. With an empty result, Pulumi would tell the user to update
  *   the plugin.
  */
-export async function readImportedState(
-  session: ClusterSession,
-  className: string,
-  id: string,
-): Promise<Properties> {
-  const { traits, normalize, importPrimitive, importedOutputs } =
-    resourceTypeFor(className).type;
+export async function readImportedState(session: ClusterSession, className: string, id: string): Promise<Properties> {
+  const { traits, normalize, importPrimitive, importedOutputs } = resourceTypeFor(className).type;
   if (traits.formsCluster)
     throw new PacemakerError(
       "validation",
@@ -51,14 +38,8 @@ export async function readImportedState(
   const { cib } = await observeShared(session);
   const primitive = cib.primitives.get(id);
   const inputs = primitive && importPrimitive?.(primitive);
-  const declaration = inputs
-    ? { id, inputs }
-    : findDeclaration(cib, className, id);
-  const imported = {
-    ...declaration.inputs,
-    resourceId: declaration.id,
-    connection: session.connection,
-  };
+  const declaration = inputs ? { id, inputs } : findDeclaration(cib, className, id);
+  const imported = { ...declaration.inputs, resourceId: declaration.id, connection: session.connection };
   return { ...normalize(imported), ...importedOutputs?.(imported) };
 }
 
@@ -67,15 +48,9 @@ export async function readImportedState(
  *
  * @throws PacemakerError unless exactly one object matches.
  */
-function findDeclaration(
-  cib: Cib,
-  className: string,
-  id: string,
-): Pick<Declaration, "id" | "inputs"> {
+function findDeclaration(cib: Cib, className: string, id: string): Pick<Declaration, "id" | "inputs"> {
   const objects = cib.memo(listObjects, cib);
-  const objectsWithId = objects.filter((object) =>
-    selectableNames(object).includes(id),
-  );
+  const objectsWithId = objects.filter((object) => selectableNames(object).includes(id));
   const hasRequestedType = (object: ConvertedObject): object is Declaration =>
     isDeclaration(object) && object.kind === classNameToTypeName(className);
   const [match, ...others] = objectsWithId.filter(hasRequestedType);
@@ -84,12 +59,7 @@ function findDeclaration(
       "validation",
       match
         ? `${className} ${id} is in the cluster's configuration more than once. A program can declare only one: remove the duplicates from the cluster.`
-        : formatNotFound(
-            className,
-            id,
-            objectsWithId,
-            objects.filter(hasRequestedType),
-          ),
+        : formatNotFound(className, id, objectsWithId, objects.filter(hasRequestedType)),
     );
   // The CIB also has the agent's default operations. As for a Primitive, they are not declared, and stay unchanged.
   return { id: match.id, inputs: omit(match.inputs, "operations") };
@@ -113,8 +83,7 @@ function formatNotFound(
     const ids = objectsOfType.map((object) => object.id).join(", ");
     return `the cluster's configuration has no ${subject}. Existing ids of that type: ${ids || "none"}.`;
   }
-  if (!isDeclaration(other))
-    return `${subject} cannot be declared by a program. ${other.id} ${other.why}.`;
+  if (!isDeclaration(other)) return `${subject} cannot be declared by a program. ${other.id} ${other.why}.`;
   const actualClassName = typeNameToClassName(other.kind);
   return `${id} is a resource of the type ${actualClassName}, not ${className}. To import it, run: pulumi import pacemaker:index:${actualClassName} NAME ${id}`;
 }
@@ -122,22 +91,11 @@ function formatNotFound(
 /**
  * Marks as secret every value that may be a secret: the values that `adopt` would move to the stack's configuration.
  */
-export function markLikelySecrets(
-  value: unknown,
-  name = "",
-  parentName?: string,
-): unknown {
-  if (Array.isArray(value))
-    return value.map((item) => markLikelySecrets(item, name, parentName));
+export function markLikelySecrets(value: unknown, name = "", parentName?: string): unknown {
+  if (Array.isArray(value)) return value.map((item) => markLikelySecrets(item, name, parentName));
   if (isObject(value))
-    return Object.fromEntries(
-      Object.entries(value).map(([key, item]) => [
-        key,
-        markLikelySecrets(item, key, name),
-      ]),
-    );
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, markLikelySecrets(item, key, name)]));
   return isSecretInput(name, value, parentName) ? wrapSecret(value) : value;
 }
 
-const listObjects = (cib: Cib): readonly ConvertedObject[] =>
-  Object.values(convertObjects(cib, new Map())).flat();
+const listObjects = (cib: Cib): readonly ConvertedObject[] => Object.values(convertObjects(cib, new Map())).flat();

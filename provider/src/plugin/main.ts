@@ -13,11 +13,7 @@ function serve(): Promise<void> {
   const config = new PluginConfig();
   patchProviderService(config);
   return main(
-    {
-      ...createProvider(deployment, config),
-      version,
-      schema: JSON.stringify(schema),
-    },
+    { ...createProvider(deployment, config), version, schema: JSON.stringify(schema) },
     process.argv.slice(2),
   );
 }

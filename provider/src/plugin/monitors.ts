@@ -11,8 +11,7 @@ import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */
 export function takesMonitors(className: string): boolean {
-  const names: readonly string[] =
-    resourceTypes.get(classNameToTypeName(className))?.inputNames ?? [];
+  const names: readonly string[] = resourceTypes.get(classNameToTypeName(className))?.inputNames ?? [];
   return names.includes("operations");
 }
 
@@ -25,14 +24,9 @@ export function hasListInOperations({ operations }: Properties): boolean {
 export function extractMonitorsInput(properties: Properties): Properties {
   const { operations, ...others } = properties;
   const unwrappedOperations: unknown = unwrapRpcSecret(operations);
-  if (
-    !isObject(unwrappedOperations) ||
-    !Array.isArray(unwrapRpcSecret(unwrappedOperations.monitor))
-  )
-    return properties;
+  if (!isObject(unwrappedOperations) || !Array.isArray(unwrapRpcSecret(unwrappedOperations.monitor))) return properties;
   const { monitor, ...rest } = unwrappedOperations;
-  const keepSecret = (value: unknown): unknown =>
-    isRpcSecret(operations) ? wrapSecret(value) : value;
+  const keepSecret = (value: unknown): unknown => (isRpcSecret(operations) ? wrapSecret(value) : value);
   return {
     ...others,
     ...(Object.keys(rest).length > 0 ? { operations: keepSecret(rest) } : {}),
@@ -44,12 +38,8 @@ export function extractMonitorsInput(properties: Properties): Properties {
  * Returns the checked inputs, with the program's original `operations` and `monitors` if either contains an unknown
  * value. The handlers merge the two inputs, so their result does not show which of them was unknown.
  */
-export function withUnknownMonitors(
-  checked: Properties,
-  { operations, monitors }: Properties,
-): Properties {
-  if (monitors === undefined || !holdsUnknown([operations, monitors]))
-    return checked;
+export function withUnknownMonitors(checked: Properties, { operations, monitors }: Properties): Properties {
+  if (monitors === undefined || !holdsUnknown([operations, monitors])) return checked;
   const inputs: Properties = { ...checked, operations, monitors };
   if (operations === undefined) delete inputs.operations;
   return inputs;
@@ -60,19 +50,12 @@ export function withUnknownMonitors(
  * refresh drops monitors that are missing in the CIB. If that changes the length of a list that contains a secret, the
  * whole list becomes secret.
  */
-export function secretTemplate(
-  given: Properties,
-  result: Properties,
-): Properties {
+export function secretTemplate(given: Properties, result: Properties): Properties {
   const template = extractMonitorsInput(given);
   const { monitors } = template;
   const isShifted =
-    Array.isArray(monitors) &&
-    Array.isArray(result.monitors) &&
-    monitors.length !== result.monitors.length;
-  return isShifted && containsSecret(monitors)
-    ? { ...template, monitors: wrapSecret(monitors) }
-    : template;
+    Array.isArray(monitors) && Array.isArray(result.monitors) && monitors.length !== result.monitors.length;
+  return isShifted && containsSecret(monitors) ? { ...template, monitors: wrapSecret(monitors) } : template;
 }
 
 function containsSecret(value: unknown): boolean {

@@ -4,11 +4,7 @@ import type { Inputs } from "@pulumi/pulumi";
 import type { Provider } from "@pulumi/pulumi/provider";
 import { unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
-import {
-  atBoundary,
-  toCheckFailure,
-  errorWithoutStack,
-} from "../lifecycle/boundary";
+import { atBoundary, toCheckFailure, errorWithoutStack } from "../lifecycle/boundary";
 import { missingConnectionError } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import type { CheckFailure } from "../lifecycle/schema";
@@ -17,11 +13,7 @@ import { validateMonitorsInput } from "../resources/primitives/operationsSchema"
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { constructComponent } from "./components";
 import { readImportedState, markLikelySecrets } from "./importState";
-import {
-  classNameFromUrn,
-  resourceNameFromUrn,
-  resourceTypeFor,
-} from "./typeTokens";
+import { classNameFromUrn, resourceNameFromUrn, resourceTypeFor } from "./typeTokens";
 import {
   hasListInOperations,
   secretTemplate,
@@ -30,19 +22,9 @@ import {
   withUnknownMonitors,
 } from "./monitors";
 import { PluginProgram } from "./collectManifest";
-import {
-  unwrapDeep,
-  omitNullsDeep,
-  redactSecretInputs,
-  wrapSecret,
-  copySecretMarks,
-} from "./secrets";
+import { unwrapDeep, omitNullsDeep, redactSecretInputs, wrapSecret, copySecretMarks } from "./secrets";
 import { encodeChangedInputs, type PluginConfig } from "./service";
-import {
-  checkProviderConfig,
-  configuredConnection,
-  isProviderUrn,
-} from "./configuration";
+import { checkProviderConfig, configuredConnection, isProviderUrn } from "./configuration";
 import type { Properties } from "../lifecycle/resourceType";
 import type { Deployment } from "../session/deployment";
 import { type Handlers, createHandlers } from "../lifecycle/handlers";
@@ -52,31 +34,17 @@ import { lintSettings } from "../sdk/lintSettings";
  * Creates the provider for programs in any language. It runs the same handlers as the dynamic provider of a TypeScript
  * program, and prepares the inputs as the TypeScript classes do.
  */
-export function createProvider(
-  deployment: Deployment,
-  config: PluginConfig,
-): Provider {
+export function createProvider(deployment: Deployment, config: PluginConfig): Provider {
   const program = new PluginProgram();
   const handlersFor = (urn: string): Handlers =>
-    createHandlers(
-      deployment,
-      resourceTypeFor(classNameFromUrn(urn)).type,
-      urn,
-    );
+    createHandlers(deployment, resourceTypeFor(classNameFromUrn(urn)).type, urn);
 
   /** Returns the state of an object of which only the id is known. `atBoundary` removes the stack trace from errors. */
-  const importedState = atBoundary(
-    async (urn: string, id: string, given: Properties) => {
-      const connection = given.connection ?? configuredConnection(config);
-      if (connection === undefined)
-        throw missingConnectionError(resourceNameFromUrn(urn));
-      return readImportedState(
-        deployment.session(connection as Connection),
-        classNameFromUrn(urn),
-        id,
-      );
-    },
-  );
+  const importedState = atBoundary(async (urn: string, id: string, given: Properties) => {
+    const connection = given.connection ?? configuredConnection(config);
+    if (connection === undefined) throw missingConnectionError(resourceNameFromUrn(urn));
+    return readImportedState(deployment.session(connection as Connection), classNameFromUrn(urn), id);
+  });
 
   return {
     async check(urn, olds: Properties, news: Properties) {
@@ -86,98 +54,51 @@ export function createProvider(
       const { type } = resourceTypeFor(classNameFromUrn(urn));
       const name = resourceNameFromUrn(urn);
       const declared = unwrapProperties(news);
-      const monitorFailures = takesMonitors(classNameFromUrn(urn))
-        ? validateMonitorsInput(declared)
-        : [];
+      const monitorFailures = takesMonitors(classNameFromUrn(urn)) ? validateMonitorsInput(declared) : [];
       if (monitorFailures.length > 0)
-        return {
-          inputs: news,
-          failures: redactFailures(news, monitorFailures.map(toCheckFailure)),
-        };
+        return { inputs: news, failures: redactFailures(news, monitorFailures.map(toCheckFailure)) };
       const given = toHandlerForm(urn, news);
       const connection = given.connection ?? configuredConnection(config);
       if (connection === undefined)
-        return {
-          inputs: news,
-          failures: [
-            {
-              property: "connection",
-              reason: missingConnectionError(name).message,
-            },
-          ],
-        };
-      const withDefaults = {
-        ...given,
-        connection,
-        resourceId: given.resourceId ?? name,
-      };
+        return { inputs: news, failures: [{ property: "connection", reason: missingConnectionError(name).message }] };
+      const withDefaults = { ...given, connection, resourceId: given.resourceId ?? name };
       const before = toHandlerForm(urn, olds);
       const isNew = Object.keys(before).length === 0;
-      const inputs = {
-        ...withDefaults,
-        ...program.declare(
-          urn,
-          type,
-          withDefaults,
-          isNew,
-          lintSettings(config.text),
-        ),
-      };
+      const inputs = { ...withDefaults, ...program.declare(urn, type, withDefaults, isNew, lintSettings(config.text)) };
       // The stored inputs of an imported resource have no connection.
       if (before.resourceId !== undefined) before.connection ??= connection;
       const result = await handlersFor(urn).check(before, inputs);
       return {
-        inputs: toPluginForm(
-          urn,
-          news,
-          withUnknownMonitors(result.inputs, declared),
-        ),
+        inputs: toPluginForm(urn, news, withUnknownMonitors(result.inputs, declared)),
         failures: redactFailures(news, result.failures),
       };
     },
 
     async diff(id, urn, olds: Properties, news: Properties) {
-      const [before, after] = [
-        toHandlerForm(urn, olds),
-        toHandlerForm(urn, news),
-      ];
+      const [before, after] = [toHandlerForm(urn, olds), toHandlerForm(urn, news)];
       const result = await handlersFor(urn).diff(id, before, after);
       if (result.replaces.length === 0) program.markKept(urn, after);
-      const [stored, declared] = [
-        unwrapProperties(olds),
-        unwrapProperties(news),
-      ];
+      const [stored, declared] = [unwrapProperties(olds), unwrapProperties(news)];
       const previous = extractMonitorsInput(stored);
-      const changed = Object.keys(declared).filter(
-        (name) => !isDeepStrictEqual(declared[name], previous[name]),
-      );
+      const changed = Object.keys(declared).filter((name) => !isDeepStrictEqual(declared[name], previous[name]));
       return {
         ...result,
         // Without an update, Pulumi passes the dynamic provider's stored outputs to the program, whose SDK cannot read
         // a list in `operations`. The forced update only rewrites the state.
         changes: result.changes || hasListInOperations(stored),
-        replaces: [
-          ...result.replaces,
-          ...(result.changes ? encodeChangedInputs(changed) : []),
-        ],
+        replaces: [...result.replaces, ...(result.changes ? encodeChangedInputs(changed) : [])],
       };
     },
 
     async create(urn, inputs: Properties) {
       const given = toHandlerForm(urn, inputs);
       program.markCreated(urn, given);
-      return withSecretOutputs(urn, inputs, () =>
-        handlersFor(urn).create(given),
-      );
+      return withSecretOutputs(urn, inputs, () => handlersFor(urn).create(given));
     },
 
     async update(id, urn, olds: Properties, news: Properties) {
       return withSecretOutputs(urn, news, () =>
-        handlersFor(urn).update(
-          id,
-          toHandlerForm(urn, olds),
-          toHandlerForm(urn, news),
-        ),
+        handlersFor(urn).update(id, toHandlerForm(urn, olds), toHandlerForm(urn, news)),
       );
     },
 
@@ -188,8 +109,7 @@ export function createProvider(
       const known = toHandlerForm(urn, state);
       // For an import, Pulumi sends only the id. For a lookup (`get`), it also sends the properties that the program
       // gives.
-      const isImported =
-        known.resourceId === undefined || known.connection === undefined;
+      const isImported = known.resourceId === undefined || known.connection === undefined;
       const given = isImported ? await importedState(urn, id, known) : known;
       const result = await handlersFor(urn).read(id, given);
       const inputs = { ...result.inputs };
@@ -197,24 +117,13 @@ export function createProvider(
       // provider's configuration supplies.
       if (isImported) delete inputs.connection;
       const withSecretMarks = (values: Properties | undefined) =>
-        toPluginForm(
-          urn,
-          state,
-          isImported
-            ? (markLikelySecrets(values) as Properties | undefined)
-            : values,
-        );
-      return {
-        id: result.id ?? "",
-        props: withSecretMarks(result.props),
-        inputs: withSecretMarks(inputs),
-      };
+        toPluginForm(urn, state, isImported ? (markLikelySecrets(values) as Properties | undefined) : values);
+      return { id: result.id ?? "", props: withSecretMarks(result.props), inputs: withSecretMarks(inputs) };
     },
 
     async delete(id, urn, state: Properties) {
       const given = toHandlerForm(urn, state);
-      if (!program.isAdopted(urn, given))
-        return handlersFor(urn).delete(id, given);
+      if (!program.isAdopted(urn, given)) return handlersFor(urn).delete(id, given);
       deployment
         .session(given.connection as Connection)
         .reporter.warn(
@@ -237,14 +146,8 @@ function unwrapProperties(properties: Properties): Properties {
 }
 
 /** Hides the secrets of the inputs in the reasons of failures. */
-function redactFailures(
-  inputs: Properties,
-  failures: readonly CheckFailure[],
-): CheckFailure[] {
-  return failures.map((failure) => ({
-    ...failure,
-    reason: redactSecretInputs(inputs, failure.reason),
-  }));
+function redactFailures(inputs: Properties, failures: readonly CheckFailure[]): CheckFailure[] {
+  return failures.map((failure) => ({ ...failure, reason: redactSecretInputs(inputs, failure.reason) }));
 }
 
 /**
@@ -253,29 +156,20 @@ function redactFailures(
  */
 function toHandlerForm(urn: string, properties: Properties): Properties {
   const values = unwrapProperties(properties);
-  return takesMonitors(classNameFromUrn(urn))
-    ? withMonitorsInOperations(values)
-    : values;
+  return takesMonitors(classNameFromUrn(urn)) ? withMonitorsInOperations(values) : values;
 }
 
 /**
  * Converts a handler's result to the form of the plugin's schema. It marks as secret the values that were secret in
  * `given`, and those that the resource type always treats as secret.
  */
-function toPluginForm<Values extends Properties | undefined>(
-  urn: string,
-  given: Properties,
-  values: Values,
-): Values {
+function toPluginForm<Values extends Properties | undefined>(urn: string, given: Properties, values: Values): Values {
   if (values === undefined) return values;
   const { secrets } = resourceTypeFor(classNameFromUrn(urn));
   const result = extractMonitorsInput(values);
   // The `before` output stores the original values under the names of the inputs, so the same secret marks apply.
   const template = { ...secretTemplate(given, result), before: given };
-  return copySecretMarks(
-    template,
-    markSecrets(result, secrets, wrapSecret),
-  ) as Values;
+  return copySecretMarks(template, markSecrets(result, secrets, wrapSecret)) as Values;
 }
 
 /** Runs a create or an update, and marks the secrets in its outputs, or in the partial state that its error carries. */
@@ -292,9 +186,7 @@ async function withSecretOutputs<Result extends { outs: Properties }>(
     if (properties) {
       // Only the dynamic provider needs `__provider`.
       delete properties.__provider;
-      Object.assign(error as Error, {
-        properties: toPluginForm(urn, given, properties),
-      });
+      Object.assign(error as Error, { properties: toPluginForm(urn, given, properties) });
     }
     throw error;
   }

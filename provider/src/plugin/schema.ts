@@ -3,9 +3,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 interface Schema {
-  readonly resources: Readonly<
-    Record<string, { readonly properties: object } | undefined>
-  >;
+  readonly resources: Readonly<Record<string, { readonly properties: object } | undefined>>;
 }
 
 /**
@@ -14,8 +12,7 @@ interface Schema {
  */
 const packageRoot = dirname(require.resolve("pulumi-pacemaker/package.json"));
 
-const readJson = (name: string): unknown =>
-  JSON.parse(readFileSync(join(packageRoot, name), "utf8"));
+const readJson = (name: string): unknown => JSON.parse(readFileSync(join(packageRoot, name), "utf8"));
 
 export const { version } = readJson("package.json") as { version: string };
 
@@ -23,7 +20,4 @@ export const { version } = readJson("package.json") as { version: string };
  * The Pulumi schema from which the SDKs of other languages are generated. schema.json has no version, so it is added
  * here.
  */
-export const schema = {
-  ...(readJson("schema.json") as Schema),
-  version,
-};
+export const schema = { ...(readJson("schema.json") as Schema), version };

@@ -22,11 +22,8 @@ export function unwrapDeep(value: unknown): unknown {
   if (isRpcSecret(value)) return unwrapDeep(unwrapRpcSecret(value));
   if (!isObject(value)) return value;
   // The id is empty if the resource has not been created yet. A component has no id, so its URN is used.
-  if (value[specialSigKey] === specialResourceSig)
-    return value.id === "" ? unknownValue : (value.id ?? value.urn);
-  return Object.fromEntries(
-    Object.entries(value).map(([name, item]) => [name, unwrapDeep(item)]),
-  );
+  if (value[specialSigKey] === specialResourceSig) return value.id === "" ? unknownValue : (value.id ?? value.urn);
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, unwrapDeep(item)]));
 }
 
 /**
@@ -39,10 +36,7 @@ export function omitNullsDeep(value: unknown): unknown {
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, item]) => item !== null)
-      .map(([name, item]) => [
-        name,
-        ["main", "master"].includes(name) ? item : omitNullsDeep(item),
-      ]),
+      .map(([name, item]) => [name, ["main", "master"].includes(name) ? item : omitNullsDeep(item)]),
   );
 }
 
@@ -58,12 +52,7 @@ export function copySecretMarks(template: unknown, value: unknown): unknown {
   if (Array.isArray(template) && Array.isArray(value))
     return value.map((item, index) => copySecretMarks(template[index], item));
   if (!isObject(template) || !isObject(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, item]) => [
-      name,
-      copySecretMarks(template[name], item),
-    ]),
-  );
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copySecretMarks(template[name], item)]));
 }
 
 /** A shorter secret is redacted only if it appears in quotes. */
@@ -74,21 +63,13 @@ export function redactSecretInputs(given: unknown, message: string): string {
   if (isRpcSecret(given)) {
     const value = unwrapDeep(given);
     if (typeof value === "object" && value !== null)
-      return Object.values(value).reduce<string>(
-        (text, item) => redactSecretInputs(wrapSecret(item), text),
-        message,
-      );
+      return Object.values(value).reduce<string>((text, item) => redactSecretInputs(wrapSecret(item), text), message);
     // Numbers are not redacted, because the same digits may occur in other values.
     if (typeof value !== "string") return message;
     const redacted = message.replaceAll(JSON.stringify(value), "[secret]");
     // A short secret may occur by chance inside any word.
-    return value.length < minUnquotedSecretLength
-      ? redacted
-      : redacted.replaceAll(value, "[secret]");
+    return value.length < minUnquotedSecretLength ? redacted : redacted.replaceAll(value, "[secret]");
   }
   if (typeof given !== "object" || given === null) return message;
-  return Object.values(given).reduce<string>(
-    (text, item) => redactSecretInputs(item, text),
-    message,
-  );
+  return Object.values(given).reduce<string>((text, item) => redactSecretInputs(item, text), message);
 }

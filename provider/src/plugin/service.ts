@@ -3,12 +3,7 @@
  * plugin needs.
  */
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
-import type {
-  ConfigureRequest,
-  ConstructRequest,
-  DiffResponse,
-  ReadRequest,
-} from "@pulumi/pulumi/proto/provider_pb";
+import type { ConfigureRequest, ConstructRequest, DiffResponse, ReadRequest } from "@pulumi/pulumi/proto/provider_pb";
 
 /** The provider's configuration, from the program or the stack. It is empty until Pulumi calls `configure`. */
 export class PluginConfig {
@@ -17,8 +12,7 @@ export class PluginConfig {
   /** The plugin version that the program has requested. YAML programs request none. */
   version?: string | undefined;
 
-  readonly text = (name: string): string | undefined =>
-    this.variables.get(`pacemaker:config:${name}`);
+  readonly text = (name: string): string | undefined => this.variables.get(`pacemaker:config:${name}`);
 }
 
 /** The prefix that marks an entry of a diff's `replaces` list as an input that has only changed. */
@@ -57,16 +51,12 @@ export function patchProviderService(config: PluginConfig): void {
       if (containsNull(value)) request.getInputdependenciesMap().del(name);
   });
   onRequest<ReadRequest>("read", (request) => {
-    if (!request.hasProperties())
-      Object.assign(request, {
-        getProperties: () => ({ toJavaScript: () => ({}) }),
-      });
+    if (!request.hasProperties()) Object.assign(request, { getProperties: () => ({ toJavaScript: () => ({}) }) });
   });
 }
 
 const containsNull = (value: unknown): boolean =>
-  value === null ||
-  (typeof value === "object" && Object.values(value).some(containsNull));
+  value === null || (typeof value === "object" && Object.values(value).some(containsNull));
 
 /** Moves the entries that `encodeChangedInputs` added to a diff response from `replaces` to `diffs`. */
 function patchDiffResponse(): void {
@@ -76,9 +66,7 @@ function patchDiffResponse(): void {
   const serialize = definition.responseSerialize;
   definition.responseSerialize = (response) => {
     const [changed, replaces] = [true, false].map((isChanged) =>
-      response
-        .getReplacesList()
-        .filter((name) => name.startsWith(changedPrefix) === isChanged),
+      response.getReplacesList().filter((name) => name.startsWith(changedPrefix) === isChanged),
     );
     response.setReplacesList(replaces!);
     response.setDiffsList(changed!.map((name) => name.slice(1)));
@@ -87,13 +75,8 @@ function patchDiffResponse(): void {
 }
 
 /** Calls `intercept` with each request of an RPC method, before Pulumi's server handles the request. */
-function onRequest<Request>(
-  method: "configure" | "construct" | "read",
-  intercept: (request: Request) => void,
-): void {
-  const definition = ResourceProviderService[method] as unknown as {
-    requestDeserialize: (bytes: Buffer) => Request;
-  };
+function onRequest<Request>(method: "configure" | "construct" | "read", intercept: (request: Request) => void): void {
+  const definition = ResourceProviderService[method] as unknown as { requestDeserialize: (bytes: Buffer) => Request };
   const deserialize = definition.requestDeserialize;
   definition.requestDeserialize = (bytes) => {
     const request = deserialize(bytes);

@@ -6,35 +6,27 @@ import { resourceTypes } from "../resources/registry";
 import { classFacts } from "../sdk/resource";
 
 /** Returns the last part of the type token in a URN, such as "FloatingIp". */
-export const classNameFromUrn = (urn: string): string =>
-  urn.split("::")[2]?.split(":").at(-1) ?? "";
+export const classNameFromUrn = (urn: string): string => urn.split("::")[2]?.split(":").at(-1) ?? "";
 
 /** Returns the Pulumi name in a URN. */
-export const resourceNameFromUrn = (urn: string): string =>
-  urn.split("::").slice(3).join("::");
+export const resourceNameFromUrn = (urn: string): string => urn.split("::").slice(3).join("::");
 
 /** Converts a class name to the name of its resource type: "FloatingIp" to "floatingIp". */
 export const classNameToTypeName = (className: string): string =>
   className.charAt(0).toLowerCase() + className.slice(1);
 
 /** Converts the name of a resource type to its class name. */
-export const typeNameToClassName = (typeName: string): string =>
-  typeName.charAt(0).toUpperCase() + typeName.slice(1);
+export const typeNameToClassName = (typeName: string): string => typeName.charAt(0).toUpperCase() + typeName.slice(1);
 
 /**
  * Returns the resource type of a class name, and which of its inputs are secret.
  *
  * @throws Error if this version of the plugin has no such type.
  */
-export function resourceTypeFor(className: string): {
-  readonly type: ResourceType;
-  readonly secrets: Secrets;
-} {
+export function resourceTypeFor(className: string): { readonly type: ResourceType; readonly secrets: Secrets } {
   const type = resourceTypes.get(classNameToTypeName(className));
   const facts = classFacts((classes as Record<string, unknown>)[className]);
   if (!type || !facts)
-    throw new Error(
-      `${className} is not a resource of this version of pacemaker: update the plugin`,
-    );
+    throw new Error(`${className} is not a resource of this version of pacemaker: update the plugin`);
   return { type, secrets: facts.secrets };
 }

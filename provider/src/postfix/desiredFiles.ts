@@ -14,12 +14,7 @@ import { planTable } from "./desiredTable";
  * gives each node its own value.
  */
 export type MainValue =
-  | string
-  | number
-  | boolean
-  | readonly string[]
-  | null
-  | { readonly perNode: Readonly<Record<string, MainValue>> };
+  string | number | boolean | readonly string[] | null | { readonly perNode: Readonly<Record<string, MainValue>> };
 
 export interface MapInput {
   readonly content: string;
@@ -81,10 +76,7 @@ export function managedPostfixPaths(declared: DeclaredPostfix): string[] {
   const maps = mapSourcePaths(declared);
   return [
     ...[main, master],
-    ...maps.flatMap((path) => [
-      path,
-      ...builtTableExtensions.map((extension) => path + extension),
-    ]),
+    ...maps.flatMap((path) => [path, ...builtTableExtensions.map((extension) => path + extension)]),
     ...declaredPostfixFiles(declared).map(({ path }) => path),
   ];
 }
@@ -107,24 +99,11 @@ export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
     })),
     ...(tls
       ? [
-          {
-            path: key,
-            content: withFinalNewline(tls.key),
-            ...rootOwnership,
-            mode: "0600",
-          },
-          {
-            path: cert,
-            content: withFinalNewline(tls.cert),
-            ...rootOwnership,
-            mode: "0644",
-          },
+          { path: key, content: withFinalNewline(tls.key), ...rootOwnership, mode: "0600" },
+          { path: cert, content: withFinalNewline(tls.cert), ...rootOwnership, mode: "0644" },
         ]
       : []),
-    ...Object.entries(files).map(([name, file]) => ({
-      ...file,
-      path: resolvePostfixPath(folder, name),
-    })),
+    ...Object.entries(files).map(([name, file]) => ({ ...file, path: resolvePostfixPath(folder, name) })),
   ];
 }
 
@@ -145,11 +124,7 @@ const withFinalNewline = (text: string): string => `${text.trimEnd()}\n`;
  *
  * @throws PacemakerError if Postfix is not installed on the node, or the configuration cannot work there.
  */
-export function planPostfixFiles(
-  resource: string,
-  declared: DeclaredPostfix,
-  node: PostfixNode,
-) {
+export function planPostfixFiles(resource: string, declared: DeclaredPostfix, node: PostfixNode) {
   const { folder } = declared;
   const { main: mainPath, master: masterPath } = postfixFilePaths(folder);
   const main = node.seen[mainPath];
@@ -171,41 +146,25 @@ export function planPostfixFiles(
         );
   const ineffective = findIneffectiveParameters(node.effective, values);
   const newMain = editMainCf(main.text, values, ineffective);
-  const defaultType =
-    parseMainCf(newMain).get("default_database_type") ?? node.defaultType;
+  const defaultType = parseMainCf(newMain).get("default_database_type") ?? node.defaultType;
   const declaredFiles = declaredPostfixFiles(declared);
   const editedFiles = [
     withExistingPermissions(mainPath, newMain, main),
-    withExistingPermissions(
-      masterPath,
-      editMasterCf(master.text, declared.master),
-      master,
-    ),
+    withExistingPermissions(masterPath, editMasterCf(master.text, declared.master), master),
   ];
   // `files` may declare main.cf or master.cf as a whole.
   const [nextMain = "", nextMaster = ""] = editedFiles.map(
-    (file) =>
-      (declaredFiles.find(({ path }) => path === file.path) ?? file).content,
+    (file) => (declaredFiles.find(({ path }) => path === file.path) ?? file).content,
   );
-  const defaults = {
-    config_directory: folder,
-    default_database_type: node.defaultType,
-  };
+  const defaults = { config_directory: folder, default_database_type: node.defaultType };
   const context = {
     ...{ resource, node, folder, defaultType },
     configuration: [mainPath, masterPath],
     uses: findTableUses(nextMain, nextMaster, defaults),
     oldUses: findTableUses(main.text, master.text, defaults),
   };
-  const maps = new Map(
-    Object.entries(declared.maps).map(([name, map]) => [
-      resolvePostfixPath(folder, name),
-      map,
-    ]),
-  );
-  const tables = declaredFiles.map((file) =>
-    planTable(context, file, maps.get(file.path)),
-  );
+  const maps = new Map(Object.entries(declared.maps).map(([name, map]) => [resolvePostfixPath(folder, name), map]));
+  const tables = declaredFiles.map((file) => planTable(context, file, maps.get(file.path)));
   for (const { file, build } of tables)
     if (build && isBuiltSniTable(newMain, file.path))
       throw new PacemakerError(
@@ -226,11 +185,7 @@ export function planPostfixFiles(
  */
 function isBuiltSniTable(main: string, path: string): boolean {
   const tables = parseMainCf(main).get("tls_server_sni_maps") ?? "";
-  return tables
-    .split(/[\s,]+/)
-    .some(
-      (table) => table.endsWith(`:${path}`) && !table.startsWith("texthash:"),
-    );
+  return tables.split(/[\s,]+/).some((table) => table.endsWith(`:${path}`) && !table.startsWith("texthash:"));
 }
 
 /**
@@ -240,16 +195,7 @@ function isBuiltSniTable(main: string, path: string): boolean {
 function isKnownTableType(type: string): boolean {
   return [
     ...["btree", "cdb", "cidr", "dbm", "hash", "ldap", "lmdb", "memcache"],
-    ...[
-      "mysql",
-      "nis",
-      "pcre",
-      "pgsql",
-      "regexp",
-      "sdbm",
-      "sqlite",
-      "texthash",
-    ],
+    ...["mysql", "nis", "pcre", "pgsql", "regexp", "sdbm", "sqlite", "texthash"],
   ].includes(type);
 }
 
@@ -292,12 +238,7 @@ export function mainParametersForNode(
 }
 
 /** Converts a declared value to its main.cf text for one node. Throws if `perNode` has no value for the node. */
-function formatMainValue(
-  resource: string,
-  name: string,
-  value: MainValue,
-  node: string,
-): string | null {
+function formatMainValue(resource: string, name: string, value: MainValue, node: string): string | null {
   if (value === null || typeof value === "string") return value;
   if (typeof value === "number") return String(value);
   if (typeof value === "boolean") return value ? "yes" : "no";

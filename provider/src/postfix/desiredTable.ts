@@ -1,12 +1,6 @@
 /** Decides how each declared lookup table is written, built and checked on a node. */
 import type { FileBuild, FileCheck, DesiredFile } from "../model/files";
-import {
-  planTableBuild,
-  isBuiltType,
-  checkTextTableCommand,
-  type TableNode,
-  type TableTool,
-} from "./maps";
+import { planTableBuild, isBuiltType, checkTextTableCommand, type TableNode, type TableTool } from "./maps";
 import { hasAddressKeys, withAliasColons } from "./mapText";
 import type { TableUse } from "./tableUses";
 
@@ -43,26 +37,16 @@ export function planTable(
 ): TablePlan {
   const { resource, node, folder, defaultType } = context;
   const uses = context.uses.filter(({ path }) => path === file.path);
-  const type =
-    map && (map.type ?? (needsBuild(uses) ? defaultType : undefined));
+  const type = map && (map.type ?? (needsBuild(uses) ? defaultType : undefined));
   const tool = chooseBuildTool(file, uses);
-  const build =
-    type === undefined
-      ? undefined
-      : planTableBuild(resource, file, type, node, folder, tool);
+  const build = type === undefined ? undefined : planTableBuild(resource, file, type, node, folder, tool);
   const types = [type, ...uses.map((use) => use.type)];
   return {
-    file:
-      build && tool === "postalias"
-        ? { ...file, content: withAliasColons(file.content) }
-        : file,
+    file: build && tool === "postalias" ? { ...file, content: withAliasColons(file.content) } : file,
     build,
     checks: node.types
       .filter((supportedType) => types.includes(supportedType))
-      .flatMap(
-        (supportedType) =>
-          planTableCheck(context, supportedType, file.path) ?? [],
-      ),
+      .flatMap((supportedType) => planTableCheck(context, supportedType, file.path) ?? []),
   };
 }
 
@@ -85,13 +69,7 @@ function planTableCheck(
  * `regexp:`.
  */
 function needsBuild(uses: readonly TableUse[]): boolean {
-  return (
-    uses.length === 0 ||
-    uses.some(
-      ({ parameter, type }) =>
-        isBuiltType(type) || parameter === "alias_database",
-    )
-  );
+  return uses.length === 0 || uses.some(({ parameter, type }) => isBuiltType(type) || parameter === "alias_database");
 }
 
 /**
@@ -99,15 +77,9 @@ function needsBuild(uses: readonly TableUse[]): boolean {
  * with postalias, so these use postalias. A table that is only in alias_maps may also serve as a virtual alias table,
  * and needs postmap if it has addresses as keys.
  */
-function chooseBuildTool(
-  { path, content }: DesiredFile,
-  uses: readonly TableUse[],
-): TableTool {
-  const isUsedBy = (name: string): boolean =>
-    uses.some(({ parameter }) => parameter === name);
-  return path === "/etc/aliases" ||
-    isUsedBy("alias_database") ||
-    (isUsedBy("alias_maps") && !hasAddressKeys(content))
+function chooseBuildTool({ path, content }: DesiredFile, uses: readonly TableUse[]): TableTool {
+  const isUsedBy = (name: string): boolean => uses.some(({ parameter }) => parameter === name);
+  return path === "/etc/aliases" || isUsedBy("alias_database") || (isUsedBy("alias_maps") && !hasAddressKeys(content))
     ? "postalias"
     : "postmap";
 }

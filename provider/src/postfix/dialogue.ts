@@ -48,59 +48,37 @@ export function wantsTls({ starttls, certificate }: SmtpExpectations): boolean {
  * Returns the server name to send in the TLS handshake (SNI), by which a service with several names selects its
  * certificate. Returns undefined for an IP address, which RFC 6066 does not allow as a server name.
  */
-export function tlsServerName({
-  certificate,
-}: SmtpExpectations): string | undefined {
+export function tlsServerName({ certificate }: SmtpExpectations): string | undefined {
   const name = certificate?.name ?? "";
   return name === "" || isIP(name) ? undefined : name;
 }
 
 /** Returns one sentence for each expectation that the dialogue does not meet. */
-export function findDialogueProblems(
-  dialogue: Dialogue,
-  expected: SmtpExpectations,
-  now: Date,
-): string[] {
+export function findDialogueProblems(dialogue: Dialogue, expected: SmtpExpectations, now: Date): string[] {
   const { greeting, ehlo, error } = dialogue;
   if (!dialogue.isConnected) return [`no connection: ${error}`];
   const status = greeting.at(-1)?.slice(0, 3);
   if (status === undefined) return [`no greeting: ${error}`];
   if (status !== "220") return [`the greeting is ${greeting.join(" ")}`];
-  const extensions = ehlo
-    .slice(1)
-    .map((line) => line.slice(4).split(/[ =]/)[0]!.toUpperCase());
+  const extensions = ehlo.slice(1).map((line) => line.slice(4).split(/[ =]/)[0]!.toUpperCase());
   // A server no longer offers STARTTLS once TLS is active (RFC 3207), so count it as offered.
-  if (dialogue.isEncrypted && !usesImplicitTls(expected.port))
-    extensions.push("STARTTLS");
-  const missing = (expected.ehlo ?? []).filter(
-    (name) => !extensions.includes(name.toUpperCase()),
-  );
+  if (dialogue.isEncrypted && !usesImplicitTls(expected.port)) extensions.push("STARTTLS");
+  const missing = (expected.ehlo ?? []).filter((name) => !extensions.includes(name.toUpperCase()));
   const isEhloAccepted = ehlo.at(-1)?.startsWith("250") === true;
   return [
-    ...(expected.banner !== undefined &&
-    !greeting.join("\n").includes(expected.banner)
-      ? [
-          `the greeting is "${greeting.at(-1)!.slice(4)}", but must contain "${expected.banner}"`,
-        ]
+    ...(expected.banner !== undefined && !greeting.join("\n").includes(expected.banner)
+      ? [`the greeting is "${greeting.at(-1)!.slice(4)}", but must contain "${expected.banner}"`]
       : []),
     ...(isEhloAccepted
       ? missing.map((name) => `EHLO does not offer ${name}`)
       : [`EHLO is refused: ${ehlo.join(" ") || error}`]),
     ...(isEhloAccepted && wantsTls(expected) && !dialogue.isEncrypted
-      ? [
-          usesImplicitTls(expected.port)
-            ? `no TLS: ${error}`
-            : `STARTTLS failed: ${error ?? "it is not offered"}`,
-        ]
+      ? [usesImplicitTls(expected.port) ? `no TLS: ${error}` : `STARTTLS failed: ${error ?? "it is not offered"}`]
       : []),
     ...(dialogue.isEncrypted && expected.certificate
       ? findCertificateProblems(dialogue.certificate, expected.certificate, now)
       : []),
-    ...(error !== undefined &&
-    isEhloAccepted &&
-    (dialogue.isEncrypted || !wantsTls(expected))
-      ? [error]
-      : []),
+    ...(error !== undefined && isEhloAccepted && (dialogue.isEncrypted || !wantsTls(expected)) ? [error] : []),
   ];
 }
 
@@ -123,19 +101,13 @@ function findCertificateProblems(
   const { subject, subjectAltName, validTo } = certificate;
   const daysLeft = (Date.parse(validTo) - now.getTime()) / 86_400_000;
   const issuedFor = subjectAltName ?? subject.replaceAll("\n", ", ");
-  const matchedName = isIP(name)
-    ? certificate.checkIP(name)
-    : certificate.checkHost(name);
+  const matchedName = isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name);
   return [
-    ...(matchedName === undefined
-      ? [`the certificate is issued for ${issuedFor}, not for ${name}`]
-      : []),
+    ...(matchedName === undefined ? [`the certificate is issued for ${issuedFor}, not for ${name}`] : []),
     ...(daysLeft < 0
       ? [`the certificate has expired: ${validTo}`]
       : daysLeft < days
-        ? [
-            `the certificate expires in ${Math.floor(daysLeft)} days: ${validTo}; at least ${days} are expected`,
-          ]
+        ? [`the certificate expires in ${Math.floor(daysLeft)} days: ${validTo}; at least ${days} are expected`]
         : []),
   ];
 }
@@ -151,14 +123,10 @@ export const mostLines = 100;
  * has because pcs needs it. The script takes the result of `dialogueRequest` as its first argument and prints a
  * `Dialogue`.
  */
-export const smtpDialogueScript = (): string =>
-  readNodeScript(__dirname, "dialogue.py");
+export const smtpDialogueScript = (): string => readNodeScript(__dirname, "dialogue.py");
 
 /** Returns the JSON argument that tells dialogue.py where to connect and whether to use TLS. */
-export function dialogueRequest(
-  address: string,
-  expected: SmtpExpectations,
-): string {
+export function dialogueRequest(address: string, expected: SmtpExpectations): string {
   const { port } = expected;
   return JSON.stringify({
     ...{ address, port, answerSeconds, mostLines },

@@ -19,8 +19,7 @@ export function drainUnit(instance: string): string {
 }
 
 /** Returns the temporary Postfix configuration directory of the drain. */
-const drainConfigFolder = (instance: string): string =>
-  `/run/${drainUnit(instance)}`;
+const drainConfigFolder = (instance: string): string => `/run/${drainUnit(instance)}`;
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -159,9 +158,7 @@ export interface DrainOutput {
 export function parseDrainOutput(text: string): DrainOutput {
   const lines = text.split("\n").map((line) => line.split(" "));
   const idsWithPrefix = (prefix: string): Set<string> =>
-    new Set(
-      lines.flatMap(([first, id]) => (first === prefix && id ? [id] : [])),
-    );
+    new Set(lines.flatMap(([first, id]) => (first === prefix && id ? [id] : [])));
   return {
     ids: idsWithPrefix("id"),
     bounced: idsWithPrefix("bounced"),
@@ -179,15 +176,8 @@ export interface DrainCount {
 }
 
 /** Counts the delivered, bounced and remaining messages by comparing the queue before and after a drain. */
-export function countDrained(
-  before: DrainOutput,
-  after: DrainOutput,
-): DrainCount {
+export function countDrained(before: DrainOutput, after: DrainOutput): DrainCount {
   const removedIds = [...before.ids].filter((id) => !after.ids.has(id));
   const bounced = removedIds.filter((id) => after.bounced.has(id)).length;
-  return {
-    delivered: removedIds.length - bounced,
-    bounced,
-    remaining: after.ids.size,
-  };
+  return { delivered: removedIds.length - bounced, bounced, remaining: after.ids.size };
 }

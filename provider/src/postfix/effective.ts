@@ -10,11 +10,7 @@ import {
   type PostfixSettings,
 } from "./hotStandby";
 import { emptyMynetworksOption } from "./instance";
-import {
-  findDifferingParameters,
-  parseMainCf,
-  type MainChanges,
-} from "./mainCf";
+import { findDifferingParameters, parseMainCf, type MainChanges } from "./mainCf";
 import { expansionArguments } from "./references";
 
 /** The exit code and the output (`words`) of a command on a node. */
@@ -58,15 +54,10 @@ export function effectiveSettingsCommand(folder: string): string[] {
  * Finds and parses the output of `effectiveSettingsCommand` among the outputs of a node's commands. Returns undefined
  * if postconf could not read the configuration.
  */
-export function parseEffectiveSettings(
-  outputs: readonly CommandOutput[],
-): EffectiveSettings | undefined {
-  const output = outputs.find(
-    ({ code, words }) => code === 0 && words.startsWith(`${heading}\n`),
-  );
+export function parseEffectiveSettings(outputs: readonly CommandOutput[]): EffectiveSettings | undefined {
+  const output = outputs.find(({ code, words }) => code === 0 && words.startsWith(`${heading}\n`));
   if (!output) return undefined;
-  const [, set = "", parameters = "", services = "", names = ""] =
-    output.words.split(/(?<=\n)--\n/);
+  const [, set = "", parameters = "", services = "", names = ""] = output.words.split(/(?<=\n)--\n/);
   const linesOf = (text: string): string[] => text.split("\n").filter(Boolean);
   return {
     set: parseMainCf(set),
@@ -82,14 +73,11 @@ export function parseEffectiveSettings(
 }
 
 /** Returns the declared parameters that do not have their declared values according to postconf. */
-export function findIneffectiveParameters(
-  effective: EffectiveSettings | undefined,
-  declared: MainChanges,
-): string[] {
+export function findIneffectiveParameters(effective: EffectiveSettings | undefined, declared: MainChanges): string[] {
   // `postconf -c` always lists config_directory, so its presence is no difference when it is declared as null.
-  return (
-    effective ? findDifferingParameters(effective.set, declared) : []
-  ).filter((name) => name !== "config_directory" || declared[name] !== null);
+  return (effective ? findDifferingParameters(effective.set, declared) : []).filter(
+    (name) => name !== "config_directory" || declared[name] !== null,
+  );
 }
 
 /** The requirements that a node's new configuration must meet. */
@@ -121,12 +109,6 @@ export function assertEffectiveSettings(
       `${resource}: ${names.join(", ")} would not be in effect as declared on ${node}, according to "postconf -n". Postfix sets ` +
         `some parameters itself, such as process_name: remove these from main. Nothing was changed.`,
     );
-  const reasons = hotAddresses.flatMap((ip) =>
-    findHotStandbyProblems(effective, ip),
-  );
-  if (reasons.length > 0)
-    throw hotStandbyError(
-      resource,
-      new Map(reasons.map((reason) => [reason, [node]])),
-    );
+  const reasons = hotAddresses.flatMap((ip) => findHotStandbyProblems(effective, ip));
+  if (reasons.length > 0) throw hotStandbyError(resource, new Map(reasons.map((reason) => [reason, [node]])));
 }

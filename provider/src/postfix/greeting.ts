@@ -55,8 +55,5 @@ export function greetingCommand({ instance, ...request }: GreetingRequest): {
     acceptSeconds,
     greetSeconds: answerSeconds,
   });
-  return {
-    argv: pythonCommand("-", requestJson),
-    stdin: readNodeScript(__dirname, "greeting.py"),
-  };
+  return { argv: pythonCommand("-", requestJson), stdin: readNodeScript(__dirname, "greeting.py") };
 }

@@ -10,10 +10,7 @@ import { expandReferences } from "./references";
  * retries Postfix on that node a minute later. Without them, Pacemaker would restart Postfix in place while the address
  * waits.
  */
-export const hotStandbyMeta = {
-  "migration-threshold": 1,
-  "failure-timeout": "60s",
-};
+export const hotStandbyMeta = { "migration-threshold": 1, "failure-timeout": "60s" };
 
 /** The settings of a node's Postfix, as `postconf -x NAME...` and `postconf -M -x` report them. */
 export interface PostfixSettings {
@@ -36,22 +33,13 @@ const sourceParameters = [
 ] as const;
 
 /** The parameters that decide whether Postfix can run in hot standby. */
-export const hotStandbyParameters = [
-  "inet_interfaces",
-  "inet_protocols",
-  ...sourceParameters,
-] as const;
+export const hotStandbyParameters = ["inet_interfaces", "inet_protocols", ...sourceParameters] as const;
 
 /** The parameters that decide where Postfix listens and which banner it sends. */
-export const greetingParameters = [
-  "inet_interfaces",
-  "inet_protocols",
-  "smtpd_banner",
-] as const;
+export const greetingParameters = ["inet_interfaces", "inet_protocols", "smtpd_banner"] as const;
 
 /** Returns the banner: the text of the SMTP greeting after the reply code. */
-export const smtpBannerOf = ({ parameters }: PostfixSettings): string =>
-  parameters.get("smtpd_banner") ?? "";
+export const smtpBannerOf = ({ parameters }: PostfixSettings): string => parameters.get("smtpd_banner") ?? "";
 
 /** Parses the output of `postconf`, which has one `name = value` line for each parameter. */
 export function parsePostconfOutput(text: string): Map<string, string> {
@@ -67,10 +55,7 @@ export function parsePostconfOutput(text: string): Map<string, string> {
  * Returns the reasons why Postfix cannot run on a node that does not hold the address `ip`, or would not answer once
  * the address moves to that node. Each reason is a sentence that includes the fix. See postconf(5) and master(5).
  */
-export function findHotStandbyProblems(
-  { parameters, services, expandedNames }: PostfixSettings,
-  ip: string,
-): string[] {
+export function findHotStandbyProblems({ parameters, services, expandedNames }: PostfixSettings, ip: string): string[] {
   const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
   const protocols = splitList(parameters.get("inet_protocols") ?? "all");
   const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
@@ -88,26 +73,18 @@ export function findHotStandbyProblems(
     ...sourceParameters
       .filter((name) => matchesAddress(parameters.get(name) ?? "", ip))
       .map(
-        (name) =>
-          `${name} is ${ip}, so Postfix cannot send from a node without that address: set it to an empty value`,
+        (name) => `${name} is ${ip}, so Postfix cannot send from a node without that address: set it to an empty value`,
       ),
     ...services.flatMap((line) => findServiceProblems(line, ip, expandedNames)),
   ];
 }
 
 /** Returns the reasons why one service line of master.cf prevents hot standby for the address `ip`. */
-function findServiceProblems(
-  line: string,
-  ip: string,
-  expandedNames: PostfixSettings["expandedNames"],
-): string[] {
+function findServiceProblems(line: string, ip: string, expandedNames: PostfixSettings["expandedNames"]): string[] {
   const [service = "", serviceType] = line.trim().split(/\s+/);
   const subject = `the service ${service} in master.cf`;
   const name = expandedNames?.get(service) ?? service;
-  if (
-    serviceType === "inet" &&
-    matchesAddress(name.slice(0, name.lastIndexOf(":")), ip)
-  )
+  if (serviceType === "inet" && matchesAddress(name.slice(0, name.lastIndexOf(":")), ip))
     return [
       `${subject} is bound to ${ip}, so Postfix does not start on a node without that address: remove the address from the service name`,
     ];
@@ -117,9 +94,7 @@ function findServiceProblems(
     ];
   const overrides = parseServiceOverrides(line);
   const namesAddress = (parameter: string): boolean =>
-    splitList(overrides.get(parameter) ?? "").some((entry) =>
-      matchesAddress(entry, ip),
-    );
+    splitList(overrides.get(parameter) ?? "").some((entry) => matchesAddress(entry, ip));
   return [
     ...sourceParameters
       .filter(namesAddress)
@@ -140,9 +115,7 @@ export function hotStandbyError(
   resource: string,
   nodesByReason: ReadonlyMap<string, readonly string[]>,
 ): PacemakerError {
-  const lines = [...nodesByReason].map(
-    ([reason, nodes]) => `- on ${[...nodes].sort().join(", ")}: ${reason}`,
-  );
+  const lines = [...nodesByReason].map(([reason, nodes]) => `- on ${[...nodes].sort().join(", ")}: ${reason}`);
   return new PacemakerError(
     "conflict",
     `${resource}: Postfix cannot run as a hot standby:\n` +
@@ -163,10 +136,7 @@ export function findListeningProblems(
   const protocols = splitList(parameters.get("inet_protocols") ?? "all");
   const requiredProtocol = isIPv6(ip) ? "ipv6" : "ipv4";
   // Only the node can resolve a host name, so assume that any host name may resolve to the address.
-  const mayListen = interfaces.some(
-    (entry) =>
-      entry === "all" || isHostName(entry) || matchesAddress(entry, ip),
-  );
+  const mayListen = interfaces.some((entry) => entry === "all" || isHostName(entry) || matchesAddress(entry, ip));
   const isBound = services.some((line) => {
     const [service = "", serviceType] = line.trim().split(/\s+/);
     const host = service.slice(0, service.lastIndexOf(":"));
@@ -183,12 +153,7 @@ export function findListeningProblems(
         ]),
     ...(protocols.includes("all") || protocols.includes(requiredProtocol)
       ? []
-      : [
-          {
-            parameter: "inet_protocols",
-            text: formatProtocolProblem(protocols, ip),
-          },
-        ]),
+      : [{ parameter: "inet_protocols", text: formatProtocolProblem(protocols, ip) }]),
   ];
 }
 
@@ -196,21 +161,14 @@ export function findListeningProblems(
  * Returns the settings that bind Postfix to `ip`. With any of them, Postfix does not start on a node without that
  * address.
  */
-export function findSettingsBoundTo(
-  { parameters, services }: PostfixSettings,
-  ip: string,
-): string[] {
+export function findSettingsBoundTo({ parameters, services }: PostfixSettings, ip: string): string[] {
   const interfaces = splitList(parameters.get("inet_interfaces") ?? "all");
   return [
-    ...(interfaces.some((entry) => matchesAddress(entry, ip))
-      ? ["inet_interfaces"]
-      : []),
+    ...(interfaces.some((entry) => matchesAddress(entry, ip)) ? ["inet_interfaces"] : []),
     ...services.flatMap((line) => {
       const [service = "", serviceType] = line.trim().split(/\s+/);
       const host = service.slice(0, service.lastIndexOf(":"));
-      return serviceType === "inet" && matchesAddress(host, ip)
-        ? [`${service} in master.cf`]
-        : [];
+      return serviceType === "inet" && matchesAddress(host, ip) ? [`${service} in master.cf`] : [];
     }),
   ];
 }
@@ -233,10 +191,7 @@ export const addressChangeAdvice =
   `Change it in three steps, each with its own "pulumi up": remove the address from the Postfix configuration (inet_interfaces = all), change the ` +
   `address, then add the new one to the configuration. Nothing was changed.`;
 
-const formatProtocolProblem = (
-  protocols: readonly string[],
-  ip: string,
-): string =>
+const formatProtocolProblem = (protocols: readonly string[], ip: string): string =>
   `inet_protocols is "${protocols.join(" ")}", so it would not listen at ${ip}: set inet_protocols = all`;
 
 /**
@@ -250,14 +205,9 @@ export function findDeclaredHotStandbyProblems(
   master: Readonly<Record<string, string | null>>,
   ip: string,
 ): string[] {
-  const nodes = new Set(
-    Object.values(main).flatMap((value) => Object.keys(perNodeOf(value) ?? {})),
-  );
+  const nodes = new Set(Object.values(main).flatMap((value) => Object.keys(perNodeOf(value) ?? {})));
   const reasons = (nodes.size > 0 ? [...nodes] : [""]).flatMap((node) =>
-    findHotStandbyProblems(
-      declaredSettings(declaredValues(main, node), master),
-      ip,
-    ),
+    findHotStandbyProblems(declaredSettings(declaredValues(main, node), master), ip),
   );
   return [...new Set(reasons)];
 }
@@ -274,16 +224,11 @@ function perNodeOf(value: unknown): Record<string, unknown> | undefined {
  * Returns the declared main.cf values for one node as strings, without the parameters that are null or not set for the
  * node.
  */
-function declaredValues(
-  main: Readonly<Record<string, unknown>>,
-  node: string,
-): Map<string, string> {
+function declaredValues(main: Readonly<Record<string, unknown>>, node: string): Map<string, string> {
   return new Map(
     Object.entries(main).flatMap(([name, declared]) => {
       const value = perNodeOf(declared) ? perNodeOf(declared)![node] : declared;
-      return value === undefined || value === null
-        ? []
-        : [[name, [value].flat().join(", ").trim()] as const];
+      return value === undefined || value === null ? [] : [[name, [value].flat().join(", ").trim()] as const];
     }),
   );
 }
@@ -310,8 +255,7 @@ function declaredSettings(
     const overrides = parseServiceOverrides(joinServiceFields(fields));
     const valuesWithOverrides = new Map([...values, ...overrides]);
     const options = [...overrides].map(
-      ([parameter, value]) =>
-        `-o {${parameter}=${expandReferences(value, valuesWithOverrides) ?? ""}}`,
+      ([parameter, value]) => `-o {${parameter}=${expandReferences(value, valuesWithOverrides) ?? ""}}`,
     );
     return [[name, serviceType, ...options].join(" ")];
   });

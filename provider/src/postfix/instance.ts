@@ -10,8 +10,7 @@ export const defaultPostfixInstance = "-";
  * Postfix unit.
  */
 export function postfixInstanceOfUnit(unit: string): string | undefined {
-  const [match, instance] =
-    /^postfix(?:@([A-Za-z0-9_.-]+?))?(?:\.service)?$/.exec(unit) ?? [];
+  const [match, instance] = /^postfix(?:@([A-Za-z0-9_.-]+?))?(?:\.service)?$/.exec(unit) ?? [];
   return match === undefined ? undefined : (instance ?? defaultPostfixInstance);
 }
 
@@ -25,17 +24,14 @@ export function isValidInstanceName(name: string): boolean {
  * `postfix@mx` (Debian 13) and `postfix@postfix-mx` (Debian 12) use /etc/postfix-mx.
  */
 export function postfixConfigFolder(instance: string): string {
-  return instance === defaultPostfixInstance
-    ? "/etc/postfix"
-    : `/etc/postfix-${shortInstanceName(instance)}`;
+  return instance === defaultPostfixInstance ? "/etc/postfix" : `/etc/postfix-${shortInstanceName(instance)}`;
 }
 
 /**
  * Removes the prefix "postfix-" from an instance name. postmulti requires the prefix, but Debian 13 omits it in unit
  * names.
  */
-export const shortInstanceName = (instance: string): string =>
-  instance.replace(/^postfix-(?=.)/, "");
+export const shortInstanceName = (instance: string): string => instance.replace(/^postfix-(?=.)/, "");
 
 /**
  * Returns the `--instance` option that selects the instance in our CLI, with a leading space. Empty for the default
@@ -49,11 +45,7 @@ export function instanceOption(instance: string): string {
  * Formats a Postfix command for an operator to type. Adds `-c FOLDER` unless the instance is the default one, as in
  * "postqueue -c /etc/postfix-mx -f".
  */
-export function formatPostfixCommand(
-  instance: string,
-  folder: string,
-  command: string,
-): string {
+export function formatPostfixCommand(instance: string, folder: string, command: string): string {
   if (instance === defaultPostfixInstance) return command;
   const [program, ...args] = command.split(" ");
   return [program, "-c", folder, ...args].join(" ");
@@ -61,12 +53,9 @@ export function formatPostfixCommand(
 
 /** Returns all names that the instance's systemd service may have. Only some of them exist on a given node. */
 export function postfixServiceNames(instance: string): string[] {
-  if (instance === defaultPostfixInstance)
-    return ["postfix@-.service", "postfix.service"];
+  if (instance === defaultPostfixInstance) return ["postfix@-.service", "postfix.service"];
   const short = shortInstanceName(instance);
-  return [...new Set([instance, short, `postfix-${short}`])].map(
-    (name) => `postfix@${name}.service`,
-  );
+  return [...new Set([instance, short, `postfix-${short}`])].map((name) => `postfix@${name}.service`);
 }
 
 /**
@@ -122,17 +111,11 @@ sed -n 's|.*/\\(postfix\\(@[^/]*\\)*\\.service\\)$|\\1|p' "/proc/$master/cgroup"
  * service is restarted: on Debian 12 it stays active until the last child of the old master exits, so a start would do
  * nothing.
  */
-export function ensurePostfixRunningCommand(
-  instance: string,
-  service: string,
-): string[] {
+export function ensurePostfixRunningCommand(instance: string, service: string): string[] {
   const script = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
 systemctl reset-failed "$2" 2>/dev/null
 if systemctl is-active --quiet "$2"; then systemctl restart "$2"; else systemctl start "$2"; fi`;
-  return [
-    ...["/bin/sh", "-c", script, "the start of Postfix"],
-    ...[postfixConfigFolder(instance), service],
-  ];
+  return [...["/bin/sh", "-c", script, "the start of Postfix"], ...[postfixConfigFolder(instance), service]];
 }
 
 /** Returns the command that prints an instance's configuration directory. */

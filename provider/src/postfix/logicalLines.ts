@@ -28,8 +28,7 @@ export function logicalLines(text: string): LogicalLine[] {
     const words = collapseWhiteSpace(line);
     const isComment = words === "" || words.startsWith("#");
     if (!isComment && line.search(whiteSpace) !== 0) {
-      if (pendingComments !== "")
-        lines.push({ text: pendingComments, words: "" });
+      if (pendingComments !== "") lines.push({ text: pendingComments, words: "" });
       pendingComments = "";
       last = { text: line, words };
       lines.push(last);

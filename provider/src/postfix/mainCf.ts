@@ -1,10 +1,5 @@
 /** Parses and edits Postfix's main.cf. */
-import {
-  ensureFinalNewline,
-  logicalLines,
-  collapseWhiteSpace,
-  stripFatalByteOrderMark,
-} from "./logicalLines";
+import { ensureFinalNewline, logicalLines, collapseWhiteSpace, stripFatalByteOrderMark } from "./logicalLines";
 
 /**
  * The parameters whose changes take effect only after a stop and a start, according to postconf(5) of Postfix 3.7 and
@@ -22,9 +17,7 @@ interface Setting {
 
 function parseSetting(words: string): Setting | undefined {
   const [, name, value] = /^([^ =]+) ?=(.*)$/s.exec(words) ?? [];
-  return name === undefined
-    ? undefined
-    : { name, value: collapseWhiteSpace(value ?? "") };
+  return name === undefined ? undefined : { name, value: collapseWhiteSpace(value ?? "") };
 }
 
 /**
@@ -40,15 +33,9 @@ export function parseMainCf(text: string): ReadonlyMap<string, string> {
 }
 
 /** Returns the names of the parameters in `changes` whose current values differ from the declared ones. */
-export function findDifferingParameters(
-  values: ReadonlyMap<string, string>,
-  changes: MainChanges,
-): string[] {
+export function findDifferingParameters(values: ReadonlyMap<string, string>, changes: MainChanges): string[] {
   return Object.entries(changes).flatMap(([name, value]) =>
-    values.get(name) ===
-    (value === null ? undefined : collapseWhiteSpace(value))
-      ? []
-      : [name],
+    values.get(name) === (value === null ? undefined : collapseWhiteSpace(value)) ? [] : [name],
   );
 }
 
@@ -59,44 +46,30 @@ export function findDifferingParameters(
  * @param ineffective The parameters that postconf reports with other values than declared. They are rewritten even if
  *   the text looks correct.
  */
-export function editMainCf(
-  original: string,
-  changes: MainChanges,
-  ineffective: readonly string[] = [],
-): string {
+export function editMainCf(original: string, changes: MainChanges, ineffective: readonly string[] = []): string {
   if (Object.keys(changes).length === 0) return original;
   const text = stripFatalByteOrderMark(original);
   const differing = findDifferingParameters(parseMainCf(text), changes);
   const changed = new Set([...differing, ...ineffective]);
   if (changed.size === 0) return text;
-  const unwritten = new Map(
-    Object.entries(changes).filter(([name]) => changed.has(name)),
-  );
+  const unwritten = new Map(Object.entries(changes).filter(([name]) => changed.has(name)));
   const reversedLines: string[] = [];
   // Iterate backwards, because the last definition of a parameter wins. That one is rewritten and earlier ones are
   // dropped.
-  for (const { text: line, words } of logicalLines(
-    ensureFinalNewline(text),
-  ).reverse()) {
-    const name = parseSetting(
-      collapseWhiteSpace(line.replace(/^\uFEFF/, "")),
-    )?.name;
+  for (const { text: line, words } of logicalLines(ensureFinalNewline(text)).reverse()) {
+    const name = parseSetting(collapseWhiteSpace(line.replace(/^\uFEFF/, "")))?.name;
     if (name === undefined || !changed.has(name)) {
       reversedLines.push(line);
       continue;
     }
     // If Postfix does not read this line as the parameter, drop the line and append the parameter at the end. A new
     // line in its place would turn the ignored lines after it into continuation lines.
-    if (parseSetting(words)?.name !== name || !differing.includes(name))
-      continue;
+    if (parseSetting(words)?.name !== name || !differing.includes(name)) continue;
     const value = unwritten.get(name);
     unwritten.delete(name);
-    if (typeof value === "string")
-      reversedLines.push(formatSetting(name, value));
+    if (typeof value === "string") reversedLines.push(formatSetting(name, value));
   }
-  const added = [...unwritten].flatMap(([name, value]) =>
-    value === null ? [] : [formatSetting(name, value)],
-  );
+  const added = [...unwritten].flatMap(([name, value]) => (value === null ? [] : [formatSetting(name, value)]));
   return [...reversedLines.reverse(), ...added].join("");
 }
 

@@ -20,16 +20,10 @@ function commonPrefix(a: string, b: string): string {
  * joined from several files.
  */
 export function normalizeMapText(content: string): string {
-  const lines = content
-    .split("\n")
-    .map((line) => line.replace(/^([ \t]*)\uFEFF+/, "$1"));
-  const indentations = lines
-    .filter((line) => !isBlankOrComment(line))
-    .map(indentationOf);
+  const lines = content.split("\n").map((line) => line.replace(/^([ \t]*)\uFEFF+/, "$1"));
+  const indentations = lines.filter((line) => !isBlankOrComment(line)).map(indentationOf);
   const common = indentations.reduce(commonPrefix, indentations[0] ?? "");
-  return lines
-    .map((line) => line.slice(commonPrefix(common, line).length))
-    .join("\n");
+  return lines.map((line) => line.slice(commonPrefix(common, line).length)).join("\n");
 }
 
 /** Matches the name at the start of an alias entry. The name may have quoted parts. */
@@ -57,10 +51,7 @@ function namesWithoutColon(lines: readonly string[]): Map<number, string> {
   return new Map(
     entries.flatMap(({ index, text }): [number, string][] => {
       const name = aliasNamePattern.exec(text)?.[0];
-      return name === undefined ||
-        aliasColonPattern.test(text.slice(name.length))
-        ? []
-        : [[index, name]];
+      return name === undefined || aliasColonPattern.test(text.slice(name.length)) ? [] : [[index, name]];
     }),
   );
 }
@@ -85,7 +76,5 @@ export function withAliasColons(content: string): string {
  * postalias drops it.
  */
 export function hasAddressKeys(content: string): boolean {
-  return [...namesWithoutColon(content.split("\n")).values()].some((name) =>
-    name.includes("@"),
-  );
+  return [...namesWithoutColon(content.split("\n")).values()].some((name) => name.includes("@"));
 }

@@ -7,12 +7,7 @@ import { readNodeScript } from "../common/nodeScripts";
 /**
  * The table types that postmap builds, each with the extension of the built file. See postmap(1) and DATABASE_README.
  */
-const extensionByType: Readonly<Record<string, string>> = {
-  btree: ".db",
-  cdb: ".cdb",
-  hash: ".db",
-  lmdb: ".lmdb",
-};
+const extensionByType: Readonly<Record<string, string>> = { btree: ".db", cdb: ".cdb", hash: ".db", lmdb: ".lmdb" };
 
 /** The table types that are not built: Postfix reads the source text each time it opens the table. */
 const textTypes: readonly string[] = ["cidr", "pcre", "regexp", "texthash"];
@@ -39,26 +34,15 @@ function tablesCommand(label: string, ...args: readonly string[]): string[] {
  * Returns the command that compares built tables with their sources. It prints "TOOL TYPE:PATH" for each table whose
  * entries differ from those that TOOL builds from the source.
  */
-export function compareTablesCommand(
-  folder: string,
-  paths: readonly string[],
-): string[] {
-  return paths.length === 0
-    ? ["true"]
-    : tablesCommand("the comparison of tables", "compare", folder, ...paths);
+export function compareTablesCommand(folder: string, paths: readonly string[]): string[] {
+  return paths.length === 0 ? ["true"] : tablesCommand("the comparison of tables", "compare", folder, ...paths);
 }
 
 /**
  * Returns the command that fails if a text table has an invalid line, or undefined if `type` is not a text table type.
  */
-export function checkTextTableCommand(
-  folder: string,
-  type: string,
-  path: string,
-): string[] | undefined {
-  return textTypes.includes(type)
-    ? tablesCommand("postmap", "check", `{${folder}}`, `${type}:{${path}}`)
-    : undefined;
+export function checkTextTableCommand(folder: string, type: string, path: string): string[] | undefined {
+  return textTypes.includes(type) ? tablesCommand("postmap", "check", `{${folder}}`, `${type}:{${path}}`) : undefined;
 }
 
 /** Whether Postfix reads a table of this type from a file that postmap or postalias builds. */
@@ -66,9 +50,7 @@ export const isBuiltType = (type: string | undefined): boolean =>
   type !== undefined && Object.hasOwn(extensionByType, type);
 
 /** The file extensions that a built table can have. */
-export const builtTableExtensions = [
-  ...new Set(Object.values(extensionByType)),
-];
+export const builtTableExtensions = [...new Set(Object.values(extensionByType))];
 
 /**
  * Returns the step that builds a lookup table from its source file, or undefined if Postfix reads the type as text.
@@ -94,13 +76,7 @@ export function planTableBuild(
   if (extension === undefined) return undefined;
   const { path, owner, group, mode } = file;
   return {
-    argv: tablesCommand(
-      tool,
-      "build",
-      `{${folder}}`,
-      tool,
-      `${type}:{${path}}`,
-    ),
+    argv: tablesCommand(tool, "build", `{${folder}}`, tool, `${type}:{${path}}`),
     from: path,
     makes: path + extension,
     ...{ owner, group, mode },
@@ -110,7 +86,5 @@ export function planTableBuild(
 
 /** Returns the table types that a main.cf value names, such as "lmdb" in "lmdb:/etc/postfix/transport". */
 export function findTableTypes(value: string): string[] {
-  return [...value.matchAll(/(?:^|[\s,:{])([a-z][a-z0-9]*):(?=[/$])/g)].map(
-    ([, type]) => type!,
-  );
+  return [...value.matchAll(/(?:^|[\s,:{])([a-z][a-z0-9]*):(?=[/$])/g)].map(([, type]) => type!);
 }

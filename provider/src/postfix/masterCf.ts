@@ -1,9 +1,5 @@
 /** Parses and edits Postfix's master.cf. */
-import {
-  ensureFinalNewline,
-  logicalLines,
-  stripFatalByteOrderMark,
-} from "./logicalLines";
+import { ensureFinalNewline, logicalLines, stripFatalByteOrderMark } from "./logicalLines";
 
 /**
  * Changes to master.cf, keyed by "service/type". A value holds the remaining fields of master(5); null removes the
@@ -36,17 +32,10 @@ export function joinServiceFields(fields: string): string {
 }
 
 /** Returns the parameters that a service overrides with `-o name=value` or `-o { name = value }`. */
-export function parseServiceOverrides(
-  line: string,
-): ReadonlyMap<string, string> {
-  const options = line.matchAll(
-    /\s-o\s*(?:\{\s*([^\s=]+)\s*=\s*(.*?)\s*\}(?=\s+-|\s*$)|([^\s={]+)=(\S*))/g,
-  );
+export function parseServiceOverrides(line: string): ReadonlyMap<string, string> {
+  const options = line.matchAll(/\s-o\s*(?:\{\s*([^\s=]+)\s*=\s*(.*?)\s*\}(?=\s+-|\s*$)|([^\s={]+)=(\S*))/g);
   return new Map(
-    [...options].map(([, longName, longValue, name, value]) => [
-      (longName ?? name)!,
-      (longValue ?? value)!,
-    ]),
+    [...options].map(([, longName, longValue, name, value]) => [(longName ?? name)!, (longValue ?? value)!]),
   );
 }
 
@@ -67,26 +56,20 @@ export function editMasterCf(original: string, changes: MasterChanges): string {
   const services = parseMasterCf(text);
   const differing = new Map(
     Object.entries(changes).filter(([key, fields]) =>
-      fields === null
-        ? services.has(key)
-        : services.get(key) !== joinServiceFields(fields),
+      fields === null ? services.has(key) : services.get(key) !== joinServiceFields(fields),
     ),
   );
   if (differing.size === 0) return text;
   const unwritten = new Map(differing);
-  const lines = logicalLines(ensureFinalNewline(text)).map(
-    ({ text: line, words }) => {
-      const key = words === "" ? undefined : serviceKey(words);
-      if (key === undefined || !differing.has(key)) return line;
-      const fields = unwritten.get(key);
-      unwritten.delete(key);
-      // If a changed service is defined twice, only its first definition is rewritten and the others are dropped.
-      return typeof fields === "string" ? formatService(key, fields) : "";
-    },
-  );
-  const added = [...unwritten].flatMap(([key, fields]) =>
-    fields === null ? [] : [formatService(key, fields)],
-  );
+  const lines = logicalLines(ensureFinalNewline(text)).map(({ text: line, words }) => {
+    const key = words === "" ? undefined : serviceKey(words);
+    if (key === undefined || !differing.has(key)) return line;
+    const fields = unwritten.get(key);
+    unwritten.delete(key);
+    // If a changed service is defined twice, only its first definition is rewritten and the others are dropped.
+    return typeof fields === "string" ? formatService(key, fields) : "";
+  });
+  const added = [...unwritten].flatMap(([key, fields]) => (fields === null ? [] : [formatService(key, fields)]));
   return [...lines, ...added].join("");
 }
 

@@ -3,11 +3,7 @@
  * formatting.
  */
 import { drainUnit } from "./drain";
-import {
-  instanceShellFunctions,
-  emptyMynetworksOption,
-  postfixServiceNames,
-} from "./instance";
+import { instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
 
 /** The message counts of one node's mail queue. `incoming` includes Postfix's maildrop queue. */
 export interface Queue {
@@ -60,10 +56,7 @@ export function countQueueCommand(instance: string, maySudo = true): string[] {
     `END { for (one in n) print one, n[one]; if (old) print "oldest", old; if (lost) print "births lost" }`,
   ].join("\n");
   // During a drain, Postfix runs in the drain's unit.
-  const services = [
-    ...postfixServiceNames(instance),
-    `${drainUnit(instance)}.service`,
-  ];
+  const services = [...postfixServiceNames(instance), `${drainUnit(instance)}.service`];
   const script = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 ${instanceShellFunctions}
 config=$(configOf ${instance}) && queue=$(postconf -c "$config" ${emptyMynetworksOption} -hx queue_directory) && cd "$queue" || exit 3
@@ -93,10 +86,7 @@ echo end
  * Extracts the configuration directory ("folder") or the queue directory ("queue") from the output of
  * `countQueueCommand`.
  */
-export function parseQueueDirectory(
-  text: string,
-  which: "folder" | "queue",
-): string | undefined {
+export function parseQueueDirectory(text: string, which: "folder" | "queue"): string | undefined {
   return new RegExp(`^${which} (/.*)$`, "m").exec(text)?.[1];
 }
 
@@ -120,15 +110,8 @@ export function parseQueue(text: string): QueueStatus {
     }),
   );
   const now = values.get("now");
-  if (
-    now === undefined ||
-    !Number.isFinite(now) ||
-    folder === undefined ||
-    lines.at(-1) !== "end"
-  )
-    throw new Error(
-      `the output is not a complete queue count: ${JSON.stringify(text)}`,
-    );
+  if (now === undefined || !Number.isFinite(now) || folder === undefined || lines.at(-1) !== "end")
+    throw new Error(`the output is not a complete queue count: ${JSON.stringify(text)}`);
   const count = (name: string): number => values.get(name) ?? 0;
   const oldest = values.get("arrived") || (values.get("oldest") ?? 0);
   return {

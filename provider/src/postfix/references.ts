@@ -20,9 +20,7 @@ export function expandReferences(
     const [whole, bare, braced, bracketed, dollar] = match;
     const name = bare ?? braced ?? bracketed ?? "";
     const value = expanding.includes(name) ? undefined : values.get(name);
-    const expanded =
-      dollar ??
-      (value && expandReferences(value, values, [...expanding, name]));
+    const expanded = dollar ?? (value && expandReferences(value, values, [...expanding, name]));
     if (expanded === undefined) return undefined;
     result += text.slice(end, match.index) + expanded;
     end = match.index + whole.length;

@@ -33,10 +33,6 @@ export function findPostfixStacks(cib: Cib): PostfixStack[] {
  */
 function instanceRunBy({ agent, options }: Primitive): string | undefined {
   if (agent === "ocf:heartbeat:postfix")
-    return (options.config_dir ?? "/etc/postfix") === "/etc/postfix"
-      ? defaultPostfixInstance
-      : undefined;
-  return postfixInstanceOfUnit(
-    /^(?:systemd|service):(.+)$/.exec(agent)?.[1] ?? "",
-  );
+    return (options.config_dir ?? "/etc/postfix") === "/etc/postfix" ? defaultPostfixInstance : undefined;
+  return postfixInstanceOfUnit(/^(?:systemd|service):(.+)$/.exec(agent)?.[1] ?? "");
 }

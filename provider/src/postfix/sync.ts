@@ -36,21 +36,13 @@ export const postfixSetupScript = (instance: string): string =>
 export type PerNodeValues = ReadonlyMap<string, MainChanges>;
 
 /** Returns the `perNode` parameters that are declared for every node and have their declared value on every node. */
-function findIntendedDifferences(
-  setups: ReadonlyMap<string, PostfixSetup>,
-  perNode: PerNodeValues,
-): string[] {
+function findIntendedDifferences(setups: ReadonlyMap<string, PostfixSetup>, perNode: PerNodeValues): string[] {
   const [first, ...others] = [...setups].map(([node, { main }]) => {
     const declared = perNode.get(node) ?? {};
-    const differing = findDifferingParameters(
-      new Map(Object.entries(main)),
-      declared,
-    );
+    const differing = findDifferingParameters(new Map(Object.entries(main)), declared);
     return Object.keys(declared).filter((name) => !differing.includes(name));
   });
-  return (first ?? []).filter((name) =>
-    others.every((names) => names.includes(name)),
-  );
+  return (first ?? []).filter((name) => others.every((names) => names.includes(name)));
 }
 
 /**
@@ -72,14 +64,11 @@ export function describeSetupDifferences(
     formatValue: (key: string, value: string) => string,
     nodesFor: (key: string) => string[] = () => allNodes,
   ): string[] => {
-    const keys = new Set(
-      allNodes.flatMap((node) => Object.keys(valuesOf(setups.get(node)!))),
-    );
+    const keys = new Set(allNodes.flatMap((node) => Object.keys(valuesOf(setups.get(node)!))));
     return [...keys].sort().flatMap((key) => {
       const nodes = nodesFor(key);
       // Compare the raw values before masking host names: a node may be called "mail", which occurs in many values.
-      const isSame =
-        new Set(nodes.map((node) => valuesOf(setups.get(node)!)[key])).size < 2;
+      const isSame = new Set(nodes.map((node) => valuesOf(setups.get(node)!)[key])).size < 2;
       if (isSame) return [];
       const nodesByValue = new Map<string | undefined, string[]>();
       for (const node of nodes) {
@@ -116,17 +105,12 @@ export function describeSetupDifferences(
       (path) => path,
       ({ files }) =>
         Object.fromEntries(
-          Object.entries(files).flatMap(([path, file]) =>
-            file ? [[path, JSON.stringify(file)] as const] : [],
-          ),
+          Object.entries(files).flatMap(([path, file]) => (file ? [[path, JSON.stringify(file)] as const] : [])),
         ),
       (_, text) => describeFile(JSON.parse(text) as SetupFile),
       // A per-node parameter may name a different file on each node, so compare a file only among the nodes that name
       // it. If any other parameter names different files, that parameter is reported as a difference.
-      (path) =>
-        allNodes.filter(
-          (node) => intended.length === 0 || path in setups.get(node)!.files,
-        ),
+      (path) => allNodes.filter((node) => intended.length === 0 || path in setups.get(node)!.files),
     ),
   ];
 }
@@ -140,10 +124,7 @@ function isSafeToPrint(value: string): boolean {
  * Replaces a node's own host names in a value with a placeholder, so that the values of different nodes can be
  * compared.
  */
-function maskHostNames(
-  value: string | undefined,
-  names: readonly string[],
-): string | undefined {
+function maskHostNames(value: string | undefined, names: readonly string[]): string | undefined {
   if (value === undefined) return undefined;
   return [...names]
     .sort((a, b) => b.length - a.length)

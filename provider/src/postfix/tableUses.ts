@@ -16,19 +16,11 @@ export interface TableUse {
  *
  * @param defaults The values of variables that main.cf need not set, such as `config_directory`.
  */
-export function findTableUses(
-  main: string,
-  master: string,
-  defaults: Readonly<Record<string, string>>,
-): TableUse[] {
+export function findTableUses(main: string, master: string, defaults: Readonly<Record<string, string>>): TableUse[] {
   const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
   const options = [...parseMasterCf(master).values()].flatMap(parseOptions);
   return [...values, ...options].flatMap(([parameter, value]) =>
-    [
-      ...expandVariables(value, values, [parameter]).matchAll(
-        typeAndPathPattern,
-      ),
-    ].map(([, type, path = ""]) => ({
+    [...expandVariables(value, values, [parameter]).matchAll(typeAndPathPattern)].map(([, type, path = ""]) => ({
       parameter,
       type,
       path: posix.normalize(path),
@@ -36,30 +28,22 @@ export function findTableUses(
   );
 }
 
-const typeAndPathPattern =
-  /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
+const typeAndPathPattern = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
 
 /** Returns the name and value of each `-o name=value` and `-o { name = value }` option of a service. */
 function parseOptions(fields: string): [string, string][] {
-  const optionPattern =
-    /(?:^|\s)-o\s*(?:\{\s*([^\s=]+)\s*=(.*?)\}(?=\s+-|\s*$)|([^\s=]+)=(\S*))/g;
-  return [...fields.matchAll(optionPattern)].map(
-    ([, longName, longValue, name = "", value = ""]) => [
-      longName ?? name,
-      longValue ?? value,
-    ],
-  );
+  const optionPattern = /(?:^|\s)-o\s*(?:\{\s*([^\s=]+)\s*=(.*?)\}(?=\s+-|\s*$)|([^\s=]+)=(\S*))/g;
+  return [...fields.matchAll(optionPattern)].map(([, longName, longValue, name = "", value = ""]) => [
+    longName ?? name,
+    longValue ?? value,
+  ]);
 }
 
 /**
  * Replaces `$name`, `${name}` and `$(name)` with their values. A variable that is unknown or refers to itself is left
  * unchanged.
  */
-function expandVariables(
-  text: string,
-  values: ReadonlyMap<string, string>,
-  expanding: readonly string[],
-): string {
+function expandVariables(text: string, values: ReadonlyMap<string, string>, expanding: readonly string[]): string {
   return text.replace(/\$(?:\w+|\{\w+\}|\(\w+\))/g, (variable) => {
     const name = variable.replace(/\W/g, "");
     const value = values.get(name);

@@ -3,22 +3,10 @@
  * the fewest resources so far. If several changes arrive at about the same time, the placement therefore depends on
  * their order.
  */
-import {
-  splitStatusSection,
-  resourceHistoryPattern,
-} from "../model/resourceHistory";
-import {
-  resourceAndAncestors,
-  parsePlacement,
-  primitivesIn,
-  type Placement,
-} from "../model/placement";
+import { splitStatusSection, resourceHistoryPattern } from "../model/resourceHistory";
+import { resourceAndAncestors, parsePlacement, primitivesIn, type Placement } from "../model/placement";
 import { infinityScore, parseScore } from "../model/score";
-import {
-  parseSimulatedStatus,
-  withoutInstanceNumber,
-  type SimulatedStatus,
-} from "../model/simulatedStatus";
+import { parseSimulatedStatus, withoutInstanceNumber, type SimulatedStatus } from "../model/simulatedStatus";
 import { withNodeFailover, parseToolOutput } from "../cluster/nodes/nodeSet";
 import type { Effect } from "./effects";
 import type { ShadowCluster } from "./shadow/cluster";
@@ -33,10 +21,7 @@ export async function withPlacementAlternatives(
   shadow: ShadowCluster,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
-  return withEqualNodes(
-    shadow,
-    withAwaitedPromotions(shadow.initial, shadow.now(), effects),
-  );
+  return withEqualNodes(shadow, withAwaitedPromotions(shadow.initial, shadow.now(), effects));
 }
 
 /** Sets `orTo` on each start or move for which other nodes have the same score as the simulated target. */
@@ -44,11 +29,8 @@ async function withEqualNodes(
   { session, initial, now, transitions }: ShadowCluster,
   effects: readonly Effect[],
 ): Promise<readonly Effect[]> {
-  const placedIds = effects
-    .filter(targetsOneNode)
-    .map(({ resource }) => resource);
-  const isSingleTransition =
-    transitions.filter((transition) => transition.length > 0).length < 2;
+  const placedIds = effects.filter(targetsOneNode).map(({ resource }) => resource);
+  const isSingleTransition = transitions.filter((transition) => transition.length > 0).length < 2;
   if (placedIds.length === 0 || isSingleTransition) return effects;
   const text = withoutResourceHistory(now().text, placedIds);
   const placement = parsePlacement(text);
@@ -58,12 +40,7 @@ async function withEqualNodes(
   const leaders = new Set(
     effects
       .filter(({ what }) => placementChanges.includes(what))
-      .map(({ resource }) =>
-        findPlacementLeader(
-          placement.objects.has(resource) ? placement : before,
-          resource,
-        ),
-      ),
+      .map(({ resource }) => findPlacementLeader(placement.objects.has(resource) ? placement : before, resource)),
   );
   // If only one independently placed resource is affected, the order of the changes cannot influence its node.
   if (leaders.size < 2) return effects;
@@ -78,28 +55,20 @@ async function withEqualNodes(
   return effects.map((effect) => {
     const others =
       targetsOneNode(effect) && !effect.afterPromotionOf
-        ? bestScoringNodes(placement, simulated, effect.resource).filter(
-            (node) => !effect.to.includes(node),
-          )
+        ? bestScoringNodes(placement, simulated, effect.resource).filter((node) => !effect.to.includes(node))
         : [];
     return others.length > 0 ? { ...effect, orTo: others } : effect;
   });
 }
 
 /** The effects that change how many resources Pacemaker counts on a node. */
-const placementChanges: readonly string[] = [
-  "starts",
-  "stops",
-  "moves",
-  "restarts",
-];
+const placementChanges: readonly string[] = ["starts", "stops", "moves", "restarts"];
 
 /**
  * Whether the effect is a start on, or a move to, a single node. Clone instances that start on several nodes get one
  * node each, so only their number matters, and the order of the changes does not affect it.
  */
-const targetsOneNode = ({ what, to }: Effect): boolean =>
-  (what === "starts" || what === "moves") && to.length === 1;
+const targetsOneNode = ({ what, to }: Effect): boolean => (what === "starts" || what === "moves") && to.length === 1;
 
 /**
  * Removes the operation history of these resources from the CIB, so that stickiness does not keep them on their nodes.
@@ -120,11 +89,7 @@ function withoutResourceHistory(text: string, ids: readonly string[]): string {
  *
  * @param visited the colocation targets that were followed already, to end a cycle
  */
-export function findPlacementLeader(
-  placement: Placement,
-  id: string,
-  visited: readonly string[] = [],
-): string {
+export function findPlacementLeader(placement: Placement, id: string, visited: readonly string[] = []): string {
   const outermost = resourceAndAncestors(placement, id).at(-1)?.id ?? id;
   const inside = [outermost, ...primitivesIn(placement, outermost)];
   const colocatedWith = placement.constraints.find(
@@ -136,31 +101,19 @@ export function findPlacementLeader(
   )?.attributes["with-rsc"];
   return colocatedWith === undefined || visited.includes(colocatedWith)
     ? (primitivesIn(placement, outermost)[0] ?? outermost)
-    : findPlacementLeader(placement, colocatedWith, [
-        ...visited,
-        colocatedWith,
-      ]);
+    : findPlacementLeader(placement, colocatedWith, [...visited, colocatedWith]);
 }
 
 /**
  * Returns the available nodes that share the highest score for the resource's placement leader. The list is empty if no
  * node can run it.
  */
-export function bestScoringNodes(
-  placement: Placement,
-  { nodes, scores }: SimulatedStatus,
-  id: string,
-): string[] {
+export function bestScoringNodes(placement: Placement, { nodes, scores }: SimulatedStatus, id: string): string[] {
   const availableNodes = nodes.filter(
-    ({ online, standby, standbyOnFail, maintenance }) =>
-      online && !standby && !standbyOnFail && !maintenance,
+    ({ online, standby, standbyOnFail, maintenance }) => online && !standby && !standbyOnFail && !maintenance,
   );
   const leaderScores = scores.get(findPlacementLeader(placement, id));
   const scoreOf = (node: string) => leaderScores?.get(node) ?? -infinityScore;
   const best = Math.max(...availableNodes.map(({ name }) => scoreOf(name)));
-  return best <= -infinityScore
-    ? []
-    : availableNodes
-        .map(({ name }) => name)
-        .filter((name) => scoreOf(name) === best);
+  return best <= -infinityScore ? [] : availableNodes.map(({ name }) => name).filter((name) => scoreOf(name) === best);
 }

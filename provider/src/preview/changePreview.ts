@@ -3,20 +3,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { clearFailureRecords, type PcsCommand } from "../pcs/commands";
 import { findOperatorHold } from "../diagnosis/explain";
 import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
-import {
-  describeChange,
-  actionsCausedByChange,
-  type TransitionDiff,
-} from "./transitionDiff";
-import {
-  findFailedResources,
-  findBlockedResources,
-} from "../operations/member";
-import {
-  stageAndSimulate,
-  observeShared,
-  type Observation,
-} from "../cluster/cibReader";
+import { describeChange, actionsCausedByChange, type TransitionDiff } from "./transitionDiff";
+import { findFailedResources, findBlockedResources } from "../operations/member";
+import { stageAndSimulate, observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** The pcs commands that represent a change in a single simulated step. */
@@ -58,13 +47,9 @@ const simulationBudgetMs = 20_000;
  * apply them together. Never throws: a failed simulation is reported as a warning. Does nothing once this process has
  * begun to change the cluster, or once the simulations have taken 20 s.
  */
-export function previewChange(
-  session: ClusterSession,
-  change: PendingChange,
-): Promise<void> {
+export function previewChange(session: ClusterSession, change: PendingChange): Promise<void> {
   const { preview } = session;
-  if (session.transactions.hasBegun || preview.coversWholeProgram)
-    return Promise.resolve();
+  if (session.transactions.hasBegun || preview.coversWholeProgram) return Promise.resolve();
   const openBatch = preview.nextBatch;
   if (openBatch) {
     openBatch.changes.push(change);
@@ -94,10 +79,7 @@ export function previewChange(
 }
 
 /** Plans and simulates a batch of changes. A change that stops its resource first is simulated separately. */
-async function previewBatch(
-  session: ClusterSession,
-  changes: readonly PendingChange[],
-): Promise<void> {
+async function previewBatch(session: ClusterSession, changes: readonly PendingChange[]): Promise<void> {
   try {
     const observation = await observeShared(session);
     const planned = await Promise.all(
@@ -117,8 +99,7 @@ async function previewBatch(
       accepted.filter(({ step }) => !step.afterStop),
     );
     for (const plannedChange of accepted)
-      if (plannedChange.step.afterStop)
-        await simulateAndReport(session, observation, [plannedChange]);
+      if (plannedChange.step.afterStop) await simulateAndReport(session, observation, [plannedChange]);
   } catch (error) {
     // Warn only once, because the other changes would fail for the same reason.
     if (session.reporter.isFirst("preview failed"))
@@ -152,20 +133,11 @@ async function simulateAndReport(
     ...planned.flatMap(({ step }) => step.commands),
     ...findBlockedResources(status, resources).flatMap(clearFailureRecords),
   ];
-  if (commands.length === 0)
-    return reportActions(session, observation, planned, noActions);
+  if (commands.length === 0) return reportActions(session, observation, planned, noActions);
   const staged = await stageAndSimulate(session, observation, commands);
-  if (!("error" in staged))
-    return reportActions(
-      session,
-      observation,
-      planned,
-      staged.foresight ?? noActions,
-    );
-  if (planned.length === 1)
-    return reportRefusal(session, first.coming, staged.error);
-  for (const plannedChange of planned)
-    await simulateAndReport(session, observation, [plannedChange]);
+  if (!("error" in staged)) return reportActions(session, observation, planned, staged.foresight ?? noActions);
+  if (planned.length === 1) return reportRefusal(session, first.coming, staged.error);
+  for (const plannedChange of planned) await simulateAndReport(session, observation, [plannedChange]);
 }
 
 const noActions: TransitionDiff = { before: [], after: [] };
@@ -178,9 +150,7 @@ async function reportActions(
 ): Promise<void> {
   const afterStop = planned[0]?.step.afterStop;
   const expectedActions = after.map((action) =>
-    afterStop === "restart" && action.action === "stop"
-      ? { ...action, action: afterStop }
-      : action,
+    afterStop === "restart" && action.action === "stop" ? { ...action, action: afterStop } : action,
   );
   const changes = planned.map(({ coming: change }) => change);
   const hold = findOperatorHold(
@@ -188,14 +158,8 @@ async function reportActions(
     cib,
     changes.flatMap(({ resources }) => resources),
   );
-  const description = describeChange(
-    { before, after: expectedActions },
-    whole,
-    hold?.why,
-  );
-  const startsReplacement =
-    afterStop === "replacement" &&
-    actionsCausedByChange({ before, after }).length > 0;
+  const description = describeChange({ before, after: expectedActions }, whole, hold?.why);
+  const startsReplacement = afterStop === "replacement" && actionsCausedByChange({ before, after }).length > 0;
   session.reporter.previewOnce(
     formatNames(changes),
     `${changes.length > 1 ? "these changes" : "this change"} ${description}` +
@@ -204,11 +168,7 @@ async function reportActions(
   await warnOfPostfixMoves(session, cib, { before, after });
 }
 
-function reportRefusal(
-  session: ClusterSession,
-  change: PendingChange,
-  error: unknown,
-): void {
+function reportRefusal(session: ClusterSession, change: PendingChange, error: unknown): void {
   session.reporter.previewOnce(
     change.what,
     `in the cluster's current state, this change will be refused: ${errorMessage(error)}`,

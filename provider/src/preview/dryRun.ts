@@ -3,48 +3,23 @@
  * what a program's changes would do.
  */
 import { isDirty, markClean } from "../operations/restore";
-import {
-  parseRestartDurations,
-  computeEffects,
-  type Disruption,
-  type Effect,
-} from "./effects";
+import { parseRestartDurations, computeEffects, type Disruption, type Effect } from "./effects";
 import { isClusterUnreachableError } from "../cluster/preflight/preflight";
-import {
-  createShadowCluster,
-  type ShadowState,
-  type ShadowCluster,
-} from "./shadow/cluster";
+import { createShadowCluster, type ShadowState, type ShadowCluster } from "./shadow/cluster";
 import { withPlacementAlternatives } from "./alternatives";
 import { stoppedUnitEffects } from "./shadow/systemd";
 import { unmanagedAddressEffects } from "./unmanaged";
 import { parseCib, type Cib } from "../model/cib";
-import {
-  child,
-  descendants,
-  parseXml,
-  renderXml,
-  type XmlElement,
-} from "../model/xml";
+import { child, descendants, parseXml, renderXml, type XmlElement } from "../model/xml";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { secretPlaceholder } from "./secrets";
 import { claim } from "../manifest/claims";
 import { holdDependentsOnReplace } from "../lifecycle/holdDependents";
-import {
-  changedInputs,
-  isUnfinished,
-  touchesCluster,
-} from "../lifecycle/changedInputs";
+import { changedInputs, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
 import { describeResource, buildManifest } from "../manifest/manifest";
 import { recordReplacement } from "../lifecycle/replacements";
-import {
-  type Properties,
-  type ResourceType,
-  type Inputs,
-  objectKey,
-  referenceNames,
-} from "../lifecycle/resourceType";
+import { type Properties, type ResourceType, type Inputs, objectKey, referenceNames } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
@@ -118,10 +93,7 @@ export async function dryRun(
   const shadow = await createShadowCluster(session, isMuted);
   const cib = parseCib(shadow.initial.text);
   const toShadowInputs = (properties: Properties): Inputs =>
-    asInputs({
-      ...withoutHiddenInputs(fillSecretsFromCib(cib, properties)),
-      connection,
-    });
+    asInputs({ ...withoutHiddenInputs(fillSecretsFromCib(cib, properties)), connection });
   const prepared = operations.map((operation) => ({
     operation,
     inputs: toShadowInputs(operation.inputs),
@@ -129,30 +101,24 @@ export async function dryRun(
   }));
   declareProgram(shadow, prepared);
   const unchangedIds = operations
-    .filter(
-      (operation) => !hasWork(operation) && operation.type.hasCibId !== false,
-    )
+    .filter((operation) => !hasWork(operation) && operation.type.hasCibId !== false)
     .filter(({ inputs }) => !belongsToOtherCluster(connection, inputs))
     .map(({ inputs }) => String(inputs.resourceId));
-  shadow.session.program.unchanged = new Map(
-    unchangedIds.map((id) => [id, cib.ids.has(id)]),
-  );
+  shadow.session.program.unchanged = new Map(unchangedIds.map((id) => [id, cib.ids.has(id)]));
   const started = new Map<Operation, Promise<OperationResult>>();
   const possiblePredecessors = indexPredecessors(operations);
   const runOperation = (index: number): Promise<OperationResult> => {
     const { operation, inputs, previous } = prepared[index]!;
     const running = started.get(operation);
     if (running) return running;
-    const predecessors = [...possiblePredecessors(operation)].filter(
-      (position) => comesBefore(operations[position]!, operation),
+    const predecessors = [...possiblePredecessors(operation)].filter((position) =>
+      comesBefore(operations[position]!, operation),
     );
     const result = (async (): Promise<OperationResult> => {
       // Yield first, so that this promise is stored before any predecessor starts. Each operation then runs only once.
       await Promise.resolve();
       const earlierResults = await Promise.all(predecessors.map(runOperation));
-      const failed = earlierResults.find(
-        ({ outcome }) => outcome === "refused" || outcome === "not reached",
-      );
+      const failed = earlierResults.find(({ outcome }) => outcome === "refused" || outcome === "not reached");
       if (failed)
         return {
           operation,
@@ -165,10 +131,7 @@ export async function dryRun(
           !belongsToOtherCluster(connection, other.operation.inputs) &&
           createsDependency(other.operation, operation) &&
           // A resource that the cluster already has is taken over, which does not wait for its files.
-          !(
-            other.operation.type.providedFiles &&
-            cib.primitives.has(String(inputs.resourceId))
-          ),
+          !(other.operation.type.providedFiles && cib.primitives.has(String(inputs.resourceId))),
       );
       if (unsimulated)
         return {
@@ -177,36 +140,16 @@ export async function dryRun(
           why: `it depends on ${unsimulated.operation.name}, which is not simulated either`,
           unseen: "stop",
         };
-      if (
-        operation.verb === "delete" &&
-        isRenamed(shadow, operation, operations)
-      )
+      if (operation.verb === "delete" && isRenamed(shadow, operation, operations))
         return { operation, outcome: "unchanged" };
       try {
-        if (runsPreflight)
-          await operation.type.preflight({
-            session: shadow.session,
-            inputs,
-            previous: undefined,
-          });
-        return {
-          operation,
-          ...(await simulateOperation(
-            shadow,
-            cib,
-            operation,
-            inputs,
-            previous,
-          )),
-        };
+        if (runsPreflight) await operation.type.preflight({ session: shadow.session, inputs, previous: undefined });
+        return { operation, ...(await simulateOperation(shadow, cib, operation, inputs, previous)) };
       } catch (error) {
         return {
           operation,
           // An unreachable node means that the result is unknown, not that the change is refused.
-          outcome:
-            runsPreflight && isClusterUnreachableError(error)
-              ? "not looked at"
-              : "refused",
+          outcome: runsPreflight && isClusterUnreachableError(error) ? "not looked at" : "refused",
           why: error instanceof Error ? error.message : String(error),
         };
       }
@@ -214,32 +157,20 @@ export async function dryRun(
     started.set(operation, result);
     return result;
   };
-  const results = await Promise.all(
-    prepared.map((_, index) => runOperation(index)),
-  );
-  return {
-    shadow,
-    results,
-    stopped: await explainStoppedResources(shadow, results),
-  };
+  const results = await Promise.all(prepared.map((_, index) => runOperation(index)));
+  return { shadow, results, stopped: await explainStoppedResources(shadow, results) };
 }
 
 /** Returns the net effect on each resource of all transitions that the shadow cluster has run. */
 export function shadowEffects(shadow: ShadowCluster): Effect[] {
   const { initial, now, pending, transitions } = shadow;
   // Actions that were blocked before the dry run are not caused by the program, so they are left out.
-  const alreadyBlocked = new Set(
-    pending.flatMap(({ resource, blocked }) => (blocked ? [resource] : [])),
-  );
+  const alreadyBlocked = new Set(pending.flatMap(({ resource, blocked }) => (blocked ? [resource] : [])));
   return [
     ...computeEffects(
       initial.status.resources,
       now().status.resources,
-      transitions
-        .flat()
-        .filter(
-          ({ resource, blocked }) => !blocked || !alreadyBlocked.has(resource),
-        ),
+      transitions.flat().filter(({ resource, blocked }) => !blocked || !alreadyBlocked.has(resource)),
       parseRestartDurations(initial.text),
     ),
     ...unmanagedAddressEffects(shadow),
@@ -250,25 +181,16 @@ export function shadowEffects(shadow: ShadowCluster): Effect[] {
  * Returns the effects for display. Adds alternative target nodes, and the systemd units that are stopped outside
  * Pacemaker.
  */
-export async function effectsForDisplay(
-  shadow: ShadowCluster,
-): Promise<Effect[]> {
+export async function effectsForDisplay(shadow: ShadowCluster): Promise<Effect[]> {
   const effects = shadowEffects(shadow);
   // If the alternative nodes cannot be computed, report the effects without them.
-  const placed = await withPlacementAlternatives(shadow, effects).catch(
-    () => effects,
-  );
+  const placed = await withPlacementAlternatives(shadow, effects).catch(() => effects);
   return [...placed, ...stoppedUnitEffects(shadow.skippedCommands)];
 }
 
 /** Performs a dry run that logs nothing, and returns only its effects. */
-export async function dryRunEffects(
-  session: ClusterSession,
-  operations: readonly Operation[],
-): Promise<Effect[]> {
-  return shadowEffects(
-    (await dryRun(session, operations, { isMuted: true })).shadow,
-  );
+export async function dryRunEffects(session: ClusterSession, operations: readonly Operation[]): Promise<Effect[]> {
+  return shadowEffects((await dryRun(session, operations, { isMuted: true })).shadow);
 }
 
 /**
@@ -284,10 +206,8 @@ function isRenamed(
     (other) =>
       other.verb === "create" &&
       other.urn !== urn &&
-      objectKey(other.type, other.inputs.resourceId) ===
-        objectKey(type, inputs.resourceId) &&
-      belongsToOtherCluster(connection, other.inputs) ===
-        belongsToOtherCluster(connection, inputs),
+      objectKey(other.type, other.inputs.resourceId) === objectKey(type, inputs.resourceId) &&
+      belongsToOtherCluster(connection, other.inputs) === belongsToOtherCluster(connection, inputs),
   );
 }
 
@@ -299,29 +219,17 @@ interface PreparedOperation {
 }
 
 /** Records in the shadow session the facts about the program that `check` and `diff` record in a real run. */
-function declareProgram(
-  { session }: ShadowCluster,
-  prepared: readonly PreparedOperation[],
-): void {
+function declareProgram({ session }: ShadowCluster, prepared: readonly PreparedOperation[]): void {
   const { connection, program } = session;
   const declared = prepared.filter(
-    ({ operation: { verb, inputs } }) =>
-      verb !== "delete" && !belongsToOtherCluster(connection, inputs),
+    ({ operation: { verb, inputs } }) => verb !== "delete" && !belongsToOtherCluster(connection, inputs),
   );
   const { exclusiveValues, constraints, inventory } = buildManifest(
-    declared.map(({ operation, inputs }) =>
-      describeResource(operation.type, inputs),
-    ),
+    declared.map(({ operation, inputs }) => describeResource(operation.type, inputs)),
   );
   // Without the list of declared ids, a constraint that is updated could not tell that one of its resources is deleted.
-  const deletes = prepared.some(
-    ({ operation }) => operation.verb === "delete" && !operation.isReplacement,
-  );
-  program.merge({
-    exclusiveValues,
-    constraints,
-    ...(deletes && { inventory }),
-  });
+  const deletes = prepared.some(({ operation }) => operation.verb === "delete" && !operation.isReplacement);
+  program.merge({ exclusiveValues, constraints, ...(deletes && { inventory }) });
   for (const {
     operation: { type },
     inputs,
@@ -329,15 +237,11 @@ function declareProgram(
     program.add(type, inputs);
     warnOfUnlistedMembers(session, inputs.resourceId);
     // A setting that moves from one resource to another must stay in the CIB.
-    if (type.claims && !holdsUnknown(inputs))
-      claim(program, `${type.name} ${inputs.resourceId}`, type.claims(inputs));
+    if (type.claims && !holdsUnknown(inputs)) claim(program, `${type.name} ${inputs.resourceId}`, type.claims(inputs));
   }
   for (const { operation, inputs } of declared) {
     if (!operation.isReplacement) continue;
-    const deletion = prepared.find(
-      ({ operation: other }) =>
-        other.verb === "delete" && other.urn === operation.urn,
-    );
+    const deletion = prepared.find(({ operation: other }) => other.verb === "delete" && other.urn === operation.urn);
     if (!deletion) continue;
     recordReplacement(session, deletion.inputs, inputs);
     if (deletion.inputs.resourceId === inputs.resourceId)
@@ -355,14 +259,9 @@ export function hasWork({
   verb,
   inputs,
   previous,
-}: Pick<Operation, "type" | "verb" | "inputs"> & {
-  readonly previous?: Properties | undefined;
-}): boolean {
+}: Pick<Operation, "type" | "verb" | "inputs"> & { readonly previous?: Properties | undefined }): boolean {
   if (verb !== "update" || !previous) return verb !== "same";
-  return (
-    isUnfinished(type, previous) ||
-    touchesCluster(changedInputs(type, previous, inputs))
-  );
+  return isUnfinished(type, previous) || touchesCluster(changedInputs(type, previous, inputs));
 }
 
 /**
@@ -400,20 +299,14 @@ async function simulateOperation(
         : {
             outcome: "not looked at",
             why: "it manages files on the nodes, and its effects on the cluster are known only when it is applied",
-            unseen:
-              type.estimateDisruption?.(now().status, given, previous) ??
-              "stop",
+            unseen: type.estimateDisruption?.(now().status, given, previous) ?? "stop",
           };
-  const unknown = Object.entries(inputs).find(([, value]) =>
-    holdsUnknown(value),
-  );
+  const unknown = Object.entries(inputs).find(([, value]) => holdsUnknown(value));
   const hasHiddenList = [inputs, previous].some((values) =>
     type.secretLists?.some((name) => values?.[name] === secretPlaceholder),
   );
-  const isHiddenPassive =
-    type.isPassive === true && (unknown !== undefined || hasHiddenList);
-  if (isUnchanged && (unknown || isHiddenPassive))
-    return { outcome: "unchanged" };
+  const isHiddenPassive = type.isPassive === true && (unknown !== undefined || hasHiddenList);
+  if (isUnchanged && (unknown || isHiddenPassive)) return { outcome: "unchanged" };
   if (isHiddenPassive)
     return {
       outcome: "not looked at",
@@ -428,52 +321,28 @@ async function simulateOperation(
     };
 
   if (verb === "delete") {
-    await type.delete({
-      session,
-      state: inputs,
-      urn,
-      isRollback: false,
-    });
+    await type.delete({ session, state: inputs, urn, isRollback: false });
     return { outcome: "deleted" };
   }
   // An unchanged object is applied again if it lost its reference to a resource that has since been recreated.
   const names = referenceNames(type, inputs);
-  const allTargetsExist = describeResource(type, inputs).constrains.every(
-    (id) => firstCib.memo(indexElements, now()).byId.has(id),
+  const allTargetsExist = describeResource(type, inputs).constrains.every((id) =>
+    firstCib.memo(indexElements, now()).byId.has(id),
   );
-  if (
-    isUnchanged &&
-    !(allTargetsExist && isDirty(session, names)) &&
-    type.blocksStart?.({ session, inputs }) !== true
-  )
+  if (isUnchanged && !(allTargetsExist && isDirty(session, names)) && type.blocksStart?.({ session, inputs }) !== true)
     return { outcome: "unchanged" };
-  const isSpread =
-    verb === "create" && type.isSpreadOverCib?.(firstCib, inputs);
+  const isSpread = verb === "create" && type.isSpreadOverCib?.(firstCib, inputs);
   const renderCurrentXml = () =>
-    isSpread
-      ? renderConfigurationXml(now(), firstCib)
-      : renderObjectXml(now(), firstCib, type, inputs.resourceId);
+    isSpread ? renderConfigurationXml(now(), firstCib) : renderObjectXml(now(), firstCib, type, inputs.resourceId);
   const before = renderCurrentXml();
-  await type.apply({
-    session,
-    inputs,
-    previous: verb === "same" ? (previous ?? inputs) : previous,
-  });
+  await type.apply({ session, inputs, previous: verb === "same" ? (previous ?? inputs) : previous });
   markClean(session, names);
-  const isNew =
-    before === undefined ||
-    session.journal.replacements.createdDuringDelete.has(inputs.resourceId);
+  const isNew = before === undefined || session.journal.replacements.createdDuringDelete.has(inputs.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };
   const after = renderCurrentXml();
   // A resource without a CIB element cannot be compared, so it counts as changed.
   const isSame = before !== undefined && before === after;
-  return {
-    outcome: !isSame
-      ? "changed"
-      : verb === "create"
-        ? "taken over"
-        : "unchanged",
-  };
+  return { outcome: !isSame ? "changed" : verb === "create" ? "taken over" : "unchanged" };
 }
 
 /** Returns the XML of the resource's element or CIB section, or undefined if the configuration does not have it. */
@@ -484,15 +353,11 @@ function renderObjectXml(
   id: string,
 ): string | undefined {
   const { configuration, byId } = memo(indexElements, state);
-  const element =
-    cibSection === undefined ? byId.get(id) : child(configuration, cibSection);
+  const element = cibSection === undefined ? byId.get(id) : child(configuration, cibSection);
   return element && renderXml(element);
 }
 
-function renderConfigurationXml(
-  state: ShadowState,
-  { memo }: Cib,
-): string | undefined {
+function renderConfigurationXml(state: ShadowState, { memo }: Cib): string | undefined {
   const { configuration } = memo(indexElements, state);
   return configuration && memo(renderXml, configuration);
 }

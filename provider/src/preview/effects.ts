@@ -6,13 +6,7 @@ import type { SimulatedAction } from "../model/simulatedActions";
 import type { ResourceStatus } from "../model/status";
 
 /** The disruption levels, from the least to the most severe. */
-export const disruptions = [
-  "none",
-  "reload",
-  "restart",
-  "move",
-  "stop",
-] as const;
+export const disruptions = ["none", "reload", "restart", "move", "stop"] as const;
 
 export type Disruption = (typeof disruptions)[number];
 
@@ -71,80 +65,52 @@ export function computeEffects(
 ): Effect[] {
   const ids = [...new Set([...before.keys(), ...after.keys()])];
   return ids.flatMap((resource): Effect[] => {
-    const ownActions = actions.filter(
-      (scheduled) => scheduled.resource === resource,
-    );
+    const ownActions = actions.filter((scheduled) => scheduled.resource === resource);
     const from = activeNodes(before.get(resource));
     const to = activeNodes(after.get(resource));
     const runnableActions = (...names: string[]) =>
-      ownActions.filter(
-        ({ action, blocked }) => names.includes(action) && !blocked,
-      );
-    const effect = (
-      what: Effect["what"],
-      on: Pick<Effect, "from" | "to"> = { from, to },
-    ): Effect => {
+      ownActions.filter(({ action, blocked }) => names.includes(action) && !blocked);
+    const effect = (what: Effect["what"], on: Pick<Effect, "from" | "to"> = { from, to }): Effect => {
       const stops = runnableActions(...stoppingActions).length;
       const time = durations.get(resource);
       return {
         ...{ resource, what, ...on },
         ...(from.length === 1 && stops > 1 ? { times: stops } : {}),
         ...(["restarts", "moves"].includes(what) && time !== undefined
-          ? {
-              lastTook: time.took,
-              ...(time.isStartAlone ? { isStartAlone: true } : {}),
-            }
+          ? { lastTook: time.took, ...(time.isStartAlone ? { isStartAlone: true } : {}) }
           : {}),
       };
     };
     // A blocked start or promotion leaves the resource as it was, so only other blocked actions count as a disruption.
     const isBlocked = ownActions.some(
-      ({ action, blocked }) =>
-        blocked === true && action !== "start" && action !== "promote",
+      ({ action, blocked }) => blocked === true && action !== "start" && action !== "promote",
     );
     if (isBlocked) return [effect("is blocked")];
     const stoppedOn = from.filter((node) => !to.includes(node));
     const startedOn = to.filter((node) => !from.includes(node));
-    if (from.length === 1 && to.length === 1 && stoppedOn.length === 1)
-      return [effect("moves")];
+    if (from.length === 1 && to.length === 1 && stoppedOn.length === 1) return [effect("moves")];
     const changed = [
-      ...(stoppedOn.length > 0
-        ? [effect("stops", { from: stoppedOn, to: [] })]
-        : []),
-      ...(startedOn.length > 0
-        ? [effect("starts", { from: [], to: startedOn })]
-        : []),
+      ...(stoppedOn.length > 0 ? [effect("stops", { from: stoppedOn, to: [] })] : []),
+      ...(startedOn.length > 0 ? [effect("starts", { from: [], to: startedOn })] : []),
     ];
     const stayed = from.filter((node) => to.includes(node));
     const restarted = stayed.filter((node) =>
       runnableActions(...stoppingActions).some(
-        (scheduled) =>
-          (scheduled.source ?? scheduled.node ?? stayed[0]) === node,
+        (scheduled) => (scheduled.source ?? scheduled.node ?? stayed[0]) === node,
       ),
     );
-    if (restarted.length > 0)
-      return [
-        ...changed,
-        effect("restarts", { from: restarted, to: restarted }),
-      ];
+    if (restarted.length > 0) return [...changed, effect("restarts", { from: restarted, to: restarted })];
     const roleChange = (what: Effect["what"], action: string): Effect[] => {
       const roleActions = runnableActions(action, "re-promote");
       if (roleActions.length === 0) return [];
-      const nodes = roleActions.flatMap(
-        (scheduled) => scheduled.source ?? scheduled.node ?? [],
-      );
+      const nodes = roleActions.flatMap((scheduled) => scheduled.source ?? scheduled.node ?? []);
       const on = nodes.length > 0 ? nodes : stayed;
       return [effect(what, { from: on, to: on })];
     };
     const demoted = roleChange("is demoted", "demote");
     // If instances also start or stop, report a demotion only if it affects a node on which the resource keeps running.
     if (changed.length > 0)
-      return [
-        ...changed,
-        ...demoted.filter(({ from: on }) =>
-          on.some((node) => stayed.includes(node)),
-        ),
-      ];
+      return [...changed, ...demoted.filter(({ from: on }) => on.some((node) => stayed.includes(node)))];
     if (stayed.length === 0) return [];
     if (runnableActions("reload").length > 0) return [effect("reloads")];
     return [...demoted, ...roleChange("is promoted", "promote")];
@@ -152,9 +118,7 @@ export function computeEffects(
 }
 
 function activeNodes(resource: ResourceStatus | undefined): string[] {
-  return resource?.active === true && !resource.orphaned
-    ? [...resource.nodes].sort()
-    : [];
+  return resource?.active === true && !resource.orphaned ? [...resource.nodes].sort() : [];
 }
 
 /** Returns the disruption level of an effect. Starts and promotions disrupt nothing. */
@@ -176,53 +140,32 @@ export function disruptionOf({ what }: Pick<Effect, "what">): Disruption {
 }
 
 /** Whether the effect is more disruptive than the limit allows. */
-export function exceedsLimit(
-  effect: Pick<Effect, "what">,
-  limit: Disruption,
-): boolean {
+export function exceedsLimit(effect: Pick<Effect, "what">, limit: Disruption): boolean {
   return disruptions.indexOf(disruptionOf(effect)) > disruptions.indexOf(limit);
 }
 
 /** Returns the printed words for `Effect.what`, whose values are part of the JSON output. */
 export function formatEffectVerb(what: Effect["what"]): string {
-  return what === "is lost from sight"
-    ? "is no longer tracked by Pacemaker"
-    : what;
+  return what === "is lost from sight" ? "is no longer tracked by Pacemaker" : what;
 }
 
 /** Formats an effect, for example "restarts on node-01 (its last stop and start took 2.1 s)". */
 export function formatEffect(effect: Effect): string {
   const { what, from, to, orTo, times, lastTook, isStartAlone } = effect;
-  const promotion =
-    effect.afterPromotionOf &&
-    `after the promotion of ${effect.afterPromotionOf.join(" and ")}`;
-  if (promotion !== undefined && what === "starts")
-    return `starts ${promotion}`;
-  const on = (nodes: readonly string[]) =>
-    nodes.length > 0 ? ` on ${nodes.join(", ")}` : "";
+  const promotion = effect.afterPromotionOf && `after the promotion of ${effect.afterPromotionOf.join(" and ")}`;
+  if (promotion !== undefined && what === "starts") return `starts ${promotion}`;
+  const on = (nodes: readonly string[]) => (nodes.length > 0 ? ` on ${nodes.join(", ")}` : "");
   const place =
-    what === "moves"
-      ? ` from ${from.join(", ")} to ${to.join(", ")}`
-      : what === "starts"
-        ? on(to)
-        : on(from);
+    what === "moves" ? ` from ${from.join(", ")} to ${to.join(", ")}` : what === "starts" ? on(to) : on(from);
   const details = [
-    ...(promotion === undefined
-      ? []
-      : [`${promotion}, whose agent chooses the node`]),
+    ...(promotion === undefined ? [] : [`${promotion}, whose agent chooses the node`]),
     ...(orTo === undefined
       ? []
-      : [
-          `or ${orTo.map((node) => (from.includes(node) ? `back to ${node}` : node)).join(" or ")}`,
-        ]),
-    ...(times === undefined
-      ? []
-      : [`stopped ${times} times during the update`]),
+      : [`or ${orTo.map((node) => (from.includes(node) ? `back to ${node}` : node)).join(" or ")}`]),
+    ...(times === undefined ? [] : [`stopped ${times} times during the update`]),
     ...(lastTook === undefined
       ? []
-      : [
-          `its last ${isStartAlone ? "" : "stop and "}start took ${(lastTook / 1000).toFixed(1)} s`,
-        ]),
+      : [`its last ${isStartAlone ? "" : "stop and "}start took ${(lastTook / 1000).toFixed(1)} s`]),
   ];
   return `${formatEffectVerb(what)}${place}${details.length > 0 ? ` (${details.join("; ")})` : ""}`;
 }
@@ -253,20 +196,14 @@ interface RestartDuration {
 }
 
 /** Returns, by resource id, the duration of the last successful stop and start in the CIB's status section. */
-export function parseRestartDurations(
-  cib: string,
-): ReadonlyMap<string, RestartDuration> {
-  const lastOperations = new Map<
-    string,
-    { start?: TimedOperation; stop?: TimedOperation }
-  >();
+export function parseRestartDurations(cib: string): ReadonlyMap<string, RestartDuration> {
+  const lastOperations = new Map<string, { start?: TimedOperation; stop?: TimedOperation }>();
   const status = cib.slice(Math.max(0, cib.lastIndexOf("<status>")));
   for (const [, name = "", body = ""] of status.matchAll(
     /<lrm_resource id="([^"]*)"[^>]*?(?<!\/)>([\s\S]*?)<\/lrm_resource>/g,
   ))
     for (const [operation] of body.matchAll(/<lrm_rsc_op [^>]*>/g)) {
-      const value = (attribute: string) =>
-        new RegExp(` ${attribute}="([^"]*)"`).exec(operation)?.[1];
+      const value = (attribute: string) => new RegExp(` ${attribute}="([^"]*)"`).exec(operation)?.[1];
       const task = value("operation");
       if (task !== "start" && task !== "stop") continue;
       const took = Number(value("exec-time") ?? NaN);
@@ -279,16 +216,7 @@ export function parseRestartDurations(
     }
   return new Map(
     [...lastOperations].flatMap(([id, { start, stop }]) =>
-      start
-        ? [
-            [
-              id,
-              stop
-                ? { took: start.took + stop.took }
-                : { took: start.took, isStartAlone: true },
-            ] as const,
-          ]
-        : [],
+      start ? [[id, stop ? { took: start.took + stop.took } : { took: start.took, isStartAlone: true }] as const] : [],
     ),
   );
 }

@@ -14,19 +14,12 @@ const optionsWithOwnInput = /^(ip|cidr_netmask|nic|pcmk_host_(list|map))$/;
 export function fillSecretsFromCib(cib: Cib, given: Properties): Properties {
   const { options, resourceId } = given;
   const configured = cib.primitives.get(String(resourceId))?.options;
-  const properties =
-    given.ip === secretPlaceholder
-      ? { ...given, ip: configured?.ip ?? unknownValue }
-      : given;
+  const properties = given.ip === secretPlaceholder ? { ...given, ip: configured?.ip ?? unknownValue } : given;
   if (options === secretPlaceholder)
     return {
       ...properties,
       options: configured
-        ? Object.fromEntries(
-            Object.entries(configured).filter(
-              ([name]) => !optionsWithOwnInput.test(name),
-            ),
-          )
+        ? Object.fromEntries(Object.entries(configured).filter(([name]) => !optionsWithOwnInput.test(name)))
         : unknownValue,
     };
   if (typeof options !== "object" || options === null) return properties;

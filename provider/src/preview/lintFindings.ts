@@ -33,18 +33,11 @@ export function readLintSettings(
 const lintTimeoutMs = 5000;
 
 /** Reports the lint findings for an existing resource. The cluster is linted once per session. Never throws. */
-export async function reportLintFindings(
-  session: ClusterSession,
-  resourceId: string,
-): Promise<void> {
-  const findings = await (session.preview.lintFindings ??=
-    lintCluster(session));
+export async function reportLintFindings(session: ClusterSession, resourceId: string): Promise<void> {
+  const findings = await (session.preview.lintFindings ??= lintCluster(session));
   for (const [index, finding] of findings.entries())
     // Pulumi diffs a resource again if it depends on a replaced one.
-    if (
-      finding.object === resourceId &&
-      session.reporter.isFirst("finding", String(index))
-    )
+    if (finding.object === resourceId && session.reporter.isFirst("finding", String(index)))
       session.reporter.finding(finding);
 }
 
@@ -59,25 +52,16 @@ export async function reportAddressesInUse(
   session: ClusterSession,
   addresses: ReadonlyMap<string, string>,
 ): Promise<void> {
-  if (
-    addresses.size === 0 ||
-    session.program.ignoredFindings.includes(addressInUseRule)
-  )
-    return;
+  if (addresses.size === 0 || session.program.ignoredFindings.includes(addressInUseRule)) return;
   const taken = await findAddressesInUse(session, [...addresses.keys()]).catch(
     // An unreachable cluster is reported by the checks that depend on the cluster.
     () => [],
   );
   for (const ip of taken)
-    session.reporter.finding({
-      name: addressInUseRule,
-      ...addressInUseProblem(addresses.get(ip)!, ip),
-    });
+    session.reporter.finding({ name: addressInUseRule, ...addressInUseProblem(addresses.get(ip)!, ip) });
 }
 
-async function lintCluster(
-  session: ClusterSession,
-): Promise<readonly Finding[]> {
+async function lintCluster(session: ClusterSession): Promise<readonly Finding[]> {
   const observation = await withTimeoutFallback(
     lintTimeoutMs,
     // An unreachable cluster is reported by the checks that depend on the cluster.
@@ -87,9 +71,7 @@ async function lintCluster(
   if (!observation) return [];
   const longestOutage = session.program.longestOutageMs;
   return runLintRules(
-    createLintEvidence(observation.cib.text, observation.status, {
-      longestOutage,
-    }),
+    createLintEvidence(observation.cib.text, observation.status, { longestOutage }),
     session.program.ignoredFindings,
   );
 }

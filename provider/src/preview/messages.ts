@@ -1,21 +1,12 @@
 /** Builds and reports the messages that `pulumi preview` shows after a dry run of the whole program. */
 import { findOperatorHold } from "../diagnosis/explain";
 import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
-import {
-  describeChange,
-  effectsToTransitionDiff,
-  formatWordList,
-} from "./transitionDiff";
+import { describeChange, effectsToTransitionDiff, formatWordList } from "./transitionDiff";
 import { formatEffectCounts, formatEffect, type Effect } from "./effects";
 import type { ShadowCluster } from "./shadow/cluster";
 import { formatSkippedCommands } from "./shadow/systemd";
 import { parseCib, type Cib } from "../model/cib";
-import {
-  hasWork,
-  type Operation,
-  type DryRunResult,
-  type OperationResult,
-} from "./dryRun";
+import { hasWork, type Operation, type DryRunResult, type OperationResult } from "./dryRun";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 import { simulateSurvival } from "./stoppedResources";
@@ -57,20 +48,15 @@ export async function reportDryRun(
   const allSimulated = changes.every(wasSimulated);
   const hasNoEffects = inCluster.length === 0 && allSimulated;
   const cib = parseCib(shadow.initial.text);
-  const describeOutcome = (
-    resourceOutcome: ResourceOutcome,
-  ): string | undefined => {
+  const describeOutcome = (resourceOutcome: ResourceOutcome): string | undefined => {
     const { operation, outcome } = resourceOutcome;
     const isChange = changesCluster(operation);
-    const isUpdate =
-      isChange && operation.verb !== "delete" && !isNewResource(operation);
+    const isUpdate = isChange && operation.verb !== "delete" && !isNewResource(operation);
     if (resourceOutcome === soleCause || (hasNoEffects && isUpdate))
       return `this change ${describeAllEffects(shadow, cib, operation, inCluster)}.`;
     // Resources that manage files are never simulated here, so that outcome is not reported for them.
-    const needsExplanation =
-      isChange || (hasWork(operation) && outcome !== "not looked at");
-    if (!wasSimulated(resourceOutcome) && needsExplanation)
-      return describeUnsimulated(resourceOutcome);
+    const needsExplanation = isChange || (hasWork(operation) && outcome !== "not looked at");
+    if (!wasSimulated(resourceOutcome) && needsExplanation) return describeUnsimulated(resourceOutcome);
     if (soleCause) return undefined;
     return isNewResource(operation)
       ? describeNew(resourceOutcome, stopped.get(resourceOutcome.id))
@@ -82,29 +68,13 @@ export async function reportDryRun(
   for (const resourceOutcome of outcomes) {
     if (!reportsExisting && !isNewResource(resourceOutcome.operation)) continue;
     const message = describeOutcome(resourceOutcome);
-    if (message !== undefined)
-      session.reporter.previewOnce(resourceOutcome.id, message);
+    if (message !== undefined) session.reporter.previewOnce(resourceOutcome.id, message);
   }
   warnOfStopped(session, outcomes, stopped);
-  if (commands.length > 0)
-    session.reporter.previewOnce(
-      `on the nodes${clusterSuffix}`,
-      `${commands.join("; ")}.`,
-    );
-  if (!soleCause)
-    reportSummary(
-      session,
-      outcomes,
-      inCluster,
-      commands.length > 0,
-      clusterSuffix,
-    );
+  if (commands.length > 0) session.reporter.previewOnce(`on the nodes${clusterSuffix}`, `${commands.join("; ")}.`);
+  if (!soleCause) reportSummary(session, outcomes, inCluster, commands.length > 0, clusterSuffix);
   if (reportsExisting && inCluster.some(({ what }) => what === "moves"))
-    await warnOfPostfixMoves(
-      session,
-      parseCib(shadow.now().text),
-      effectsToTransitionDiff(inCluster),
-    );
+    await warnOfPostfixMoves(session, parseCib(shadow.now().text), effectsToTransitionDiff(inCluster));
 }
 
 /** The result and the effects of a dry run for one resource of the program. */
@@ -119,10 +89,7 @@ interface ResourceOutcome extends OperationResult {
  * Returns one outcome per URN. The delete and the create of a replacement are merged; if the delete did not succeed,
  * its result is kept.
  */
-function collectOutcomes(
-  { results }: DryRunResult,
-  effects: readonly Effect[],
-): ResourceOutcome[] {
+function collectOutcomes({ results }: DryRunResult, effects: readonly Effect[]): ResourceOutcome[] {
   const outcomes = new Map<string, ResourceOutcome>();
   for (const result of results) {
     const { urn, type, inputs } = result.operation;
@@ -133,10 +100,7 @@ function collectOutcomes(
       ...result,
       id,
       // If the id is not a CIB id, an unrelated cluster resource may have the same id.
-      effects:
-        type.hasCibId === false
-          ? []
-          : effects.filter(({ resource }) => resource === id),
+      effects: type.hasCibId === false ? [] : effects.filter(({ resource }) => resource === id),
       ...(old && old.id !== id ? { replaced: old } : {}),
     });
   }
@@ -152,12 +116,8 @@ function findSoleCause(
   effects: readonly Effect[],
 ): ResourceOutcome | undefined {
   if (!change || others.length > 0 || !wasSimulated(change)) return undefined;
-  const hasOwnMessage =
-    isNewResource(change.operation) &&
-    describeNew(change, undefined) !== undefined;
-  const needsDetails = effects.some(
-    ({ orTo, times, afterPromotionOf }) => orTo ?? times ?? afterPromotionOf,
-  );
+  const hasOwnMessage = isNewResource(change.operation) && describeNew(change, undefined) !== undefined;
+  const needsDetails = effects.some(({ orTo, times, afterPromotionOf }) => orTo ?? times ?? afterPromotionOf);
   return hasOwnMessage || needsDetails ? undefined : change;
 }
 
@@ -168,22 +128,13 @@ function describeAllEffects(
   { type, inputs }: Operation,
   effects: readonly Effect[],
 ): string {
-  const named = [
-    inputs.resourceId,
-    inputs.members,
-    describeResource(type, inputs).constrains,
-  ];
+  const named = [inputs.resourceId, inputs.members, describeResource(type, inputs).constrains];
   const ids = named.flat().filter((id) => typeof id === "string");
   const hold = findOperatorHold(initial.status, cib, ids);
-  return describeChange(
-    effectsToTransitionDiff(effects),
-    initial.text,
-    hold?.why,
-  );
+  return describeChange(effectsToTransitionDiff(effects), initial.text, hold?.why);
 }
 
-const formatEffects = ({ effects }: Pick<ResourceOutcome, "effects">): string =>
-  effects.map(formatEffect).join("; ");
+const formatEffects = ({ effects }: Pick<ResourceOutcome, "effects">): string => effects.map(formatEffect).join("; ");
 
 /**
  * Describes the outcome for a resource that is already in the state. Returns undefined for a group or a constraint,
@@ -200,23 +151,14 @@ function describeExisting(
   const effectsText = formatEffects(resourceOutcome);
   if (replaced && replaced.effects.length > 0)
     return `replaces ${replaced.id}, which ${formatEffects(replaced)}${effectsText === "" ? "" : `; it ${effectsText}`}.`;
-  if (!changesCluster(operation))
-    return effectsText === ""
-      ? undefined
-      : `is not changed, but ${effectsText}.`;
+  if (!changesCluster(operation)) return effectsText === "" ? undefined : `is not changed, but ${effectsText}.`;
   const change = operation.isReplacement ? "is recreated" : "is changed";
   if (effectsText !== "") return `${change}, and ${effectsText}.`;
-  const runs =
-    allSimulated &&
-    operation.type.hasCibId !== false &&
-    initial.status.resources.get(id)?.active === true;
+  const runs = allSimulated && operation.type.hasCibId !== false && initial.status.resources.get(id)?.active === true;
   return runs ? `${change}, and does not stop, restart or move.` : undefined;
 }
 
-function describeUnsimulated({
-  outcome,
-  why: reasons,
-}: ResourceOutcome): string {
+function describeUnsimulated({ outcome, why: reasons }: ResourceOutcome): string {
   return outcome === "not looked at"
     ? `its outcome cannot be predicted: ${reasons}.`
     : `in the cluster's current state, this will be refused: ${reasons}`;
@@ -229,9 +171,7 @@ function warnOfStopped(
   stopped: DryRunResult["stopped"],
 ): void {
   const warn = session.reporter.warnOnce;
-  const appliedIds = new Set<unknown>(
-    outcomes.filter(wasSimulated).map(({ id }) => id),
-  );
+  const appliedIds = new Set<unknown>(outcomes.filter(wasSimulated).map(({ id }) => id));
   for (const { id, operation, outcome, effects } of outcomes) {
     const reasons = stopped.get(id);
     if (reasons === undefined || operation.type.hasCibId === false) continue;
@@ -240,8 +180,7 @@ function warnOfStopped(
       // the group explains why the member does not run.
       const { group } = operation.inputs;
       const isWaiting = group !== undefined && !appliedIds.has(group);
-      if (outcome !== "taken over" && !isWaiting)
-        warn(id, `would not run after it is created:\n${indented(reasons)}`);
+      if (outcome !== "taken over" && !isWaiting) warn(id, `would not run after it is created:\n${indented(reasons)}`);
     } else if (
       // An unchanged resource that was already stopped is unrelated to this run, so it gets no warning.
       ["changed", "created"].includes(outcome) ||
@@ -265,36 +204,22 @@ function reportSummary(
   clusterSuffix: string,
 ): void {
   const ownEffects = new Set(
-    outcomes.flatMap((resourceOutcome) => [
-      ...resourceOutcome.effects,
-      ...(resourceOutcome.replaced?.effects ?? []),
-    ]),
+    outcomes.flatMap((resourceOutcome) => [...resourceOutcome.effects, ...(resourceOutcome.replaced?.effects ?? [])]),
   );
   const disturbed = effects.filter((effect) => !isStart(effect));
-  const isLong =
-    disturbed.filter((effect) => ownEffects.has(effect)).length >
-    maxNamedInSummary;
-  const isNamed = (effect: Effect) =>
-    !ownEffects.has(effect) || !(isLong || isStart(effect));
+  const isLong = disturbed.filter((effect) => ownEffects.has(effect)).length > maxNamedInSummary;
+  const isNamed = (effect: Effect) => !ownEffects.has(effect) || !(isLong || isStart(effect));
   const parts = [
-    ...effects
-      .filter(isNamed)
-      .map((effect) => `${effect.resource} ${formatEffect(effect)}`),
+    ...effects.filter(isNamed).map((effect) => `${effect.resource} ${formatEffect(effect)}`),
     ...formatEffectCounts(effects.filter((effect) => !isNamed(effect))),
   ];
   const unsimulatedIds = outcomes
-    .filter(
-      (resourceOutcome) =>
-        changesCluster(resourceOutcome.operation) &&
-        !wasSimulated(resourceOutcome),
-    )
+    .filter((resourceOutcome) => changesCluster(resourceOutcome.operation) && !wasSimulated(resourceOutcome))
     .map(({ id }) => id);
   // During a preview, Pulumi does not tell a provider which resources it will delete.
   const omitted = formatWordList([
     "deletions",
-    ...(unsimulatedIds.length > maxNamedInSummary
-      ? [`${unsimulatedIds.length} changes`]
-      : unsimulatedIds),
+    ...(unsimulatedIds.length > maxNamedInSummary ? [`${unsimulatedIds.length} changes`] : unsimulatedIds),
   ]);
   session.reporter.previewOnce(
     `in total${clusterSuffix}, not counting ${omitted}`,
@@ -302,16 +227,12 @@ function reportSummary(
   );
 }
 
-const indented = (lines: readonly string[]): string =>
-  lines.map((line) => `    ${line}`).join("\n");
+const indented = (lines: readonly string[]): string => lines.map((line) => `    ${line}`).join("\n");
 
 const isStart = ({ what }: Effect): boolean => what === "starts";
 
 /** Describes the outcome for a resource that is new to the state, including the adoption of an existing CIB object. */
-function describeNew(
-  resourceOutcome: ResourceOutcome,
-  whyStopped: readonly string[] | undefined,
-): string | undefined {
+function describeNew(resourceOutcome: ResourceOutcome, whyStopped: readonly string[] | undefined): string | undefined {
   const { outcome, operation } = resourceOutcome;
   const effectsText = formatEffects(resourceOutcome);
   const proviso = operation.type.previewProviso?.(operation.inputs);
@@ -319,9 +240,7 @@ function describeNew(
     case "taken over":
       return (
         `already exists as declared, and is adopted${effectsText === "" ? " unchanged" : `; it ${effectsText}`}.` +
-        (whyStopped === undefined
-          ? ""
-          : ` It is not running:\n${indented(whyStopped)}`)
+        (whyStopped === undefined ? "" : ` It is not running:\n${indented(whyStopped)}`)
       );
     case "changed":
       // A resource without its own CIB element, such as cluster properties, shares a section with others. That the
@@ -341,9 +260,7 @@ export async function warnOfUnsurvivedLosses(
   run: DryRunResult,
   surviving: readonly Operation[],
 ): Promise<void> {
-  const maxLostNodes = Math.max(
-    ...surviving.map(({ inputs }) => Number(inputs.survives)),
-  );
+  const maxLostNodes = Math.max(...surviving.map(({ inputs }) => Number(inputs.survives)));
   const losses = await simulateSurvival(run, maxLostNodes);
   for (const { inputs } of surviving) {
     const { resourceId, members, survives } = inputs;
@@ -354,9 +271,7 @@ export async function warnOfUnsurvivedLosses(
         return reasons === undefined ? [] : [[id, reasons] as const];
       });
       if (stoppedMembers.length === 0) continue;
-      const reasons = [
-        ...new Set(stoppedMembers.flatMap(([, reasons]) => reasons)),
-      ];
+      const reasons = [...new Set(stoppedMembers.flatMap(([, reasons]) => reasons))];
       session.reporter.warn(
         String(resourceId),
         `would not survive the loss of ${lost.join(" and ")}, although survives is ${String(survives)}: ` +

@@ -9,16 +9,10 @@ export function hostsOf({ connection }: Properties): string[] | undefined {
 }
 
 /** Whether the resource belongs to another cluster than `connection`. Returns false if its hosts are unknown. */
-export function belongsToOtherCluster(
-  connection: Connection,
-  inputs: Properties,
-): boolean {
+export function belongsToOtherCluster(connection: Connection, inputs: Properties): boolean {
   const hosts = hostsOf(inputs);
   if (hosts === undefined || hosts.some(holdsUnknown)) return false;
   const { proxy } = inputs.connection as Partial<Connection>;
   const isProxyKnown = Array.isArray(proxy?.hosts) && !holdsUnknown(proxy);
-  return !haveCommonHost(
-    { hosts, ...(isProxyKnown ? { proxy } : {}) },
-    connection,
-  );
+  return !haveCommonHost({ hosts, ...(isProxyKnown ? { proxy } : {}) }, connection);
 }

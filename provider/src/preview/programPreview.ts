@@ -4,10 +4,7 @@
  * `maxDisruption`.
  */
 import { isDeepStrictEqual } from "node:util";
-import {
-  findPreflightError,
-  type PreflightTimeout,
-} from "../cluster/preflight/preflight";
+import { findPreflightError, type PreflightTimeout } from "../cluster/preflight/preflight";
 import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
@@ -17,19 +14,8 @@ import { disruptionError, type DisruptionViolation } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
 import { reportAddressesInUse } from "./lintFindings";
-import {
-  shadowEffects,
-  dryRunEffects,
-  effectsForDisplay,
-  dryRun,
-  type Operation,
-} from "./dryRun";
-import {
-  changesCluster,
-  isNewResource,
-  warnOfUnsurvivedLosses,
-  reportDryRun,
-} from "./messages";
+import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
+import { changesCluster, isNewResource, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
 import type { Properties, ResourceType } from "../lifecycle/resourceType";
 import { type HandlerContext, sessionIfKnown } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
@@ -45,10 +31,7 @@ export interface CheckedResource {
   readonly urn: string;
   readonly inputs: Properties;
   /** The planned operation. For a resource in the state, it is undefined until Pulumi calls `diff`. */
-  outcome?: {
-    readonly verb: "create" | "update" | "replace" | "same";
-    readonly previous?: Properties;
-  };
+  outcome?: { readonly verb: "create" | "update" | "replace" | "same"; readonly previous?: Properties };
 }
 
 /**
@@ -81,10 +64,7 @@ export async function recordCheck(
   const earlierCheck = deployment.checkedResources.get(name);
   // Pulumi checks a replaced resource twice.
   if (earlierCheck?.outcome) return undefined;
-  deployment.expectedResourceCount = Math.max(
-    deployment.expectedResourceCount,
-    resourceCount,
-  );
+  deployment.expectedResourceCount = Math.max(deployment.expectedResourceCount, resourceCount);
   const isNew = Object.keys(withoutHiddenInputs(olds)).length === 0;
   const checked: CheckedResource = { name, type, urn: urn ?? name, inputs };
   if (isNew)
@@ -108,16 +88,11 @@ export async function recordDiff(
   { changes, replaces }: { changes: boolean; replaces: readonly string[] },
 ): Promise<PacemakerError | undefined> {
   const candidates = [...deployment.checkedResources.values()].filter(
-    (candidate) =>
-      !candidate.outcome &&
-      candidate.type === type &&
-      candidate.inputs.resourceId === inputs.resourceId,
+    (candidate) => !candidate.outcome && candidate.type === type && candidate.inputs.resourceId === inputs.resourceId,
   );
   // Another cluster may have the same id.
   const checked =
-    candidates.find((candidate) =>
-      isDeepStrictEqual(candidate.inputs.connection, inputs.connection),
-    ) ?? candidates[0];
+    candidates.find((candidate) => isDeepStrictEqual(candidate.inputs.connection, inputs.connection)) ?? candidates[0];
   if (!checked) return undefined;
   checked.outcome = {
     verb: replaces.length > 0 ? "replace" : changes ? "update" : "same",
@@ -128,14 +103,9 @@ export async function recordDiff(
 }
 
 /** Starts preparing the dry run in the background if this resource will need one. */
-function warmUpIfNeeded(
-  deployment: Deployment,
-  checked: CheckedResource,
-): void {
+function warmUpIfNeeded(deployment: Deployment, checked: CheckedResource): void {
   const { connection } = checked.inputs;
-  const isWork =
-    !checked.type.traits.formsCluster &&
-    toOperations([checked]).some(changesCluster);
+  const isWork = !checked.type.traits.formsCluster && toOperations([checked]).some(changesCluster);
   if (
     deployment.expectedResourceCount > 0 &&
     isWork &&
@@ -146,9 +116,7 @@ function warmUpIfNeeded(
 }
 
 /** Previews each cluster of the program, if every resource has been checked and diffed. Returns the first refusal. */
-async function previewIfComplete(
-  deployment: Deployment,
-): Promise<PacemakerError | undefined> {
+async function previewIfComplete(deployment: Deployment): Promise<PacemakerError | undefined> {
   const checked = [...deployment.checkedResources.values()];
   // The program sends its resource count only during a preview.
   if (
@@ -159,10 +127,7 @@ async function previewIfComplete(
   )
     return undefined;
   // Resources with different credentials for the same nodes are simulated together, through the session of the last one.
-  const clusters = new Map<
-    string,
-    { session: ClusterSession; here: CheckedResource[] }
-  >();
+  const clusters = new Map<string, { session: ClusterSession; here: CheckedResource[] }>();
   for (const resource of checked) {
     const session = sessionIfKnown(deployment, resource.inputs);
     if (!session || resource.type.traits.formsCluster) continue;
@@ -174,9 +139,7 @@ async function previewIfComplete(
     const refused = await previewCluster(
       session,
       toOperations(here),
-      clusters.size > 1
-        ? ` in the cluster of ${session.connection.hosts.join(", ")}`
-        : "",
+      clusters.size > 1 ? ` in the cluster of ${session.connection.hosts.join(", ")}` : "",
     ).catch((error: unknown) => {
       if (error instanceof PacemakerError) return error;
       throw error;
@@ -195,60 +158,34 @@ function toOperations(checked: readonly CheckedResource[]): Operation[] {
       .map(({ inputs, urn }) => [inputs.resourceId, urn]),
   );
   const fileSuppliers = checked.filter(({ type }) => type.providedFiles);
-  return checked.flatMap(
-    ({ name, type, urn, inputs, outcome }): Operation[] => {
-      const { verb, previous } = outcome!;
-      const after = describeResource(type, inputs).references.flatMap(
-        (id) => urns.get(id) ?? [],
-      );
-      // Pulumi does not tell a provider the dependencies of a resource, so infer them from the files that it needs.
-      for (const supplier of fileSuppliers)
-        if (neededFile(supplier, { type, inputs }) !== undefined)
-          after.push(supplier.urn);
-      const common = { urn, name, type, inputs, after };
-      if (verb !== "replace")
-        return [
-          {
-            ...common,
-            verb,
-            isReplacement: false,
-            ...(previous ? { previous } : {}),
-          },
-        ];
-      return [
-        {
-          ...common,
-          verb: "delete",
-          inputs: previous!,
-          after: [],
-          isReplacement: true,
-        },
-        { ...common, verb: "create", isReplacement: true },
-      ];
-    },
-  );
+  return checked.flatMap(({ name, type, urn, inputs, outcome }): Operation[] => {
+    const { verb, previous } = outcome!;
+    const after = describeResource(type, inputs).references.flatMap((id) => urns.get(id) ?? []);
+    // Pulumi does not tell a provider the dependencies of a resource, so infer them from the files that it needs.
+    for (const supplier of fileSuppliers)
+      if (neededFile(supplier, { type, inputs }) !== undefined) after.push(supplier.urn);
+    const common = { urn, name, type, inputs, after };
+    if (verb !== "replace") return [{ ...common, verb, isReplacement: false, ...(previous ? { previous } : {}) }];
+    return [
+      { ...common, verb: "delete", inputs: previous!, after: [], isReplacement: true },
+      { ...common, verb: "create", isReplacement: true },
+    ];
+  });
 }
 
 /**
  * Infers the deletes of groups, which Pulumi does not reveal to a provider during a preview. A group counts as deleted
  * if the program no longer declares it, and declares all its members as standalone or in other groups.
  */
-async function inferGroupDeletes(
-  session: ClusterSession,
-  operations: readonly Operation[],
-): Promise<Operation[]> {
+async function inferGroupDeletes(session: ClusterSession, operations: readonly Operation[]): Promise<Operation[]> {
   const formerGroups = new Set(
     operations.flatMap(({ verb, previous, inputs }) =>
-      verb === "update" && previous?.group !== inputs.group
-        ? (previous?.group ?? [])
-        : [],
+      verb === "update" && previous?.group !== inputs.group ? (previous?.group ?? []) : [],
     ),
   );
   if (formerGroups.size === 0) return [];
   const { connection, deployment } = session;
-  const type = [...deployment.resourceTypes.values()].find(
-    ({ traits }) => traits.container === "group",
-  )!;
+  const type = [...deployment.resourceTypes.values()].find(({ traits }) => traits.container === "group")!;
   const observation = await observeShared(session).catch(() => undefined);
   return [...formerGroups].flatMap((id): Operation[] => {
     const members = observation?.cib.groups.get(String(id))?.members ?? [];
@@ -256,9 +193,7 @@ async function inferGroupDeletes(
       operations.find(({ inputs }) => inputs.resourceId === resourceId),
     );
     const [group, ...moved] = named;
-    const allMembersLeft = moved.every(
-      (operation) => operation && operation.inputs.group !== id,
-    );
+    const allMembersLeft = moved.every((operation) => operation && operation.inputs.group !== id);
     if (group || members.length === 0 || !allMembersLeft) return [];
     return [
       {
@@ -281,19 +216,13 @@ async function previewCluster(
   requested: readonly Operation[],
   clusterSuffix: string,
 ): Promise<PacemakerError | undefined> {
-  const operations = [
-    ...requested,
-    ...(await inferGroupDeletes(session, requested)),
-  ];
+  const operations = [...requested, ...(await inferGroupDeletes(session, requested))];
   const changes = operations.filter(({ verb }) => verb !== "same");
-  const checksSurvival =
-    changes.length > 0 || session.pulumi.isPreviewCommand();
+  const checksSurvival = changes.length > 0 || session.pulumi.isPreviewCommand();
   const surviving = checksSurvival
     ? operations.filter(
         ({ verb, inputs: { survives, members } }) =>
-          verb !== "delete" &&
-          survives !== undefined &&
-          !holdsUnknown([survives, members]),
+          verb !== "delete" && survives !== undefined && !holdsUnknown([survives, members]),
       )
     : [];
   if (!changes.some(changesCluster) && surviving.length === 0) return undefined;
@@ -302,22 +231,15 @@ async function previewCluster(
     async () => {
       // Probing a free address has to wait for a timeout, so it runs in parallel with the dry run.
       const addressCheck = reportAddressesInUse(session, newAddresses(changes));
-      const violations = await dryRunAndReport(
-        session,
-        operations,
-        surviving,
-        clusterSuffix,
-      ).catch((error: unknown) => {
-        // A tool that fails on the copy of the CIB is only a warning. Other errors, such as unreachable nodes, are
-        // handled by the caller.
-        if (!(error instanceof PacemakerError) || error.kind !== "cluster")
-          throw error;
-        session.reporter.warn(
-          "preview",
-          `the effects of the whole program cannot be predicted: ${error.message}`,
-        );
-        return [];
-      });
+      const violations = await dryRunAndReport(session, operations, surviving, clusterSuffix).catch(
+        (error: unknown) => {
+          // A tool that fails on the copy of the CIB is only a warning. Other errors, such as unreachable nodes, are
+          // handled by the caller.
+          if (!(error instanceof PacemakerError) || error.kind !== "cluster") throw error;
+          session.reporter.warn("preview", `the effects of the whole program cannot be predicted: ${error.message}`);
+          return [];
+        },
+      );
       await addressCheck;
       if (violations.length > 0) throw disruptionError(violations);
     },
@@ -330,9 +252,7 @@ function newAddresses(changes: readonly Operation[]): Map<string, string> {
   return new Map(
     changes.filter(isNewResource).flatMap(({ type, inputs }) => {
       const address = type.networkAddress?.(inputs);
-      return address === undefined
-        ? []
-        : [[address, String(inputs.resourceId)]];
+      return address === undefined ? [] : [[address, String(inputs.resourceId)]];
     }),
   );
 }
@@ -344,22 +264,12 @@ async function dryRunAndReport(
   surviving: readonly Operation[],
   clusterSuffix: string,
 ): Promise<readonly DisruptionViolation[]> {
-  const run = await dryRun(session, operations, {
-    isMuted: true,
-  });
+  const run = await dryRun(session, operations, { isMuted: true });
   const effects = shadowEffects(run.shadow);
   if (operations.some(changesCluster))
-    await reportDryRun(
-      session,
-      run,
-      await effectsForDisplay(run.shadow),
-      clusterSuffix,
-    );
-  const violations = await findViolations(operations, effects, (subset) =>
-    dryRunEffects(session, subset),
-  );
+    await reportDryRun(session, run, await effectsForDisplay(run.shadow), clusterSuffix);
+  const violations = await findViolations(operations, effects, (subset) => dryRunEffects(session, subset));
   // A program that is refused needs no simulation of node losses.
-  if (violations.length === 0 && surviving.length > 0)
-    await warnOfUnsurvivedLosses(session, run, surviving);
+  if (violations.length === 0 && surviving.length > 0) await warnOfUnsurvivedLosses(session, run, surviving);
   return violations;
 }

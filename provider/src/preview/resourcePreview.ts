@@ -1,23 +1,11 @@
 /** Plans the commands with which the change of a single primitive or group is previewed. */
-import {
-  previewChange,
-  type PendingChange,
-  type ChangeStep,
-} from "./changePreview";
+import { previewChange, type PendingChange, type ChangeStep } from "./changePreview";
 import type { Cib } from "../model/cib";
-import {
-  createPlaceholderPrimitive,
-  removeFromGroup,
-  type PcsCommand,
-} from "../pcs/commands";
+import { createPlaceholderPrimitive, removeFromGroup, type PcsCommand } from "../pcs/commands";
 import { holdStoppedCommands } from "../model/staging";
 import { removeMembersCommands } from "../model/removal";
 import { departingMembers, type DeclaredGroup } from "../plan/group";
-import {
-  hotStandbyParts,
-  planGroupOrHotStandby,
-  type PreviousGroup,
-} from "../plan/hotStandby";
+import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../plan/hotStandby";
 import type { ClusterSession } from "../session/clusterSession";
 import { isOwnOn } from "../manifest/queries";
 
@@ -63,10 +51,7 @@ export function previewGroupChange(
 
 /** Returns the first step of a replacement, which stops the old resources. */
 function replacementStep(cib: Cib, ids: readonly string[]): ChangeStep {
-  return {
-    commands: ids.flatMap((id) => holdStoppedCommands(cib, id)),
-    afterStop: "replacement",
-  };
+  return { commands: ids.flatMap((id) => holdStoppedCommands(cib, id)), afterStop: "replacement" };
 }
 
 /**
@@ -95,18 +80,14 @@ export function groupPreviewCommands(
     primitives.set(member, ungrouped);
     const oldGroup = cib.groups.get(group);
     // If the member's old group is itself being replaced, the given CIB no longer contains that group.
-    return oldGroup
-      ? removeMembersCommands(cib, oldGroup, [member])
-      : [removeFromGroup(group, [member])];
+    return oldGroup ? removeMembersCommands(cib, oldGroup, [member]) : [removeFromGroup(group, [member])];
   });
   const currentGroup = cib.groups.get(id);
   const leaving = departingMembers(cib, declared, previous?.members ?? []);
   return [
     ...joinCommands,
     ...planGroupOrHotStandby({ ...cib, primitives }, declared, previous, isOwn),
-    ...(currentGroup && leaving.length > 0
-      ? removeMembersCommands(cib, currentGroup, leaving)
-      : []),
+    ...(currentGroup && leaving.length > 0 ? removeMembersCommands(cib, currentGroup, leaving) : []),
     ...leaving.flatMap((member) => holdStoppedCommands(cib, member)),
   ];
 }

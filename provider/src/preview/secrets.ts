@@ -26,9 +26,7 @@ type Differences = z.output<typeof differencesSchema>;
 const messagePrefix = "inputs that differ: ";
 
 const asObject = (value: unknown): Properties =>
-  typeof value === "object" && value !== null && !Array.isArray(value)
-    ? (value as Properties)
-    : {};
+  typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Properties) : {};
 
 /** Logs the names of a resource's changed inputs under its URN, for `parseChangedInputs` to read. */
 export function reportChangedInputs(
@@ -40,15 +38,11 @@ export function reportChangedInputs(
 ): void {
   const changedKeys = names.map((name) => {
     const [before, after] = [asObject(olds[name]), asObject(news[name])];
-    const parts = Object.keys({ ...before, ...after }).filter(
-      (part) => !isDeepStrictEqual(before[part], after[part]),
-    );
+    const parts = Object.keys({ ...before, ...after }).filter((part) => !isDeepStrictEqual(before[part], after[part]));
     return [name, parts] as const;
   });
   // Use base64, because Pulumi masks any word of a message that equals the value of a secret, such as "password".
-  const text = Buffer.from(
-    JSON.stringify(Object.fromEntries(changedKeys)),
-  ).toString("base64");
+  const text = Buffer.from(JSON.stringify(Object.fromEntries(changedKeys))).toString("base64");
   log.send({ isWarning: false, text: `${messagePrefix}${text}`, urn });
 }
 
@@ -57,9 +51,7 @@ export function parseChangedInputs(message: string): Differences | undefined {
   const [, text] = message.split(messagePrefix);
   if (text === undefined || text.includes(secretPlaceholder)) return undefined;
   try {
-    return differencesSchema.parse(
-      JSON.parse(Buffer.from(text, "base64").toString("utf8")),
-    );
+    return differencesSchema.parse(JSON.parse(Buffer.from(text, "base64").toString("utf8")));
   } catch {
     return undefined;
   }
@@ -67,22 +59,16 @@ export function parseChangedInputs(message: string): Differences | undefined {
 
 const containsSecret = (value: unknown): boolean =>
   value === secretPlaceholder ||
-  (typeof value === "object" &&
-    value !== null &&
-    Object.values(value).some(containsSecret));
+  (typeof value === "object" && value !== null && Object.values(value).some(containsSecret));
 
 /** Returns the names of the inputs that affect the cluster and contain a secret placeholder. */
 const secretInputNames = (inputs: Properties): string[] =>
   Object.keys(inputs).filter(
-    (name) =>
-      !name.startsWith("__") &&
-      touchesCluster([name]) &&
-      containsSecret(inputs[name]),
+    (name) => !name.startsWith("__") && touchesCluster([name]) && containsSecret(inputs[name]),
   );
 
 /** Whether any input that affects the cluster contains a secret placeholder. */
-export const hasSecretInputs = (inputs: Properties): boolean =>
-  secretInputNames(inputs).length > 0;
+export const hasSecretInputs = (inputs: Properties): boolean => secretInputNames(inputs).length > 0;
 
 /**
  * Returns the inputs of an update with each changed secret replaced, so that it differs from its old value. A changed
@@ -97,19 +83,16 @@ export function markChangedSecrets(
   reported: Differences | undefined,
 ): Properties {
   if (!reported && !isDeepStrictEqual(inputs, before)) return inputs;
-  const changed = secretInputNames(inputs).flatMap(
-    (name): [string, unknown][] => {
-      if (!reported) return [[name, unknownValue]];
-      const parts = reported[name];
-      if (!parts) return [];
-      const fields = asObject(inputs[name]);
-      if (Object.keys(fields).length === 0) return [[name, unknownValue]];
-      const value =
-        name === "options" ? changedSecretPlaceholder : unknownValue;
-      const secrets = parts.filter((part) => containsSecret(fields[part]));
-      const marked = Object.fromEntries(secrets.map((part) => [part, value]));
-      return [[name, { ...fields, ...marked }]];
-    },
-  );
+  const changed = secretInputNames(inputs).flatMap((name): [string, unknown][] => {
+    if (!reported) return [[name, unknownValue]];
+    const parts = reported[name];
+    if (!parts) return [];
+    const fields = asObject(inputs[name]);
+    if (Object.keys(fields).length === 0) return [[name, unknownValue]];
+    const value = name === "options" ? changedSecretPlaceholder : unknownValue;
+    const secrets = parts.filter((part) => containsSecret(fields[part]));
+    const marked = Object.fromEntries(secrets.map((part) => [part, value]));
+    return [[name, { ...fields, ...marked }]];
+  });
   return { ...inputs, ...Object.fromEntries(changed) };
 }

@@ -21,19 +21,11 @@ export interface SurvivalResult {
 }
 
 /** Returns the highest `survives` input among the resources of this cluster, or 0 if no resource has that input. */
-export function maxDeclaredNodeLosses(
-  connection: Connection,
-  operations: readonly Operation[],
-): number {
+export function maxDeclaredNodeLosses(connection: Connection, operations: readonly Operation[]): number {
   const declared = operations
-    .filter(
-      ({ verb, inputs }) =>
-        verb !== "delete" && !belongsToOtherCluster(connection, inputs),
-    )
+    .filter(({ verb, inputs }) => verb !== "delete" && !belongsToOtherCluster(connection, inputs))
     // The value may still be unknown.
-    .flatMap(({ inputs: { survives } }) =>
-      typeof survives === "number" ? [survives] : [],
-    );
+    .flatMap(({ inputs: { survives } }) => (typeof survives === "number" ? [survives] : []));
   return Math.max(0, ...declared);
 }
 
@@ -47,10 +39,7 @@ export async function simulateSurvival(
   maxLostNodes: number,
 ): Promise<SurvivalResult[]> {
   const survivals: SurvivalResult[] = [];
-  for await (const { nodes, noQuorum, shadow: degraded } of simulateNodeLosses(
-    shadow,
-    maxLostNodes,
-  )) {
+  for await (const { nodes, noQuorum, shadow: degraded } of simulateNodeLosses(shadow, maxLostNodes)) {
     const stopped = await explainStoppedResources(degraded, results, nodes);
     survivals.push({
       lost: nodes,
@@ -84,9 +73,7 @@ export async function explainStoppedResources(
     .map(({ operation }) => String(operation.inputs.resourceId))
     .filter((id) => {
       const resource = status.resources.get(id);
-      const runs =
-        resource?.active === true &&
-        resource.nodes.some((node) => !lost.includes(node));
+      const runs = resource?.active === true && resource.nodes.some((node) => !lost.includes(node));
       return resource !== undefined && !runs;
     });
   if (ids.length === 0) return new Map();
@@ -94,12 +81,7 @@ export async function explainStoppedResources(
   const cib = parseCib(text);
   const isReported = (id: string): boolean => !waitsForPing(cib, text, id);
   return new Map(
-    ids
-      .filter(isReported)
-      .map((id) => [
-        id,
-        diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic),
-      ]),
+    ids.filter(isReported).map((id) => [id, diagnoseNotStarted(status, cib, [id], evidence).map(formatDiagnostic)]),
   );
 }
 
@@ -112,10 +94,7 @@ function waitsForPing(cib: Cib, text: string, id: string): boolean {
     attributeDampeningMs(cib, [id]) > 0 &&
     [...cib.primitives.values()].some(
       ({ agent, options }) =>
-        agent === "ocf:pacemaker:ping" &&
-        !splitStatusSection(text)[1].includes(
-          ` name="${options.name ?? "pingd"}"`,
-        ),
+        agent === "ocf:pacemaker:ping" && !splitStatusSection(text)[1].includes(` name="${options.name ?? "pingd"}"`),
     )
   );
 }

@@ -19,10 +19,7 @@ export interface NodeLoss {
  * @param maxLostNodes how many nodes may be lost at the same time
  * @throws PacemakerError if the quorum votes cannot be read, or if a simulation fails.
  */
-export async function* simulateNodeLosses(
-  shadow: ShadowCluster,
-  maxLostNodes: number,
-): AsyncGenerator<NodeLoss> {
+export async function* simulateNodeLosses(shadow: ShadowCluster, maxLostNodes: number): AsyncGenerator<NodeLoss> {
   const { status } = shadow.now();
   const votingNodes = status.nodes
     // A remote node has no vote, and Pacemaker tracks it only through its connection resource.
@@ -49,22 +46,12 @@ export async function* simulateNodeLosses(
 }
 
 /** Returns all subsets of `items` with 1 to `maxSize` elements, the smallest first. */
-export function combinations(
-  items: readonly string[],
-  maxSize: number,
-): string[][] {
+export function combinations(items: readonly string[], maxSize: number): string[][] {
   const subsetsOfSize = (count: number, from: number): string[][] =>
     count === 0
       ? [[]]
       : items
           .slice(from)
-          .flatMap((item, index) =>
-            subsetsOfSize(count - 1, from + index + 1).map((others) => [
-              item,
-              ...others,
-            ]),
-          );
-  return Array.from({ length: Math.min(maxSize, items.length) }, (_, index) =>
-    subsetsOfSize(index + 1, 0),
-  ).flat();
+          .flatMap((item, index) => subsetsOfSize(count - 1, from + index + 1).map((others) => [item, ...others]));
+  return Array.from({ length: Math.min(maxSize, items.length) }, (_, index) => subsetsOfSize(index + 1, 0)).flat();
 }

@@ -12,9 +12,7 @@ export interface TransitionDiff {
  * Describes the actions that a change causes, for example "restart smtp_ip and smtp_service on node-01". Returns
  * undefined if it causes none.
  */
-export function describeTransitionDiff(
-  diff: TransitionDiff,
-): string | undefined {
+export function describeTransitionDiff(diff: TransitionDiff): string | undefined {
   const resources = new Map<string, string[]>();
   for (const action of actionsCausedByChange(diff)) {
     const [verb, place] = formatAction(action);
@@ -35,11 +33,7 @@ export function describeTransitionDiff(
  * @param cib the CIB before the change, with its status section
  * @param holdReason why the cluster does not act on the changed resources, if an operator has put them on hold
  */
-export function describeChange(
-  diff: TransitionDiff,
-  cib: string,
-  holdReason: string | undefined,
-): string {
+export function describeChange(diff: TransitionDiff, cib: string, holdReason: string | undefined): string {
   const description = describeTransitionDiff(diff);
   return description === undefined
     ? `will not stop, restart or move anything${holdReason === undefined ? "" : ` as long as ${holdReason}`}`
@@ -53,10 +47,7 @@ export function describeChange(
 function formatLastDurations(cib: string, diff: TransitionDiff): string {
   const restartedIds = new Set(
     actionsCausedByChange(diff)
-      .filter(
-        ({ action, blocked }) =>
-          !blocked && (action === "restart" || action === "move"),
-      )
+      .filter(({ action, blocked }) => !blocked && (action === "restart" || action === "move"))
       .map(({ resource }) => resource),
   );
   const durations = parseRestartDurations(cib);
@@ -85,47 +76,29 @@ const actionByEffect = {
 } as const satisfies Record<Effect["what"], string>;
 
 /** Converts the net effects of a dry run to the actions of a single transition. */
-export function effectsToTransitionDiff(
-  effects: readonly Effect[],
-): TransitionDiff {
-  const after = effects.flatMap(
-    ({ resource, what, from, to }): SimulatedAction[] => {
-      const blocked = what === "is blocked";
-      const common = { resource, action: actionByEffect[what], blocked };
-      if (what === "moves")
-        return [{ ...common, source: from[0]!, target: to[0]! }];
-      const nodes = what === "starts" ? to : from;
-      return nodes.length > 0
-        ? nodes.map((node) => ({ ...common, node }))
-        : [common];
-    },
-  );
+export function effectsToTransitionDiff(effects: readonly Effect[]): TransitionDiff {
+  const after = effects.flatMap(({ resource, what, from, to }): SimulatedAction[] => {
+    const blocked = what === "is blocked";
+    const common = { resource, action: actionByEffect[what], blocked };
+    if (what === "moves") return [{ ...common, source: from[0]!, target: to[0]! }];
+    const nodes = what === "starts" ? to : from;
+    return nodes.length > 0 ? nodes.map((node) => ({ ...common, node })) : [common];
+  });
   return { before: [], after };
 }
 
 /** Returns the actions that the scheduler plans only because of the change. */
-export function actionsCausedByChange({
-  before,
-  after,
-}: TransitionDiff): SimulatedAction[] {
+export function actionsCausedByChange({ before, after }: TransitionDiff): SimulatedAction[] {
   const expected = new Set(before.map(actionKey));
   return after.filter((action) => !expected.has(actionKey(action)));
 }
 
 function actionKey(action: SimulatedAction): string {
   const { resource, node, source, target, blocked } = action;
-  return JSON.stringify([
-    ...[resource, action.action, node, source, target, blocked],
-  ]);
+  return JSON.stringify([...[resource, action.action, node, source, target, blocked]]);
 }
 
-function formatAction({
-  action,
-  node,
-  source,
-  target,
-  blocked,
-}: SimulatedAction): [verb: string, place: string] {
+function formatAction({ action, node, source, target, blocked }: SimulatedAction): [verb: string, place: string] {
   const verb = blocked ? `be unable to ${action}` : action;
   // For a restart, crm_simulate gives the node as the source, and gives a target only if that is another node.
   const place = node ?? (source === target ? source : undefined);
@@ -137,7 +110,5 @@ function formatAction({
 /** Joins words as an English list: "a", "a and b", "a, b and c". */
 export function formatWordList(words: readonly string[]): string {
   const last = words.at(-1) ?? "";
-  return words.length > 1
-    ? `${words.slice(0, -1).join(", ")} and ${last}`
-    : last;
+  return words.length > 1 ? `${words.slice(0, -1).join(", ")} and ${last}` : last;
 }

@@ -6,12 +6,10 @@
 const optionsWithValue = ["--stack", "-s", "--message", "-m", "--cwd", "-C"];
 
 /** Whether the CLI's arguments, without the program name, are those of `pulumi preview`. */
-export const isPreviewCommand = (args: readonly string[]): boolean =>
-  containsCommand(args, ["preview", "pre"]);
+export const isPreviewCommand = (args: readonly string[]): boolean => containsCommand(args, ["preview", "pre"]);
 
 /** Whether the CLI's arguments are those of `pulumi destroy`. */
-export const isDestroyCommand = (args: readonly string[]): boolean =>
-  containsCommand(args, ["destroy", "down", "dn"]);
+export const isDestroyCommand = (args: readonly string[]): boolean => containsCommand(args, ["destroy", "down", "dn"]);
 
 /** Whether the CLI's arguments contain one of the commands that run providers. */
 export const isEngineCommand = (args: readonly string[]): boolean =>
@@ -23,17 +21,10 @@ export const isEngineCommand = (args: readonly string[]): boolean =>
  * Whether the CLI's arguments are those of a `pulumi up` that runs a preview first: without `--skip-preview` or `-f`.
  */
 export const isUpdateWithPreview = (args: readonly string[]): boolean =>
-  containsCommand(args, ["up", "update"]) &&
-  !args.some((arg) => /^(--skip-preview|-\w*f)/.test(arg));
+  containsCommand(args, ["up", "update"]) && !args.some((arg) => /^(--skip-preview|-\w*f)/.test(arg));
 
-function containsCommand(
-  args: readonly string[],
-  names: readonly string[],
-): boolean {
-  return args.some(
-    (arg, index) =>
-      names.includes(arg) && !optionsWithValue.includes(args[index - 1] ?? ""),
-  );
+function containsCommand(args: readonly string[], names: readonly string[]): boolean {
+  return args.some((arg, index) => names.includes(arg) && !optionsWithValue.includes(args[index - 1] ?? ""));
 }
 
 /**
@@ -42,17 +33,11 @@ function containsCommand(
  * @param type the last part of the resource's type token, in any letter case
  * @param urn the resource's URN. If it is undefined, any wildcard and any URN of the same type counts as a match.
  */
-export function requestsReplacement(
-  argv: readonly string[],
-  type: string,
-  urn: string | undefined,
-): boolean {
+export function requestsReplacement(argv: readonly string[], type: string, urn: string | undefined): boolean {
   const patterns = optionValues(argv, ["--replace", "--target-replace"]);
   if (urn === undefined)
     return patterns.some(
-      (pattern) =>
-        pattern.includes("*") ||
-        pattern.toLowerCase().includes(`:${type.toLowerCase()}::`),
+      (pattern) => pattern.includes("*") || pattern.toLowerCase().includes(`:${type.toLowerCase()}::`),
     );
   return patterns.some((pattern) => urnPatternToRegExp(pattern).test(urn));
 }
@@ -76,25 +61,17 @@ export function targetsIncludeGroup(
   const excludes = optionValues(argv, excludeOptions);
   if (targets.length + excludes.length === 0) return true;
   if (memberUrn === undefined) return undefined;
-  const groupUrn = memberUrn.replace(
-    /\w+::(?:(?!::).)*$/,
-    `ResourceGroup::${groupId}`,
-  );
-  const matches = (pattern: string): boolean =>
-    urnPatternToRegExp(pattern).test(groupUrn);
-  const hasGroupType = (pattern: string): boolean =>
-    /ResourceGroup::/.test(pattern);
+  const groupUrn = memberUrn.replace(/\w+::(?:(?!::).)*$/, `ResourceGroup::${groupId}`);
+  const matches = (pattern: string): boolean => urnPatternToRegExp(pattern).test(groupUrn);
+  const hasGroupType = (pattern: string): boolean => /ResourceGroup::/.test(pattern);
   if (targets.length === 0) {
     if (excludes.some(matches)) return false;
-    return hasFlag(argv, "--exclude-dependents") || excludes.some(hasGroupType)
-      ? undefined
-      : true;
+    return hasFlag(argv, "--exclude-dependents") || excludes.some(hasGroupType) ? undefined : true;
   }
   if (targets.some(matches)) return true;
   // The group of an SmtpStack depends on its members. Another group may list its members as plain strings, with no
   // dependency.
-  if (hasFlag(argv, "--target-dependents"))
-    return memberUrn.includes(":SmtpStack$") ? true : undefined;
+  if (hasFlag(argv, "--target-dependents")) return memberUrn.includes(":SmtpStack$") ? true : undefined;
   return targets.some(hasGroupType) ? undefined : false;
 }
 
@@ -102,69 +79,42 @@ export function targetsIncludeGroup(
  * Whether the command line limits the run to some of the resources, with `--target`, `--exclude` or a related option.
  */
 export function hasTargetingOptions(argv: readonly string[]): boolean {
-  return (
-    optionValues(argv, [...targetOptions, ...excludeOptions]).length > 0 ||
-    hasFlag(argv, "--exclude-protected")
-  );
+  return optionValues(argv, [...targetOptions, ...excludeOptions]).length > 0 || hasFlag(argv, "--exclude-protected");
 }
 
 /**
  * Whether the command line may leave the resource with this id out of the run. Its Pulumi name is assumed to be its id.
  */
-export function mayExcludeResource(
-  argv: readonly string[],
-  id: string,
-): boolean {
+export function mayExcludeResource(argv: readonly string[], id: string): boolean {
   const matchesResource = (pattern: string): boolean =>
     urnPatternToRegExp(pattern.split("::").at(-1)!).test(id) ||
     urnPatternToRegExp(pattern).test(`urn:pulumi:stack::project::type::${id}`);
   const targets = optionValues(argv, targetOptions);
   if (targets.length > 0) return !targets.some(matchesResource);
   const excludes = optionValues(argv, excludeOptions);
-  return hasFlag(argv, "--exclude-dependents")
-    ? excludes.length > 0
-    : excludes.some(matchesResource);
+  return hasFlag(argv, "--exclude-dependents") ? excludes.length > 0 : excludes.some(matchesResource);
 }
 
 /** Whether a command line has targets, and each of them is the given clone, another clone or a constraint. */
-export function targetsOnlyClones(
-  argv: readonly string[],
-  clone: string,
-): boolean {
+export function targetsOnlyClones(argv: readonly string[], clone: string): boolean {
   return targetsOnly(argv, /:(Clone|\w+Constraint)::/, clone);
 }
 
 /** Whether a command line has targets, and each of them is a constraint. No resource depends on a constraint. */
-export function targetsOnlyConstraints(
-  argv: readonly string[],
-  constraint: string,
-): boolean {
+export function targetsOnlyConstraints(argv: readonly string[], constraint: string): boolean {
   const types = /:(Colocation|Location|Order|Ticket)Constraint::/;
   return targetsOnly(argv, types, constraint);
 }
 
 /** Whether a command line has targets, and each target's URN has one of the types or ends in the given name. */
-function targetsOnly(
-  argv: readonly string[],
-  types: RegExp,
-  name: string,
-): boolean {
+function targetsOnly(argv: readonly string[], types: RegExp, name: string): boolean {
   const targets = optionValues(argv, targetOptions);
-  return (
-    targets.length > 0 &&
-    targets.every(
-      (urn) => types.test(urn) || urn.split(/::|\*/).at(-1) === name,
-    )
-  );
+  return targets.length > 0 && targets.every((urn) => types.test(urn) || urn.split(/::|\*/).at(-1) === name);
 }
 
 /** Whether a boolean option is on. The values are those of Go's `strconv.ParseBool`. */
 const hasFlag = (argv: readonly string[], option: string): boolean =>
-  argv.some(
-    (arg) =>
-      arg.startsWith(option) &&
-      /^(=(1|t|true))?$/i.test(arg.slice(option.length)),
-  );
+  argv.some((arg) => arg.startsWith(option) && /^(=(1|t|true))?$/i.test(arg.slice(option.length)));
 
 /** Returns the values of the given options. Accepts the forms `--target URN`, `--target=URN`, `-t URN` and `-tURN`. */
 function optionValues(argv: readonly string[], options: string[]): string[] {
@@ -198,36 +148,23 @@ export const mayBePreview = (argv: readonly string[]): boolean =>
  * Appends the targeting options that are set through `PULUMI_OPTION_*` environment variables to a command line. A list
  * option, such as `--target`, is appended only if the command line does not already have it.
  */
-export function withEnvironmentOptions(
-  env: NodeJS.ProcessEnv,
-  argv: readonly string[],
-): readonly string[] {
+export function withEnvironmentOptions(env: NodeJS.ProcessEnv, argv: readonly string[]): readonly string[] {
   if (argv.length === 0) return argv;
   const readOptionVariable = (option: string) =>
     env[`PULUMI_OPTION_${option.slice(2).replace("-", "_").toUpperCase()}`];
-  const listOptions = [
-    ["--target", "-t"],
-    ["--exclude", "-x"],
-    ["--replace"],
-    ["--target-replace"],
-  ];
+  const listOptions = [["--target", "-t"], ["--exclude", "-x"], ["--replace"], ["--target-replace"]];
   return [
     ...argv,
     ...listOptions
       .filter((spellings) => optionValues(argv, spellings).length === 0)
       .flatMap(([option = ""]) =>
-        (readOptionVariable(option)?.split(",") ?? [])
-          .filter(Boolean)
-          .map((urn) => `${option}=${urn}`),
+        (readOptionVariable(option)?.split(",") ?? []).filter(Boolean).map((urn) => `${option}=${urn}`),
       ),
-    ...[
-      "--target-dependents",
-      "--exclude-dependents",
-      "--exclude-protected",
-    ].filter((option) => isPulumiEnvTrue(readOptionVariable(option))),
+    ...["--target-dependents", "--exclude-dependents", "--exclude-protected"].filter((option) =>
+      isPulumiEnvTrue(readOptionVariable(option)),
+    ),
   ];
 }
 
 /** Whether Pulumi treats the value of an environment variable as true. */
-export const isPulumiEnvTrue = (value = ""): boolean =>
-  /^(1|true)$/i.test(value);
+export const isPulumiEnvTrue = (value = ""): boolean => /^(1|true)$/i.test(value);

@@ -21,9 +21,7 @@ interface Struct {
   toJavaScript(): object;
 }
 
-type GrpcRequest = Record<string, (this: GrpcRequest) => Struct | undefined> & {
-  getUrn(): string;
-};
+type GrpcRequest = Record<string, (this: GrpcRequest) => Struct | undefined> & { getUrn(): string };
 
 /** For each gRPC request, the getter of the properties that its handler receives as the last argument. */
 const propertyGetters = {
@@ -50,13 +48,7 @@ interface PulumiModules {
     EngineClient: new (
       address: string,
       credentials: unknown,
-    ) => {
-      log(
-        request: object,
-        options: { deadline: number },
-        done: (error: Error | null) => void,
-      ): void;
-    };
+    ) => { log(request: object, options: { deadline: number }, done: (error: Error | null) => void): void };
   };
   grpc: { credentials: { createInsecure(): unknown } };
 }
@@ -81,27 +73,19 @@ export function connectEngine(): Engine | undefined {
 export function engineAddress(): string | undefined {
   const [, script = "", ...args] = process.argv;
   // The engine puts `--logtostderr`, `-v=N` and `--tracing X` before its address.
-  const address =
-    isPlugin(script) || /[\\/]dynamic-provider([\\/]|$)/.test(script)
-      ? args.at(-1)
-      : undefined;
+  const address = isPlugin(script) || /[\\/]dynamic-provider([\\/]|$)/.test(script) ? args.at(-1) : undefined;
   return address !== undefined && /:\d+$/.test(address) ? address : undefined;
 }
 
 /** Whether the script is this package's plugin, started as an executable or through its PulumiPlugin.yaml. */
-const isPlugin = (script: string): boolean =>
-  /[\\/](pulumi-resource-pacemaker$|cmd[\\/]run-plugin\b)/.test(script);
+const isPlugin = (script: string): boolean => /[\\/](pulumi-resource-pacemaker$|cmd[\\/]run-plugin\b)/.test(script);
 
 /** Loads the same copies of Pulumi's modules that this process's gRPC server uses. */
 function loadPulumiModules(): PulumiModules | undefined {
   const [, script = ""] = process.argv;
   try {
     // A dynamic provider's script is part of @pulumi/pulumi. The plugin has that package as a dependency.
-    const load = createRequire(
-      isPlugin(script)
-        ? require.resolve("@pulumi/pulumi/cmd/run/index.js")
-        : script,
-    );
+    const load = createRequire(isPlugin(script) ? require.resolve("@pulumi/pulumi/cmd/run/index.js") : script);
     return {
       requests: load("../../proto/provider_pb.js"),
       engine: load("../../proto/engine_pb.js"),
@@ -136,10 +120,7 @@ function captureUrns({ requests }: PulumiModules): WeakMap<object, string> {
   return urns;
 }
 
-function engineLog(
-  { engine, services, grpc }: PulumiModules,
-  address: string,
-): MessageSink {
+function engineLog({ engine, services, grpc }: PulumiModules, address: string): MessageSink {
   const credentials = grpc.credentials.createInsecure();
   const client = new services.EngineClient(address, credentials);
   return ({ isWarning, text, urn }) =>
@@ -150,9 +131,7 @@ function engineLog(
       request.setMessage(text);
       request.setUrn(urn ?? "");
       const options = { deadline: Date.now() + logTimeoutMs };
-      client.log(request, options, (error) =>
-        error ? reject(error) : resolve(),
-      );
+      client.log(request, options, (error) => (error ? reject(error) : resolve()));
     });
 }
 

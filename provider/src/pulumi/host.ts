@@ -58,10 +58,7 @@ export class PulumiHost {
 
   /** Whether Pulumi checks every resource of the program in this run, and diffs every one that is in the state. */
   checksAllResources(): boolean {
-    return (
-      !this.isTargeted() &&
-      !isPulumiEnvTrue(process.env.PULUMI_ENABLE_LEGACY_DIFF)
-    );
+    return !this.isTargeted() && !isPulumiEnvTrue(process.env.PULUMI_ENABLE_LEGACY_DIFF);
   }
 
   /**
@@ -76,10 +73,7 @@ export class PulumiHost {
   }
 
   /** Whether the run's targets include a member's group. Undefined if that is not known. */
-  includesGroup(
-    group: string,
-    memberUrn: string | undefined,
-  ): boolean | undefined {
+  includesGroup(group: string, memberUrn: string | undefined): boolean | undefined {
     return this.askCli((args) => targetsIncludeGroup(args, group, memberUrn));
   }
 
@@ -95,15 +89,11 @@ export class PulumiHost {
 
   /** Whether the run's targets are known to leave out the resources that a constraint names. */
   excludesConstrainedResources(constraint: string): boolean {
-    return (
-      this.askCli((args) => targetsOnlyConstraints(args, constraint)) ?? false
-    );
+    return this.askCli((args) => targetsOnlyConstraints(args, constraint)) ?? false;
   }
 
   /** Runs a change of the cluster. If the engine is killed meanwhile, the process waits for the change before it exits. */
-  async keepAliveDuring<Result>(
-    change: () => Promise<Result>,
-  ): Promise<Result> {
+  async keepAliveDuring<Result>(change: () => Promise<Result>): Promise<Result> {
     const { promise, resolve } = deferred();
     this.changesInFlight.add(promise);
     try {
@@ -116,14 +106,11 @@ export class PulumiHost {
 
   /** Waits until no `keepAliveDuring` call is running. */
   async waitForChanges(): Promise<void> {
-    while (this.changesInFlight.size > 0)
-      await Promise.all(this.changesInFlight);
+    while (this.changesInFlight.size > 0) await Promise.all(this.changesInFlight);
   }
 
   /** Returns undefined if the command line cannot be read. Without an engine, the command line counts as empty. */
-  private askCli<Answer>(
-    question: (args: readonly string[]) => Answer,
-  ): Answer | undefined {
+  private askCli<Answer>(question: (args: readonly string[]) => Answer): Answer | undefined {
     const args = this.engine ? this.engine.cliArguments() : [];
     return args && question(args);
   }

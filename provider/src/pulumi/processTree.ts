@@ -1,20 +1,14 @@
 /** Finds the Pulumi CLI and the program among the machine's processes. Pulumi does not pass its command line to providers. */
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
-import {
-  isEngineCommand,
-  mayBePreview,
-  withEnvironmentOptions,
-} from "./cliArgs";
+import { isEngineCommand, mayBePreview, withEnvironmentOptions } from "./cliArgs";
 
 /**
  * Returns the arguments of the Pulumi CLI, or undefined if they cannot be read. The CLI is the first ancestor of this
  * process that is not one of Pulumi's helpers: its script, its language host, or a shim such as Volta's, which has the
  * engine's address among its arguments.
  */
-export function readCliArguments(
-  engineAddress: string,
-): readonly string[] | undefined {
+export function readCliArguments(engineAddress: string): readonly string[] | undefined {
   const isHelper = (argv: readonly string[]): boolean =>
     argv.some((word) => word.includes(engineAddress)) ||
     argv.slice(0, 2).some((word) => /pulumi-(resource|language)-/.test(word));
@@ -22,9 +16,7 @@ export function readCliArguments(
     let pid = String(process.ppid);
     while (isHelper(argvOf(pid))) pid = parentOf(pid);
     const args = argvOf(pid).slice(1);
-    return isEngineCommand(args)
-      ? withEnvironmentOptions(process.env, args)
-      : undefined;
+    return isEngineCommand(args) ? withEnvironmentOptions(process.env, args) : undefined;
   } catch {
     return undefined;
   }
@@ -62,6 +54,4 @@ function argvOf(pid: string): string[] {
 
 /** Reads one field of a process with `ps`. This is for macOS, which has no /proc. */
 export const readPsField = (field: "ppid" | "command", pid: string): string =>
-  execFileSync("ps", ["-ww", "-o", `${field}=`, "-p", pid], {
-    encoding: "utf8",
-  }).trim();
+  execFileSync("ps", ["-ww", "-o", `${field}=`, "-p", pid], { encoding: "utf8" }).trim();

@@ -24,10 +24,7 @@ const enginePollMs = 5000;
  *
  * @param close closes the connections
  */
-export function exitWithEngine(
-  pulumi: PulumiHost,
-  close: () => Promise<void>,
-): void {
+export function exitWithEngine(pulumi: PulumiHost, close: () => Promise<void>): void {
   // The engine holds the other end of standard input and never writes to it, so the pipe closes when the engine exits.
   const engine = engineAddress();
   if (engine === undefined || !isPipe(0)) return;
@@ -48,16 +45,10 @@ function isPipe(descriptor: number): boolean {
 }
 
 /** Waits until the engine is unreachable, lets running changes finish, closes the connections, and exits. */
-async function shutDown(
-  pulumi: PulumiHost,
-  engine: string,
-  close: () => Promise<void>,
-) {
-  while (await isListening(engine))
-    await sleep(enginePollMs, undefined, { ref: false });
+async function shutDown(pulumi: PulumiHost, engine: string, close: () => Promise<void>) {
+  while (await isListening(engine)) await sleep(enginePollMs, undefined, { ref: false });
   // The engine no longer reads our output, so ignore write errors such as EPIPE.
-  for (const stream of [process.stdout, process.stderr])
-    stream.on("error", () => undefined);
+  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   await Promise.race([pulumi.waitForChanges(), sleep(changeGraceMs)]);
   await Promise.race([close().catch(() => undefined), sleep(closeTimeoutMs)]);
   process.exit(0);

@@ -1,20 +1,10 @@
 /** The Clone resource type, which runs a primitive or a group (its "content") on several nodes. */
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
-import {
-  cleanUpFailures,
-  cleanUpFailedInstances,
-  cleanUpBlocked,
-} from "../operations/member";
-import {
-  abandonContainer,
-  reclaimContainer,
-} from "../operations/abandonedGroup";
+import { cleanUpFailures, cleanUpFailedInstances, cleanUpBlocked } from "../operations/member";
+import { abandonContainer, reclaimContainer } from "../operations/abandonedGroup";
 import { convertToDisabledCommands } from "../operations/leaveGroup";
-import {
-  restoreContainerCommands,
-  markDependentsDirty,
-} from "../operations/restore";
+import { restoreContainerCommands, markDependentsDirty } from "../operations/restore";
 import { holdDependents } from "../operations/holdDependents";
 import { warnAboutLostReferences } from "../operations/references";
 import { withStoppedResourcesInError, stopResources } from "../operations/stop";
@@ -22,44 +12,23 @@ import { waitForDependentDeletes } from "../operations/deleteOrder";
 import { waitForClone, findCloneInstances } from "../cluster/await/clone";
 import { waitForStart } from "../cluster/await/start";
 import { previewChange } from "../preview/changePreview";
-import {
-  observeRecent,
-  observeShared,
-  type Observation,
-} from "../cluster/cibReader";
+import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
 import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, type Cib } from "../model/cib";
-import {
-  isDisabled,
-  hasStagedMark,
-  releaseHeldStoppedCommands,
-} from "../model/staging";
+import { isDisabled, hasStagedMark, releaseHeldStoppedCommands } from "../model/staging";
 import { idsWaitingFor } from "../model/waitingMark";
 import { setAttributes } from "../model/cibEdits";
 import type { PcsCommand } from "../pcs/commands";
-import {
-  planClone,
-  planCloneDeletion,
-  assertNoCloneConflict,
-  type DeclaredClone,
-} from "../plan/clone";
+import { planClone, planCloneDeletion, assertNoCloneConflict, type DeclaredClone } from "../plan/clone";
 import { readAttributes } from "../plan/primitive";
 import type { CloneArgs, CloneOutputs } from "../sdk/clone";
 import { maxDisruptionSchema, objectSchema } from "./commonSchema";
 import { define, inputsOf } from "../lifecycle/define";
 import { asStrings, attributes, flag, id } from "../lifecycle/schema";
-import {
-  isBeingReplaced,
-  replacedId,
-  previousIfSameObject,
-  withoutReplaced,
-} from "../lifecycle/replacements";
-import {
-  dependencyTimeoutSeconds,
-  waitForDependencies,
-} from "../operations/dependencies";
+import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } from "../lifecycle/replacements";
+import { dependencyTimeoutSeconds, waitForDependencies } from "../operations/dependencies";
 import type { ClusterSession } from "../session/clusterSession";
 import { keptResourcesOf } from "../lifecycle/keptResources";
 import { recordStartBlockers } from "../operations/startBlockers";
@@ -102,14 +71,9 @@ export const clone = define<CloneState>()({
       baselineOf(inputs, previousOfSameObject) !== undefined,
       !cib.ids.has(inputs.resource),
     );
-    const isNew =
-      !previousOfSameObject && !currentCib.clones.has(inputs.resourceId);
+    const isNew = !previousOfSameObject && !currentCib.clones.has(inputs.resourceId);
     // Pulumi calls only `check` when it previews a new resource, so the effect of a new clone is previewed here.
-    if (
-      isNew &&
-      clonedPrimitives(cib, inputs.resource).length > 0 &&
-      !session.pulumi.previewWasShown()
-    )
+    if (isNew && clonedPrimitives(cib, inputs.resource).length > 0 && !session.pulumi.previewWasShown())
       await previewCloneChange(session, inputs, baselineOf(inputs, undefined));
   },
 
@@ -122,32 +86,15 @@ export const clone = define<CloneState>()({
         cib,
         toDeclaredClone(inputs),
         baselineOf(inputs, previous),
-        recordStartBlockers(
-          session,
-          cib,
-          [resourceId, resource],
-          createdInBatch,
-        ),
+        recordStartBlockers(session, cib, [resourceId, resource], createdInBatch),
         isOwnOn(session.program, resource),
       ),
-      ...restoreContainerCommands(
-        session,
-        cib,
-        resourceId,
-        replacedId(session, inputs),
-        createdInBatch,
-      ),
+      ...restoreContainerCommands(session, cib, resourceId, replacedId(session, inputs), createdInBatch),
     ];
-    const { cib: before } = await transact(session, resourceId, plan, {
-      makes: resourceId,
-    });
+    const { cib: before } = await transact(session, resourceId, plan, { makes: resourceId });
     // Plan again: another process may have created a related object, such as a constraint on the clone, at the same
     // time. Neither transaction would then have seen the other and started the content.
-    await transact(
-      session,
-      `start the resources waiting for ${resourceId}`,
-      plan,
-    );
+    await transact(session, `start the resources waiting for ${resourceId}`, plan);
     session.journal.reconcile.startBlockers.delete(resourceId);
     const { cib } = await observeRecent(session);
     await reclaimContainer(session, cib.clones.get(resourceId));
@@ -156,9 +103,7 @@ export const clone = define<CloneState>()({
     // Only an update retries failed instances. Adopting a clone leaves them as they are.
     if (previous) await cleanUpFailedInstances(session, status, content);
     await cleanUpBlocked(session, status, content);
-    const isStaged = content.some((primitiveId) =>
-      hasStagedMark(cib.primitives.get(primitiveId)!),
-    );
+    const isStaged = content.some((primitiveId) => hasStagedMark(cib.primitives.get(primitiveId)!));
     return {
       existed: before.clones.has(resourceId),
       isStaged,
@@ -174,8 +119,7 @@ export const clone = define<CloneState>()({
   },
 
   async previewChange({ session, inputs, previous, isReplacement }) {
-    if (!isReplacement)
-      return previewCloneChange(session, inputs, toDeclaredClone(previous));
+    if (!isReplacement) return previewCloneChange(session, inputs, toDeclaredClone(previous));
     // A simulation would show no difference, but Pulumi deletes the old clone before it creates the new clone.
     session.reporter.warn(
       inputs.resourceId,
@@ -184,8 +128,7 @@ export const clone = define<CloneState>()({
     );
   },
 
-  blocksStart: ({ session, inputs: { resourceId } }) =>
-    session.journal.reconcile.startBlockers.has(resourceId),
+  blocksStart: ({ session, inputs: { resourceId } }) => session.journal.reconcile.startBlockers.has(resourceId),
 
   async awaitReady({ session, inputs, applied }) {
     const { resourceId } = inputs;
@@ -216,9 +159,7 @@ export const clone = define<CloneState>()({
       meta: readAttributes(configured.meta, state.meta),
       ...findCloneInstances(status, clonedPrimitives(cib, configured.content)),
       // An interrupted delete may have left the content stopped and waiting for this clone.
-      ...(idsWaitingFor(cib, state.resourceId).length > 0
-        ? { incomplete: true }
-        : {}),
+      ...(idsWaitingFor(cib, state.resourceId).length > 0 ? { incomplete: true } : {}),
     };
   },
 
@@ -230,57 +171,34 @@ export const clone = define<CloneState>()({
     if (!configured) return;
     const fate = contentFate(session, state);
     if (fate === "may stay" && !isRollback && !isDisabled(configured))
-      return abandonContainer(session, resourceId, resourceId, {
-        staying: [configured.content],
-        uncertain: [],
-      });
+      return abandonContainer(session, resourceId, resourceId, { staying: [configured.content], uncertain: [] });
     const isOwn = isOwnOn(session.program, state.resource);
     const references = initialCib.references.filter(({ id }) => !isOwn(id));
     warnAboutLostReferences(session, { ...initialCib, references }, resourceId);
     // If an operator has disabled the clone, its content stays stopped after the delete.
     const wasDisabled = isDisabled(configured);
     if (wasDisabled) session.journal.removed.disabled.add(resourceId);
-    const content = (cib: Cib) =>
-      clonedPrimitives(cib, cib.clones.get(resourceId)?.content ?? "");
+    const content = (cib: Cib) => clonedPrimitives(cib, cib.clones.get(resourceId)?.content ?? "");
     // Stop all instances first. Otherwise it would be a matter of chance which instance becomes the uncloned resource.
-    await withStoppedResourcesInError(
-      session,
-      content(initialCib),
-      async () => {
-        await stopResources(session, resourceId, content, resourceId);
-        // Content that is about to be deleted or cloned again stays stopped. Other content runs alone, as after `pcs
-        // resource unclone`.
-        const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
-        const { cib } = await transact(
-          session,
-          `delete ${resourceId}`,
-          (observation, createdInBatch) => {
-            const { cib: current } = observation;
-            markDependentsDirty(session, current, resourceId);
-            return [
-              ...holdDependents(
-                session,
-                observation,
-                resourceId,
-                createdInBatch,
-              ),
-              ...planCloneDeletion(current, resourceId, isOwn),
-              // Start the content in the same transaction: if the run is interrupted after it, no later run would start
-              // it.
-              ...planContentRestart(
-                current,
-                state.resource,
-                staying(current),
-                wasDisabled,
-              ),
-            ];
-          },
-        );
-        const remaining = staying(cib);
-        if (remaining.length > 0)
-          await waitForStart(session, state.resource, remaining);
-      },
-    );
+    await withStoppedResourcesInError(session, content(initialCib), async () => {
+      await stopResources(session, resourceId, content, resourceId);
+      // Content that is about to be deleted or cloned again stays stopped. Other content runs alone, as after `pcs
+      // resource unclone`.
+      const staying = (cib: Cib) => (fate === "waits" ? [] : content(cib));
+      const { cib } = await transact(session, `delete ${resourceId}`, (observation, createdInBatch) => {
+        const { cib: current } = observation;
+        markDependentsDirty(session, current, resourceId);
+        return [
+          ...holdDependents(session, observation, resourceId, createdInBatch),
+          ...planCloneDeletion(current, resourceId, isOwn),
+          // Start the content in the same transaction: if the run is interrupted after it, no later run would start
+          // it.
+          ...planContentRestart(current, state.resource, staying(current), wasDisabled),
+        ];
+      });
+      const remaining = staying(cib);
+      if (remaining.length > 0) await waitForStart(session, state.resource, remaining);
+    });
   },
 });
 
@@ -297,11 +215,7 @@ function contentFate(
   if (isBeingReplaced(session, state)) return "waits";
   if (isDeclared(session.program, state.resource)) return "runs alone";
   if (keptResourcesOf(state).retained.length > 0) return "may stay";
-  if (
-    state.contentIsDeclared !== true ||
-    session.pulumi.excludesCloneContent(state.resourceId)
-  )
-    return "runs alone";
+  if (state.contentIsDeclared !== true || session.pulumi.excludesCloneContent(state.resourceId)) return "runs alone";
   return session.pulumi.isTargeted() ? "may stay" : "waits";
 }
 
@@ -315,16 +229,12 @@ function planContentRestart(
   remaining: readonly string[],
   wasDisabled: boolean,
 ): PcsCommand[] {
-  const staged = remaining.filter((primitiveId) =>
-    hasStagedMark(cib.primitives.get(primitiveId)!),
-  );
+  const staged = remaining.filter((primitiveId) => hasStagedMark(cib.primitives.get(primitiveId)!));
   if (!wasDisabled) return releaseHeldStoppedCommands(staged);
   const group = cib.groups.get(content);
   return group && staged.length > 0
     ? [
-        ...setAttributes(cib, group, "meta_attributes", {
-          "target-role": "Stopped",
-        }),
+        ...setAttributes(cib, group, "meta_attributes", { "target-role": "Stopped" }),
         ...releaseHeldStoppedCommands(staged),
       ]
     : convertToDisabledCommands(cib, staged);
@@ -338,25 +248,15 @@ function previewCloneChange(
   return previewChange(session, {
     what: inputs.resourceId,
     resources: [inputs.resource],
-    step: ({ cib }) => ({
-      commands: planClone(cib, toDeclaredClone(inputs), before),
-    }),
+    step: ({ cib }) => ({ commands: planClone(cib, toDeclaredClone(inputs), before) }),
   });
 }
 
 function toDeclaredClone(inputs: Inputs): DeclaredClone {
-  return {
-    id: inputs.resourceId,
-    content: inputs.resource,
-    meta: metaAttributesOf(inputs),
-  };
+  return { id: inputs.resourceId, content: inputs.resource, meta: metaAttributesOf(inputs) };
 }
 
-function metaAttributesOf({
-  meta,
-  promotable,
-  unique,
-}: Inputs): Record<string, string> {
+function metaAttributesOf({ meta, promotable, unique }: Inputs): Record<string, string> {
   return {
     ...asStrings(meta),
     ...(promotable === undefined ? {} : { promotable: String(promotable) }),
@@ -365,22 +265,12 @@ function metaAttributesOf({
 }
 
 /** Returns the previous declaration. For a new clone, it is empty with `adopt: "update"`, and otherwise undefined. */
-function baselineOf(
-  inputs: Inputs,
-  previous: Inputs | undefined,
-): Pick<DeclaredClone, "meta"> | undefined {
-  return previous
-    ? toDeclaredClone(previous)
-    : inputs.adopt === "update"
-      ? { meta: {} }
-      : undefined;
+function baselineOf(inputs: Inputs, previous: Inputs | undefined): Pick<DeclaredClone, "meta"> | undefined {
+  return previous ? toDeclaredClone(previous) : inputs.adopt === "update" ? { meta: {} } : undefined;
 }
 
 /** Waits until the cloned resource is in the CIB. Pulumi may be creating it concurrently. */
-function waitForContent(
-  session: ClusterSession,
-  { resource, resourceId }: Inputs,
-): Promise<Observation> {
+function waitForContent(session: ClusterSession, { resource, resourceId }: Inputs): Promise<Observation> {
   return waitForDependencies(
     session,
     (cib) => (clonedPrimitives(cib, resource).length > 0 ? [] : [resource]),

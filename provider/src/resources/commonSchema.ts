@@ -1,14 +1,5 @@
 /** Schemas of the inputs that several resource types share. */
-import {
-  adopt,
-  connection,
-  flag,
-  id,
-  interval,
-  maxDisruption,
-  metaAttributes,
-  timeouts,
-} from "../lifecycle/schema";
+import { adopt, connection, flag, id, interval, maxDisruption, metaAttributes, timeouts } from "../lifecycle/schema";
 import { verifySchema } from "./primitives/verify";
 
 /** The inputs shared by the resource types that manage a resource element in the CIB. */
@@ -24,10 +15,7 @@ export const objectSchema = {
 export const maxDisruptionSchema = { maxDisruption: maxDisruption.optional() };
 
 /** The inputs of `objectSchema` plus the `verify` health check, for resources that may have service addresses. */
-export const resourceSchema = {
-  ...objectSchema,
-  verify: verifySchema.optional(),
-};
+export const resourceSchema = { ...objectSchema, verify: verifySchema.optional() };
 
 /** The default `monitorInterval` of a resource that can be a group member. */
 export const defaultMonitorInterval = "30s";

@@ -3,22 +3,14 @@ import { holdsUnknown } from "../lifecycle/schema";
 import type { Properties, NodeInputs } from "../lifecycle/resourceType";
 import { type XmlElement, children } from "../model/xml";
 import { formatRule } from "../model/ruleText";
-import {
-  nodesInRule,
-  nodesInDelays,
-  nodesInFenceOptions,
-} from "../model/nodeNames";
+import { nodesInRule, nodesInDelays, nodesInFenceOptions } from "../model/nodeNames";
 import type { DefaultsScope } from "../pcs/commands";
 import { findDefaultsSet } from "../plan/defaults";
 import { readFencingLevels } from "../plan/stonithLevel";
 
 /** Returns the strings in a value or a list. Values that are absent or still unknown are omitted. */
 const knownStrings = (value: unknown): string[] =>
-  [value]
-    .flat()
-    .filter(
-      (item): item is string => typeof item === "string" && !holdsUnknown(item),
-    );
+  [value].flat().filter((item): item is string => typeof item === "string" && !holdsUnknown(item));
 
 const asObject = (value: unknown): Properties =>
   typeof value === "object" && value !== null ? (value as Properties) : {};
@@ -28,23 +20,16 @@ const nodesInRulesOf = (element: XmlElement | undefined): string[] =>
 
 export const defaultsNodes = (scope: DefaultsScope): NodeInputs => ({
   declared: ({ rule }) => ({ rule: knownStrings(rule).flatMap(nodesInRule) }),
-  configured: (cib, { resourceId }) =>
-    nodesInRulesOf(findDefaultsSet(cib, scope, String(resourceId))?.element),
+  configured: (cib, { resourceId }) => nodesInRulesOf(findDefaultsSet(cib, scope, String(resourceId))?.element),
 });
 
 /** Also covers the `prefers` and `avoids` inputs, because they create LocationConstraints. */
 export const locationNodes: NodeInputs = {
   labels: { node: `the name in "node", "prefers" or "avoids"` },
-  declared: ({ node, rule }) => ({
-    node: knownStrings(node),
-    rule: knownStrings(rule).flatMap(nodesInRule),
-  }),
+  declared: ({ node, rule }) => ({ node: knownStrings(node), rule: knownStrings(rule).flatMap(nodesInRule) }),
   configured(cib, { resourceId }) {
     const constraint = cib.constraints.find(({ id }) => id === resourceId);
-    return [
-      ...knownStrings(constraint?.attributes.node),
-      ...nodesInRulesOf(constraint?.element),
-    ];
+    return [...knownStrings(constraint?.attributes.node), ...nodesInRulesOf(constraint?.element)];
   },
 };
 
@@ -63,13 +48,8 @@ export const fencingLevelNodes: NodeInputs = {
 
 export const fencingDeviceNodes: NodeInputs = {
   declared: ({ hosts, options }) => ({
-    hosts: Array.isArray(hosts)
-      ? knownStrings(hosts)
-      : Object.keys(asObject(hosts)),
-    "options.pcmk_delay_base": knownStrings(
-      asObject(options).pcmk_delay_base,
-    ).flatMap(nodesInDelays),
+    hosts: Array.isArray(hosts) ? knownStrings(hosts) : Object.keys(asObject(hosts)),
+    "options.pcmk_delay_base": knownStrings(asObject(options).pcmk_delay_base).flatMap(nodesInDelays),
   }),
-  configured: (cib, { resourceId }) =>
-    nodesInFenceOptions(cib.primitives.get(String(resourceId))?.options ?? {}),
+  configured: (cib, { resourceId }) => nodesInFenceOptions(cib.primitives.get(String(resourceId))?.options ?? {}),
 };

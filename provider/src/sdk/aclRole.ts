@@ -16,10 +16,7 @@ export interface AclPermissionArgs {
   reference?: pulumi.Input<string | undefined>;
 }
 
-export interface AclRoleArgs extends Omit<
-  SettingsArgs,
-  "resourceId" | "adopt"
-> {
+export interface AclRoleArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
   /** The role's id in the cluster's configuration. Default: the Pulumi name. A change replaces the role. */
   resourceId?: pulumi.Input<string> | undefined;
   /**

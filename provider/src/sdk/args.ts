@@ -76,10 +76,7 @@ export interface VerifyArgs {
    * The name that the certificate must be valid for, and for how many more days (default 7). Its issuer is not
    * checked. This implies `starttls`.
    */
-  certificate?: pulumi.Input<
-    | { name: pulumi.Input<string>; days?: pulumi.Input<number | undefined> }
-    | undefined
-  >;
+  certificate?: pulumi.Input<{ name: pulumi.Input<string>; days?: pulumi.Input<number | undefined> } | undefined>;
   /**
    * Where the dialogue is held from. "passive": an online node that does not run the service, or the active node if
    * there is no other. "pulumi": the machine that runs Pulumi. Default: both, but "pulumi" only if it can reach the

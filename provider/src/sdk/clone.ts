@@ -2,18 +2,12 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AttributeValue } from "./args";
 import type { ConstraintArgs } from "./constraint";
 import type { GateArgs } from "./disruption";
-import {
-  createPlacementConstraints,
-  validatePlacementArgs,
-  withoutPlacement,
-  type PlacementArgs,
-} from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { cloneTraits } from "../manifest/traits";
 
-export interface CloneArgs<Reference = ResourceReference>
-  extends ConstraintArgs, GateArgs, PlacementArgs {
+export interface CloneArgs<Reference = ResourceReference> extends ConstraintArgs, GateArgs, PlacementArgs {
   /**
    * The `Primitive`, or the `ResourceGroup` of primitives, that is cloned, or its id. To change it, change
    * `resourceId` as well: it is another clone then.
@@ -54,17 +48,11 @@ export interface CloneOutputs {
  * @example
  * new Clone("web-clone", { resource: web, meta: { interleave: true } });
  */
-export class Clone extends resourceClass<
-  CloneArgs,
-  CommonOutputs & CloneOutputs
->({
+export class Clone extends resourceClass<CloneArgs, CommonOutputs & CloneOutputs>({
   type: "Clone",
   traits: cloneTraits,
   outputs: { nodes: null, promotedNodes: null },
-  prepare: ({ resource, ...args }) => ({
-    ...withoutPlacement(args),
-    resource: idOf(resource),
-  }),
+  prepare: ({ resource, ...args }) => ({ ...withoutPlacement(args), resource: idOf(resource) }),
   validateArgs: validatePlacementArgs,
   createChildren: createPlacementConstraints,
 }) {}

@@ -162,13 +162,7 @@ export interface ClusterOutputs {
 export class Cluster extends resourceClass<ClusterArgs, ClusterOutputs>({
   type: "Cluster",
   traits: clusterTraits,
-  outputs: {
-    isCreated: null,
-    credentials: null,
-    pendingNodes: null,
-    drift: null,
-    undeclaredOptions: null,
-  },
+  outputs: { isCreated: null, credentials: null, pendingNodes: null, drift: null, undeclaredOptions: null },
   secrets: (name) =>
     name === "quorumDevice"
       ? (field) => (field === "connection" ? connectionSecrets : undefined)
@@ -178,11 +172,7 @@ export class Cluster extends resourceClass<ClusterArgs, ClusterOutputs>({
   prepare: (args) => ({ clusterName: undefined, nodes: undefined, ...args }),
   secretOutputs: () => ["credentials"],
 }) {
-  constructor(
-    name: string,
-    args: ClusterArgs,
-    options?: pulumi.CustomResourceOptions,
-  ) {
+  constructor(name: string, args: ClusterArgs, options?: pulumi.CustomResourceOptions) {
     super(name, args, options);
     // The preview of a change returns the input `nodes` as the output. `isCreated` is unknown then, and hides it.
     const nodes = pulumi.all([this.isCreated, this.nodes]);

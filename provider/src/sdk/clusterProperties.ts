@@ -48,10 +48,7 @@ export interface SettingsOutputs {
  * @example
  * new ClusterProperties("properties", { properties: { "no-quorum-policy": "freeze" } });
  */
-export class ClusterProperties extends resourceClass<
-  ClusterPropertiesArgs,
-  CommonOutputs & SettingsOutputs
->({
+export class ClusterProperties extends resourceClass<ClusterPropertiesArgs, CommonOutputs & SettingsOutputs>({
   type: "ClusterProperties",
   traits: settingsTraits,
   outputs: { before: null },

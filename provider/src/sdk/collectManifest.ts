@@ -1,16 +1,8 @@
 /** Collects the resources that a program declares, and computes the hidden inputs that describe them to the provider. */
 import * as pulumi from "@pulumi/pulumi";
 import { haveCommonHost, type Connection } from "../common/connection";
-import {
-  encodeManifest,
-  excerptFor,
-  type ResourceInfo,
-} from "../manifest/codec";
-import {
-  buildManifest,
-  type Declaration,
-  type Manifest,
-} from "../manifest/manifest";
+import { encodeManifest, excerptFor, type ResourceInfo } from "../manifest/codec";
+import { buildManifest, type Declaration, type Manifest } from "../manifest/manifest";
 import type { ConnectionArgs } from "./connection";
 import { lintSettings } from "./lintSettings";
 
@@ -59,23 +51,16 @@ class ProgramRun {
     const isChecked = !(options.id ?? options.urn);
     if (isChecked) this.resourceCount += 1;
     const withAllIds = !pulumi.CustomResource.isInstance(options.parent);
-    const settings = lintSettings((key) =>
-      new pulumi.Config("pacemaker").get(key),
-    );
+    const settings = lintSettings((key) => new pulumi.Config("pacemaker").get(key));
     return {
       __manifest: entry.cluster.known.apply(async () => {
         await afterDeclarations();
         await this.waitForHosts(declaration);
         const manifest = this.manifestFor(entry.cluster.hosts);
-        return encodeManifest({
-          ...excerptFor(manifest, declaration, { isMember, withAllIds }),
-          ...settings,
-        });
+        return encodeManifest({ ...excerptFor(manifest, declaration, { isMember, withAllIds }), ...settings });
       }),
       __resource: this.resourceInfo(name, token, options, isChecked),
-      ...(declaration.traits.container && {
-        __kept: this.keptContents(declaration, options),
-      }),
+      ...(declaration.traits.container && { __kept: this.keptContents(declaration, options) }),
     };
   }
 
@@ -89,9 +74,7 @@ class ProgramRun {
     const key = `${token} ${name}`;
     const number = (this.nameCounts.get(key) ?? 0) + 1;
     this.nameCounts.set(key, number);
-    const urn = new Promise<string>((resolve) =>
-      pulumi.createUrn(name, token, parent).apply(resolve),
-    );
+    const urn = new Promise<string>((resolve) => pulumi.createUrn(name, token, parent).apply(resolve));
     await afterDeclarations();
     const { resourceCount } = this;
     return {
@@ -103,17 +86,12 @@ class ProgramRun {
   }
 
   /** Returns the contents of a container that Pulumi does not delete with it. They may be declared after the container. */
-  private async keptContents(
-    container: Declaration,
-    options: pulumi.CustomResourceOptions,
-  ): Promise<Kept> {
+  private async keptContents(container: Declaration, options: pulumi.CustomResourceOptions): Promise<Kept> {
     await afterDeclarations();
     const { inventory, contents } = this.manifestFor(undefined);
     // A cloned group is kept if one of its members is.
     const among = (kept: readonly string[]): string[] =>
-      container.contents.filter((id) =>
-        [id, ...(contents.get(id) ?? [])].some((part) => kept.includes(part)),
-      );
+      container.contents.filter((id) => [id, ...(contents.get(id) ?? [])].some((part) => kept.includes(part)));
     return {
       retained: options.retainOnDelete ? [] : among(inventory.retained),
       protected: options.protect ? [] : among(inventory.protected),
@@ -121,12 +99,9 @@ class ProgramRun {
   }
 
   private clusterRef(connection: pulumi.Input<ConnectionArgs>): ClusterRef {
-    const isEventual =
-      pulumi.Output.isInstance(connection) || connection instanceof Promise;
+    const isEventual = pulumi.Output.isInstance(connection) || connection instanceof Promise;
     // Property access on an Output does not fail if the Output resolves to undefined.
-    const { hosts, proxy } = isEventual
-      ? pulumi.output(connection)
-      : connection;
+    const { hosts, proxy } = isEventual ? pulumi.output(connection) : connection;
     let resolve = (): void => undefined;
     const cluster: ClusterRef = {
       resolved: new Promise((done) => (resolve = done)),
@@ -135,9 +110,7 @@ class ProgramRun {
         if (Array.isArray(route.hosts))
           cluster.hosts = {
             hosts: route.hosts,
-            ...(Array.isArray(route.proxy?.hosts) && {
-              proxy: { hosts: route.proxy.hosts },
-            }),
+            ...(Array.isArray(route.proxy?.hosts) && { proxy: { hosts: route.proxy.hosts } }),
           };
         this.manifests.clear();
         resolve();
@@ -150,24 +123,14 @@ class ProgramRun {
   private async waitForHosts({ traits }: Declaration): Promise<void> {
     const contributes = (other: Declaration): boolean =>
       other.maxDisruption !== undefined ||
-      (traits.exclusiveInput !== undefined &&
-        other.exclusiveValue !== undefined) ||
-      (traits.waitsForConstraints === true &&
-        other.constrains.length + other.tags.length > 0);
+      (traits.exclusiveInput !== undefined && other.exclusiveValue !== undefined) ||
+      (traits.waitsForConstraints === true && other.constrains.length + other.tags.length > 0);
     const pending = this.entries
-      .filter(
-        ({ cluster, declaration }) =>
-          !cluster.hosts &&
-          declaration.id !== undefined &&
-          contributes(declaration),
-      )
+      .filter(({ cluster, declaration }) => !cluster.hosts && declaration.id !== undefined && contributes(declaration))
       .map(({ cluster }) => cluster.resolved);
     if (pending.length === 0) return;
     let timer: NodeJS.Timeout | undefined;
-    await Promise.race([
-      new Promise((resolve) => (timer = setTimeout(resolve, hostsTimeoutMs))),
-      Promise.all(pending),
-    ]);
+    await Promise.race([new Promise((resolve) => (timer = setTimeout(resolve, hostsTimeoutMs))), Promise.all(pending)]);
     clearTimeout(timer);
   }
 
@@ -177,8 +140,7 @@ class ProgramRun {
     const cached = this.manifests.get(key);
     if (cached) return cached;
     const local = this.entries.filter(
-      ({ cluster }) =>
-        !hosts || (cluster.hosts && haveCommonHost(cluster.hosts, hosts)),
+      ({ cluster }) => !hosts || (cluster.hosts && haveCommonHost(cluster.hosts, hosts)),
     );
     const manifest = buildManifest(
       local.map(({ declaration }) => declaration),
@@ -205,17 +167,13 @@ export const displayName = (name: string, number: number): string =>
   number === 1 ? `"${name}"` : `"${name}" (${number})`;
 
 /** Resolves in the next turn of the event loop, when the program's synchronous code has declared all its resources. */
-const afterDeclarations = (): Promise<void> =>
-  new Promise((resolve) => setImmediate(resolve));
+const afterDeclarations = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** By stack resource. With the Automation API, one process runs several programs. */
 const runs = new WeakMap<object, ProgramRun>();
 
 /** Adds a resource to the running program, and returns its hidden inputs. Call it from the resource's constructor. */
-export function declareResource(
-  declaration: Declaration,
-  registration: Registration,
-): Record<string, unknown> {
+export function declareResource(declaration: Declaration, registration: Registration): Record<string, unknown> {
   // Unit tests with mocks have no stack resource.
   const root = pulumi.runtime.getStackResource() ?? ProgramRun;
   const run = runs.get(root) ?? new ProgramRun();

@@ -1,26 +1,17 @@
 import type * as pulumi from "@pulumi/pulumi";
-import {
-  setsInput,
-  type ConstraintArgs,
-  type ResourceRole,
-  type ResourceSetArgs,
-} from "./constraint";
+import { setsInput, type ConstraintArgs, type ResourceRole, type ResourceSetArgs } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { constraintTraits } from "../manifest/traits";
 
-export interface ColocationSetArgs<
-  Reference = ResourceReference,
-> extends ResourceSetArgs<Reference> {
+export interface ColocationSetArgs<Reference = ResourceReference> extends ResourceSetArgs<Reference> {
   /** Whether each resource is placed with the one before it. Default true. */
   sequential?: pulumi.Input<boolean | undefined>;
   /** The role of the instances that the constraint applies to. Default: all. */
   role?: pulumi.Input<ResourceRole | undefined>;
 }
 
-export interface ColocationConstraintArgs<
-  Reference = ResourceReference,
-> extends ConstraintArgs {
+export interface ColocationConstraintArgs<Reference = ResourceReference> extends ConstraintArgs {
   /** The resource, group, clone or tag that follows the other one, or its id. Required unless there are `sets`. */
   resource?: Reference | undefined;
   /** The resource that is placed first, or its id. Required unless there are `sets`. */
@@ -39,9 +30,7 @@ export interface ColocationConstraintArgs<
 interface ColocationConstraintOutputs {
   resource: string | undefined;
   withResource: string | undefined;
-  sets:
-    | { resources: string[]; sequential?: boolean; role?: ResourceRole }[]
-    | undefined;
+  sets: { resources: string[]; sequential?: boolean; role?: ResourceRole }[] | undefined;
 }
 
 /**

@@ -59,8 +59,7 @@ const secretFields = ["privateKey", "privateKeyPassword", "password"];
 
 /** Selects the credentials of a connection and of its jump hosts. */
 export const connectionSecrets: Secrets = (name) =>
-  secretFields.includes(name) ||
-  (name === "proxy" ? connectionSecrets : undefined);
+  secretFields.includes(name) || (name === "proxy" ? connectionSecrets : undefined);
 
 /** Returns the error for a resource that has no connection, neither as an input nor in the stack's configuration. */
 export function missingConnectionError(resource: string): Error {
@@ -80,36 +79,16 @@ export function connectionInput(
   input: pulumi.Input<ConnectionArgs> | undefined,
   resource: string,
 ): pulumi.Input<ConnectionArgs> {
-  const connection =
-    input ??
-    new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
+  const connection = input ?? new pulumi.Config("pacemaker").getObject<ConnectionArgs>("connection");
   if (connection === undefined) throw missingConnectionError(resource);
-  return markSecrets(
-    checkJumpHostLimit(connection, resource),
-    connectionSecrets,
-  );
+  return markSecrets(checkJumpHostLimit(connection, resource), connectionSecrets);
 }
 
 /** Returns the connection, or throws if its `proxy` chain is too long. This must happen before Pulumi serializes it. */
-function checkJumpHostLimit<Value>(
-  hop: Value,
-  resource: string,
-  depth = 0,
-): Value {
-  if (hop instanceof Promise)
-    return hop.then((value: unknown) =>
-      checkJumpHostLimit(value, resource, depth),
-    ) as Value;
-  if (pulumi.Output.isInstance(hop))
-    return hop.apply((value) =>
-      checkJumpHostLimit(value, resource, depth),
-    ) as Value;
+function checkJumpHostLimit<Value>(hop: Value, resource: string, depth = 0): Value {
+  if (hop instanceof Promise) return hop.then((value: unknown) => checkJumpHostLimit(value, resource, depth)) as Value;
+  if (pulumi.Output.isInstance(hop)) return hop.apply((value) => checkJumpHostLimit(value, resource, depth)) as Value;
   if (typeof hop !== "object" || hop === null) return hop;
-  if (depth > maxJumpHosts)
-    throw new pulumi.RunError(
-      `${resource}: connection.proxy ${tooManyJumpHosts}.`,
-    );
-  return "proxy" in hop
-    ? { ...hop, proxy: checkJumpHostLimit(hop.proxy, resource, depth + 1) }
-    : hop;
+  if (depth > maxJumpHosts) throw new pulumi.RunError(`${resource}: connection.proxy ${tooManyJumpHosts}.`);
+  return "proxy" in hop ? { ...hop, proxy: checkJumpHostLimit(hop.proxy, resource, depth + 1) } : hop;
 }

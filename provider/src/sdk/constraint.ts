@@ -36,14 +36,7 @@ export function setsInput<Set extends ResourceSetArgs>(
   sets: pulumi.Input<pulumi.Input<Set>[] | undefined>,
 ): pulumi.Input<pulumi.Input<Set>[] | undefined> {
   const withIds = (set: pulumi.Input<Set>): pulumi.Input<Set> =>
-    isPlain(set)
-      ? {
-          ...set,
-          resources: isPlain(set.resources)
-            ? set.resources.map(idOf)
-            : set.resources,
-        }
-      : set;
+    isPlain(set) ? { ...set, resources: isPlain(set.resources) ? set.resources.map(idOf) : set.resources } : set;
   return isPlain(sets) ? sets?.map(withIds) : sets;
 }
 
@@ -52,10 +45,6 @@ export function setsInput<Set extends ResourceSetArgs>(
  */
 function isPlain<Value>(
   value: pulumi.Input<Value>,
-): value is Exclude<
-  pulumi.Input<Value>,
-  pulumi.Output<Value> | Promise<Value>
-> &
-  Value {
+): value is Exclude<pulumi.Input<Value>, pulumi.Output<Value> | Promise<Value>> & Value {
   return !pulumi.Output.isInstance(value) && !(value instanceof Promise);
 }

@@ -4,10 +4,7 @@ import type { SettingsArgs, SettingsOutputs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { settingsTraits } from "../manifest/traits";
 
-export interface DefaultsArgs extends Omit<
-  SettingsArgs,
-  "resourceId" | "adopt"
-> {
+export interface DefaultsArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
   /** The id of the set in the cluster's configuration. Default: the Pulumi name. A change replaces the set. */
   resourceId?: pulumi.Input<string> | undefined;
   /**
@@ -48,10 +45,7 @@ export interface DefaultsOutputs extends SettingsOutputs {
  * @example
  * new ResourceDefaults("stay", { values: { "resource-stickiness": 100 } });
  */
-export class ResourceDefaults extends resourceClass<
-  DefaultsArgs,
-  CommonOutputs & DefaultsOutputs
->({
+export class ResourceDefaults extends resourceClass<DefaultsArgs, CommonOutputs & DefaultsOutputs>({
   type: "ResourceDefaults",
   traits: settingsTraits,
   outputs: { spelledRule: null, before: null },
@@ -64,10 +58,7 @@ export class ResourceDefaults extends resourceClass<
  * @example
  * new OperationDefaults("patience", { values: { timeout: "60s" }, rule: "op monitor" });
  */
-export class OperationDefaults extends resourceClass<
-  DefaultsArgs,
-  CommonOutputs & DefaultsOutputs
->({
+export class OperationDefaults extends resourceClass<DefaultsArgs, CommonOutputs & DefaultsOutputs>({
   type: "OperationDefaults",
   traits: settingsTraits,
   outputs: { spelledRule: null, before: null },

@@ -1,11 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs } from "./disruption";
-import {
-  createPlacementConstraints,
-  validatePlacementArgs,
-  withoutPlacement,
-  type PlacementArgs,
-} from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
 import { resourceClass, type MemberOutputs } from "./resource";
 import type { AttributeValue, MemberArgs } from "./args";
 import { addressTraits } from "../manifest/traits";
@@ -18,9 +13,7 @@ export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {
   /** The network interface for the address. Default: the interface of the node's route to the address. */
   nic?: pulumi.Input<string | undefined>;
   /** Further parameters of the agent ocf:heartbeat:IPaddr2, such as `arp_count`. Default: none. */
-  options?: pulumi.Input<
-    Record<string, pulumi.Input<AttributeValue>> | undefined
-  >;
+  options?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
 }
 
 /** What it shows besides its inputs. */
@@ -35,10 +28,7 @@ export interface FloatingIpOutputs {
  * @example
  * new FloatingIp("web_ip", { ip: "192.0.2.80", cidrNetmask: 24, group: "web" });
  */
-export class FloatingIp extends resourceClass<
-  FloatingIpArgs,
-  MemberOutputs & FloatingIpOutputs
->({
+export class FloatingIp extends resourceClass<FloatingIpArgs, MemberOutputs & FloatingIpOutputs>({
   type: "FloatingIp",
   traits: addressTraits,
   prepare: withoutPlacement,

@@ -24,8 +24,7 @@ export function lintSettings(
 function parseNames(json: string): string[] | undefined {
   try {
     const value: unknown = JSON.parse(json);
-    const isValid =
-      Array.isArray(value) && value.every((name) => typeof name === "string");
+    const isValid = Array.isArray(value) && value.every((name) => typeof name === "string");
     return isValid ? value : undefined;
   } catch {
     return undefined;

@@ -4,9 +4,7 @@ import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { constraintTraits } from "../manifest/traits";
 
-export interface LocationConstraintArgs<
-  Reference = ResourceReference,
-> extends ConstraintArgs {
+export interface LocationConstraintArgs<Reference = ResourceReference> extends ConstraintArgs {
   /** The resource, group, clone or tag, or its id. */
   resource: Reference;
   /** The name of the node. Set either `node` or `rule`. */
@@ -33,9 +31,7 @@ export interface LocationConstraintArgs<
    * Where Pacemaker checks whether the resource already runs: "always", on every node; "never", not on this node;
    * "exclusive", on this node only, and the resource cannot run anywhere else. Default "always".
    */
-  resourceDiscovery?: pulumi.Input<
-    "always" | "never" | "exclusive" | undefined
-  >;
+  resourceDiscovery?: pulumi.Input<"always" | "never" | "exclusive" | undefined>;
 }
 
 /** Its inputs that are not what they were given as. */

@@ -12,9 +12,7 @@ export interface NodeAttributesArgs extends SettingsArgs {
    * Attributes of the node, which rules of constraints can use (`pcs node attribute`). Attributes that are not named
    * here are left alone. One that is removed from the program gets back the value that it had before. Default: none.
    */
-  attributes?: pulumi.Input<
-    Record<string, pulumi.Input<AttributeValue>> | undefined
-  >;
+  attributes?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
   /**
    * The capacity of the node, such as { memory: 4096 } (`pcs node utilization`). It is treated like `attributes`.
    * Default: none.
@@ -35,10 +33,7 @@ export interface NodeAttributesArgs extends SettingsArgs {
 /** What they show besides their inputs. */
 export interface NodeAttributesOutputs {
   /** The values from before the program set them. A name that is missing here was not set. */
-  before: {
-    attributes: Record<string, string>;
-    utilization: Record<string, string>;
-  };
+  before: { attributes: Record<string, string>; utilization: Record<string, string> };
 }
 
 /**
@@ -48,18 +43,13 @@ export interface NodeAttributesOutputs {
  * @example
  * new NodeAttributes("node-01", { node: "node-01", attributes: { rack: "a" }, utilization: { memory: 4096 } });
  */
-export class NodeAttributes extends resourceClass<
-  NodeAttributesArgs,
-  CommonOutputs & NodeAttributesOutputs
->({
+export class NodeAttributes extends resourceClass<NodeAttributesArgs, CommonOutputs & NodeAttributesOutputs>({
   type: "NodeAttributes",
   traits: settingsTraits,
   outputs: { before: null },
   // It may hold an older value of a secret.
   secretOutputs: ({ attributes = {} }) =>
-    Object.entries(attributes).some(
-      ([name, value]) => isSecretName(name) || pulumi.Output.isInstance(value),
-    )
+    Object.entries(attributes).some(([name, value]) => isSecretName(name) || pulumi.Output.isInstance(value))
       ? ["before"]
       : [],
 }) {}

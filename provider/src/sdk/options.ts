@@ -15,15 +15,8 @@ export function buildResourceOptions(
     ...options,
     deleteBeforeReplace: true,
     ...(secretOutputs.length > 0
-      ? {
-          additionalSecretOutputs: [
-            ...(options?.additionalSecretOutputs ?? []),
-            ...secretOutputs,
-          ],
-        }
+      ? { additionalSecretOutputs: [...(options?.additionalSecretOutputs ?? []), ...secretOutputs] }
       : {}),
-    ...(aliases.length > 0
-      ? { aliases: [...(options?.aliases ?? []), ...aliases] }
-      : {}),
+    ...(aliases.length > 0 ? { aliases: [...(options?.aliases ?? []), ...aliases] } : {}),
   };
 }

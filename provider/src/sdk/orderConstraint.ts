@@ -1,17 +1,10 @@
 import type * as pulumi from "@pulumi/pulumi";
-import {
-  setsInput,
-  type ConstraintArgs,
-  type ResourceAction,
-  type ResourceSetArgs,
-} from "./constraint";
+import { setsInput, type ConstraintArgs, type ResourceAction, type ResourceSetArgs } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { constraintTraits } from "../manifest/traits";
 
-export interface OrderSetArgs<
-  Reference = ResourceReference,
-> extends ResourceSetArgs<Reference> {
+export interface OrderSetArgs<Reference = ResourceReference> extends ResourceSetArgs<Reference> {
   /** Whether each resource waits for the one before it. Default true. */
   sequential?: pulumi.Input<boolean | undefined>;
   /** Whether the next set waits for all resources of this set, or for one of them. Default true. */
@@ -20,9 +13,7 @@ export interface OrderSetArgs<
   action?: pulumi.Input<ResourceAction | undefined>;
 }
 
-export interface OrderConstraintArgs<
-  Reference = ResourceReference,
-> extends ConstraintArgs {
+export interface OrderConstraintArgs<Reference = ResourceReference> extends ConstraintArgs {
   /** The resource, group, clone or tag that comes first, or its id. Required unless there are `sets`. */
   first?: Reference | undefined;
   /** The resource that comes second, or its id. Required unless there are `sets`. */
@@ -46,14 +37,7 @@ export interface OrderConstraintArgs<
 interface OrderConstraintOutputs {
   first: string | undefined;
   then: string | undefined;
-  sets:
-    | {
-        resources: string[];
-        sequential?: boolean;
-        requireAll?: boolean;
-        action?: ResourceAction;
-      }[]
-    | undefined;
+  sets: { resources: string[]; sequential?: boolean; requireAll?: boolean; action?: ResourceAction }[] | undefined;
 }
 
 /**
@@ -65,10 +49,7 @@ interface OrderConstraintOutputs {
  * @example
  * new OrderConstraint("spool-then-web", { first: spool, then: web });
  */
-export class OrderConstraint extends resourceClass<
-  OrderConstraintArgs,
-  CommonOutputs & OrderConstraintOutputs
->({
+export class OrderConstraint extends resourceClass<OrderConstraintArgs, CommonOutputs & OrderConstraintOutputs>({
   type: "OrderConstraint",
   traits: constraintTraits,
   outputs: {},

@@ -60,14 +60,9 @@ export interface PlacementArgs {
    * @example
    * with: [spool, { resource: web, score: -100 }]
    */
-  with?:
-    ResourceReference | WithArgs | (ResourceReference | WithArgs)[] | undefined;
+  with?: ResourceReference | WithArgs | (ResourceReference | WithArgs)[] | undefined;
   /** Resources that it starts after and stops before (`pcs constraint order OTHER then RESOURCE`). Default: none. */
-  after?:
-    | ResourceReference
-    | AfterArgs
-    | (ResourceReference | AfterArgs)[]
-    | undefined;
+  after?: ResourceReference | AfterArgs | (ResourceReference | AfterArgs)[] | undefined;
 }
 
 /** The names of the inputs that create child constraints. They are not outputs of the resource. */
@@ -88,9 +83,7 @@ export function withoutPlacement<Args extends PlacementArgs>(args: Args): Args {
   return (others.length > 0 ? { ...rest, __after: others } : rest) as Args;
 }
 
-type PlacedResource = pulumi.Resource & {
-  readonly resourceId: pulumi.Output<string>;
-};
+type PlacedResource = pulumi.Resource & { readonly resourceId: pulumi.Output<string> };
 
 interface PlacedResourceArgs extends PlacementArgs {
   connection?: pulumi.Input<ConnectionArgs> | undefined;
@@ -116,10 +109,7 @@ type ChildArgsFactory = (
  * @throws Error if the resource is a group member or in hot standby, an id is not known synchronously, or a node's
  *   score has a sign.
  */
-export function validatePlacementArgs(
-  name: string,
-  args: PlacedResourceArgs,
-): void {
+export function validatePlacementArgs(name: string, args: PlacedResourceArgs): void {
   const [firstInput] = (["prefers", "avoids", "with", "after"] as const).filter(
     (input) => toArray<unknown>(args[input]).length > 0,
   );
@@ -178,39 +168,22 @@ export function createPlacementConstraints(
         score: input === "avoids" ? `-${score}` : String(score),
       });
   for (const entry of colocationEntries(args))
-    createColocationConstraint(
-      resource,
-      resourceId,
-      childArgs,
-      knownId(entry.resource)!,
-      entry,
-    );
+    createColocationConstraint(resource, resourceId, childArgs, knownId(entry.resource)!, entry);
   for (const entry of orderEntries(args))
-    createOrderConstraint(
-      resource,
-      resourceId,
-      childArgs,
-      knownId(entry.resource)!,
-      entry,
-    );
+    createOrderConstraint(resource, resourceId, childArgs, knownId(entry.resource)!, entry);
 }
 
 const nodeScores = (value: PlacementArgs["prefers"]) =>
   toArray(value).map((entry) => {
-    const { node, score = "INFINITY" } =
-      typeof entry === "string" ? { node: entry } : entry;
+    const { node, score = "INFINITY" } = typeof entry === "string" ? { node: entry } : entry;
     return { node, score };
   });
 
 const colocationEntries = ({ with: others }: PlacementArgs): WithArgs[] =>
-  toArray<ResourceReference | WithArgs>(others).map((entry) =>
-    isReference(entry) ? { resource: entry } : entry,
-  );
+  toArray<ResourceReference | WithArgs>(others).map((entry) => (isReference(entry) ? { resource: entry } : entry));
 
 const orderEntries = ({ after }: PlacementArgs): AfterArgs[] =>
-  toArray<ResourceReference | AfterArgs>(after).map((entry) =>
-    isReference(entry) ? { resource: entry } : entry,
-  );
+  toArray<ResourceReference | AfterArgs>(after).map((entry) => (isReference(entry) ? { resource: entry } : entry));
 
 function createLocationConstraint(
   resource: PlacedResource,
@@ -218,10 +191,7 @@ function createLocationConstraint(
   childArgs: ChildArgsFactory,
   { input, node, score }: { input: string; node: string; score: string },
 ): void {
-  const [name, inputs, options] = childArgs(
-    `${input}-${node}`,
-    `location-${resourceId}-${node}-${score}`,
-  );
+  const [name, inputs, options] = childArgs(`${input}-${node}`, `location-${resourceId}-${node}-${score}`);
   new LocationConstraint(name, { ...inputs, resource, node, score }, options);
 }
 
@@ -232,15 +202,8 @@ function createColocationConstraint(
   otherId: string,
   { resource: withResource, score = "INFINITY", role }: WithArgs,
 ): void {
-  const [name, inputs, options] = childArgs(
-    `with-${otherId}`,
-    `colocation-${resourceId}-${otherId}-${score}`,
-  );
-  new ColocationConstraint(
-    name,
-    { ...inputs, resource, withResource, score, withResourceRole: role },
-    options,
-  );
+  const [name, inputs, options] = childArgs(`with-${otherId}`, `colocation-${resourceId}-${otherId}-${score}`);
+  new ColocationConstraint(name, { ...inputs, resource, withResource, score, withResourceRole: role }, options);
 }
 
 function createOrderConstraint(
@@ -274,13 +237,8 @@ function toArray<Item>(value: Item | Item[] | undefined): Item[] {
 }
 
 /** Whether the entry is a plain resource reference rather than an object with options. */
-function isReference(
-  value: ResourceReference | WithArgs | AfterArgs,
-): value is ResourceReference {
+function isReference(value: ResourceReference | WithArgs | AfterArgs): value is ResourceReference {
   return (
-    typeof value !== "object" ||
-    pulumi.Output.isInstance(value) ||
-    value instanceof Promise ||
-    "resourceId" in value
+    typeof value !== "object" || pulumi.Output.isInstance(value) || value instanceof Promise || "resourceId" in value
   );
 }

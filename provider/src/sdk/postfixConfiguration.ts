@@ -12,8 +12,7 @@ import { filesTraits } from "../manifest/traits";
 export type PostfixValue = string | number | boolean | string[] | null;
 
 /** A value of main.cf for all nodes, or one for each node. */
-export type PostfixSetting =
-  PostfixValue | { perNode: Record<string, PostfixValue> };
+export type PostfixSetting = PostfixValue | { perNode: Record<string, PostfixValue> };
 
 /** A lookup table. */
 export interface PostfixMapArgs {
@@ -57,9 +56,7 @@ export interface PostfixArgs {
    * @example
    * master: { "submission/inet": "n - y - - smtpd -o smtpd_tls_security_level=encrypt" }
    */
-  master?: pulumi.Input<
-    Record<string, pulumi.Input<string | null>> | undefined
-  >;
+  master?: pulumi.Input<Record<string, pulumi.Input<string | null>> | undefined>;
   /**
    * Lookup tables, by name in /etc/postfix or by absolute path. Each node builds them with its own postmap. In
    * main.cf, `$default_database_type:/etc/postfix/NAME` refers to a table whatever type the node uses. Default: none.
@@ -70,13 +67,9 @@ export interface PostfixArgs {
    * /etc/postfix, and `smtpd_tls_cert_file` and `smtpd_tls_key_file` are set to them. Only root can read the key, and
    * it is marked as a secret. Default: none.
    */
-  tls?: pulumi.Input<
-    { key: pulumi.Input<string>; cert: pulumi.Input<string> } | undefined
-  >;
+  tls?: pulumi.Input<{ key: pulumi.Input<string>; cert: pulumi.Input<string> } | undefined>;
   /** Further files, by name in /etc/postfix or by absolute path. Default: none. */
-  files?: pulumi.Input<
-    Record<string, pulumi.Input<SynchronizedFileArgs>> | undefined
-  >;
+  files?: pulumi.Input<Record<string, pulumi.Input<SynchronizedFileArgs>> | undefined>;
   /**
    * Whether a change is tried before it goes live. Each node runs a throw-away Postfix on the new files and holds an
    * SMTP dialogue with each of its services, also in the preview. After the rollout, the running Postfix gets the same

@@ -2,12 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AgentOptions } from "./agentOptions";
 import type { AttributeValue, ResourceArgs } from "./args";
 import type { GateArgs } from "./disruption";
-import {
-  createPlacementConstraints,
-  validatePlacementArgs,
-  withoutPlacement,
-  type PlacementArgs,
-} from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { primitiveTraits } from "../manifest/traits";
 
@@ -26,8 +21,9 @@ interface Traced {
 }
 
 /** The options of an agent: by name, where they are known; any, where the agent is another one or not known beforehand. */
-export type OptionsOf<Agent extends AgentName> =
-  Agent extends keyof AgentOptions ? AgentOptions[Agent] & Traced : Attributes;
+export type OptionsOf<Agent extends AgentName> = Agent extends keyof AgentOptions
+  ? AgentOptions[Agent] & Traced
+  : Attributes;
 
 export interface PrimitiveArgs<Agent extends AgentName = string>
   extends Omit<ResourceArgs, "verify">, GateArgs, PlacementArgs {
@@ -59,10 +55,7 @@ export interface PrimitiveArgs<Agent extends AgentName = string>
    * @example
    * operations: { monitor: [{ role: "Promoted", interval: "15s" }, { role: "Unpromoted", interval: "16s" }] }
    */
-  operations?: pulumi.Input<
-    | Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>>
-    | undefined
-  >;
+  operations?: pulumi.Input<Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>> | undefined>;
   /** How much of a node's capacity the resource uses, such as { memory: 2048 }. Default: none. */
   utilization?: pulumi.Input<Attributes | undefined>;
   /**
@@ -77,8 +70,7 @@ export interface PrimitiveArgs<Agent extends AgentName = string>
  * lets a program read an attribute without that check.
  */
 export type OperationOutput =
-  | Record<string, AttributeValue>
-  | (Record<string, AttributeValue>[] & Record<string, AttributeValue>);
+  Record<string, AttributeValue> | (Record<string, AttributeValue>[] & Record<string, AttributeValue>);
 
 /** The input `operations`, as an output. */
 export interface OperationsOutputs {
@@ -105,9 +97,7 @@ export interface PrimitiveOutputs {
  *   group: "mail",
  * });
  */
-export class Primitive<
-  Agent extends AgentName = AgentName,
-> extends resourceClass<
+export class Primitive<Agent extends AgentName = AgentName> extends resourceClass<
   PrimitiveArgs,
   CommonOutputs & OperationsOutputs & PrimitiveOutputs
 >({
@@ -118,11 +108,7 @@ export class Primitive<
   createChildren: createPlacementConstraints,
   outputs: { activeNode: null },
 }) {
-  constructor(
-    name: string,
-    args: PrimitiveArgs<Agent>,
-    options?: pulumi.CustomResourceOptions,
-  ) {
+  constructor(name: string, args: PrimitiveArgs<Agent>, options?: pulumi.CustomResourceOptions) {
     super(name, args as PrimitiveArgs, options);
   }
 }

@@ -26,10 +26,7 @@ interface Registration {
  * @param type the last part of the type token
  * @param manifestInputs returns the hidden inputs that describe the program to the dynamic provider
  */
-export function buildRegistration(
-  type: string,
-  manifestInputs: (token: string) => object,
-): Registration {
+export function buildRegistration(type: string, manifestInputs: (token: string) => object): Registration {
   const dynamicToken = `pulumi-nodejs:dynamic/pacemaker:${type}`;
   if (usesPlugin)
     return {
@@ -41,10 +38,7 @@ export function buildRegistration(
   const handlersName = type.charAt(0).toLowerCase() + type.slice(1);
   return {
     token: dynamicToken,
-    hiddenInputs: {
-      ...manifestInputs(dynamicToken),
-      __provider: providerText(handlersName),
-    },
+    hiddenInputs: { ...manifestInputs(dynamicToken), __provider: providerText(handlersName) },
     // The reverse alias. Without it, the plugin would delete the resources that this program has taken over.
     aliases: [{ type: `pacemaker:index:${type}` }],
   };

@@ -1,11 +1,7 @@
 /** Builds the base class of every resource class in the SDK. */
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../common/connection";
-import {
-  connectionInput,
-  connectionSecrets,
-  type ConnectionArgs,
-} from "./connection";
+import { connectionInput, connectionSecrets, type ConnectionArgs } from "./connection";
 import { buildResourceOptions } from "./options";
 import { declareResource } from "./collectManifest";
 import type { PlacementName } from "./placement";
@@ -34,16 +30,11 @@ export interface MemberOutputs extends CommonOutputs {
 
 /** The outputs of a resource: one for each input, and those in `Own`, which are not inputs or always have a value. */
 export type ResourceOutputs<Args, Own> = {
-  readonly [
-    Name in keyof Args as Exclude<Name, keyof Own | PlacementName>
-  ]-?: pulumi.Output<pulumi.Unwrap<Args[Name]>>;
+  readonly [Name in keyof Args as Exclude<Name, keyof Own | PlacementName>]-?: pulumi.Output<pulumi.Unwrap<Args[Name]>>;
 } & { readonly [Name in keyof Own]-?: pulumi.Output<Own[Name]> };
 
 /** The constructor of a resource whose inputs are also available as outputs. */
-export interface ResourceClass<Args, Own> extends Pick<
-  typeof pulumi.CustomResource,
-  "isInstance"
-> {
+export interface ResourceClass<Args, Own> extends Pick<typeof pulumi.CustomResource, "isInstance"> {
   new (
     name: string,
     args: Args,
@@ -108,42 +99,25 @@ export function resourceClass<Args extends CommonArgs, Own>({
 }: ResourceClassDefinition<Args, Own>): ResourceClass<Args, Own> {
   const facts: ClassFacts = {
     traits,
-    secrets: (name) =>
-      secrets(name) ?? (name === "connection" ? connectionSecrets : undefined),
+    secrets: (name) => secrets(name) ?? (name === "connection" ? connectionSecrets : undefined),
   };
   class BaseResource extends pulumi.CustomResource {
     static readonly [factsKey] = facts;
 
-    constructor(
-      name: string,
-      args: Args,
-      options?: pulumi.CustomResourceOptions,
-    ) {
+    constructor(name: string, args: Args, options?: pulumi.CustomResourceOptions) {
       validateArgs?.(name, args);
       const resourceId = args.resourceId ?? name;
       const connection = connectionInput(args.connection, name);
       const declaration = {
-        ...describeResource(
-          { name: type, traits },
-          { ...(args as object), resourceId },
-          (reference) => knownId(reference as ResourceReference | undefined),
+        ...describeResource({ name: type, traits }, { ...(args as object), resourceId }, (reference) =>
+          knownId(reference as ResourceReference | undefined),
         ),
         isProtected: options?.protect === true,
-        isRetained: Boolean(
-          options?.retainOnDelete || options?.id || options?.urn,
-        ),
+        isRetained: Boolean(options?.retainOnDelete || options?.id || options?.urn),
       };
       const isMember = "group" in args && args.group !== undefined;
-      const { token, hiddenInputs, aliases } = buildRegistration(
-        type,
-        (token) =>
-          declareResource(declaration, {
-            name,
-            token,
-            connection,
-            isMember,
-            options,
-          }),
+      const { token, hiddenInputs, aliases } = buildRegistration(type, (token) =>
+        declareResource(declaration, { name, token, connection, isMember, options }),
       );
       super(
         token,
@@ -152,9 +126,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
           ...markSecrets(prepare(args), secrets),
           connection,
           resourceId,
-          ...Object.fromEntries(
-            Object.keys(outputs).map((output) => [output, undefined]),
-          ),
+          ...Object.fromEntries(Object.keys(outputs).map((output) => [output, undefined])),
           ...hiddenInputs,
         },
         buildResourceOptions(options, aliases, secretOutputs(args)),

@@ -1,17 +1,11 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs, SurvivalArgs } from "./disruption";
-import {
-  createPlacementConstraints,
-  validatePlacementArgs,
-  withoutPlacement,
-  type PlacementArgs,
-} from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
 import { resourceClass, type CommonOutputs } from "./resource";
 import type { ResourceArgs, StandbyKind } from "./args";
 import { groupTraits } from "../manifest/traits";
 
-export interface ResourceGroupArgs
-  extends ResourceArgs, GateArgs, SurvivalArgs, PlacementArgs {
+export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs, PlacementArgs {
   /**
    * The ids of the members, in the order in which they start. They stop in the reverse order. Use the `resourceId`
    * outputs of the members, so that Pulumi creates them first.
@@ -52,10 +46,7 @@ export interface ResourceGroupOutputs {
  * @example
  * new ResourceGroup("web", { members: [address.resourceId, service.resourceId] });
  */
-export class ResourceGroup extends resourceClass<
-  ResourceGroupArgs,
-  CommonOutputs & ResourceGroupOutputs
->({
+export class ResourceGroup extends resourceClass<ResourceGroupArgs, CommonOutputs & ResourceGroupOutputs>({
   type: "ResourceGroup",
   traits: groupTraits,
   prepare: withoutPlacement,

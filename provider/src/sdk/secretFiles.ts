@@ -14,5 +14,4 @@ export interface SynchronizedFileArgs {
 }
 
 /** What is secret of files by their paths: the contents. */
-export const secretContents: Secrets = () => (name) =>
-  name === "content" || undefined;
+export const secretContents: Secrets = () => (name) => name === "content" || undefined;

@@ -20,21 +20,11 @@ export function markSecrets<Value>(
 ): Value {
   if (value === undefined || value === null) return value;
   // The fields of an Output or a Promise cannot be marked individually, so the whole value is marked.
-  if (
-    typeof value !== "object" ||
-    Array.isArray(value) ||
-    isOutputOrPromise(value)
-  )
-    return mark(value) as Value;
+  if (typeof value !== "object" || Array.isArray(value) || isOutputOrPromise(value)) return mark(value) as Value;
   const marked = Object.entries(value).map(([name, field]) => {
     const fieldSecrets = secrets(name);
     if (fieldSecrets === undefined || field === undefined) return [name, field];
-    return [
-      name,
-      fieldSecrets === true
-        ? mark(field)
-        : markSecrets(field, fieldSecrets, mark),
-    ];
+    return [name, fieldSecrets === true ? mark(field) : markSecrets(field, fieldSecrets, mark)];
   });
   return Object.fromEntries(marked) as Value;
 }

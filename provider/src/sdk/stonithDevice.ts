@@ -27,16 +27,9 @@ export interface StonithDeviceArgs extends Omit<ResourceArgs, "verify"> {
    * @example
    * hosts: { "node-01": 1, "node-02": 2 }
    */
-  hosts?: pulumi.Input<
-    | pulumi.Input<string>[]
-    | Record<string, pulumi.Input<string | number>>
-    | undefined
-  >;
+  hosts?: pulumi.Input<pulumi.Input<string>[] | Record<string, pulumi.Input<string | number>> | undefined>;
   /** Attributes of operations, by the name of the operation, as for a `Primitive`. */
-  operations?: pulumi.Input<
-    | Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>>
-    | undefined
-  >;
+  operations?: pulumi.Input<Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>> | undefined>;
 }
 
 /** What it shows besides its inputs. */
@@ -64,8 +57,5 @@ export class StonithDevice extends resourceClass<
   type: "StonithDevice",
   traits: primitiveTraits,
   outputs: { activeNode: null },
-  secrets: (name) =>
-    name === "options"
-      ? (option) => isSecretName(option) || undefined
-      : undefined,
+  secrets: (name) => (name === "options" ? (option) => isSecretName(option) || undefined : undefined),
 }) {}

@@ -3,10 +3,7 @@ import type { SettingsArgs } from "./clusterProperties";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { fencingLevelTraits } from "../manifest/traits";
 
-export interface StonithLevelArgs extends Omit<
-  SettingsArgs,
-  "resourceId" | "adopt"
-> {
+export interface StonithLevelArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
   /** The id of a new level in the cluster's configuration. Default: the Pulumi name. A change replaces the level. */
   resourceId?: pulumi.Input<string> | undefined;
   /**
@@ -19,9 +16,7 @@ export interface StonithLevelArgs extends Omit<
   /** A regular expression: the level is for all nodes with a matching name. */
   pattern?: pulumi.Input<string | undefined>;
   /** The level is for all nodes that have this attribute with this value. */
-  attribute?: pulumi.Input<
-    { name: pulumi.Input<string>; value: pulumi.Input<string> } | undefined
-  >;
+  attribute?: pulumi.Input<{ name: pulumi.Input<string>; value: pulumi.Input<string> } | undefined>;
   /** A number from 1 to 9. Pacemaker tries the levels in this order until one succeeds. */
   level: pulumi.Input<number>;
   /** The ids of the devices, in order. All of them must succeed. Use the `resourceId` outputs of the devices. */
@@ -36,10 +31,7 @@ export interface StonithLevelArgs extends Omit<
  * new StonithLevel("first", { node: "node-01", level: 1, devices: [ipmi.resourceId] });
  * new StonithLevel("second", { node: "node-01", level: 2, devices: [power.resourceId] });
  */
-export class StonithLevel extends resourceClass<
-  StonithLevelArgs,
-  CommonOutputs
->({
+export class StonithLevel extends resourceClass<StonithLevelArgs, CommonOutputs>({
   type: "StonithLevel",
   traits: fencingLevelTraits,
   outputs: {},

@@ -81,10 +81,7 @@ export interface SynchronizedFilesOutputs {
  * });
  * new SystemdResource("proxy", { unit: "haproxy" }, { dependsOn: files });
  */
-export class SynchronizedFiles extends resourceClass<
-  SynchronizedFilesArgs,
-  CommonOutputs & SynchronizedFilesOutputs
->({
+export class SynchronizedFiles extends resourceClass<SynchronizedFilesArgs, CommonOutputs & SynchronizedFilesOutputs>({
   type: "SynchronizedFiles",
   traits: filesTraits,
   outputs: { pendingNodes: null, drift: null },

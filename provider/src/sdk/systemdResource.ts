@@ -1,17 +1,11 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs } from "./disruption";
-import {
-  createPlacementConstraints,
-  validatePlacementArgs,
-  withoutPlacement,
-  type PlacementArgs,
-} from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
 import { resourceClass, type MemberOutputs } from "./resource";
 import type { MemberArgs, Queue, StandbyKind } from "./args";
 import { systemdUnitTraits } from "../manifest/traits";
 
-export interface SystemdResourceArgs
-  extends MemberArgs, GateArgs, PlacementArgs {
+export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs {
   /**
    * The systemd service, such as "postfix" or "postfix@-". It must exist on every node. A change stops the old
    * service, and starts the new one in its place.
@@ -84,19 +78,11 @@ export interface SystemdResourceOutputs {
  * @example
  * new SystemdResource("web_service", { unit: "nginx", group: "web" });
  */
-export class SystemdResource extends resourceClass<
-  SystemdResourceArgs,
-  MemberOutputs & SystemdResourceOutputs
->({
+export class SystemdResource extends resourceClass<SystemdResourceArgs, MemberOutputs & SystemdResourceOutputs>({
   type: "SystemdResource",
   traits: systemdUnitTraits,
   prepare: withoutPlacement,
   validateArgs: validatePlacementArgs,
   createChildren: createPlacementConstraints,
-  outputs: {
-    registeredUnit: null,
-    pendingNodes: null,
-    queues: null,
-    activeNode: null,
-  },
+  outputs: { registeredUnit: null, pendingNodes: null, queues: null, activeNode: null },
 }) {}

@@ -4,10 +4,7 @@ import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { tagTraits } from "../manifest/traits";
 
-export interface TagArgs<Reference = ResourceReference> extends Omit<
-  SettingsArgs,
-  "resourceId" | "adopt"
-> {
+export interface TagArgs<Reference = ResourceReference> extends Omit<SettingsArgs, "resourceId" | "adopt"> {
   /** The tag's id in the cluster's configuration. Default: the Pulumi name. A change replaces the tag. */
   resourceId?: pulumi.Input<string> | undefined;
   /**

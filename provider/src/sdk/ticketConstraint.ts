@@ -1,24 +1,15 @@
 import type * as pulumi from "@pulumi/pulumi";
-import {
-  setsInput,
-  type ConstraintArgs,
-  type ResourceRole,
-  type ResourceSetArgs,
-} from "./constraint";
+import { setsInput, type ConstraintArgs, type ResourceRole, type ResourceSetArgs } from "./constraint";
 import { idOf, type ResourceReference } from "./reference";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { constraintTraits } from "../manifest/traits";
 
-export interface TicketSetArgs<
-  Reference = ResourceReference,
-> extends ResourceSetArgs<Reference> {
+export interface TicketSetArgs<Reference = ResourceReference> extends ResourceSetArgs<Reference> {
   /** The role of the instances that the constraint applies to. Default: all. */
   role?: pulumi.Input<ResourceRole | undefined>;
 }
 
-export interface TicketConstraintArgs<
-  Reference = ResourceReference,
-> extends ConstraintArgs {
+export interface TicketConstraintArgs<Reference = ResourceReference> extends ConstraintArgs {
   /** The name of the ticket. Booth, or an operator (`crm_ticket --grant`), decides which cluster has it. */
   ticket: pulumi.Input<string>;
   /** The resource, group, clone or tag that needs the ticket, or its id. Required unless there are `sets`. */
@@ -50,16 +41,9 @@ interface TicketConstraintOutputs {
  * @example
  * new TicketConstraint("web-in-berlin", { ticket: "berlin", resource: web, lossPolicy: "stop" });
  */
-export class TicketConstraint extends resourceClass<
-  TicketConstraintArgs,
-  CommonOutputs & TicketConstraintOutputs
->({
+export class TicketConstraint extends resourceClass<TicketConstraintArgs, CommonOutputs & TicketConstraintOutputs>({
   type: "TicketConstraint",
   traits: constraintTraits,
   outputs: {},
-  prepare: (args) => ({
-    ...args,
-    resource: args.resource && idOf(args.resource),
-    sets: setsInput(args.sets),
-  }),
+  prepare: (args) => ({ ...args, resource: args.resource && idOf(args.resource), sets: setsInput(args.sets) }),
 }) {}

@@ -1,10 +1,7 @@
 /** One connection to one cluster, with everything that this run knows about that cluster. */
 import { CibCache, type Snapshot } from "../cluster/cibCache";
 import type { NodeSet, OpenHost } from "../cluster/nodes/nodeSet";
-import {
-  SessionTransactions,
-  TransactionQueue,
-} from "../cluster/transaction/queue";
+import { SessionTransactions, TransactionQueue } from "../cluster/transaction/queue";
 import type { Connection } from "../common/connection";
 import { PromiseCache } from "../common/promiseCache";
 import { Reporter } from "../common/reporter";

@@ -15,10 +15,7 @@ import type { Pool } from "../ssh/pool";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
 
 /** How a deployment reaches the nodes: an SSH connection pool, or a fake in tests. */
-export type Transport = Pick<
-  Pool,
-  "openHost" | "presentedKey" | "readInSessions"
->;
+export type Transport = Pick<Pool, "openHost" | "presentedKey" | "readInSessions">;
 
 export interface DeploymentOptions {
   readonly transport: Transport;
@@ -53,10 +50,7 @@ export class Deployment {
    * The helper process that runs pcs on a node (cluster/transaction/runner.py). The lock is keyed by host, because two
    * scripts at the same time would start the helper twice.
    */
-  readonly pcsRunner = {
-    id: randomBytes(12).toString("hex"),
-    lock: new KeyedMutex(),
-  };
+  readonly pcsRunner = { id: randomBytes(12).toString("hex"), lock: new KeyedMutex() };
 
   private readonly sessions = new Map<string, ClusterSession>();
   private readonly sharedStates = new Map<string, SharedClusterState>();
@@ -89,10 +83,7 @@ export class Deployment {
   }
 
   private sharedState(key: string): SharedClusterState {
-    const state = this.sharedStates.get(key) ?? {
-      queue: new TransactionQueue(),
-      snapshots: new Map(),
-    };
+    const state = this.sharedStates.get(key) ?? { queue: new TransactionQueue(), snapshots: new Map() };
     this.sharedStates.set(key, state);
     return state;
   }

@@ -10,10 +10,7 @@ import type { Properties } from "../lifecycle/resourceType";
 import type { GroupSnapshot } from "../model/groupPosition";
 import type { ClusterStatus } from "../model/status";
 import type { XmlElement } from "../model/xml";
-import type {
-  HotStandbySnapshot,
-  ReplacementPlan,
-} from "../operations/restore";
+import type { HotStandbySnapshot, ReplacementPlan } from "../operations/restore";
 
 /** Resources that Pulumi replaces in this run. */
 class Replacements {

@@ -10,10 +10,7 @@ export class PreviewState {
   coversWholeProgram = false;
 
   /** The single changes that wait for the next simulation, and the promise that it has been reported. */
-  nextBatch?: {
-    readonly changes: PendingChange[];
-    readonly done: Promise<void>;
-  };
+  nextBatch?: { readonly changes: PendingChange[]; readonly done: Promise<void> };
   /** The latest simulation of single changes. Only one runs at a time. */
   lastSimulation?: Promise<void>;
   /** The time that simulations of single changes have taken so far. */

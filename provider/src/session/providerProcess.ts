@@ -6,9 +6,7 @@ import { createPool } from "../ssh/pool";
 import { Deployment } from "./deployment";
 
 /** Creates the process's deployment, connected to Pulumi's engine and to the nodes over SSH. */
-export function startProviderDeployment(
-  resourceTypes: ResourceTypes,
-): Deployment {
+export function startProviderDeployment(resourceTypes: ResourceTypes): Deployment {
   const transport = createPool();
   const engine = connectEngine();
   const deployment = new Deployment({ transport, resourceTypes, engine });

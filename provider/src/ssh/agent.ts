@@ -29,26 +29,17 @@ export function createAgentClient(
       getStream((error, stream) => {
         if (stream instanceof Socket) stream.unref();
         responseChunks = [];
-        stream?.prependListener("data", (chunk: Buffer) =>
-          responseChunks.push(chunk),
-        );
+        stream?.prependListener("data", (chunk: Buffer) => responseChunks.push(chunk));
         callback(error, stream);
       });
   const getIdentities = agent.getIdentities.bind(agent);
   agent.getIdentities = (callback) =>
     getIdentities((error, keys) => {
       if (error || !keys) return callback(error);
-      if (!selectedKey)
-        onSecurityKeys?.(findSecurityKeyTypes(Buffer.concat(responseChunks)));
-      const offered = selectedKey
-        ? keys.filter((key) => isSameKey(key as ParsedKey, selectedKey))
-        : keys;
+      if (!selectedKey) onSecurityKeys?.(findSecurityKeyTypes(Buffer.concat(responseChunks)));
+      const offered = selectedKey ? keys.filter((key) => isSameKey(key as ParsedKey, selectedKey)) : keys;
       if (offered.length === 0)
-        onNoKey(
-          selectedKey
-            ? `the chosen key (${keyFingerprint(selectedKey.getPublicSSH())})`
-            : "any usable key",
-        );
+        onNoKey(selectedKey ? `the chosen key (${keyFingerprint(selectedKey.getPublicSSH())})` : "any usable key");
       callback(undefined, offered);
     });
   return agent;
@@ -56,8 +47,5 @@ export function createAgentClient(
 
 function isSameKey(key: ParsedKey, wanted: ParsedKey): boolean {
   const parsed = utils.parseKey(key);
-  return (
-    !(parsed instanceof Error) &&
-    parsed.getPublicSSH().equals(wanted.getPublicSSH())
-  );
+  return !(parsed instanceof Error) && parsed.getPublicSSH().equals(wanted.getPublicSSH());
 }

@@ -6,19 +6,13 @@
  */
 export function restoreKeyLineBreaks(text: string): string {
   // Match only the private key block, because openssl writes a separate block of parameters before an EC key.
-  const match =
-    /(-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----)([^]+?)(-----END [A-Z ]+-----)/.exec(
-      text,
-    );
+  const match = /(-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----)([^]+?)(-----END [A-Z ]+-----)/.exec(text);
   if (!match) return text;
   const [, beginLine = "", rawBody = "", endLine = ""] = match;
   const body = rawBody.replace(/\\[rn]/g, "\n");
   // An encrypted PEM key has headers, such as "Proc-Type: 4,ENCRYPTED" and "DEK-Info: AES-128-CBC,0123...".
   const headers = body.match(/[A-Za-z-]+: \S+/g) ?? [];
-  const base64 = headers.reduce(
-    (rest, header) => rest.replace(header, ""),
-    body,
-  );
+  const base64 = headers.reduce((rest, header) => rest.replace(header, ""), body);
   return [
     beginLine,
     ...(headers.length > 0 ? [...headers, ""] : []),

@@ -65,24 +65,16 @@ export function runOnNewChannel(
 }
 
 /** Converts an error from ssh2's `exec` into the outcome of the command. */
-export function classifyChannelError(
-  error: SshError,
-  isConnectionClosed: boolean,
-): RemoteCommandOutcome {
+export function classifyChannelError(error: SshError, isConnectionClosed: boolean): RemoteCommandOutcome {
   // These are channel open failure codes. sshd sends 2 if MaxSessions is exceeded, and 4 means "resource shortage".
-  if (error.reason === 2 || error.reason === 4)
-    return { state: "no-session", detail: error.message };
-  if (typeof error.reason === "number")
-    return { state: "refused", detail: error.message };
+  if (error.reason === 2 || error.reason === 4) return { state: "no-session", detail: error.message };
+  if (typeof error.reason === "number") return { state: "refused", detail: error.message };
   // ssh2 reports this error after it has sent the command: either the server refused the command, or the connection
   // broke before the reply.
   if (error.message === "Unable to exec") {
     return isConnectionClosed
       ? { state: "lost" }
-      : {
-          state: "refused",
-          detail: "the request to run a command was refused",
-        };
+      : { state: "refused", detail: "the request to run a command was refused" };
   }
   return { state: "not-sent" };
 }
@@ -107,12 +99,7 @@ function collectOutput(
     clearTimeout(drainTimer);
     settle(
       exit && isOutputComplete
-        ? {
-            state: "ended",
-            ...exit,
-            stdout: decodeChunks(stdoutChunks),
-            stderr: decodeChunks(stderrChunks),
-          }
+        ? { state: "ended", ...exit, stdout: decodeChunks(stdoutChunks), stderr: decodeChunks(stderrChunks) }
         : { state: "lost" },
     );
   };
@@ -156,10 +143,7 @@ function collectOutput(
   channel.on("data", createCollector(stdoutChunks));
   channel.stderr.on("data", createCollector(stderrChunks));
   channel.on("exit", (code: number | null, signal?: string) => {
-    exit = {
-      code: code ?? 128 + signalNumber(signal),
-      elapsedMs: performance.now() - startedAt,
-    };
+    exit = { code: code ?? 128 + signalNumber(signal), elapsedMs: performance.now() - startedAt };
     restartDrainTimer();
   });
   // The stream also ends if the connection breaks, and the output may then be truncated.
@@ -177,9 +161,7 @@ function decodeChunks(chunks: Buffer[]): string {
 
 /** Returns the number of a signal, such as 15 for "SIGTERM", or 0 if the local system does not know the signal. */
 export function signalNumber(signal: string | undefined): number {
-  return (
-    (constants.signals as Record<string, number | undefined>)[signal ?? ""] ?? 0
-  );
+  return (constants.signals as Record<string, number | undefined>)[signal ?? ""] ?? 0;
 }
 
 /** Sends SIGTERM to the command and closes its channel. Closing the channel alone would leave the command running. */

@@ -1,25 +1,10 @@
 /** Logs in to an ssh server with the ssh2 library, and monitors the connection with keepalives. */
-import {
-  Client as Ssh,
-  type AnyAuthMethod,
-  type AuthHandlerMiddleware,
-  type ConnectConfig,
-} from "ssh2";
+import { Client as Ssh, type AnyAuthMethod, type AuthHandlerMiddleware, type ConnectConfig } from "ssh2";
 import type { PacemakerError } from "../common/errors";
 import type { SshTimeouts } from "./timeouts";
 import type { Endpoint } from "./endpoint";
-import {
-  closedDuringLoginError,
-  toLoginError,
-  loginTimeoutError,
-  type SshError,
-  type LoginStage,
-} from "./failures";
-import {
-  createLoginSteps,
-  type SshCredentials,
-  type LoginRecord,
-} from "./identity";
+import { closedDuringLoginError, toLoginError, loginTimeoutError, type SshError, type LoginStage } from "./failures";
+import { createLoginSteps, type SshCredentials, type LoginRecord } from "./identity";
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import type { HostKeyVerifier } from "./trust";
 import type { Wire } from "./wire";
@@ -97,45 +82,28 @@ export function loginOverSsh(
       wire.stream.destroy();
       wire.unref();
     };
-    const timer = setTimeout(
-      () => fail(loginTimeoutError(endpoint, stage, timeouts, record)),
-      timeouts.ready,
-    );
+    const timer = setTimeout(() => fail(loginTimeoutError(endpoint, stage, timeouts, record)), timeouts.ready);
 
     // Never remove this listener: ssh2 can emit errors after the login has ended, and several errors for one cause.
     ssh.on("error", (error: SshError) => {
       client.cause ??= error.message;
       if (error.level === "agent" || /^Error signing/.test(error.message)) {
-        notes.push(
-          error.level === "agent"
-            ? `the ssh agent: ${error.message}`
-            : error.message,
-        );
+        notes.push(error.level === "agent" ? `the ssh agent: ${error.message}` : error.message);
       } else {
-        fail(
-          hostKeyError ??
-            toLoginError(endpoint, stage, error, {
-              record,
-              notes,
-              bannerText,
-            }),
-        );
+        fail(hostKeyError ?? toLoginError(endpoint, stage, error, { record, notes, bannerText }));
       }
     });
     // Some servers close the connection without reporting an error.
-    ssh.on("close", () =>
-      fail(hostKeyError ?? closedDuringLoginError(endpoint, stage, bannerText)),
-    );
+    ssh.on("close", () => fail(hostKeyError ?? closedDuringLoginError(endpoint, stage, bannerText)));
     ssh.once("handshake", () => (stage = "authentication"));
     ssh.on("change password", () => {
       notes.push("the password has expired");
       fail(
-        toLoginError(
-          endpoint,
-          stage,
-          Object.assign(new Error(), { level: "client-authentication" }),
-          { record, notes, bannerText },
-        ),
+        toLoginError(endpoint, stage, Object.assign(new Error(), { level: "client-authentication" }), {
+          record,
+          notes,
+          bannerText,
+        }),
       );
     });
     ssh.once("ready", () => {
@@ -158,10 +126,7 @@ export function loginOverSsh(
       sock: wire.stream as NonNullable<ConnectConfig["sock"]>,
       username: endpoint.user,
       hostVerifier: verify,
-      algorithms: {
-        kex: fixedGroupsFirst as never,
-        serverHostKey: verifier.algorithms as never,
-      },
+      algorithms: { kex: fixedGroupsFirst as never, serverHostKey: verifier.algorithms as never },
       // The cast is needed because ssh2's types omit the answer `false` and the null arguments of the first call.
       authHandler: ((
         methodsLeft: string[] | null,
@@ -179,13 +144,7 @@ export function loginOverSsh(
     try {
       ssh.connect(config);
     } catch (error) {
-      fail(
-        toLoginError(endpoint, stage, error as SshError, {
-          record,
-          notes,
-          bannerText,
-        }),
-      );
+      fail(toLoginError(endpoint, stage, error as SshError, { record, notes, bannerText }));
       return;
     }
     // Add this listener only after `connect`, which pauses the stream. Otherwise it would consume bytes before ssh2
@@ -200,12 +159,7 @@ export function loginOverSsh(
 }
 
 /** Wraps an ssh2 client, which has not connected yet, and its byte stream as an `SshClient`. */
-function createClient(
-  ssh: Ssh,
-  wire: Wire,
-  endpoint: Endpoint,
-  timeouts: SshTimeouts,
-): SshClient {
+function createClient(ssh: Ssh, wire: Wire, endpoint: Endpoint, timeouts: SshTimeouts): SshClient {
   let refCount = 1;
   const closed = new Promise<void>((resolve) => {
     ssh.on("close", () => {
@@ -287,8 +241,7 @@ function startKeepalive(client: SshClient, timeouts: SshTimeouts): void {
       wasSuspended = false;
     }
     const now = Date.now();
-    wasSuspended ||=
-      now - lastTickAt > suspendThresholdIntervals * timeouts.keepalive;
+    wasSuspended ||= now - lastTickAt > suspendThresholdIntervals * timeouts.keepalive;
     lastTickAt = now;
     if (unanswered >= 3) {
       client.abort("three keepalives were not answered", wasSuspended);

@@ -14,39 +14,24 @@ const OUTPUT_MARKER = "pacemaker-login";
  * The command that prints the login user's uid and groups. It deliberately contains newlines, as many of our commands
  * do, so that it also detects a login shell that cannot pass them on, such as csh.
  */
-export const LOGIN_USER_COMMAND: readonly string[] = [
-  "sh",
-  "-c",
-  `echo ${OUTPUT_MARKER}\nid -u\nid -Gn`,
-];
+export const LOGIN_USER_COMMAND: readonly string[] = ["sh", "-c", `echo ${OUTPUT_MARKER}\nid -u\nid -Gn`];
 
 /**
  * Parses the output of `LOGIN_USER_COMMAND`. `before` is any text that the login shell printed first. Returns undefined
  * if the output has another format.
  */
-export function parseLoginUser(
-  stdout: string,
-): { login: LoginUser; before: string } | undefined {
-  const match = new RegExp(`^([^]*?)${OUTPUT_MARKER}\\n(\\d+)\\n(.*)\\n`).exec(
-    stdout,
-  );
+export function parseLoginUser(stdout: string): { login: LoginUser; before: string } | undefined {
+  const match = new RegExp(`^([^]*?)${OUTPUT_MARKER}\\n(\\d+)\\n(.*)\\n`).exec(stdout);
   if (!match) return undefined;
   const [, before = "", uid = "", groups = ""] = match;
   return { login: { uid: Number(uid), groups: groups.split(" ") }, before };
 }
 
 /** Whether a command must run with sudo. `sudoSetting` is the connection's `sudo` option. */
-export function needsSudo(
-  rights: Rights,
-  loginUser: LoginUser,
-  sudoSetting: boolean | undefined,
-): boolean {
+export function needsSudo(rights: Rights, loginUser: LoginUser, sudoSetting: boolean | undefined): boolean {
   if (loginUser.uid === 0 || sudoSetting === false) return false;
   if (sudoSetting === true) return true;
-  return (
-    rights === "root" ||
-    (rights === "cluster" && !loginUser.groups.includes("haclient"))
-  );
+  return rights === "root" || (rights === "cluster" && !loginUser.groups.includes("haclient"));
 }
 
 /**
@@ -82,11 +67,7 @@ export function buildRemoteCommandLine(
     "sudo timeout": ["sudo", "-n", "--", "/usr/bin/timeout", ...timeoutArgs],
     "timeout sudo": ["timeout", ...timeoutArgs, "sudo", "-n", "--"],
   };
-  return quoteArgv([
-    ...["env", ...variables.map((pair) => pair.join("="))],
-    ...prefixes[sudoMode],
-    ...argv,
-  ]);
+  return quoteArgv([...["env", ...variables.map((pair) => pair.join("="))], ...prefixes[sudoMode], ...argv]);
 }
 
 /**
@@ -111,20 +92,10 @@ const SUDO_REFUSAL_PATTERNS: readonly RegExp[] = [
  * Returns the reason if sudo refused to run the command or is not installed, or undefined if the result is the
  * command's own.
  */
-export function parseSudoRefusal(
-  code: number,
-  stdout: string,
-  stderr: string,
-): string | undefined {
-  const refusalLine = stderr
-    .split("\n")
-    .find((line) =>
-      SUDO_REFUSAL_PATTERNS.some((pattern) => pattern.test(line)),
-    );
-  if (code === 1 && stdout === "" && refusalLine !== undefined)
-    return refusalLine.replace(/^sudo: /, "");
-  if (code === 127 && /^env: .*sudo.*: No such file/m.test(stderr))
-    return "sudo is not installed on the node";
+export function parseSudoRefusal(code: number, stdout: string, stderr: string): string | undefined {
+  const refusalLine = stderr.split("\n").find((line) => SUDO_REFUSAL_PATTERNS.some((pattern) => pattern.test(line)));
+  if (code === 1 && stdout === "" && refusalLine !== undefined) return refusalLine.replace(/^sudo: /, "");
+  if (code === 127 && /^env: .*sudo.*: No such file/m.test(stderr)) return "sudo is not installed on the node";
   return undefined;
 }
 
@@ -132,17 +103,10 @@ export function parseSudoRefusal(
  * Returns the mode to retry with if sudo rejected only its `-T` option, as forbidden or unknown. The command has not
  * run in that case. Returns undefined for any other result.
  */
-export function fallbackSudoMode(
-  code: number,
-  stdout: string,
-  stderr: string,
-): SudoMode | undefined {
+export function fallbackSudoMode(code: number, stdout: string, stderr: string): SudoMode | undefined {
   if (code !== 1 || stdout !== "") return undefined;
-  if (/^invalid option provided\nusage: sudo /m.test(stderr))
-    return "timeout sudo";
-  return /^sudo: (.*not allowed (to )?set a command timeout|(invalid|unknown|unrecognized) option)/m.test(
-    stderr,
-  )
+  if (/^invalid option provided\nusage: sudo /m.test(stderr)) return "timeout sudo";
+  return /^sudo: (.*not allowed (to )?set a command timeout|(invalid|unknown|unrecognized) option)/m.test(stderr)
     ? "sudo timeout"
     : undefined;
 }
@@ -202,12 +166,8 @@ export function wasStoppedByTimeout(
   timeoutSeconds: number,
   sudoMode: SudoMode,
 ): boolean {
-  const effectiveSeconds =
-    sudoMode === "sudo" ? Math.ceil(timeoutSeconds) : timeoutSeconds;
-  return (
-    TIMEOUT_EXIT_CODES[sudoMode].includes(code) &&
-    elapsedMs >= effectiveSeconds * 1000 - 100
-  );
+  const effectiveSeconds = sudoMode === "sudo" ? Math.ceil(timeoutSeconds) : timeoutSeconds;
+  return TIMEOUT_EXIT_CODES[sudoMode].includes(code) && elapsedMs >= effectiveSeconds * 1000 - 100;
 }
 
 /** Formats a command for messages, truncated to 300 characters. */

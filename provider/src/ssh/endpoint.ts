@@ -1,12 +1,7 @@
 /** Describes one ssh server of a connection, and computes the cache keys of the connection pool. */
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
-import {
-  agentSocketOf,
-  portOf,
-  userOf,
-  type Connection,
-} from "../common/connection";
+import { agentSocketOf, portOf, userOf, type Connection } from "../common/connection";
 
 /** One ssh server to connect to. */
 export interface Endpoint {
@@ -20,12 +15,7 @@ export interface Endpoint {
 /** Returns the endpoint for one of the connection's hosts, with the default port and user filled in. */
 export function endpointOf(connection: Connection, host: string): Endpoint {
   const port = portOf(connection);
-  return {
-    host,
-    port,
-    user: userOf(connection),
-    label: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
-  };
+  return { host, port, user: userOf(connection), label: `${isIPv6(host) ? `[${host}]` : host}:${port}` };
 }
 
 /**
@@ -33,10 +23,7 @@ export function endpointOf(connection: Connection, host: string): Endpoint {
  * server, the jump hosts, the credentials and the host key settings are all equal. The key is a hash, because its
  * inputs include secrets.
  */
-export function connectionCacheKey(
-  connection: Connection,
-  host: string,
-): string {
+export function connectionCacheKey(connection: Connection, host: string): string {
   return createHash("sha256")
     .update(JSON.stringify(connectionKeyParts(connection, [host])))
     .digest("hex");
@@ -53,10 +40,7 @@ export function passwordCacheKey(connection: Connection): string {
 }
 
 /** Lists the settings that decide whether two ssh connections to the given hosts are interchangeable. */
-function connectionKeyParts(
-  connection: Connection,
-  hosts: readonly string[],
-): unknown[] {
+function connectionKeyParts(connection: Connection, hosts: readonly string[]): unknown[] {
   return [
     hosts,
     portOf(connection),
@@ -66,16 +50,10 @@ function connectionKeyParts(
     connection.password ?? null,
     agentSocketOf(connection) ?? null,
     Object.entries(connection.hostKeys ?? {})
-      .filter(([host]) =>
-        hosts.some(
-          (candidate) => candidate.toLowerCase() === host.toLowerCase(),
-        ),
-      )
+      .filter(([host]) => hosts.some((candidate) => candidate.toLowerCase() === host.toLowerCase()))
       .sort(([a], [b]) => (a < b ? -1 : 1)),
     connection.knownHosts ?? null,
     connection.insecureIgnoreHostKey === true,
-    connection.proxy
-      ? connectionKeyParts(connection.proxy, connection.proxy.hosts)
-      : null,
+    connection.proxy ? connectionKeyParts(connection.proxy, connection.proxy.hosts) : null,
   ];
 }

@@ -38,10 +38,7 @@ export interface ExecResult {
  * @throws PacemakerError (connect, auth, trust, configuration, rights, timeout or unknown-outcome) if the command did
  *   not run to completion.
  */
-export type Exec = (
-  argv: readonly string[],
-  options?: ExecOptions,
-) => Promise<ExecResult>;
+export type Exec = (argv: readonly string[], options?: ExecOptions) => Promise<ExecResult>;
 
 /** A node that is reachable over ssh. */
 export interface Host {

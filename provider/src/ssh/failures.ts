@@ -5,8 +5,7 @@ import type { Endpoint } from "./endpoint";
 import type { LoginRecord } from "./identity";
 
 /** The stage that a connection attempt has reached. */
-export type LoginStage =
-  "connect" | "banner" | "key exchange" | "authentication";
+export type LoginStage = "connect" | "banner" | "key exchange" | "authentication";
 
 /** An Error with the properties that ssh2 and Node add. */
 export interface SshError extends Error {
@@ -22,56 +21,28 @@ export interface SshError extends Error {
 export class DroppedError extends PacemakerError {}
 
 /** The cause and the advice to report for each socket error code. */
-const SOCKET_ERROR_TEXTS: Readonly<
-  Record<string, readonly [cause: string, next: string]>
-> = {
-  ECONNREFUSED: [
-    "connection refused",
-    "Is sshd running there, and is this its port?",
-  ],
+const SOCKET_ERROR_TEXTS: Readonly<Record<string, readonly [cause: string, next: string]>> = {
+  ECONNREFUSED: ["connection refused", "Is sshd running there, and is this its port?"],
   ENOTFOUND: [
     "no such host",
     "Check the name in `hosts`, which must not be an alias of ~/.ssh/config, and the resolver of this machine.",
   ],
-  EAI_AGAIN: [
-    "the name cannot be resolved now",
-    "Check the resolver of this machine, or use an IP address.",
-  ],
-  EHOSTUNREACH: [
-    "host unreachable",
-    "Is the node up, and is there a route to it?",
-  ],
-  ENETUNREACH: [
-    "network unreachable",
-    "Is there a route to it from this machine?",
-  ],
+  EAI_AGAIN: ["the name cannot be resolved now", "Check the resolver of this machine, or use an IP address."],
+  EHOSTUNREACH: ["host unreachable", "Is the node up, and is there a route to it?"],
+  ENETUNREACH: ["network unreachable", "Is there a route to it from this machine?"],
   EHOSTDOWN: ["host is down", "Is the node up?"],
-  ETIMEDOUT: [
-    "no answer",
-    "Is the node up, and does a firewall let this port through?",
-  ],
-  ECONNRESET: [
-    "the connection was reset",
-    "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.",
-  ],
-  EPIPE: [
-    "the connection was closed",
-    "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.",
-  ],
+  ETIMEDOUT: ["no answer", "Is the node up, and does a firewall let this port through?"],
+  ECONNRESET: ["the connection was reset", "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`."],
+  EPIPE: ["the connection was closed", "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`."],
 };
 
-const CHECK_JOURNAL_ADVICE =
-  "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.";
+const CHECK_JOURNAL_ADVICE = "Look into sshd's journal on the node: `journalctl -u ssh -u sshd`.";
 
 /**
  * Builds the error for a failed TCP connection. A reset before the ssh banner gives a `DroppedError`, which the pool
  * retries.
  */
-export function socketError(
-  endpoint: Endpoint,
-  stage: LoginStage,
-  error: SshError,
-): PacemakerError {
+export function socketError(endpoint: Endpoint, stage: LoginStage, error: SshError): PacemakerError {
   const code = typeof error.code === "string" ? error.code : undefined;
   const [cause, advice] = (code !== undefined && SOCKET_ERROR_TEXTS[code]) || [
     // If a host name has several addresses, Node's error has an empty message.
@@ -104,11 +75,7 @@ export function loginTimeoutError(
         : "L") +
       CHECK_JOURNAL_ADVICE.slice(1),
   };
-  return new PacemakerError(
-    "connect",
-    `${endpoint.label}: ${messages[stage]}`,
-    endpoint.host,
-  );
+  return new PacemakerError("connect", `${endpoint.label}: ${messages[stage]}`, endpoint.host);
 }
 
 /** OpenSSH 9.8 and later send the same "Not allowed" text for MaxStartups and for PerSourcePenalties. */
@@ -120,14 +87,9 @@ const PENALTY_HINT =
  *
  * @param bannerText the text that the server sent instead of an ssh banner, if any
  */
-export function closedDuringLoginError(
-  endpoint: Endpoint,
-  stage: LoginStage,
-  bannerText: string,
-): PacemakerError {
+export function closedDuringLoginError(endpoint: Endpoint, stage: LoginStage, bannerText: string): PacemakerError {
   const excerpt = bannerText.trim().slice(0, 200);
-  const excerptSuffix =
-    excerpt && stage === "banner" ? `, saying ${JSON.stringify(excerpt)}` : "";
+  const excerptSuffix = excerpt && stage === "banner" ? `, saying ${JSON.stringify(excerpt)}` : "";
   const message = `${endpoint.label}: the node closed the connection during ${stage}${excerptSuffix}. ${
     stage === "banner"
       ? `sshd does so when too many logins are under way (MaxStartups)${/^Not allowed/.test(excerpt) ? PENALTY_HINT : ""}. `
@@ -150,40 +112,23 @@ export function authenticationError(
   notes: readonly string[],
   disconnectMessage?: string,
 ): PacemakerError {
-  const tried =
-    record.tried.length > 0
-      ? record.tried.join(", ")
-      : "none of the allowed methods";
-  const allowed =
-    record.allowed.length > 0
-      ? ` The server allows: ${record.allowed.join(", ")}.`
-      : "";
-  const disconnectText = disconnectMessage
-    ? ` The server disconnected: ${disconnectMessage}.`
-    : "";
+  const tried = record.tried.length > 0 ? record.tried.join(", ") : "none of the allowed methods";
+  const allowed = record.allowed.length > 0 ? ` The server allows: ${record.allowed.join(", ")}.` : "";
+  const disconnectText = disconnectMessage ? ` The server disconnected: ${disconnectMessage}.` : "";
   const passwordWithheldNotes =
     record.passwordRefusedBy === undefined
       ? []
-      : [
-          `the password was not sent, since ${record.passwordRefusedBy} has refused it`,
-        ];
+      : [`the password was not sent, since ${record.passwordRefusedBy} has refused it`];
   const missingKeyNotes =
     record.missingAgentKey === undefined
       ? []
-      : [
-          `the ssh agent does not contain ${record.missingAgentKey}; \`ssh-add -l\` lists its keys`,
-        ];
+      : [`the ssh agent does not contain ${record.missingAgentKey}; \`ssh-add -l\` lists its keys`];
   const skippedKeyNotes = record.skippedAgentKeyTypes?.length
     ? [
         `the ssh agent's FIDO security keys (${record.skippedAgentKeyTypes.join(", ")}) are not supported, and were not offered`,
       ]
     : [];
-  const allNotes = [
-    ...notes,
-    ...skippedKeyNotes,
-    ...missingKeyNotes,
-    ...passwordWithheldNotes,
-  ];
+  const allNotes = [...notes, ...skippedKeyNotes, ...missingKeyNotes, ...passwordWithheldNotes];
   const notesText = allNotes.length > 0 ? ` Note: ${allNotes.join("; ")}.` : "";
   const advice =
     disconnectMessage && record.tried.some((name) => name.includes("agent"))

@@ -26,18 +26,11 @@ const ALGORITHMS_BY_KEY_TYPE: Readonly<Record<string, readonly string[]>> = {
  *
  * @param excludedTypes key types whose algorithms are left out
  */
-export function hostKeyAlgorithms(
-  knownTypes: readonly string[],
-  excludedTypes: readonly string[] = [],
-): string[] {
-  const types = Object.keys(ALGORITHMS_BY_KEY_TYPE).filter(
-    (type) => !excludedTypes.includes(type),
-  );
+export function hostKeyAlgorithms(knownTypes: readonly string[], excludedTypes: readonly string[] = []): string[] {
+  const types = Object.keys(ALGORITHMS_BY_KEY_TYPE).filter((type) => !excludedTypes.includes(type));
   const known = types.filter((type) => knownTypes.includes(type));
   const others = types.filter((type) => !knownTypes.includes(type));
-  return [...known, ...others].flatMap(
-    (type) => ALGORITHMS_BY_KEY_TYPE[type] ?? [],
-  );
+  return [...known, ...others].flatMap((type) => ALGORITHMS_BY_KEY_TYPE[type] ?? []);
 }
 
 /** Returns the SHA-256 fingerprint of a key, as `ssh-keygen -l` prints it. */
@@ -75,27 +68,16 @@ function isCompleteBlob(type: string, blob: Buffer): boolean {
     fieldCount++;
   }
   const expectedCount = FIELD_COUNTS[type];
-  return (
-    offset === blob.length &&
-    (expectedCount === undefined
-      ? fieldCount >= 2
-      : fieldCount === expectedCount)
-  );
+  return offset === blob.length && (expectedCount === undefined ? fieldCount >= 2 : fieldCount === expectedCount);
 }
 
 /**
  * Parses a key from its type and base64 text. Returns undefined if the key is malformed, truncated or of another type.
  */
-export function parseHostKey(
-  type: string,
-  base64: string,
-): HostKey | undefined {
-  if (!/^[A-Za-z0-9+/]+={0,2}$/.test(base64) || base64.length % 4 !== 0)
-    return undefined;
+export function parseHostKey(type: string, base64: string): HostKey | undefined {
+  if (!/^[A-Za-z0-9+/]+={0,2}$/.test(base64) || base64.length % 4 !== 0) return undefined;
   const blob = Buffer.from(base64, "base64");
-  return keyTypeOfBlob(blob) === type && isCompleteBlob(type, blob)
-    ? { type, blob }
-    : undefined;
+  return keyTypeOfBlob(blob) === type && isCompleteBlob(type, blob) ? { type, blob } : undefined;
 }
 
 /** Formats a key as the line of a `.pub` file, without a comment. */
@@ -104,57 +86,35 @@ export function formatPublicKeyLine(key: HostKey): string {
 }
 
 /** Parses an entry of the connection's `hostKeys`. Returns a `problem` for the user if the entry is invalid. */
-export function parseHostKeyPin(
-  text: string,
-): HostKeyPin | { problem: string } {
+export function parseHostKeyPin(text: string): HostKeyPin | { problem: string } {
   const words = text.trim().split(/\s+/);
   const [first = "", second] = words;
   if (/^SHA256:/i.test(first)) {
     return words.length === 1 && /^SHA256:[A-Za-z0-9+/]{43}=?$/.test(first)
       ? { fingerprint: first.replace(/=$/, "") }
-      : {
-          problem:
-            'a fingerprint is "SHA256:" and 43 characters, as `ssh-keygen -lf` prints it',
-        };
+      : { problem: 'a fingerprint is "SHA256:" and 43 characters, as `ssh-keygen -lf` prints it' };
   }
   if (/^(MD5:)?([0-9a-f]{2}:){15}[0-9a-f]{2}$/i.test(first)) {
-    return {
-      problem:
-        "an MD5 fingerprint is not secure enough; give the SHA256 fingerprint or the public key line",
-    };
+    return { problem: "an MD5 fingerprint is not secure enough; give the SHA256 fingerprint or the public key line" };
   }
   if (first.startsWith("-----BEGIN")) {
     return {
-      problem:
-        'this is not a public key line such as "ssh-ed25519 AAAA..."; a private key does not belong here',
+      problem: 'this is not a public key line such as "ssh-ed25519 AAAA..."; a private key does not belong here',
     };
   }
   if (first.startsWith("sk-")) {
-    return {
-      problem:
-        "is a FIDO security key (sk-), which is not supported; give the host's Ed25519, EC or RSA key",
-    };
+    return { problem: "is a FIDO security key (sk-), which is not supported; give the host's Ed25519, EC or RSA key" };
   }
   if (!(first in ALGORITHMS_BY_KEY_TYPE)) {
     return second !== undefined && second in ALGORITHMS_BY_KEY_TYPE
-      ? {
-          problem:
-            'give the key line without the host in front: "ssh-ed25519 AAAA..."',
-        }
-      : {
-          problem:
-            'must be a public key line such as "ssh-ed25519 AAAA..." or a fingerprint such as "SHA256:..."',
-        };
+      ? { problem: 'give the key line without the host in front: "ssh-ed25519 AAAA..."' }
+      : { problem: 'must be a public key line such as "ssh-ed25519 AAAA..." or a fingerprint such as "SHA256:..."' };
   }
   const key = second === undefined ? undefined : parseHostKey(first, second);
-  return key
-    ? { key }
-    : { problem: `the text after ${first} is not a complete key of that type` };
+  return key ? { key } : { problem: `the text after ${first} is not a complete key of that type` };
 }
 
 /** Whether the key that the host presented matches the pinned key or fingerprint. */
 export function pinMatches(pin: HostKeyPin, presentedKey: Buffer): boolean {
-  return "key" in pin
-    ? pin.key.blob.equals(presentedKey)
-    : pin.fingerprint === keyFingerprint(presentedKey);
+  return "key" in pin ? pin.key.blob.equals(presentedKey) : pin.fingerprint === keyFingerprint(presentedKey);
 }

@@ -1,10 +1,5 @@
 /** Reads a connection's credentials, and decides which authentication methods a login tries and in which order. */
-import {
-  utils,
-  type AgentAuthMethod,
-  type AnyAuthMethod,
-  type ParsedKey,
-} from "ssh2";
+import { utils, type AgentAuthMethod, type AnyAuthMethod, type ParsedKey } from "ssh2";
 import { agentSocketOf, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import { createAgentClient } from "./agent";
@@ -27,29 +22,19 @@ export interface SshCredentials {
  *
  * @throws PacemakerError (configuration) if the key is unusable, or if the connection has no credentials.
  */
-export function loadSshCredentials(
-  connection: Connection,
-  endpoint: Endpoint,
-): SshCredentials {
+export function loadSshCredentials(connection: Connection, endpoint: Endpoint): SshCredentials {
   const { privateKey } = connection;
   const privateKeyPassword = normalizePassword(connection.privateKeyPassword);
   const password = normalizePassword(connection.password);
   const socket = agentSocketOf(connection);
   const fail = (message: string): never => {
-    throw new PacemakerError(
-      "configuration",
-      `${endpoint.label}: ${message}`,
-      endpoint.host,
-    );
+    throw new PacemakerError("configuration", `${endpoint.label}: ${message}`, endpoint.host);
   };
 
   const parsed =
-    privateKey === undefined
-      ? undefined
-      : parseLoginKey(restoreKeyLineBreaks(privateKey), privateKeyPassword);
+    privateKey === undefined ? undefined : parseLoginKey(restoreKeyLineBreaks(privateKey), privateKeyPassword);
   if (typeof parsed === "string") return fail(parsed);
-  const selectedAgentKey =
-    parsed && !parsed.isPrivateKey() ? parsed : undefined;
+  const selectedAgentKey = parsed && !parsed.isPrivateKey() ? parsed : undefined;
   if (selectedAgentKey && socket === undefined) {
     return fail(
       "connection.privateKey contains a public key, which selects a key in the ssh agent, but there is no agent. " +
@@ -63,12 +48,7 @@ export function loadSshCredentials(
   }
   return {
     ...(parsed && !selectedAgentKey && { key: parsed }),
-    ...(socket !== undefined && {
-      agent: {
-        socket,
-        ...(selectedAgentKey && { selectedKey: selectedAgentKey }),
-      },
-    }),
+    ...(socket !== undefined && { agent: { socket, ...(selectedAgentKey && { selectedKey: selectedAgentKey }) } }),
     ...(password !== undefined && { password }),
   };
 }
@@ -90,18 +70,13 @@ const WRONG_PASSPHRASE_MESSAGE =
  * Parses a private key or a public key line. Returns an error message if that fails; the message never contains key
  * material.
  */
-export function parseLoginKey(
-  text: string,
-  passphrase: string | undefined,
-): ParsedKey | string {
+export function parseLoginKey(text: string, passphrase: string | undefined): ParsedKey | string {
   const unsupported = detectUnsupportedKey(text);
   // Check this before the passphrase, because even the right passphrase would not make a security key usable.
   if (unsupported?.kind === "security key") {
     return `connection.privateKey is a FIDO security key (${unsupported.type}), which is not supported, not even through an ssh agent. Use an Ed25519, EC or RSA key.`;
   }
-  const converted = isPkcs8(text)
-    ? convertPkcs8Key(text, passphrase)
-    : { text, passphrase };
+  const converted = isPkcs8(text) ? convertPkcs8Key(text, passphrase) : { text, passphrase };
   if ("problem" in converted) {
     switch (converted.problem) {
       case "no passphrase":
@@ -112,10 +87,7 @@ export function parseLoginKey(
         return "connection.privateKey (PKCS#8) does not contain a readable RSA, EC or Ed25519 key. Give the whole text, or convert the file: `ssh-keygen -p -f <file>`.";
     }
   }
-  const parseResult: ParsedKey | ParsedKey[] | Error = utils.parseKey(
-    converted.text,
-    converted.passphrase,
-  );
+  const parseResult: ParsedKey | ParsedKey[] | Error = utils.parseKey(converted.text, converted.passphrase);
   const key = Array.isArray(parseResult) ? parseResult[0] : parseResult;
   if (key !== undefined && !(key instanceof Error)) return key;
   const reason = key?.message ?? "";
@@ -152,10 +124,7 @@ export interface LoginRecord {
 }
 
 /** Returns the next authentication method to try, or `false` to end the login. ssh2 calls this before each attempt. */
-export type NextAuth = (
-  methodsLeft: string[] | null,
-  partialSuccess: boolean | null,
-) => Promise<AnyAuthMethod | false>;
+export type NextAuth = (methodsLeft: string[] | null, partialSuccess: boolean | null) => Promise<AnyAuthMethod | false>;
 
 /** Drives the authentication of one login. */
 export interface LoginSteps {
@@ -206,9 +175,7 @@ export function createLoginSteps(
       hasListedMethods = true;
       return { type: "none", username: user };
     }
-    settlePasswordAttempt(() =>
-      partialSuccess ? passwordGuard.accepted() : passwordGuard.refused(label),
-    );
+    settlePasswordAttempt(() => (partialSuccess ? passwordGuard.accepted() : passwordGuard.refused(label)));
     record.allowed = methodsLeft ?? [];
     for (;;) {
       const index = steps.findIndex(
@@ -263,11 +230,7 @@ function listAuthAttempts(
       method: "publickey",
       name: `publickey (privateKey, ${key.type})`,
       // ssh2 accepts a parsed key here, although its types do not declare that.
-      createRequest: () => ({
-        type: "publickey",
-        username: user,
-        key: key as unknown as string,
-      }),
+      createRequest: () => ({ type: "publickey", username: user, key: key as unknown as string }),
     });
   }
   if (agent) {
@@ -296,11 +259,7 @@ function listAuthAttempts(
     steps.push({
       method: "password",
       name: "password",
-      createRequest: () => ({
-        type: "password",
-        username: user,
-        password: takePassword(),
-      }),
+      createRequest: () => ({ type: "password", username: user, password: takePassword() }),
     });
     steps.push({
       method: "keyboard-interactive",
@@ -309,11 +268,7 @@ function listAuthAttempts(
         type: "keyboard-interactive",
         username: user,
         prompt: (_name, _instructions, _lang, prompts, finish) =>
-          finish(
-            prompts.map((prompt) =>
-              prompt.echo || !isPasswordUnsent ? "" : takePassword(),
-            ),
-          ),
+          finish(prompts.map((prompt) => (prompt.echo || !isPasswordUnsent ? "" : takePassword()))),
       }),
     });
   }

@@ -35,8 +35,7 @@ function parseLine(text: string, line: number): KnownHost | undefined {
     words.shift();
   }
   const [hosts, type, base64] = words;
-  if (hosts === undefined || type === undefined || base64 === undefined)
-    return undefined;
+  if (hosts === undefined || type === undefined || base64 === undefined) return undefined;
   const key = parseHostKey(type, base64);
   return key && { line, marker, hosts, key };
 }
@@ -58,28 +57,16 @@ function canonicalIpv6(ipv6: string): string {
 
 /** Whether the host field of a known_hosts entry matches a name from `knownHostsName`. */
 export function knownHostMatches(hosts: string, name: string): boolean {
-  return hosts.startsWith("|")
-    ? hashMatches(hosts, name)
-    : patternsMatch(hosts, name);
+  return hosts.startsWith("|") ? hashMatches(hosts, name) : patternsMatch(hosts, name);
 }
 
 /** Whether a hashed host field, "|1|salt|hash" as written by HashKnownHosts, matches the name. */
 function hashMatches(field: string, name: string): boolean {
   const [empty, hashVersion, salt, hash, rest] = field.split("|");
-  if (
-    empty !== "" ||
-    hashVersion !== "1" ||
-    !salt ||
-    !hash ||
-    rest !== undefined
-  )
-    return false;
+  if (empty !== "" || hashVersion !== "1" || !salt || !hash || rest !== undefined) return false;
   const key = Buffer.from(salt, "base64");
   if (key.length !== 20) return false;
-  return createHmac("sha1", key)
-    .update(name)
-    .digest()
-    .equals(Buffer.from(hash, "base64"));
+  return createHmac("sha1", key).update(name).digest().equals(Buffer.from(hash, "base64"));
 }
 
 /**
@@ -111,8 +98,7 @@ function globMatches(pattern: string, text: string): boolean {
       starMatchEnd = textIndex;
     } else if (
       patternIndex < pattern.length &&
-      (pattern[patternIndex] === "?" ||
-        pattern[patternIndex] === text[textIndex])
+      (pattern[patternIndex] === "?" || pattern[patternIndex] === text[textIndex])
     ) {
       patternIndex++;
       textIndex++;

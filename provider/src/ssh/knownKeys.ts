@@ -8,9 +8,7 @@ import { trustedKeyTypes, loadHostTrust } from "./trust";
  * Returns the trusted keys of each host, in the format of `hostKeys`: the host's pinned keys, or else its known_hosts
  * key of the type that a login prefers. Hosts without a known key are omitted.
  */
-export function trustedHostKeys(
-  connection: Connection,
-): Record<string, string | readonly string[]> {
+export function trustedHostKeys(connection: Connection): Record<string, string | readonly string[]> {
   return Object.fromEntries(
     connection.hosts.flatMap((host) => {
       const pinned = connection.hostKeys?.[host];

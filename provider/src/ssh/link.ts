@@ -40,17 +40,13 @@ export interface PooledLink {
 }
 
 /** Wraps a logged-in client for use in the pool. */
-export function createPooledLink(
-  client: SshClient,
-  readSessionsEnabled: () => boolean,
-): PooledLink {
+export function createPooledLink(client: SshClient, readSessionsEnabled: () => boolean): PooledLink {
   let running = 0;
   let maxConcurrent = MAX_CONCURRENT_CHANNELS;
   let retired = false;
   const waiting: (() => void)[] = [];
   const closeWhenIdle = () => {
-    if (retired && running === 0 && waiting.length === 0 && !client.closed)
-      void client.end();
+    if (retired && running === 0 && waiting.length === 0 && !client.closed) void client.end();
   };
   return {
     client,
@@ -63,15 +59,13 @@ export function createPooledLink(
     async withChannelSlot(task) {
       client.ref();
       // A finishing task hands its slot directly to the next waiting task, so `running` is always accurate.
-      if (running >= maxConcurrent)
-        await new Promise<void>((resolve) => waiting.push(resolve));
+      if (running >= maxConcurrent) await new Promise<void>((resolve) => waiting.push(resolve));
       else running++;
       try {
         if (retired || client.closed) throw new NotSentError();
         return await task();
       } finally {
-        const wakeNextTask =
-          running > maxConcurrent ? undefined : waiting.shift();
+        const wakeNextTask = running > maxConcurrent ? undefined : waiting.shift();
         if (wakeNextTask) wakeNextTask();
         else running--;
         client.unref();

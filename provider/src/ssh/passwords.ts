@@ -58,10 +58,7 @@ export function createPasswordGuard(maxWaitMs: number): PasswordGuard {
   };
 }
 
-async function waitAtMost(
-  milliseconds: number,
-  promise: Promise<void>,
-): Promise<void> {
+async function waitAtMost(milliseconds: number, promise: Promise<void>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, milliseconds);

@@ -15,22 +15,13 @@ export type Pkcs8Conversion =
   | { readonly problem: "no passphrase" | "wrong passphrase" | "type" };
 
 /** Decrypts a PKCS#8 key if necessary, and converts it to a format that ssh2 reads. */
-export function convertPkcs8Key(
-  text: string,
-  passphrase?: string,
-): Pkcs8Conversion {
-  if (/BEGIN ENCRYPTED/.test(text) && passphrase === undefined)
-    return { problem: "no passphrase" };
+export function convertPkcs8Key(text: string, passphrase?: string): Pkcs8Conversion {
+  if (/BEGIN ENCRYPTED/.test(text) && passphrase === undefined) return { problem: "no passphrase" };
   let key: KeyObject;
   try {
-    key = createPrivateKey({
-      key: text,
-      ...(passphrase !== undefined && { passphrase }),
-    });
+    key = createPrivateKey({ key: text, ...(passphrase !== undefined && { passphrase }) });
   } catch {
-    return {
-      problem: /BEGIN ENCRYPTED/.test(text) ? "wrong passphrase" : "type",
-    };
+    return { problem: /BEGIN ENCRYPTED/.test(text) ? "wrong passphrase" : "type" };
   }
   switch (key.asymmetricKeyType) {
     case "rsa":
@@ -51,9 +42,7 @@ function exportPem(key: KeyObject, type: "pkcs1" | "sec1"): string {
 /** Encodes an Ed25519 key in OpenSSH's private key format, which is specified in PROTOCOL.key in OpenSSH's source. */
 function encodeOpenSshKey(key: KeyObject): string {
   const { x = "", d = "" } = key.export({ format: "jwk" });
-  const [publicKey, seed] = [x, d].map((part) =>
-    Buffer.from(part, "base64url"),
-  ) as [Buffer, Buffer];
+  const [publicKey, seed] = [x, d].map((part) => Buffer.from(part, "base64url")) as [Buffer, Buffer];
   const encodeString = (value: Buffer | string): Buffer => {
     const bytes = Buffer.from(value as string);
     return Buffer.concat([encodeUint32(bytes.length), bytes]);
@@ -73,9 +62,7 @@ function encodeOpenSshKey(key: KeyObject): string {
     encodeString(Buffer.concat([seed, publicKey])),
     encodeString(""),
   ]);
-  const padding = Buffer.from(
-    Array.from({ length: -privateSection.length & 7 }, (_, index) => index + 1),
-  );
+  const padding = Buffer.from(Array.from({ length: -privateSection.length & 7 }, (_, index) => index + 1));
   const keyFile = Buffer.concat([
     Buffer.from("openssh-key-v1\0"),
     ...["none", "none", ""].map(encodeString),
@@ -84,10 +71,5 @@ function encodeOpenSshKey(key: KeyObject): string {
     encodeString(Buffer.concat([privateSection, padding])),
   ]);
   const lines = keyFile.toString("base64").match(/.{1,70}/g) ?? [];
-  return [
-    "-----BEGIN OPENSSH PRIVATE KEY-----",
-    ...lines,
-    "-----END OPENSSH PRIVATE KEY-----",
-    "",
-  ].join("\n");
+  return ["-----BEGIN OPENSSH PRIVATE KEY-----", ...lines, "-----END OPENSSH PRIVATE KEY-----", ""].join("\n");
 }

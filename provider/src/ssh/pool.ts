@@ -6,12 +6,7 @@ import { PacemakerError, type ErrorKind } from "../common/errors";
 import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
 import { loginOverSsh, type SshClient } from "./client";
 import { createWarningLogger } from "./debug";
-import {
-  connectionCacheKey,
-  endpointOf,
-  passwordCacheKey,
-  type Endpoint,
-} from "./endpoint";
+import { connectionCacheKey, endpointOf, passwordCacheKey, type Endpoint } from "./endpoint";
 import type { Host } from "./exec";
 import { DroppedError } from "./failures";
 import { AllFailedError, firstSuccessful } from "./hedge";
@@ -21,12 +16,7 @@ import { createPooledLink, type PooledLink } from "./link";
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import { fetchHostKey } from "./presentedKeys";
 import { createHostExec } from "./run";
-import {
-  loadHostTrust,
-  mayHaveOtherPinnedKey,
-  createHostKeyVerifier,
-  type HostKeyVerifier,
-} from "./trust";
+import { loadHostTrust, mayHaveOtherPinnedKey, createHostKeyVerifier, type HostKeyVerifier } from "./trust";
 import { openJumpWire, SilentJumpError, openTcpWire, type Wire } from "./wire";
 
 export interface Pool {
@@ -72,14 +62,10 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
 
   // Returns the pooled connection to a host, and connects if there is none. Rejects with the cached error of a recent
   // failure.
-  function acquire(
-    connection: Connection,
-    address: string,
-  ): Promise<PooledLink> {
+  function acquire(connection: Connection, address: string): Promise<PooledLink> {
     const key = connectionCacheKey(connection, address);
     const existing = entries.get(key);
-    if (existing && isEntryValid(existing, connection, address))
-      return existing.link;
+    if (existing && isEntryValid(existing, connection, address)) return existing.link;
 
     const entry: PoolEntry = { link: connect(connection, address) };
     entries.set(key, entry);
@@ -88,8 +74,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
         entry.established = link;
         link.client.onUnresponsive = () => {
           // Do not cache the failure for a host behind a jump host: it may be the jump host that stopped responding.
-          if (!connection.proxy)
-            cacheFailure(entry, unresponsiveHostError(link));
+          if (!connection.proxy) cacheFailure(entry, unresponsiveHostError(link));
         };
       },
       (error: unknown) => cacheFailure(entry, error),
@@ -98,9 +83,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
   }
 
   function cacheFailure(entry: PoolEntry, error: unknown): void {
-    const isPermanent =
-      error instanceof PacemakerError &&
-      PERMANENT_ERROR_KINDS.includes(error.kind);
+    const isPermanent = error instanceof PacemakerError && PERMANENT_ERROR_KINDS.includes(error.kind);
     entry.failed = { at: performance.now(), isPermanent };
     delete entry.established;
     entry.link = Promise.reject(error as Error);
@@ -108,16 +91,11 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
   }
 
   // Whether the entry is still valid: its connection is opening or usable, or its cached failure has not expired.
-  function isEntryValid(
-    entry: PoolEntry,
-    connection: Connection,
-    address: string,
-  ): boolean {
+  function isEntryValid(entry: PoolEntry, connection: Connection, address: string): boolean {
     if (!entry.failed) return !entry.established?.isRetired();
     if (entry.failed.isPermanent) return true;
     const cacheDurationMs = connection.hosts.some(
-      (otherAddress) =>
-        otherAddress !== address && isConnected(connection, otherAddress),
+      (otherAddress) => otherAddress !== address && isConnected(connection, otherAddress),
     )
       ? timeouts.failure
       : timeouts.failureAlone;
@@ -125,17 +103,12 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
   }
 
   function isConnected(connection: Connection, address: string): boolean {
-    const link = entries.get(
-      connectionCacheKey(connection, address),
-    )?.established;
+    const link = entries.get(connectionCacheKey(connection, address))?.established;
     return link !== undefined && !link.isRetired();
   }
 
   // Loads the credentials and the trusted host keys, and connects to the host.
-  async function connect(
-    connection: Connection,
-    address: string,
-  ): Promise<PooledLink> {
+  async function connect(connection: Connection, address: string): Promise<PooledLink> {
     const endpoint = endpointOf(connection, address);
     const identity = loadSshCredentials(connection, endpoint);
     const trust = loadHostTrust(connection, endpoint);
@@ -145,28 +118,14 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
     // key of another type. In all other cases this loop runs once.
     for (;;) {
       let presentedKey: Buffer | undefined;
-      const { algorithms, verify } = createHostKeyVerifier(
-        trust,
-        endpoint,
-        warnOnce,
-        rejectedKeyTypes,
-      );
-      const recordingVerifier = {
-        algorithms,
-        verify: (key: Buffer) => verify((presentedKey = key)),
-      };
+      const { algorithms, verify } = createHostKeyVerifier(trust, endpoint, warnOnce, rejectedKeyTypes);
+      const recordingVerifier = { algorithms, verify: (key: Buffer) => verify((presentedKey = key)) };
       try {
-        return await connectWithRetry(
-          connection,
-          endpoint,
-          identity,
-          recordingVerifier,
-        );
+        return await connectWithRetry(connection, endpoint, identity, recordingVerifier);
       } catch (error) {
         if (!(error instanceof PacemakerError)) throw error;
         // The key exchange failed because the host has no key of the remaining types. Report the first mismatch.
-        if (firstMismatch && error.kind === "configuration")
-          throw firstMismatch;
+        if (firstMismatch && error.kind === "configuration") throw firstMismatch;
         const type = presentedKey && keyTypeOfBlob(presentedKey);
         const isLastAttempt =
           !presentedKey ||
@@ -174,8 +133,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
           rejectedKeyTypes.includes(type) ||
           !mayHaveOtherPinnedKey(trust, presentedKey) ||
           hostKeyAlgorithms([], [...rejectedKeyTypes, type]).length === 0;
-        if (isLastAttempt)
-          throw error.kind === "trust" ? (firstMismatch ?? error) : error;
+        if (isLastAttempt) throw error.kind === "trust" ? (firstMismatch ?? error) : error;
         firstMismatch ??= error;
         rejectedKeyTypes.push(type);
       }
@@ -204,8 +162,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
         return createPooledLink(client, () => readSessionsEnabled);
       } catch (error) {
         const delayMs = timeouts.reconnectDelays[attempt];
-        if (!(error instanceof DroppedError) || delayMs === undefined)
-          throw error;
+        if (!(error instanceof DroppedError) || delayMs === undefined) throw error;
         // The random jitter keeps connections that were dropped together from retrying together.
         await sleep(delayMs * (0.5 + Math.random()));
       }
@@ -215,19 +172,12 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
   function getPasswordGuard(connection: Connection): PasswordGuard {
     const key = passwordCacheKey(connection);
     let guard = passwordGuards.get(key);
-    if (!guard)
-      passwordGuards.set(
-        key,
-        (guard = createPasswordGuard(timeouts.headStart)),
-      );
+    if (!guard) passwordGuards.set(key, (guard = createPasswordGuard(timeouts.headStart)));
     return guard;
   }
 
   /** Opens a byte stream to a host: a direct TCP connection, or a tunnel through the first jump host that responds. */
-  async function wireTo(
-    { proxy }: Connection,
-    endpoint: Endpoint,
-  ): Promise<Wire> {
+  async function wireTo({ proxy }: Connection, endpoint: Endpoint): Promise<Wire> {
     if (!proxy) return openTcpWire(endpoint, timeouts);
     for (let hosts = proxy.hosts; ;) {
       const jump = await acquireJumpHost(proxy, hosts);
@@ -242,57 +192,35 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
   }
 
   /** Returns the connection to the first jump host that responds. */
-  async function acquireJumpHost(
-    proxy: Connection,
-    hosts: readonly string[],
-  ): Promise<SshClient> {
+  async function acquireJumpHost(proxy: Connection, hosts: readonly string[]): Promise<SshClient> {
     try {
       const link = await firstSuccessful(
         hosts,
         timeouts.headStart,
         (address) => acquire(proxy, address),
-        (error) =>
-          !(error instanceof PacemakerError && error.kind === "connect"),
+        (error) => !(error instanceof PacemakerError && error.kind === "connect"),
       );
       return link.client;
     } catch (error) {
       if (error instanceof PacemakerError)
-        throw new PacemakerError(
-          error.kind,
-          `jump host ${error.message}`,
-          error.host,
-        );
+        throw new PacemakerError(error.kind, `jump host ${error.message}`, error.host);
       if (!(error instanceof AllFailedError)) throw error;
       const errors = error.errors as PacemakerError[];
       const messages = errors.map((hostError) => hostError.message).join("\n");
-      throw new PacemakerError(
-        "connect",
-        `no jump host can be reached: ${messages}`,
-        errors[0]?.host,
-      );
+      throw new PacemakerError("connect", `no jump host can be reached: ${messages}`, errors[0]?.host);
     }
   }
 
-  async function openHost(
-    connection: Connection,
-    address: string,
-  ): Promise<Host> {
+  async function openHost(connection: Connection, address: string): Promise<Host> {
     await acquire(connection, address);
     return {
       address,
       label: endpointOf(connection, address).label,
-      exec: createHostExec(
-        connection,
-        () => acquire(connection, address),
-        timeouts,
-      ),
+      exec: createHostExec(connection, () => acquire(connection, address), timeouts),
     };
   }
 
-  async function presentedKey(
-    connection: Connection,
-    address: string,
-  ): Promise<string> {
+  async function presentedKey(connection: Connection, address: string): Promise<string> {
     const endpoint = endpointOf(connection, address);
     const openWire = () => wireTo(connection, endpoint);
     return (await fetchHostKey(endpoint, timeouts, openWire)).line;
@@ -302,9 +230,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
     const openEntries = [...entries.values()];
     entries.clear();
     passwordGuards.clear();
-    const links = await Promise.all(
-      openEntries.map(({ link }) => link.catch(() => undefined)),
-    );
+    const links = await Promise.all(openEntries.map(({ link }) => link.catch(() => undefined)));
     // Close in reverse order of opening, so that tunneled connections close before their jump host's connection.
     for (const link of links.reverse()) await link?.client.end();
   }
@@ -317,9 +243,7 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
 }
 
 /** Builds the error that is cached for a host that stopped responding. */
-function unresponsiveHostError({
-  client: { endpoint, cause = "" },
-}: PooledLink): PacemakerError {
+function unresponsiveHostError({ client: { endpoint, cause = "" } }: PooledLink): PacemakerError {
   return new PacemakerError(
     "connect",
     `${endpoint.label}: the connection stopped responding: ${cause}. Is the node up and reachable?`,

@@ -3,12 +3,7 @@ import { PacemakerError } from "../common/errors";
 import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
 import { loginOverSsh } from "./client";
 import type { Endpoint } from "./endpoint";
-import {
-  hostKeyAlgorithms,
-  keyFingerprint,
-  formatPublicKeyLine,
-  keyTypeOfBlob,
-} from "./hostKey";
+import { hostKeyAlgorithms, keyFingerprint, formatPublicKeyLine, keyTypeOfBlob } from "./hostKey";
 import { openTcpWire, type Wire } from "./wire";
 
 /** The key that a host presented. It has not been verified. */
@@ -51,9 +46,5 @@ export async function fetchHostKey(
       `${endpoint.label}: the host presented no key that can be read.`,
       endpoint.host,
     );
-  return {
-    type,
-    line: formatPublicKeyLine({ type, blob: keyBlob }),
-    fingerprint: keyFingerprint(keyBlob),
-  };
+  return { type, line: formatPublicKeyLine({ type, blob: keyBlob }), fingerprint: keyFingerprint(keyBlob) };
 }

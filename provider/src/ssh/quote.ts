@@ -25,9 +25,7 @@ export function quoteArgv(argv: readonly string[]): string {
         throw new TypeError("a command's argument cannot hold a NUL character");
       }
       const safePattern = index === 0 ? SAFE_COMMAND_NAME : SAFE_ARGUMENT;
-      return safePattern.test(arg)
-        ? arg
-        : `'${arg.replace(NEEDS_ESCAPE, `'\\$&'`)}'`;
+      return safePattern.test(arg) ? arg : `'${arg.replace(NEEDS_ESCAPE, `'\\$&'`)}'`;
     })
     .join(" ");
 }

@@ -4,11 +4,7 @@
  */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
-import {
-  OUTPUT_LIMIT_BYTES,
-  formatMsAsSeconds,
-  type SshTimeouts,
-} from "./timeouts";
+import { OUTPUT_LIMIT_BYTES, formatMsAsSeconds, type SshTimeouts } from "./timeouts";
 import { runOnNewChannel, type RemoteCommandOutcome } from "./channel";
 import {
   buildRemoteCommandLine,
@@ -34,8 +30,7 @@ const DEFAULT_TIMEOUT_SECONDS = 30;
 /** The timeout of the command that queries the login user. */
 const LOGIN_USER_TIMEOUT_SECONDS = 10;
 
-const RERUN_ADVICE =
-  "Run this again: it checks the current state and applies the remaining changes.";
+const RERUN_ADVICE = "Run this again: it checks the current state and applies the remaining changes.";
 
 /**
  * The connection was lost during a read-only command. `userError` is thrown if the command is not retried, or fails
@@ -61,9 +56,7 @@ export function createHostExec(
   return async (argv, options = {}) => {
     const { timeoutSeconds = DEFAULT_TIMEOUT_SECONDS } = options;
     if (!(timeoutSeconds > 0 && Number.isFinite(timeoutSeconds))) {
-      throw new TypeError(
-        `timeoutSeconds must be a positive number, not ${timeoutSeconds}`,
-      );
+      throw new TypeError(`timeoutSeconds must be a positive number, not ${timeoutSeconds}`);
     }
     const command = { ...options, argv, timeoutSeconds };
     const firstLink = await acquire();
@@ -72,8 +65,7 @@ export function createHostExec(
     } catch (error) {
       if (!isRetryable(error)) throw error;
       // Do not retry if the host stopped responding, because a new connection would hang as well.
-      if (firstLink.client.isUnresponsive)
-        throw toUserError(error, firstLink, argv);
+      if (firstLink.client.isUnresponsive) throw toUserError(error, firstLink, argv);
     }
     firstLink.retire();
     const retryLink = await acquire();
@@ -91,11 +83,7 @@ function isRetryable(error: unknown): error is NotSentError | LostReadError {
 }
 
 /** Converts a retryable error into the error for the user, once no retry is left. */
-function toUserError(
-  error: NotSentError | LostReadError,
-  link: PooledLink,
-  argv: readonly string[],
-): PacemakerError {
+function toUserError(error: NotSentError | LostReadError, link: PooledLink, argv: readonly string[]): PacemakerError {
   if (error instanceof LostReadError) return error.userError;
   const causeSuffix = link.client.cause ? ` (${link.client.cause})` : "";
   return failure(
@@ -107,10 +95,7 @@ function toUserError(
   );
 }
 
-type Command = ExecOptions & {
-  argv: readonly string[];
-  timeoutSeconds: number;
-};
+type Command = ExecOptions & { argv: readonly string[]; timeoutSeconds: number };
 
 /**
  * Runs a command on one connection, with sudo if the login user lacks the rights that the command needs.
@@ -128,9 +113,7 @@ async function runCommand(
   // Query the login user even if the connection has `sudo: false`, because the query also detects a login shell that
   // prints text.
   const needsLoginUser = connection.sudo === true || rights !== "none";
-  const usesSudo =
-    needsLoginUser &&
-    needsSudo(rights, await getLoginUser(link, timeouts), connection.sudo);
+  const usesSudo = needsLoginUser && needsSudo(rights, await getLoginUser(link, timeouts), connection.sudo);
   let sudoMode: SudoMode = usesSudo ? (link.sudoMode ?? "sudo") : "plain";
   let outcome = await sendCommand(link, command, sudoMode, timeouts);
   if (sudoMode === "sudo" && outcome.state === "ended") {
@@ -141,22 +124,15 @@ async function runCommand(
       outcome = await sendCommand(link, command, sudoMode, timeouts);
     }
   }
-  if (outcome.state !== "ended")
-    throw missingResultError(link, outcome, command, timeouts);
+  if (outcome.state !== "ended") throw missingResultError(link, outcome, command, timeouts);
 
   const { code, stdout, stderr, elapsedMs } = outcome;
   if (
     code === 127
       ? /^env: .*timeout/m.test(stderr)
-      : sudoMode === "sudo timeout" &&
-        code === 1 &&
-        /^sudo: \/usr\/bin\/timeout: command not found/m.test(stderr)
+      : sudoMode === "sudo timeout" && code === 1 && /^sudo: \/usr\/bin\/timeout: command not found/m.test(stderr)
   ) {
-    throw failure(
-      link,
-      "configuration",
-      "the command `timeout` is missing. Install coreutils on the node.",
-    );
+    throw failure(link, "configuration", "the command `timeout` is missing. Install coreutils on the node.");
   }
   if (usesSudo && isSudoCommandNotFound(code, stderr)) {
     return { code: 127, stdout, stderr };
@@ -170,9 +146,7 @@ async function runCommand(
       `"${user}" may not run ${argv[0]} as root: ${refusal}. To allow it, add these lines to /etc/sudoers.d/pacemaker on every ` +
         `node:\n${sudoersLines(user, argv, refusal, sudoMode)
           .map((line) => `  ${line}`)
-          .join(
-            "\n",
-          )}\nor log in as root. docs/security.md has all the lines that a program needs.`,
+          .join("\n")}\nor log in as root. docs/security.md has all the lines that a program needs.`,
     );
   }
   if (wasStoppedByTimeout(code, elapsedMs, timeoutSeconds, sudoMode)) {
@@ -198,20 +172,13 @@ function getReadSession(link: PooledLink): Promise<ReadSession | undefined> {
 }
 
 /** Starts a read session. This takes no channel slot, because tasks that hold a slot may be waiting for the session. */
-async function startReadSession(
-  link: PooledLink,
-): Promise<ReadSession | undefined> {
+async function startReadSession(link: PooledLink): Promise<ReadSession | undefined> {
   const startedAt = performance.now();
   link.client.ref();
   try {
-    const session = await openReadSession(
-      link.client,
-      SESSION_START_TIMEOUT_MS,
-    );
+    const session = await openReadSession(link.client, SESSION_START_TIMEOUT_MS);
     logSshDebug(() => {
-      const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
-        3,
-      );
+      const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(3);
       return `${link.client.endpoint.label} ${elapsedSeconds} s, ${session ? "open" : "none"}: shared session for read-only commands`;
     });
     return session;
@@ -238,25 +205,18 @@ async function sendCommand(
     Math.max(1, Math.round(timeouts.killGrace / 1000)),
     environment,
   );
-  const timeoutMs =
-    timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace;
+  const timeoutMs = timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace;
   const session = reads ? await getReadSession(link) : undefined;
   for (;;) {
     const outcome = await link.withChannelSlot(async () => {
       const startedAt = performance.now();
       const sessionOutcome = await session?.run(line, stdin, timeoutMs);
-      const result =
-        sessionOutcome ??
-        (await runOnOwnChannel(link, line, stdin, timeoutMs, timeouts));
+      const result = sessionOutcome ?? (await runOnOwnChannel(link, line, stdin, timeoutMs, timeouts));
       // sshd's MaxSessions is used up by our own channels. Free one or wait for one, and queue the command again.
-      if (result.state === "no-session" && (await makeRoomForChannel(link)))
-        return undefined;
+      if (result.state === "no-session" && (await makeRoomForChannel(link))) return undefined;
       logSshDebug(() => {
-        const status =
-          result.state === "ended" ? `exit ${result.code}` : result.state;
-        const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(
-          3,
-        );
+        const status = result.state === "ended" ? `exit ${result.code}` : result.state;
+        const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(3);
         return `${link.client.endpoint.label}${sessionOutcome ? " in its session," : ""} ${elapsedSeconds} s, ${status}: ${sudoMode === "plain" ? "" : "sudo "}${formatArgvForMessage(argv)}`;
       });
       if (result.state === "not-sent") throw new NotSentError();
@@ -289,13 +249,7 @@ async function runOnOwnChannel(
   timeouts: SshTimeouts,
 ): Promise<RemoteCommandOutcome> {
   for (let attempt = 0; ; attempt++) {
-    const outcome = await runOnNewChannel(
-      link.client,
-      line,
-      stdin,
-      timeoutMs,
-      timeouts,
-    );
+    const outcome = await runOnNewChannel(link.client, line, stdin, timeoutMs, timeouts);
     const delayMs = timeouts.channelRetryDelays[attempt];
     if (outcome.state !== "no-session" || delayMs === undefined) return outcome;
     await new Promise((resolve) => setTimeout(resolve, delayMs));
@@ -315,9 +269,7 @@ function missingResultError(
   const command = formatArgvForMessage(argv);
   switch (outcome.state) {
     case "no-session": {
-      const waited = formatMsAsSeconds(
-        timeouts.channelRetryDelays.reduce((sum, delayMs) => sum + delayMs, 0),
-      );
+      const waited = formatMsAsSeconds(timeouts.channelRetryDelays.reduce((sum, delayMs) => sum + delayMs, 0));
       return failure(
         link,
         "connect",
@@ -352,9 +304,7 @@ function missingResultError(
       // The timeout on the node should have ended the command by now. Either the node hangs or its reply is not
       // arriving, so stop using this connection.
       link.retire();
-      const waited = formatMsAsSeconds(
-        timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace,
-      );
+      const waited = formatMsAsSeconds(timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace);
       return reads
         ? failure(
             link,
@@ -384,10 +334,7 @@ function missingResultError(
 }
 
 /** Returns the login user's uid and groups. A successful query is cached for the connection. */
-function getLoginUser(
-  link: PooledLink,
-  timeouts: SshTimeouts,
-): Promise<LoginUser> {
+function getLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<LoginUser> {
   link.loginUser ??= queryLoginUser(link, timeouts).catch((error: unknown) => {
     delete link.loginUser;
     throw error;
@@ -400,20 +347,12 @@ function getLoginUser(
  *
  * @throws PacemakerError (configuration) if the login shell cannot run the query, or prints text before its output.
  */
-async function queryLoginUser(
-  link: PooledLink,
-  timeouts: SshTimeouts,
-): Promise<LoginUser> {
+async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<LoginUser> {
   const session = await getReadSession(link);
   if (session) return session.loginUser;
-  const command = {
-    argv: LOGIN_USER_COMMAND,
-    timeoutSeconds: LOGIN_USER_TIMEOUT_SECONDS,
-    reads: true,
-  };
+  const command = { argv: LOGIN_USER_COMMAND, timeoutSeconds: LOGIN_USER_TIMEOUT_SECONDS, reads: true };
   const outcome = await sendCommand(link, command, "plain", timeouts);
-  if (outcome.state !== "ended")
-    throw missingResultError(link, outcome, command, timeouts);
+  if (outcome.state !== "ended") throw missingResultError(link, outcome, command, timeouts);
   const parsed = parseLoginUser(outcome.stdout);
   if (!parsed) {
     const output = (outcome.stderr || outcome.stdout).trim().slice(0, 200);
@@ -435,11 +374,7 @@ async function queryLoginUser(
   return parsed.login;
 }
 
-function failure(
-  link: PooledLink,
-  kind: ErrorKind,
-  text: string,
-): PacemakerError {
+function failure(link: PooledLink, kind: ErrorKind, text: string): PacemakerError {
   const { label, host } = link.client.endpoint;
   return new PacemakerError(kind, `${label}: ${text}`, host);
 }

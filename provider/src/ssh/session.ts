@@ -21,11 +21,7 @@ export interface ReadSession {
    * @returns undefined if the session ended or failed before it reported a result. The caller can then run the
    *   read-only command again on its own channel.
    */
-  run(
-    line: string,
-    stdin: string | undefined,
-    timeoutMs: number,
-  ): Promise<RemoteCommandOutcome | undefined>;
+  run(line: string, stdin: string | undefined, timeoutMs: number): Promise<RemoteCommandOutcome | undefined>;
   /** Closes the session's channel. Pending `run` calls resolve to undefined. */
   end(): void;
 }
@@ -45,8 +41,7 @@ interface SessionReply {
   readonly flood?: boolean;
 }
 
-const sessionCommandLine = (): string =>
-  quoteArgv(pythonCommand("-u", "-c", readNodeScript(__dirname, "session.py")));
+const sessionCommandLine = (): string => quoteArgv(pythonCommand("-u", "-c", readNodeScript(__dirname, "session.py")));
 
 /**
  * Starts session.py on the node. Never rejects.
@@ -55,10 +50,7 @@ const sessionCommandLine = (): string =>
  * @returns undefined if sshd has no free channel, the node has no Python, the login shell prints text of its own, or
  *   the script does not start in time.
  */
-export function openReadSession(
-  client: SshClient,
-  startTimeoutMs: number,
-): Promise<ReadSession | undefined> {
+export function openReadSession(client: SshClient, startTimeoutMs: number): Promise<ReadSession | undefined> {
   return new Promise((resolve) => {
     let channel: ClientChannel | undefined;
     let loginUser: LoginUser | undefined;
@@ -89,13 +81,11 @@ export function openReadSession(
         const id = (lastRequestId += 1);
         const startedAt = performance.now();
         let timer: NodeJS.Timeout | undefined;
-        const reply = await new Promise<SessionReply | "overdue" | undefined>(
-          (resolveReply) => {
-            pendingRequests.set(id, resolveReply);
-            timer = setTimeout(() => resolveReply("overdue"), timeoutMs);
-            channel!.write(`${JSON.stringify({ id, line, stdin })}\n`);
-          },
-        );
+        const reply = await new Promise<SessionReply | "overdue" | undefined>((resolveReply) => {
+          pendingRequests.set(id, resolveReply);
+          timer = setTimeout(() => resolveReply("overdue"), timeoutMs);
+          channel!.write(`${JSON.stringify({ id, line, stdin })}\n`);
+        });
         clearTimeout(timer);
         pendingRequests.delete(id);
         if (reply === "overdue") return { state: "overdue" };
@@ -134,9 +124,7 @@ export function openReadSession(
           // Split the stream at newlines (byte 10). A line can span several chunks.
           for (let lineStart = 0; ;) {
             const lineEnd = chunk.indexOf(10, lineStart);
-            lineChunks.push(
-              chunk.subarray(lineStart, lineEnd < 0 ? undefined : lineEnd),
-            );
+            lineChunks.push(chunk.subarray(lineStart, lineEnd < 0 ? undefined : lineEnd));
             if (lineEnd < 0) return;
             const line = Buffer.concat(lineChunks).toString("utf8");
             lineChunks = [];

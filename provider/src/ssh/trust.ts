@@ -13,12 +13,7 @@ import {
   pinMatches,
   type HostKeyPin,
 } from "./hostKey";
-import {
-  knownHostMatches,
-  knownHostsName,
-  parseKnownHosts,
-  type KnownHost,
-} from "./knownHosts";
+import { knownHostMatches, knownHostsName, parseKnownHosts, type KnownHost } from "./knownHosts";
 import type { Endpoint } from "./endpoint";
 
 /** The information against which one host's key is verified. */
@@ -51,18 +46,11 @@ export type HostKeyVerdict =
       authority: boolean;
     };
 
-const SYSTEM_KNOWN_HOSTS_FILES = [
-  "/etc/ssh/ssh_known_hosts",
-  "/etc/ssh/ssh_known_hosts2",
-];
+const SYSTEM_KNOWN_HOSTS_FILES = ["/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2"];
 
 /** Returns the known_hosts files that `ssh` reads by default, starting with the user's own. */
 export function defaultKnownHostsFiles(): string[] {
-  return [
-    join(homedir(), ".ssh", "known_hosts"),
-    join(homedir(), ".ssh", "known_hosts2"),
-    ...SYSTEM_KNOWN_HOSTS_FILES,
-  ];
+  return [join(homedir(), ".ssh", "known_hosts"), join(homedir(), ".ssh", "known_hosts2"), ...SYSTEM_KNOWN_HOSTS_FILES];
 }
 
 /**
@@ -81,8 +69,7 @@ export function loadHostTrust(
   const read = (file: string): string => {
     const result = readKnownHosts(file);
     if ("text" in result) return result.text;
-    if (pins.length === 0)
-      throw unreadableFileError(file, result.code, endpoint);
+    if (pins.length === 0) throw unreadableFileError(file, result.code, endpoint);
     unreadableFiles.push(`${file} (${result.code})`);
     return "";
   };
@@ -112,11 +99,7 @@ function parsePinsForHost(connection: Connection, host: string): HostKeyPin[] {
     .map((text) => {
       const pin = parseHostKeyPin(text);
       if ("problem" in pin) {
-        throw new PacemakerError(
-          "configuration",
-          `connection.hostKeys["${host}"]: ${pin.problem}`,
-          host,
-        );
+        throw new PacemakerError("configuration", `connection.hostKeys["${host}"]: ${pin.problem}`, host);
       }
       return pin;
     });
@@ -126,9 +109,7 @@ function parsePinsForHost(connection: Connection, host: string): HostKeyPin[] {
  * Returns the text of a known_hosts file, which is empty if the file does not exist. Returns the code of any other
  * error, so that an unreadable file is not mistaken for an empty one.
  */
-export function readKnownHosts(
-  file: string,
-): { text: string } | { code: string } {
+export function readKnownHosts(file: string): { text: string } | { code: string } {
   try {
     return { text: readFileSync(file, "utf8") };
   } catch (error) {
@@ -137,11 +118,7 @@ export function readKnownHosts(
   }
 }
 
-function unreadableFileError(
-  file: string,
-  code: string,
-  endpoint: Endpoint,
-): PacemakerError {
+function unreadableFileError(file: string, code: string, endpoint: Endpoint): PacemakerError {
   return new PacemakerError(
     "configuration",
     `${endpoint.label}: cannot verify the host key, because ${file} cannot be read (${code}). ` +
@@ -152,11 +129,8 @@ function unreadableFileError(
 
 /** Returns the types of the host's trusted keys. A pinned fingerprint has no known type, and so adds none. */
 export function trustedKeyTypes(trust: HostTrust): string[] {
-  if (trust.pins.length > 0)
-    return trust.pins.flatMap((pin) => ("key" in pin ? [pin.key.type] : []));
-  return trust.knownHostsEntries
-    .filter((entry) => entry.marker === "none")
-    .map((entry) => entry.key.type);
+  if (trust.pins.length > 0) return trust.pins.flatMap((pin) => ("key" in pin ? [pin.key.type] : []));
+  return trust.knownHostsEntries.filter((entry) => entry.marker === "none").map((entry) => entry.key.type);
 }
 
 /** Verifies the host key during a login. */
@@ -183,12 +157,8 @@ export function createHostKeyVerifier(
     algorithms: hostKeyAlgorithms(trustedKeyTypes(trust), excludedTypes),
     verify(presentedKey) {
       const verdict = checkHostKey(trust, presentedKey);
-      if (!verdict.accepted)
-        return hostKeyError(endpoint, verdict, presentedKey);
-      if (verdict.insecure)
-        warn(
-          `${endpoint.label}: the host key is not verified (insecureIgnoreHostKey).`,
-        );
+      if (!verdict.accepted) return hostKeyError(endpoint, verdict, presentedKey);
+      if (verdict.insecure) warn(`${endpoint.label}: the host key is not verified (insecureIgnoreHostKey).`);
       for (const file of trust.unreadableFiles ?? [])
         warn(
           `${endpoint.label}: ${file} cannot be read. The host key matches the pinned key, but could not be checked for revocation in that file.`,
@@ -202,29 +172,17 @@ export function createHostKeyVerifier(
  * Whether the presented key matches no pin, but another key of the same host might. A pinned fingerprint does not
  * reveal its key's type, so the login may have requested the wrong type.
  */
-export function mayHaveOtherPinnedKey(
-  trust: HostTrust,
-  presentedKey: Buffer,
-): boolean {
+export function mayHaveOtherPinnedKey(trust: HostTrust, presentedKey: Buffer): boolean {
   const verdict = checkHostKey(trust, presentedKey);
-  return (
-    !verdict.accepted &&
-    verdict.reason === "pin-mismatch" &&
-    trust.pins.some((pin) => "fingerprint" in pin)
-  );
+  return !verdict.accepted && verdict.reason === "pin-mismatch" && trust.pins.some((pin) => "fingerprint" in pin);
 }
 
 /**
  * Decides whether to accept a host key. A revoked key is always rejected. Otherwise the pins decide if there are any;
  * if not, the key must be in known_hosts, unless `insecureIgnoreHostKey` is set.
  */
-export function checkHostKey(
-  trust: HostTrust,
-  presentedKey: Buffer,
-): HostKeyVerdict {
-  const matchingEntries = trust.knownHostsEntries.filter((entry) =>
-    entry.key.blob.equals(presentedKey),
-  );
+export function checkHostKey(trust: HostTrust, presentedKey: Buffer): HostKeyVerdict {
+  const matchingEntries = trust.knownHostsEntries.filter((entry) => entry.key.blob.equals(presentedKey));
   const refuse = (
     reason: "unknown" | "changed" | "revoked" | "pin-mismatch",
     conflictingEntry?: { source: string; line: number },
@@ -232,15 +190,9 @@ export function checkHostKey(
     ({
       accepted: false,
       reason,
-      ...(conflictingEntry && {
-        at: `${conflictingEntry.source} line ${conflictingEntry.line}`,
-      }),
-      otherTypes: [...new Set(trustedKeyTypes(trust))].filter(
-        (type) => type !== keyTypeOfBlob(presentedKey),
-      ),
-      authority: trust.knownHostsEntries.some(
-        (entry) => entry.marker === "cert-authority",
-      ),
+      ...(conflictingEntry && { at: `${conflictingEntry.source} line ${conflictingEntry.line}` }),
+      otherTypes: [...new Set(trustedKeyTypes(trust))].filter((type) => type !== keyTypeOfBlob(presentedKey)),
+      authority: trust.knownHostsEntries.some((entry) => entry.marker === "cert-authority"),
     }) as const;
 
   const revoked = matchingEntries.find((entry) => entry.marker === "revoked");
@@ -250,12 +202,10 @@ export function checkHostKey(
       ? { accepted: true, insecure: false }
       : refuse("pin-mismatch");
   }
-  if (matchingEntries.some((entry) => entry.marker === "none"))
-    return { accepted: true, insecure: false };
+  if (matchingEntries.some((entry) => entry.marker === "none")) return { accepted: true, insecure: false };
   if (trust.insecure) return { accepted: true, insecure: true };
   const changed = trust.knownHostsEntries.find(
-    (entry) =>
-      entry.marker === "none" && entry.key.type === keyTypeOfBlob(presentedKey),
+    (entry) => entry.marker === "none" && entry.key.type === keyTypeOfBlob(presentedKey),
   );
   return changed ? refuse("changed", changed) : refuse("unknown");
 }
@@ -282,11 +232,7 @@ export function hostKeyError(
   const compareAdvice = `First compare it on the node's own console: \`${hostKeyFingerprintCommand(type)}\` must print ${presentedFingerprint}.`;
   const pinLine = `hostKeys: { "${endpoint.host}": "${presentedFingerprint}" }`;
   const knownHostsLine = `${knownHostsName(endpoint.host, endpoint.port)} ${formatPublicKeyLine({ type, blob: presentedKey })}`;
-  return new PacemakerError(
-    "trust",
-    `${endpoint.label}: ${text()}`,
-    endpoint.host,
-  );
+  return new PacemakerError("trust", `${endpoint.label}: ${text()}`, endpoint.host);
 
   function text(): string {
     const location = verdict.at ?? "";
@@ -314,9 +260,7 @@ export function hostKeyError(
           (verdict.otherTypes.length > 0
             ? ` Only keys of other types are known (${verdict.otherTypes.join(", ")}).`
             : "") +
-          (verdict.authority
-            ? " A @cert-authority line does not help: host certificates are not supported."
-            : "") +
+          (verdict.authority ? " A @cert-authority line does not help: host certificates are not supported." : "") +
           ` ${compareAdvice} Then pin it in the connection:\n  ${pinLine}\nor add it to known_hosts:\n  ${knownHostsLine}`
         );
     }

@@ -1,13 +1,10 @@
 /** Recognizes the keys that ssh2 cannot log in with, so that messages can name them. */
 import { keyTypeOfBlob } from "./hostKey";
 
-export type UnsupportedKey =
-  | { readonly kind: "security key"; readonly type: string }
-  | { readonly kind: "PuTTY" };
+export type UnsupportedKey = { readonly kind: "security key"; readonly type: string } | { readonly kind: "PuTTY" };
 
 /** Whether a key type is that of a FIDO security key, such as "sk-ssh-ed25519@openssh.com". */
-const isSecurityKey = (type: string): boolean =>
-  /^sk-[a-z0-9-]+@openssh\.com$/.test(type);
+const isSecurityKey = (type: string): boolean => /^sk-[a-z0-9-]+@openssh\.com$/.test(type);
 
 /**
  * Identifies a PuTTY key or a FIDO security key. Returns undefined for any other text.
@@ -25,16 +22,12 @@ export function detectUnsupportedKey(text: string): UnsupportedKey | undefined {
  * encrypted (PROTOCOL.key in OpenSSH's source).
  */
 function privateKeyType(text: string): string | undefined {
-  const [, base64] =
-    /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)/.exec(text) ?? [];
+  const [, base64] = /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)/.exec(text) ?? [];
   if (base64 === undefined) return undefined;
-  const body = Buffer.from(base64, "base64").subarray(
-    "openssh-key-v1\0".length,
-  );
+  const body = Buffer.from(base64, "base64").subarray("openssh-key-v1\0".length);
   // The cipher, the key derivation and its options come first, then the number of keys.
   const header = splitSshStrings(body).slice(0, 3);
-  const keysOffset =
-    header.reduce((offset, field) => offset + 4 + field.length, 0) + 4;
+  const keysOffset = header.reduce((offset, field) => offset + 4 + field.length, 0) + 4;
   const [publicKey] = splitSshStrings(body.subarray(keysOffset));
   return publicKey && keyTypeOfBlob(publicKey);
 }

@@ -18,10 +18,7 @@ export interface Wire {
  * Opens a TCP connection. We do this instead of ssh2 in order to control the timeout, the socket options and the
  * errors.
  */
-export function openTcpWire(
-  endpoint: Endpoint,
-  timeouts: SshTimeouts,
-): Promise<Wire> {
+export function openTcpWire(endpoint: Endpoint, timeouts: SshTimeouts): Promise<Wire> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({
       host: endpoint.host,
@@ -45,11 +42,7 @@ export function openTcpWire(
       // A command is an exchange of a few small packets, and Nagle's algorithm would delay each of them. Disable it
       // only after connecting, because the setting is lost on a socket that is not yet connected.
       socket.setNoDelay(true);
-      resolve({
-        stream: socket,
-        ref: () => socket.ref(),
-        unref: () => socket.unref(),
-      });
+      resolve({ stream: socket, ref: () => socket.ref(), unref: () => socket.unref() });
     });
   });
 }
@@ -117,12 +110,7 @@ export function openJumpWire(
             ),
           );
         } else {
-          reject(
-            fail(
-              "connect",
-              `the jump host cannot reach it: ${error?.message ?? "no channel"}. Is the node up?`,
-            ),
-          );
+          reject(fail("connect", `the jump host cannot reach it: ${error?.message ?? "no channel"}. Is the node up?`));
         }
         return;
       }
@@ -138,16 +126,8 @@ export function openJumpWire(
     };
     jump.ping();
     try {
-      jump.ssh.forwardOut(
-        "127.0.0.1",
-        0,
-        endpoint.host,
-        endpoint.port,
-        (error, channel) =>
-          onForwardResult(
-            error as SshError | undefined,
-            error ? undefined : channel,
-          ),
+      jump.ssh.forwardOut("127.0.0.1", 0, endpoint.host, endpoint.port, (error, channel) =>
+        onForwardResult(error as SshError | undefined, error ? undefined : channel),
       );
     } catch (error) {
       onForwardResult(error as SshError);

@@ -1,24 +1,10 @@
 /** The program that `pulumi-pacemaker adopt` generates adopts a running cluster without changing it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  epoch,
-  fenceAgent,
-  nothingChanged,
-  onEveryNode,
-  onLab,
-  onNode,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { epoch, fenceAgent, nothingChanged, onEveryNode, onLab, onNode, succeeded, suitesOr } from "../harness";
 import { makeByHand, objects } from "../kinds/byHand";
 import { ours } from "../postfix/command";
-import {
-  adoptInto,
-  configure,
-  newProject,
-  takenOverWhole,
-} from "./adoptedProject";
+import { adoptInto, configure, newProject, takenOverWhole } from "./adoptedProject";
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "the program that adopt prints", (lab) => {
@@ -52,10 +38,7 @@ for (const suite of suitesOr("trixie"))
       const { code, stderr, program } = await adoptInto(project);
       assert.equal(code, 1);
       assert.match(stderr, /^odd would be refused: .*cannot be used/m);
-      assert.match(
-        stderr,
-        /^"pulumi up" would run on node-01: .*systemctl disable .*cron/m,
-      );
+      assert.match(stderr, /^"pulumi up" would run on node-01: .*systemctl disable .*cron/m);
       assert.match(stderr, /^late is not running.*needs the ticket elsewhere/m);
       assert.match(stderr, /^index\.ts was written\. Read the messages/m);
       assert.match(program, /Not declared[^]*- odd would be refused/);
@@ -72,9 +55,6 @@ for (const suite of suitesOr("trixie"))
       const wrong = await ours(lab(), ["adopt", "fine", "nothing"]);
       assert.equal(wrong.code, 2);
       assert.match(wrong.stderr, /the cluster has no nothing/);
-      assert.match(
-        wrong.stdout,
-        /^throw new Error\("pulumi-pacemaker adopt failed/m,
-      );
+      assert.match(wrong.stdout, /^throw new Error\("pulumi-pacemaker adopt failed/m);
     });
   });

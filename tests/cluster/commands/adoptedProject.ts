@@ -5,13 +5,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
 import type { DryRunReport } from "../../../provider/src/commands/preview/report";
-import {
-  configuration,
-  epoch,
-  makeProject,
-  succeeded,
-  type Project,
-} from "../harness";
+import { configuration, epoch, makeProject, succeeded, type Project } from "../harness";
 import { runInLab } from "../harness/pulumi";
 import { oursIn } from "../postfix/command";
 
@@ -31,9 +25,7 @@ export async function adoptInto(project: Project, ids: readonly string[] = []) {
   writeFileSync(
     join(project.dir, "ssh_config"),
     [
-      ...hosts.map(
-        (host, index) => `Host ${aliases[index]}\n  HostName ${host}`,
-      ),
+      ...hosts.map((host, index) => `Host ${aliases[index]}\n  HostName ${host}`),
       "Host alias-*",
       "  User root",
       `  IdentityFile "${privateKeyPath}"`,
@@ -51,13 +43,8 @@ export async function adoptInto(project: Project, ids: readonly string[] = []) {
 }
 
 /** Runs the commands at the head of the program, as a person does. */
-export async function configure(
-  project: Project,
-  program: string,
-): Promise<void> {
-  const commands = [...program.matchAll(/^\/\/ {5}(.+)$/gm)].map(
-    ([, command]) => command,
-  );
+export async function configure(project: Project, program: string): Promise<void> {
+  const commands = [...program.matchAll(/^\/\/ {5}(.+)$/gm)].map(([, command]) => command);
   succeeded(
     await runInLab(project.lab, ["/bin/sh", "-ec", commands.join("\n")], {
       cwd: project.dir,
@@ -84,10 +71,7 @@ export async function takenOverWhole(
   assert.equal(code, 0);
   assert.doesNotMatch(program, /PRIVATE KEY|Not declared|Left unchanged/);
   for (const [index, host] of lab.hosts.entries())
-    assert.ok(
-      program.includes(`connection.hosts[${index}]' ${host}\n`),
-      program,
-    );
+    assert.ok(program.includes(`connection.hosts[${index}]' ${host}\n`), program);
   await configure(project, program);
   const previewed = await oursIn(project, ["preview", "--json"]);
   assert.equal(previewed.code, 0, previewed.stdout + previewed.stderr);
@@ -95,10 +79,7 @@ export async function takenOverWhole(
   assert.ok(results.length > 0);
   assert.deepEqual(
     // The preview does not look at files. adopt has compared those of a health check.
-    results.filter(
-      ({ kind, outcome }) =>
-        outcome !== "taken over" && kind !== "synchronizedFiles",
-    ),
+    results.filter(({ kind, outcome }) => outcome !== "taken over" && kind !== "synchronizedFiles"),
     [],
   );
   assert.deepEqual(effects, []);
@@ -106,8 +87,6 @@ export async function takenOverWhole(
   assert.deepEqual(Object.keys(up.changes), ["create"]);
   assert.equal(await epoch(lab), version, "the CIB was changed");
   assert.equal(await configuration(lab), before);
-  test.diagnostic(
-    `taken over: ${up.changes.create} resources in ${up.seconds.toFixed(1)} s`,
-  );
+  test.diagnostic(`taken over: ${up.changes.create} resources in ${up.seconds.toFixed(1)} s`);
   return { program, project, created: up.changes.create! };
 }

@@ -1,8 +1,5 @@
 /** Reduces a CIB to what it means, so that two configurations can be compared without their generated ids and spellings. */
-import {
-  parseCib,
-  type ConfiguredOperation,
-} from "../../../provider/src/model/cib";
+import { parseCib, type ConfiguredOperation } from "../../../provider/src/model/cib";
 import { parseDuration } from "../../../provider/src/model/duration";
 import { configurationOf } from "../../../provider/src/model/settings";
 import { parsePrefix, normalizeRole } from "../../../provider/src/model/values";
@@ -11,19 +8,8 @@ import { primitiveUtilization } from "../../../provider/src/plan/primitive";
 
 /** Attributes that mean the same as their absence. */
 const defaults = [
-  ...[
-    "boolean-op=and",
-    "kind=Mandatory",
-    "first-action=start",
-    "then-action=start",
-    "sequential=true",
-  ],
-  ...[
-    "loss-policy=stop",
-    "resource-discovery=always",
-    "role=started",
-    "promotable=false",
-  ],
+  ...["boolean-op=and", "kind=Mandatory", "first-action=start", "then-action=start", "sequential=true"],
+  ...["loss-policy=stop", "resource-discovery=always", "role=started", "promotable=false"],
 ];
 
 function normalized(values: Readonly<Record<string, string>>): string[] {
@@ -47,26 +33,15 @@ function elementText({ name, attributes, children }: XmlElement): string {
   // The score of a rule only counts in a location constraint.
   const inner = children.map((one) =>
     elementText(
-      one.name === "rule" && name !== "rsc_location"
-        ? { ...one, attributes: { ...one.attributes, score: "0" } }
-        : one,
+      one.name === "rule" && name !== "rsc_location" ? { ...one, attributes: { ...one.attributes, score: "0" } } : one,
     ),
   );
   const isOrdered = children.some((one) => one.name.startsWith("resource_"));
   return `${name}(${[...own, ...(isOrdered ? inner : inner.sort())].join(" ")})`;
 }
 
-function operationText({
-  name,
-  interval,
-  attributes,
-  nested = [],
-}: ConfiguredOperation): string {
-  return [
-    name,
-    ...normalized({ interval, ...attributes }),
-    ...nested.map(elementText),
-  ].join(" ");
+function operationText({ name, interval, attributes, nested = [] }: ConfiguredOperation): string {
+  return [name, ...normalized({ interval, ...attributes }), ...nested.map(elementText)].join(" ");
 }
 
 /**
@@ -93,27 +68,11 @@ export function factsOf(text: string, original = text): Map<string, unknown> {
         .sort(),
     });
   }
-  for (const { id, members, meta } of cib.groups.values())
-    facts.set(id, { members, meta: normalized(meta) });
-  for (const { id, content, meta } of cib.clones.values())
-    facts.set(id, { content, meta: normalized(meta) });
-  const section = (name: string) =>
-    child(configurationOf(cib), name)?.children ?? [];
-  for (const name of [
-    "constraints",
-    "tags",
-    "alerts",
-    "acls",
-    "rsc_defaults",
-    "op_defaults",
-    "nodes",
-    "crm_config",
-  ])
-    for (const element of section(name))
-      facts.set(element.attributes.id!, elementText(element));
-  facts.set(
-    "fencing levels",
-    section("fencing-topology").map(elementText).sort(),
-  );
+  for (const { id, members, meta } of cib.groups.values()) facts.set(id, { members, meta: normalized(meta) });
+  for (const { id, content, meta } of cib.clones.values()) facts.set(id, { content, meta: normalized(meta) });
+  const section = (name: string) => child(configurationOf(cib), name)?.children ?? [];
+  for (const name of ["constraints", "tags", "alerts", "acls", "rsc_defaults", "op_defaults", "nodes", "crm_config"])
+    for (const element of section(name)) facts.set(element.attributes.id!, elementText(element));
+  facts.set("fencing levels", section("fencing-topology").map(elementText).sort());
   return facts;
 }

@@ -3,22 +3,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  configuration,
-  configuredConnection,
-  freshLab,
-  makeProject,
-  onNode,
-  smtpStack,
-  succeeded,
-} from "../harness";
+import { configuration, configuredConnection, freshLab, makeProject, onNode, smtpStack, succeeded } from "../harness";
 import { oursIn, remarksOn } from "../postfix/command";
 
 test("each command works in the folder of a project", async (t) => {
   const lab = await freshLab(t, "bookworm");
-  const project = await makeProject(t, lab, {
-    program: `new pacemaker.SmtpStack("smtp", { ip, cidrNetmask });`,
-  });
+  const project = await makeProject(t, lab, { program: `new pacemaker.SmtpStack("smtp", { ip, cidrNetmask });` });
   const { plain, secret } = configuredConnection(lab);
   await project.configure(plain, secret);
   const run = async (...args: string[]) => {
@@ -35,8 +25,7 @@ test("each command works in the folder of a project", async (t) => {
 
   await command("host-keys", async () => {
     const printed = await run("host-keys", ...lab.hosts);
-    for (const key of Object.values(lab.hostKeys))
-      assert.ok(printed.includes(key), printed);
+    for (const key of Object.values(lab.hostKeys)) assert.ok(printed.includes(key), printed);
   });
   await command("preview", async () => {
     const printed = await run("preview");
@@ -74,14 +63,8 @@ test("each command works in the folder of a project", async (t) => {
     const passive = lab.nodes.find(({ name }) => name !== node)!.name;
     const send = "echo 'Subject: queued' | sendmail root@localhost";
     await onNode(lab, passive, "/bin/sh", "-ec", send);
-    assert.match(
-      await run("queues"),
-      new RegExp(`^${passive} +stopped +0 +0 +0 +1 `, "m"),
-    );
-    assert.equal(
-      await run("queues", "--drain", passive),
-      `${passive}: 1 delivered, 0 left.\n`,
-    );
+    assert.match(await run("queues"), new RegExp(`^${passive} +stopped +0 +0 +0 +1 `, "m"));
+    assert.equal(await run("queues", "--drain", passive), `${passive}: 1 delivered, 0 left.\n`);
   });
   await command("drill", async () => {
     const { from, to } = JSON.parse(await run("drill", "--json"));

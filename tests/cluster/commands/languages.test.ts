@@ -23,10 +23,7 @@ import { goldens, stateFor } from "../life/golden";
 
 /** What the program of the golden state says, in YAML. */
 const goldenProgram = (connection: object) => ({
-  smtp: {
-    type: "pacemaker:SmtpStack",
-    properties: { connection, ip: "192.0.2.25", cidrNetmask: 24 },
-  },
+  smtp: { type: "pacemaker:SmtpStack", properties: { connection, ip: "192.0.2.25", cidrNetmask: 24 } },
   web_ip: {
     type: "pacemaker:FloatingIp",
     properties: {
@@ -56,10 +53,7 @@ const goldenProgram = (connection: object) => ({
   },
   alone: {
     type: "pacemaker:FloatingIp",
-    properties: {
-      connection: { "fn::secret": connection },
-      ...{ resourceId: "alone_ip", ip: "192.0.2.41" },
-    },
+    properties: { connection: { "fn::secret": connection }, ...{ resourceId: "alone_ip", ip: "192.0.2.41" } },
   },
 });
 
@@ -67,38 +61,19 @@ for (const suite of suitesOr("trixie"))
   onLab(suite, "a program in YAML, without node_modules", (lab) => {
     test("has an SmtpStack and others, which can be imported", async (t) => {
       const clean = await configuration(lab());
-      const address = {
-        type: "pacemaker:FloatingIp",
-        properties: { ip: "192.0.2.31", cidrNetmask: 24 },
-      };
+      const address = { type: "pacemaker:FloatingIp", properties: { ip: "192.0.2.31", cidrNetmask: 24 } };
       const project = await makeYamlProject(t, lab(), "scenario", {
         resources: {
-          smtp: {
-            type: "pacemaker:SmtpStack",
-            properties: { ip: lab().floatingAddress, cidrNetmask: 24 },
-          },
+          smtp: { type: "pacemaker:SmtpStack", properties: { ip: lab().floatingAddress, cidrNetmask: 24 } },
           web_ip: address,
-          night: {
-            type: "pacemaker:Tag",
-            properties: { resources: ["${web_ip.resourceId}"] },
-          },
+          night: { type: "pacemaker:Tag", properties: { resources: ["${web_ip.resourceId}"] } },
           web_first: {
             type: "pacemaker:OrderConstraint",
-            properties: {
-              ...{ first: "${web_ip.resourceId}", kind: "Optional" },
-              then: "${smtp.group.resourceId}",
-            },
+            properties: { ...{ first: "${web_ip.resourceId}", kind: "Optional" }, then: "${smtp.group.resourceId}" },
           },
-          pager: {
-            type: "pacemaker:Alert",
-            properties: { path: "/bin/true", options: { level: 2 } },
-          },
+          pager: { type: "pacemaker:Alert", properties: { path: "/bin/true", options: { level: 2 } } },
         },
-        outputs: {
-          activeNode: "${smtp.activeNode}",
-          endpoint: "${smtp.endpoint}",
-          group: "${smtp.group.resourceId}",
-        },
+        outputs: { activeNode: "${smtp.activeNode}", endpoint: "${smtp.endpoint}", group: "${smtp.group.resourceId}" },
       });
       const { plain, secret } = configuredConnection(lab());
       await project.configure(plain, secret);
@@ -118,19 +93,10 @@ for (const suite of suitesOr("trixie"))
         ["web_first", "night", "pager", "web_ip"].includes(id),
       );
       const isAddress = ({ id }: { id?: string }) => id === "web_ip";
-      for (const { urn } of [
-        ...imported.filter((one) => !isAddress(one)),
-        ...imported.filter(isAddress),
-      ])
-        succeeded(
-          await project.pulumi(["state", "delete", "--yes", ...stack, urn]),
-        );
+      for (const { urn } of [...imported.filter((one) => !isAddress(one)), ...imported.filter(isAddress)])
+        succeeded(await project.pulumi(["state", "delete", "--yes", ...stack, urn]));
       const file = join(project.dir, "import.json");
-      const resources = imported.map(({ type, id }) => ({
-        type,
-        name: id,
-        id,
-      }));
+      const resources = imported.map(({ type, id }) => ({ type, name: id, id }));
       assert.equal(resources.length, 4);
       writeFileSync(file, JSON.stringify({ resources }));
       succeeded(
@@ -148,15 +114,11 @@ for (const suite of suitesOr("trixie"))
 
     test("goes on from the state of a TypeScript program", async (t) => {
       const [golden] = goldens;
-      const project = await makeYamlProject(t, lab(), "golden", {
-        resources: goldenProgram(labConnection(lab())),
-      });
+      const project = await makeYamlProject(t, lab(), "golden", { resources: goldenProgram(labConnection(lab())) });
       const file = join(project.dir, "state.json");
       writeFileSync(file, stateFor(lab(), golden!));
       const stack = ["--stack", "test"];
-      succeeded(
-        await project.pulumi(["stack", "import", ...stack, "--file", file]),
-      );
+      succeeded(await project.pulumi(["stack", "import", ...stack, "--file", file]));
       const version = await epoch(lab());
       nothingChanged(await project.up(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
@@ -170,19 +132,12 @@ for (const suite of suitesOr("trixie"))
       const connection = labConnection(lab());
       const address = { ip: lab().floatingAddress, cidrNetmask: 24 };
       const yaml = await makeYamlProject(t, lab(), "back", {
-        resources: {
-          smtp: {
-            type: "pacemaker:SmtpStack",
-            properties: { connection, ...address },
-          },
-        },
+        resources: { smtp: { type: "pacemaker:SmtpStack", properties: { connection, ...address } } },
       });
       succeeded(await yaml.up());
       const file = join(yaml.dir, "state.json");
       const stack = ["--stack", "test", "--file", file];
-      succeeded(
-        await yaml.pulumi(["stack", "export", "--show-secrets", ...stack]),
-      );
+      succeeded(await yaml.pulumi(["stack", "export", "--show-secrets", ...stack]));
       const project = await makeProject(t, lab(), {
         program: `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask });`,
         name: "back",
@@ -190,10 +145,7 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.pulumi(["stack", "import", ...stack]));
       const version = await epoch(lab());
       const { changes } = succeeded(await project.up());
-      assert.deepEqual(
-        [changes.create, changes.delete, changes.replace],
-        [undefined, undefined, undefined],
-      );
+      assert.deepEqual([changes.create, changes.delete, changes.replace], [undefined, undefined, undefined]);
       assert.equal(await epoch(lab()), version);
       await smtpStack.serves(lab());
       nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
@@ -202,9 +154,7 @@ for (const suite of suitesOr("trixie"))
     });
 
     test("has packages for Python and Node.js", async (t) => {
-      const project = await makeYamlProject(t, lab(), "packages", {
-        resources: {},
-      });
+      const project = await makeYamlProject(t, lab(), "packages", { resources: {} });
       const { generators } = await ensureLanguages(console.log);
       project.env.PATH = pathWith(generators, project.env.PATH);
       const plugin = join(pluginFolder(), "pulumi-resource-pacemaker");

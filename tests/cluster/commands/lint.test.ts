@@ -2,14 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import {
-  eventually,
-  fenceAgent,
-  installFenceAgent,
-  onLab,
-  onNode,
-  statuses,
-} from "../harness";
+import { eventually, fenceAgent, installFenceAgent, onLab, onNode, statuses } from "../harness";
 import { ours } from "../postfix/command";
 
 interface Finding {
@@ -19,8 +12,7 @@ interface Finding {
   on?: string[];
 }
 
-const sh = (lab: Lab, node: string, script: string) =>
-  onNode(lab, node, "/bin/sh", "-ec", script);
+const sh = (lab: Lab, node: string, script: string) => onNode(lab, node, "/bin/sh", "-ec", script);
 
 async function lint(lab: Lab, ...more: string[]) {
   const { code, stdout, stderr } = await ours(lab, ["lint", "--json", ...more]);
@@ -30,17 +22,13 @@ async function lint(lab: Lab, ...more: string[]) {
   return findings;
 }
 
-const namesOf = (findings: Finding[]): string[] =>
-  findings.map(({ name, object }) => `${name} ${object}`).sort();
+const namesOf = (findings: Finding[]): string[] => findings.map(({ name, object }) => `${name} ${object}`).sort();
 
 const dummy = (id: string): string =>
   `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="${id}-m" name="monitor" interval="10s"/></operations></primitive>`;
 const values = (id: string, pairs: Record<string, string>): string =>
   Object.entries(pairs)
-    .map(
-      ([name, value]) =>
-        `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
-    )
+    .map(([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`)
     .join("");
 const address = (id: string, ip: string): string =>
   `<primitive id="${id}" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="${id}-i">${values(`${id}-i`, { ip, cidr_netmask: "24" })}</instance_attributes>
@@ -88,11 +76,7 @@ onLab("bookworm", "lint", (lab) => {
         120,
       );
     const failed = await idleOn();
-    await sh(
-      lab(),
-      "node-01",
-      `crm_resource --fail --resource idle --node ${failed}`,
-    );
+    await sh(lab(), "node-01", `crm_resource --fail --resource idle --node ${failed}`);
     await idleOn(failed);
     await sh(lab(), "node-02", "postconf -e inet_interfaces=loopback-only");
     await sh(lab(), "node-03", "ip address add 192.0.2.80/24 dev eth0");
@@ -125,16 +109,12 @@ onLab("bookworm", "lint", (lab) => {
     );
 
     for (const { command, on = ["node-01"] } of found)
-      for (const node of command === undefined ? [] : on)
-        await sh(lab(), node, command!);
+      for (const node of command === undefined ? [] : on) await sh(lab(), node, command!);
     assert.deepEqual(namesOf(await lint(lab())), []);
     assert.match(
       (await ours(lab(), ["lint"])).stdout,
       /^no-health-check: mail_service \(a recommendation\)\n.+\n.+\n$/,
     );
-    assert.equal(
-      (await ours(lab(), ["lint", "--ignore", "no-health-check"])).stdout,
-      "No problems found.\n",
-    );
+    assert.equal((await ours(lab(), ["lint", "--ignore", "no-health-check"])).stdout, "No problems found.\n");
   });
 });

@@ -7,16 +7,7 @@ import { test } from "node:test";
 import { inNamespace } from "../../../lab";
 import type { Answers } from "../../../provider/src/commands/explain/answer";
 import type { StatusReport } from "../../../provider/src/commands/status/status";
-import {
-  eventually,
-  makeProject,
-  onLab,
-  onNode,
-  smtpStack,
-  statuses,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { eventually, makeProject, onLab, onNode, smtpStack, statuses, succeeded, suitesOr } from "../harness";
 import { dummy, meta, modify } from "../life/causes";
 import { ours, oursIn } from "../postfix/command";
 
@@ -32,34 +23,23 @@ const beside = `<resources>
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "the diagnostic commands", (lab) => {
     test("explain, status and graph show which resources run, and why the others do not", async (t) => {
-      const project = await makeProject(t, lab(), {
-        program: smtpStack.program,
-      });
+      const project = await makeProject(t, lab(), { program: smtpStack.program });
       succeeded(await project.up());
       const first = await smtpStack.serves(lab());
 
       const calm = await ours(lab(), ["explain"]);
-      assert.equal(
-        calm.stdout,
-        `All is well: smtp-stack on ${first}.\n`,
-        calm.stderr,
-      );
+      assert.equal(calm.stdout, `All is well: smtp-stack on ${first}.\n`, calm.stderr);
       assert.equal(calm.code, 0);
 
       await modify(lab(), beside);
       const beforeMove = Date.now();
       await onNode(lab(), first, "pcs", "node", "standby", first);
-      await eventually(
-        "the stack to move, and broken to have failed",
-        async () => {
-          const now = await statuses(lab());
-          const { role, nodes } = now.get("smtp_service")!;
-          const hasMoved = role === "Started" && nodes[0] !== first;
-          return (
-            (hasMoved && now.get("broken")?.role === "Stopped") || undefined
-          );
-        },
-      );
+      await eventually("the stack to move, and broken to have failed", async () => {
+        const now = await statuses(lab());
+        const { role, nodes } = now.get("smtp_service")!;
+        const hasMoved = role === "Started" && nodes[0] !== first;
+        return (hasMoved && now.get("broken")?.role === "Stopped") || undefined;
+      });
       const second = await smtpStack.serves(lab());
 
       const explained = await ours(lab(), ["explain"]);
@@ -72,46 +52,28 @@ for (const suite of suitesOr("bookworm"))
         `All other resources run: smtp-stack on ${second}.\n`,
         `  - ${first} is in standby\n        pcs node unstandby ${first}\n`,
       ])
-        assert.ok(
-          explained.stdout.includes(text),
-          `${text}\nin\n${explained.stdout}`,
-        );
+        assert.ok(explained.stdout.includes(text), `${text}\nin\n${explained.stdout}`);
 
       const placed = await ours(lab(), ["explain", "smtp-stack"]);
       assert.equal(placed.code, 0, placed.stderr);
-      assert.match(
-        placed.stdout,
-        new RegExp(`^smtp-stack runs on ${second}\\.\n`),
-      );
-      assert.ok(
-        placed.stdout.includes(`Not on ${first}: ${first} is in standby`),
-      );
+      assert.match(placed.stdout, new RegExp(`^smtp-stack runs on ${second}\\.\n`));
+      assert.ok(placed.stdout.includes(`Not on ${first}: ${first} is in standby`));
 
       const asJson = await ours(lab(), ["explain", "broken", "--json"]);
       const { answers } = JSON.parse(asJson.stdout) as Answers;
       assert.equal(answers.length, 1);
       assert.equal(answers[0]!.state, "stopped");
       assert.ok(
-        answers[0]!.causes.some(({ commands }) =>
-          commands.includes("pcs resource cleanup broken"),
-        ),
+        answers[0]!.causes.some(({ commands }) => commands.includes("pcs resource cleanup broken")),
         asJson.stdout,
       );
 
       const unknown = await ours(lab(), ["explain", "nothing"]);
       assert.equal(unknown.code, 2);
-      assert.match(
-        unknown.stderr,
-        /the cluster has no resource "nothing"; it has smtp-stack, /,
-      );
+      assert.match(unknown.stderr, /the cluster has no resource "nothing"; it has smtp-stack, /);
 
       // What others change is compared with the stack's state, in its folder.
-      await onNode(
-        lab(),
-        second,
-        ...["pcs", "resource", "update", "smtp_ip"],
-        ...["op", "monitor", "interval=45s"],
-      );
+      await onNode(lab(), second, ...["pcs", "resource", "update", "smtp_ip"], ...["op", "monitor", "interval=45s"]);
       const shown = await oursIn(project, ["status"]);
       t.diagnostic(shown.stdout);
       assert.equal(shown.code, 0, shown.stderr);
@@ -120,16 +82,12 @@ for (const suite of suitesOr("bookworm"))
         new RegExp(`^!  ${first}  in standby$`, "m"),
         new RegExp(`^     smtp_ip +${second} +${lab().floatingAddress}$`, "m"),
         /^! {2}off +- +stopped: disabled by an operator/m,
-        new RegExp(
-          `^   \\d\\d:\\d\\d:\\d\\d  smtp-stack  ${first} > ${second} +\\d+ s  ${first} is in standby$`,
-          "m",
-        ),
+        new RegExp(`^   \\d\\d:\\d\\d:\\d\\d  smtp-stack  ${first} > ${second} +\\d+ s  ${first} is in standby$`, "m"),
         /^ {2}- smtp_ip: monitorInterval is "45s", but the program declares "30s"$/m,
         /^Mail queues: node-01 empty, node-02 empty, node-03 empty$/m,
       ])
         assert.match(shown.stdout, pattern);
-      for (const line of shown.stdout.split("\n"))
-        assert.ok(line.length <= 80, line);
+      for (const line of shown.stdout.split("\n")) assert.ok(line.length <= 80, line);
 
       const { stdout } = await ours(lab(), ["status", "--json"]);
       const { failovers, drift } = JSON.parse(stdout) as StatusReport;
@@ -155,19 +113,14 @@ for (const suite of suitesOr("bookworm"))
     test("status --watch redraws the screen until it is interrupted", async () => {
       const { hosts, privateKeyPath, knownHostsPath, namespace } = lab();
       const command = [
-        ...[
-          process.execPath,
-          join(__dirname, "../../../bin/pulumi-pacemaker.js"),
-        ],
+        ...[process.execPath, join(__dirname, "../../../bin/pulumi-pacemaker.js")],
         ...["status", "--watch", ...hosts.flatMap((host) => ["--host", host])],
         ...["--identity", privateKeyPath, "--known-hosts", knownHostsPath],
       ].join(" ");
       const [program = "", ...argv] = inNamespace(namespace, [
         ...["script", "--quiet", "--return", "--command", command, "/dev/null"],
       ]);
-      const child = spawn(program, argv, {
-        stdio: ["pipe", "pipe", "inherit"],
-      });
+      const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
       let seen = "";
       child.stdout.setEncoding("utf8").on("data", (text) => (seen += text));
       const closed = once(child, "close");

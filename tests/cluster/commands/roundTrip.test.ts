@@ -30,13 +30,8 @@ const slow = { timeoutSeconds: 900 };
 /** One sample of each random shape that a program can declare completely, and that can run on the lab's nodes. */
 function sampleOfShapes(): string {
   const { groups, tickets, tags, defaults } = shapes;
-  const pieces = [groups, tickets, tags, defaults].flatMap((shape) =>
-    fc.sample(shape, { seed: 1, numRuns: 1 }),
-  );
-  const empty = fixture("bookworm", "cib-smtp.xml").replace(
-    /<resources>[^]*<\/resources>/,
-    "<resources/>",
-  );
+  const pieces = [groups, tickets, tags, defaults].flatMap((shape) => fc.sample(shape, { seed: 1, numRuns: 1 }));
+  const empty = fixture("bookworm", "cib-smtp.xml").replace(/<resources>[^]*<\/resources>/, "<resources/>");
   return furnished(empty, pieces);
 }
 
@@ -51,10 +46,7 @@ async function roundTrip(t: TestContext, lab: Lab) {
   assert.match(program, /new pacemaker\./, stderr);
   assert.doesNotMatch(stderr, /would be refused|would be changed/);
   const { plain, secret } = configuredConnection(lab);
-  await project.configure(plain, {
-    ...secret,
-    powerPassword: fenceAgent.password,
-  });
+  await project.configure(plain, { ...secret, powerPassword: fenceAgent.password });
   succeeded(await project.up([], slow));
   succeeded(await project.destroy([], slow));
   const destroyed = await cibText(lab);
@@ -66,10 +58,7 @@ for (const suite of suitesOr("bookworm"))
   test(`adopt, destroy and up give an equivalent configuration (${suite})`, async (t) => {
     const fixtures = {
       ...Object.fromEntries(
-        readdirSync(folder).map((name) => [
-          name,
-          readFileSync(join(folder, name, "cib.xml"), "utf8"),
-        ]),
+        readdirSync(folder).map((name) => [name, readFileSync(join(folder, name, "cib.xml"), "utf8")]),
       ),
       smtp: fixture(suite, "cib-smtp.xml"),
       clone: fixture(suite, "cib-clone.xml"),
@@ -87,16 +76,13 @@ for (const suite of suitesOr("bookworm"))
     try {
       for (const [name, text] of Object.entries(fixtures))
         await t.test(name, async (t) => {
-          await cluster.load(
-            live.replace(configuration, () => configuration.exec(text)![0]),
-          );
+          await cluster.load(live.replace(configuration, () => configuration.exec(text)![0]));
           const original = await cibText(lab);
           const { destroyed, recreated } = await roundTrip(t, lab);
 
-          const declarations = adoptCib(
-            parseCib(original),
-            new Map(),
-          ).sections.flatMap((section) => section.declarations);
+          const declarations = adoptCib(parseCib(original), new Map()).sections.flatMap(
+            (section) => section.declarations,
+          );
           const remaining = parseCib(destroyed).primitives;
           assert.deepEqual(
             declarations.map(({ id }) => id).filter((id) => remaining.has(id)),

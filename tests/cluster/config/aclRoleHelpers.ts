@@ -3,8 +3,7 @@ import { type Lab } from "../../../lab";
 import { onEveryNode, onNode } from "../harness";
 import type { TestContext } from "node:test";
 
-export const pcs = (lab: Lab, ...words: string[]) =>
-  onNode(lab, lab.nodes[0]!.name, "pcs", ...words);
+export const pcs = (lab: Lab, ...words: string[]) => onNode(lab, lab.nodes[0]!.name, "pcs", ...words);
 
 export const role = (inputs: Record<string, unknown>, name = "watch") =>
   `new pacemaker.AclRole("${name}", { connection, ...${JSON.stringify(inputs)} });\n`;

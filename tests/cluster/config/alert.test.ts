@@ -25,10 +25,7 @@ for (const suite of suitesOr("trixie"))
   onFileCluster(suite, "Alert", (lab) => {
     test("creates, updates, repairs, adopts, replaces and deletes an alert", async (t) => {
       const project = await makeProject(t, lab(), { program: alert(declared) });
-      failedWith(
-        await project.preview(),
-        `notify: ${path} is missing or not executable on node-01, node-02, node-03`,
-      );
+      failedWith(await project.preview(), `notify: ${path} is missing or not executable on node-01, node-02, node-03`);
       await installAlertAgent(t, lab());
       const before = await configuration(lab());
       succeeded(await project.up());
@@ -46,13 +43,8 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.up(["--refresh"]));
       const repaired = values(await byId(lab(), "notify"));
       assert.deepEqual(repaired, { word: "one", theirs: "1", timeout: "15s" });
-      assert.deepEqual(await recipients(lab(), "notify"), [
-        "/run/notify",
-        "/run/theirs",
-      ]);
-      project.writeProgram(
-        alert({ path, options: { other: "1" }, description: "by day" }),
-      );
+      assert.deepEqual(await recipients(lab(), "notify"), ["/run/notify", "/run/theirs"]);
+      project.writeProgram(alert({ path, options: { other: "1" }, description: "by day" }));
       succeeded(await project.up());
       const changed = await byId(lab(), "notify");
       assert.deepEqual(values(changed), { other: "1", theirs: "1" });
@@ -60,10 +52,7 @@ for (const suite of suitesOr("trixie"))
       assert.deepEqual(await recipients(lab(), "notify"), ["/run/theirs"]);
 
       // An existing object is adopted if it matches, refused if it differs, and changed with adopt: "update".
-      await pcs(
-        lab(),
-        `alert create id=hand path=${path} options word=a meta timeout=9s`,
-      );
+      await pcs(lab(), `alert create id=hand path=${path} options word=a meta timeout=9s`);
       await pcs(lab(), "alert recipient add hand value=someone");
       const hand = (word: string, more = {}) =>
         alert(
@@ -74,17 +63,12 @@ for (const suite of suitesOr("trixie"))
           "hand",
         );
       const other = await makeProject(t, lab(), { program: hand("b") });
-      failedWith(
-        await other.preview(),
-        "its option word differs from the declared value",
-      );
+      failedWith(await other.preview(), "its option word differs from the declared value");
       other.writeProgram(hand("a"));
       const kept = await epoch(lab());
       succeeded(await other.up());
       assert.equal(await epoch(lab()), kept);
-      const third = await makeProject(t, lab(), {
-        program: hand("c", { adopt: "update" }),
-      });
+      const third = await makeProject(t, lab(), { program: hand("c", { adopt: "update" }) });
       succeeded(await third.up());
       assert.equal(values(await byId(lab(), "hand")).word, "c");
       succeeded(await other.up(["--refresh"]));
@@ -97,10 +81,7 @@ for (const suite of suitesOr("trixie"))
 
       for (const [inputs, words] of [
         [{ path: "notify" }, "the absolute path of the alert's program"],
-        [
-          { path, recipients: [{ value: "a" }, { value: "a" }] },
-          "names a recipient twice",
-        ],
+        [{ path, recipients: [{ value: "a" }, { value: "a" }] }, "names a recipient twice"],
       ] as const) {
         other.writeProgram(alert(inputs, "wrong"));
         failedWith(await other.preview(), words);

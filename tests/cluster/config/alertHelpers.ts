@@ -3,8 +3,7 @@ import { type Lab } from "../../../lab";
 import { onEveryNode, onNode } from "../harness";
 import type { TestContext } from "node:test";
 
-export const pcs = (lab: Lab, words: string) =>
-  onNode(lab, lab.nodes[0]!.name, "pcs", ...words.split(" "));
+export const pcs = (lab: Lab, words: string) => onNode(lab, lab.nodes[0]!.name, "pcs", ...words.split(" "));
 
 export const alert = (inputs: Record<string, unknown>, name = "notify") =>
   `new pacemaker.Alert("${name}", { connection, ...${JSON.stringify(inputs)} });\n`;
@@ -19,10 +18,7 @@ export const declared = {
 };
 
 /** Installs an agent that appends each event to the file that its recipient names. */
-export async function installAlertAgent(
-  t: TestContext,
-  lab: Lab,
-): Promise<void> {
+export async function installAlertAgent(t: TestContext, lab: Lab): Promise<void> {
   // Pacemaker runs the agent as hacluster.
   await onEveryNode(
     lab,

@@ -1,10 +1,6 @@
 /** Helpers for the file-backed and the live tests of Clone. */
 
-export const dummy = (
-  id: string,
-  more = "",
-  agent = "ocf:pacemaker:Dummy",
-): string =>
+export const dummy = (id: string, more = "", agent = "ocf:pacemaker:Dummy"): string =>
   `const ${id} = new pacemaker.Primitive("${id}", { connection, agent: "${agent}"${more} });\n`;
 
 export const clone = (inputs: string, id = "all"): string =>

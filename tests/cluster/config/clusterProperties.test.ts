@@ -29,53 +29,30 @@ for (const suite of suitesOr("trixie"))
       await pcs(lab(), "property", "set", "migration-limit=7");
       await pcs(lab(), "property", "set", "batch-limit=3");
       const first = await configuration(lab());
-      const declared = {
-        "no-quorum-policy": "freeze",
-        "cluster-recheck-interval": "5min",
-        "migration-limit": 7,
-      };
-      const project = await makeProject(t, lab(), {
-        program: properties("ours", declared),
-      });
+      const declared = { "no-quorum-policy": "freeze", "cluster-recheck-interval": "5min", "migration-limit": 7 };
+      const project = await makeProject(t, lab(), { program: properties("ours", declared) });
       succeeded(await project.up());
-      assert.equal(
-        (await clusterProperties(lab()))["no-quorum-policy"],
-        "freeze",
-      );
+      assert.equal((await clusterProperties(lab()))["no-quorum-policy"], "freeze");
       const version = await epoch(lab());
       nothingChanged(await project.up(["--expect-no-changes"]));
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
 
       // Drift in declared values is shown and repaired. Values that an operator added are kept.
-      await pcs(
-        lab(),
-        ...["property", "set", "no-quorum-policy=stop", "batch-limit=4"],
-      );
+      await pcs(lab(), ...["property", "set", "no-quorum-policy=stop", "batch-limit=4"]);
       const drift = succeeded(await project.preview(["--refresh", "--diff"]));
       assert.match(drift.output, /no-quorum-policy +: "stop" => "freeze"/);
       succeeded(await project.up(["--refresh"]));
-      assert.equal(
-        (await clusterProperties(lab()))["no-quorum-policy"],
-        "freeze",
-      );
+      assert.equal((await clusterProperties(lab()))["no-quorum-policy"], "freeze");
       assert.equal((await clusterProperties(lab()))["batch-limit"], "4");
 
       // An equivalent value is not written. A property that is no longer declared gets its previous value back.
-      const rest = {
-        "cluster-recheck-interval": "5min",
-        "migration-limit": 7,
-      };
-      project.writeProgram(
-        properties("ours", { ...rest, "cluster-recheck-interval": "300s" }),
-      );
+      const rest = { "cluster-recheck-interval": "5min", "migration-limit": 7 };
+      project.writeProgram(properties("ours", { ...rest, "cluster-recheck-interval": "300s" }));
       const changed = succeeded(await project.up());
       assert.deepEqual(changed.changes.update, 1);
       assert.ok(!("no-quorum-policy" in (await clusterProperties(lab()))));
-      assert.equal(
-        (await clusterProperties(lab()))["cluster-recheck-interval"],
-        "5min",
-      );
+      assert.equal((await clusterProperties(lab()))["cluster-recheck-interval"], "5min");
 
       // A property that already has another value is refused, unless adopt is "update".
       const other = { ...rest, "batch-limit": 9 };
@@ -96,10 +73,7 @@ for (const suite of suitesOr("trixie"))
 
     test("refuses unknown properties and invalid values in the preview", async (t) => {
       const before = await configuration(lab());
-      const refused: [
-        declared: Record<string, unknown>,
-        ...words: (string | RegExp)[],
-      ][] = [
+      const refused: [declared: Record<string, unknown>, ...words: (string | RegExp)[]][] = [
         [
           { "no-quorum-polici": "stop", "maintenance-mode": "perhaps" },
           "- no-quorum-polici is not a cluster property: check the spelling",
@@ -114,10 +88,7 @@ for (const suite of suitesOr("trixie"))
           { "have-watchdog": true },
           "properties.have-watchdog cannot be set here: it is set by Pacemaker or by the cluster setup",
         ],
-        [
-          { "stonith-enabled": "" },
-          `is empty, which pcs takes as "remove it": leave the name out instead`,
-        ],
+        [{ "stonith-enabled": "" }, `is empty, which pcs takes as "remove it": leave the name out instead`],
       ];
       const project = await makeProject(t, lab(), { program: "" });
       for (const [declared, ...words] of refused) {
@@ -125,8 +96,7 @@ for (const suite of suitesOr("trixie"))
         failedWith(await project.preview(), ...words);
       }
       project.writeProgram(
-        properties("ours", { "no-quorum-policy": "freeze" }) +
-          properties("theirs", { "no-quorum-policy": "stop" }),
+        properties("ours", { "no-quorum-policy": "freeze" }) + properties("theirs", { "no-quorum-policy": "stop" }),
       );
       failedWith(
         await project.preview(),
@@ -144,17 +114,11 @@ for (const suite of suitesOr("trixie"))
       );
       const first = await configuration(lab());
       const project = await makeProject(t, lab(), {
-        program: properties("ours", {
-          "batch-limit": 5,
-          "no-quorum-policy": "freeze",
-        }),
+        program: properties("ours", { "batch-limit": 5, "no-quorum-policy": "freeze" }),
       });
       succeeded(await project.up());
       const text = await configuration(lab());
-      assert.match(
-        text,
-        /id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="freeze"/,
-      );
+      assert.match(text, /id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="freeze"/);
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       succeeded(await project.destroy());
       assert.equal(await configuration(lab()), first);

@@ -1,30 +1,18 @@
 /** Checks that constraints stay in effect while their resources are deleted. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  makeProject,
-  onFileCluster,
-  onNode,
-  statuses,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { makeProject, onFileCluster, onNode, statuses, succeeded, suitesOr } from "../harness";
 import { constraint, constraintIds, dummy } from "../life/constraintPrograms";
 import { Operations } from "../life/operations";
 
 const ticketSet = (...ids: string[]) =>
   ids.map((id) => dummy(id)).join("") +
-  constraint(
-    "Ticket",
-    "all",
-    `ticket: "siteA", sets: [{ resources: [${ids.join(", ")}] }]`,
-  );
+  constraint("Ticket", "all", `ticket: "siteA", sets: [{ resources: [${ids.join(", ")}] }]`);
 
 for (const suite of suitesOr("bookworm"))
   onFileCluster(suite, "constraints during deletes", (lab) => {
     const watchStarts = () => Operations.watch(lab(), ["start", "promote"]);
-    const pcs = (...words: string[]) =>
-      onNode(lab(), "node-01", "pcs", ...words);
+    const pcs = (...words: string[]) => onNode(lab(), "node-01", "pcs", ...words);
     const running = async () =>
       [...(await statuses(lab()))]
         .filter(([, { nodes }]) => nodes.length > 0)
@@ -32,9 +20,7 @@ for (const suite of suitesOr("bookworm"))
         .sort();
 
     test("a resource removed from the program is deleted without starting, and one whose constraint is removed starts", async (t) => {
-      const project = await makeProject(t, lab(), {
-        program: ticketSet("a", "b", "c"),
-      });
+      const project = await makeProject(t, lab(), { program: ticketSet("a", "b", "c") });
       succeeded(await project.up());
       const starts = await watchStarts();
 
@@ -71,15 +57,12 @@ for (const suite of suitesOr("bookworm"))
       succeeded(await project.destroy());
       assert.deepEqual(await running(), ["retained", "theirs"]);
       assert.deepEqual(await constraintIds(lab()), []);
-      for (const id of ["retained", "theirs"])
-        await pcs("resource", "delete", id);
+      for (const id of ["retained", "theirs"]) await pcs("resource", "delete", id);
     });
 
     test("after a failed destroy, the resource does not start or move, and the next up leaves only the declared constraints", async (t) => {
       const program = (avoids: string) => dummy("web", avoids);
-      const project = await makeProject(t, lab(), {
-        program: program(`avoids: ["node-01", "node-02"]`),
-      });
+      const project = await makeProject(t, lab(), { program: program(`avoids: ["node-01", "node-02"]`) });
       succeeded(await project.up());
       const starts = await watchStarts();
       // The provider refuses to delete a member of a group that the program does not declare.
@@ -90,9 +73,7 @@ for (const suite of suitesOr("bookworm"))
 
       project.writeProgram(program(`avoids: "node-01"`));
       succeeded(await project.up());
-      assert.deepEqual(await constraintIds(lab()), [
-        "location-web-node-01--INFINITY",
-      ]);
+      assert.deepEqual(await constraintIds(lab()), ["location-web-node-01--INFINITY"]);
       succeeded(await project.destroy(["--run-program"]));
       assert.deepEqual(await constraintIds(lab()), []);
     });

@@ -1,13 +1,7 @@
 /** Checks that a dependent resource stays stopped while its dependency is replaced. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  makeProject,
-  nothingChanged,
-  onFileCluster,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { makeProject, nothingChanged, onFileCluster, succeeded, suitesOr } from "../harness";
 import { constraint, constraintIds, dummy } from "../life/constraintPrograms";
 import { Operations } from "../life/operations";
 
@@ -42,11 +36,7 @@ const inSets = (agent: string) =>
   constraint("Order", "chain", `sets: [{ resources: [fs, site] }]`) +
   dummy("idle") +
   dummy("spare").replace(agents[0], agent) +
-  constraint(
-    "Ticket",
-    "needs",
-    `ticket: "siteA", sets: [{ resources: [idle, spare] }]`,
-  );
+  constraint("Ticket", "needs", `ticket: "siteA", sets: [{ resources: [idle, spare] }]`);
 
 /** Each case lists programs in turn, with the id of the primitive that the dependent needs in each. */
 const cases: Record<string, [program: string, needed: string][]> = {
@@ -90,12 +80,7 @@ for (const suite of suitesOr("trixie"))
           const operations = await Operations.watch(lab());
           project.writeProgram(program);
           succeeded(await project.up());
-          assert.deepEqual(await operations.tasks(), [
-            "stop site",
-            `stop ${before}`,
-            `start ${needed}`,
-            "start site",
-          ]);
+          assert.deepEqual(await operations.tasks(), ["stop site", `stop ${before}`, `start ${needed}`, "start site"]);
           const ids = await constraintIds(lab());
           assert.deepEqual(
             ids.filter((id) => id.startsWith("pulumi-")),
@@ -109,18 +94,9 @@ for (const suite of suitesOr("trixie"))
 
     test("a replaced member does not start ahead of a new predecessor", async (t) => {
       const program = (agent: string, members: string[]) =>
-        members
-          .map((id) =>
-            dummy(id, `group: "g"`).replace(
-              agents[0],
-              id === "db" ? agent : agents[0],
-            ),
-          )
-          .join("") +
+        members.map((id) => dummy(id, `group: "g"`).replace(agents[0], id === "db" ? agent : agents[0])).join("") +
         `new pacemaker.ResourceGroup("g", { connection, members: [${members.map((id) => `${id}.resourceId`).join(", ")}] });\n`;
-      const project = await makeProject(t, lab(), {
-        program: program(agents[0], ["db", "site"]),
-      });
+      const project = await makeProject(t, lab(), { program: program(agents[0], ["db", "site"]) });
       succeeded(await project.up());
       const operations = await Operations.watch(lab());
       project.writeProgram(program(agents[1], ["disk", "db", "site"]));
@@ -136,11 +112,7 @@ for (const suite of suitesOr("trixie"))
       const program = (id: string) =>
         dummy("content") +
         `const clone = new pacemaker.Clone("clone", { connection, resourceId: "${id}", resource: content });\n` +
-        constraint(
-          "Ticket",
-          "needs",
-          `ticket: "siteA", sets: [{ resources: [clone] }]`,
-        );
+        constraint("Ticket", "needs", `ticket: "siteA", sets: [{ resources: [clone] }]`);
       const project = await makeProject(t, lab(), { program: program("one") });
       const operations = await Operations.watch(lab());
       succeeded(await project.up());

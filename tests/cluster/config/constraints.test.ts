@@ -19,12 +19,7 @@ import { one } from "../harness/xml";
 import { dummies, constraint, declared } from "./constraintHelpers";
 
 const pcs = (lab: Lab, ...words: string[]) =>
-  onNode(
-    lab,
-    lab.nodes[0]!.name,
-    "pcs",
-    ...words.flatMap((word) => word.split(" ")),
-  );
+  onNode(lab, lab.nodes[0]!.name, "pcs", ...words.flatMap((word) => word.split(" ")));
 
 /** Renders each constraint and its children as one line, without the ids of the children. */
 async function constraints(lab: Lab): Promise<Record<string, string>> {
@@ -35,17 +30,10 @@ async function constraints(lab: Lab): Promise<Record<string, string>> {
       .map(([name, value]) => `${name}=${value}`);
     const name = element.name === "resource_ref" ? id : element.name;
     const inner = element.children.map((child) => render(child));
-    return [
-      ...(isPart ? [name] : []),
-      ...words,
-      ...inner.map((text) => `(${text})`),
-    ].join(" ");
+    return [...(isPart ? [name] : []), ...words, ...inner.map((text) => `(${text})`)].join(" ");
   };
   return Object.fromEntries(
-    one(await cib(lab), "constraints").children.map((element) => [
-      element.attributes.id!,
-      render(element, false),
-    ]),
+    one(await cib(lab), "constraints").children.map((element) => [element.attributes.id!, render(element, false)]),
   );
 }
 
@@ -80,11 +68,7 @@ for (const suite of suitesOr("bookworm"))
 
       project.writeProgram(declared("200", "Serialize"));
       succeeded(await project.up());
-      const changed = {
-        ...expected,
-        near: "node=node-01 rsc=a score=200",
-        then: "first=a kind=Serialize then=b",
-      };
+      const changed = { ...expected, near: "node=node-01 rsc=a score=200", then: "first=a kind=Serialize then=b" };
       assert.deepEqual(await constraints(lab()), changed);
 
       project.writeProgram(declared(`"-INFINITY"`, "Serialize"));
@@ -109,16 +93,8 @@ for (const suite of suitesOr("bookworm"))
       // A constraint can change its form under the same id. A new id replaces it.
       project.writeProgram(
         dummies("a", "b", "c", "d") +
-          constraint(
-            "Location",
-            "near",
-            `resource: b, rule: "date gt 2030-01-01", score: 5`,
-          ) +
-          constraint(
-            "Order",
-            "later",
-            `resourceId: "later", first: a, then: b`,
-          ),
+          constraint("Location", "near", `resource: b, rule: "date gt 2030-01-01", score: 5`) +
+          constraint("Order", "later", `resourceId: "later", first: a, then: b`),
       );
       succeeded(await project.up());
       assert.deepEqual(await constraints(lab()), {
@@ -126,12 +102,7 @@ for (const suite of suitesOr("bookworm"))
         later: "first=a then=b",
       });
       project.writeProgram(
-        dummies("a", "b", "c", "d") +
-          constraint(
-            "Order",
-            "later",
-            `resourceId: "newer", first: a, then: b`,
-          ),
+        dummies("a", "b", "c", "d") + constraint("Order", "later", `resourceId: "newer", first: a, then: b`),
       );
       const replaced = succeeded(await project.up());
       assert.equal(replaced.changes.replace, 1);
@@ -141,11 +112,7 @@ for (const suite of suitesOr("bookworm"))
     });
 
     test("adopts constraints that pcs created, and refuses invalid or differing ones", async (t) => {
-      for (const id of ["a", "b", "c", "d"])
-        await pcs(
-          lab(),
-          `resource create ${id} ocf:pacemaker:Dummy --disabled`,
-        );
+      for (const id of ["a", "b", "c", "d"]) await pcs(lab(), `resource create ${id} ocf:pacemaker:Dummy --disabled`);
       for (const words of [
         "constraint location a prefers node-01=50",
         "constraint location b avoids node-02",
@@ -161,21 +128,13 @@ for (const suite of suitesOr("bookworm"))
         await pcs(lab(), words);
       const hand =
         dummies("a", "b", "c", "d") +
-        constraint(
-          "Location",
-          "location-a-node-01-50",
-          `resource: a, node: "node-01", score: 50`,
-        ) +
+        constraint("Location", "location-a-node-01-50", `resource: a, node: "node-01", score: 50`) +
         constraint(
           "Location",
           "away",
           `resourceId: "location-b-node-02--INFINITY", resource: b, node: "node-02", score: "-INFINITY"`,
         ) +
-        constraint(
-          "Location",
-          "office",
-          `resource: b, rule: "date-spec hours=9-16 weekdays=1-5", score: 7`,
-        ) +
+        constraint("Location", "office", `resource: b, rule: "date-spec hours=9-16 weekdays=1-5", score: 7`) +
         constraint(
           "Location",
           "pinged",
@@ -188,21 +147,9 @@ for (const suite of suitesOr("bookworm"))
           "sets",
           `sets: [{ resources: [a, b], sequential: false }, { resources: [c, d], requireAll: false }], kind: "Serialize"`,
         ) +
-        constraint(
-          "Colocation",
-          "all",
-          `sets: [{ resources: [a, b] }, { resources: [c] }], score: 200`,
-        ) +
-        constraint(
-          "Ticket",
-          "ticket",
-          `ticket: "berlin", resource: a, lossPolicy: "stop"`,
-        ) +
-        constraint(
-          "Ticket",
-          "tickets",
-          `ticket: "bonn", sets: [{ resources: [c, d] }]`,
-        );
+        constraint("Colocation", "all", `sets: [{ resources: [a, b] }, { resources: [c] }], score: 200`) +
+        constraint("Ticket", "ticket", `ticket: "berlin", resource: a, lossPolicy: "stop"`) +
+        constraint("Ticket", "tickets", `ticket: "bonn", sets: [{ resources: [c, d] }]`);
       const version = await epoch(lab());
       const project = await makeProject(t, lab(), { program: hand });
       succeeded(await project.up());
@@ -216,37 +163,19 @@ for (const suite of suitesOr("bookworm"))
           `other: the cluster already has an equivalent constraint, then`,
         ],
         [
-          constraint(
-            "Colocation",
-            "new",
-            `resourceId: "cib-bootstrap-options", resource: c, withResource: d`,
-          ),
+          constraint("Colocation", "new", `resourceId: "cib-bootstrap-options", resource: c, withResource: d`),
           "cib-bootstrap-options: the cluster's configuration already uses this id",
         ],
         [
-          constraint(
-            "Location",
-            "new",
-            `resource: c, node: "node-01", rule: "defined x"`,
-          ),
+          constraint("Location", "new", `resource: c, node: "node-01", rule: "defined x"`),
           "node cannot be combined with rule",
         ],
+        [constraint("Location", "new", `resource: c, rule: "x is 5"`), `is not a valid pcs rule at "is"`],
         [
-          constraint("Location", "new", `resource: c, rule: "x is 5"`),
-          `is not a valid pcs rule at "is"`,
-        ],
-        [
-          constraint(
-            "Location",
-            "new",
-            `resource: c, node: "node-01", score: "much"`,
-          ),
+          constraint("Location", "new", `resource: c, node: "node-01", score: "much"`),
           `score is "much", but must be a score`,
         ],
-        [
-          constraint("Ticket", "new", `ticket: "berlin"`),
-          "resource is missing: set either resource, or sets",
-        ],
+        [constraint("Ticket", "new", `ticket: "berlin"`), "resource is missing: set either resource, or sets"],
       ];
       for (const [more, words] of refusals) {
         project.writeProgram(hand + more);
@@ -255,8 +184,7 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(await epoch(lab()), version);
 
       await pcs(lab(), "constraint order start c then stop d id=hand");
-      const differing = (more = "") =>
-        hand + constraint("Order", "hand", `first: c, then: d${more}`);
+      const differing = (more = "") => hand + constraint("Order", "hand", `first: c, then: d${more}`);
       project.writeProgram(differing());
       failedWith(
         await project.preview(),

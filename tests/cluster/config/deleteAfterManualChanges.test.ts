@@ -1,14 +1,7 @@
 /** Checks a destroy after resources were deleted or regrouped manually. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  failedWith,
-  makeProject,
-  onFileCluster,
-  onNode,
-  succeeded,
-} from "../harness";
+import { configuration, failedWith, makeProject, onFileCluster, onNode, succeeded } from "../harness";
 import { membersOf } from "../life/observe";
 import { address, group, programOf } from "../life/programs";
 
@@ -17,8 +10,7 @@ const web = { group: "web" };
 onFileCluster("bookworm", "a destroy after manual changes", (lab) => {
   test("skips a deleted resource, and refuses to delete a member of an undeclared group", async (t) => {
     const before = await configuration(lab());
-    const pcs = (script: string) =>
-      onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+    const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
     const project = await makeProject(t, lab(), {
       program: programOf(
         ...[address("web_ip", 31, web), address("web_last", 32, web)],

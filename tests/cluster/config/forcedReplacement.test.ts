@@ -1,15 +1,7 @@
 /** Checks replacements by --replace, taint and replaceWith, and recovery from targeted runs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  eventually,
-  makeProject,
-  nothingChanged,
-  onFileCluster,
-  succeeded,
-  whereAre,
-} from "../harness";
+import { configuration, eventually, makeProject, nothingChanged, onFileCluster, succeeded, whereAre } from "../harness";
 import { urnOf, urnsOf } from "./resourceUrns";
 import { membersOf } from "../life/observe";
 import { misordered, Operations } from "../life/operations";
@@ -31,9 +23,7 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     succeeded(await project.up());
     const interval = async (id: string): Promise<string> =>
       /<op id="[^"]*" interval="(\d+s)" name="monitor">/.exec(
-        (await configuration(lab()))
-          .split(/(?=<primitive )/)
-          .find((text) => text.includes(` id="${id}"`)) ?? "",
+        (await configuration(lab())).split(/(?=<primitive )/).find((text) => text.includes(` id="${id}"`)) ?? "",
       )?.[1] ?? "";
     const assertRunning = async (what: string): Promise<void> => {
       await whereAre(lab(), ["a", "b"]);
@@ -51,17 +41,13 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
       const args = urns.flatMap((urn) => ["--replace", urn]);
       const outcome = succeeded(await project.up(args));
       assert.equal(outcome.changes.replace, names.length, outcome.output);
-      for (const id of ["a", "b", "f"])
-        assert.equal(await interval(id), `${seconds}s`, id);
+      for (const id of ["a", "b", "f"]) assert.equal(await interval(id), `${seconds}s`, id);
       await assertRunning(names.join(", "));
     }
 
     for (const name of ["a", "b", "web", "f"])
       succeeded(
-        await project.pulumi([
-          ...["state", "taint", await urnOf(project, name)],
-          ...["--yes", "--stack", "test"],
-        ]),
+        await project.pulumi([...["state", "taint", await urnOf(project, name)], ...["--yes", "--stack", "test"]]),
       );
     const tainted = succeeded(await project.up());
     assert.equal(tainted.changes.replace, 4, tainted.output);
@@ -102,11 +88,7 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
 
   test("is not needed after a targeted update removes a member from its group: the next full run starts it", async (t) => {
     const program = (...members: string[]) =>
-      programOf(
-        address("a", 31),
-        address("b", 32),
-        group("web", members, { adopt: "update" }),
-      );
+      programOf(address("a", 31), address("b", 32), group("web", members, { adopt: "update" }));
     const project = await makeProject(t, lab(), { program: program("a", "b") });
     succeeded(await project.up());
     project.writeProgram(program("a"));
@@ -146,19 +128,13 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     const made = await configuration(lab());
     for (const names of [["b"], ["a", "c", "d", "e", "f"]]) {
       const urns = await urnsOf(project, names);
-      const outcome = succeeded(
-        await project.up(urns.flatMap((urn) => ["--replace", urn])),
-      );
+      const outcome = succeeded(await project.up(urns.flatMap((urn) => ["--replace", urn])));
       assert.equal(outcome.changes.replace, names.length, outcome.output);
       // pcs appends ungrouped resources, so the order of the lines changes.
-      assert.deepEqual(
-        (await configuration(lab())).split("\n").toSorted(),
-        made.split("\n").toSorted(),
-      );
+      assert.deepEqual((await configuration(lab())).split("\n").toSorted(), made.split("\n").toSorted());
       await whereAre(lab(), ["a", "b", "c"]);
       // Pacemaker may move these resources to balance the nodes.
-      for (const alone of ["d", "e", "f"])
-        await eventually(alone, () => whereAre(lab(), [alone]));
+      for (const alone of ["d", "e", "f"]) await eventually(alone, () => whereAre(lab(), [alone]));
     }
     assert.deepEqual(misordered(await operations.all(), "a", "b"), []);
     assert.deepEqual(await membersOf(lab(), "web"), ["a", "b", "c"]);

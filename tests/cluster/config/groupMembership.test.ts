@@ -24,16 +24,16 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
       project.writeProgram(programOf(...resources));
       const outcome = succeeded(await project.up());
       t.diagnostic(`${outcome.seconds.toFixed(1)} s`);
-      return {
-        outcome,
-        tasks: await operations.tasks(),
-        words: await operations.words(),
-      };
+      return { outcome, tasks: await operations.tasks(), words: await operations.words() };
     };
     const web = { group: "web" };
-    const [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map((name, index) =>
-      address(name, 31 + index, web),
-    ) as [Declaration, Declaration, Declaration, Declaration, Declaration];
+    const [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map((name, index) => address(name, 31 + index, web)) as [
+      Declaration,
+      Declaration,
+      Declaration,
+      Declaration,
+      Declaration,
+    ];
     const x = address("x", 41, { group: "other" });
     const other = group("other", ["x"]);
 
@@ -49,15 +49,9 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
     // Insert one member and append another. The members after the inserted one restart, with a warning.
     const five = ["a", "d", "b", "c", "e"];
     const inserted = await run(a, b, c, d, e, group("web", five), x, other);
-    assert.deepEqual(inserted.tasks, [
-      ...["stop c", "stop b"],
-      ...["start d", "start b", "start c", "start e"],
-    ]);
+    assert.deepEqual(inserted.tasks, [...["stop c", "stop b"], ...["start d", "start b", "start c", "start e"]]);
     assert.deepEqual(await membersOf(lab(), "web"), five);
-    assert.match(
-      inserted.outcome.output,
-      /web: d is inserted before b, c: Pacemaker restarts the members after it/,
-    );
+    assert.match(inserted.outcome.output, /web: d is inserted before b, c: Pacemaker restarts the members after it/);
 
     // A new order takes effect at the next start.
     const shuffled = ["a", "c", "d", "b", "e"];
@@ -68,13 +62,8 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
     // Delete one member and move another to the other group. Only these two stop.
     const moving = address("e", 35, { group: "other" });
     const both = group("other", ["x", "e"]);
-    const left = await run(
-      ...[a, b, c, moving, group("web", ["a", "c", "b"]), x, both],
-    );
-    assert.deepEqual(
-      left.words.toSorted(),
-      [`stop d ${node}`, `stop e ${node}`, `start e ${otherNode}`].toSorted(),
-    );
+    const left = await run(...[a, b, c, moving, group("web", ["a", "c", "b"]), x, both]);
+    assert.deepEqual(left.words.toSorted(), [`stop d ${node}`, `stop e ${node}`, `start e ${otherNode}`].toSorted());
     assert.deepEqual(await membersOf(lab(), "web"), ["a", "c", "b"]);
     assert.deepEqual(await membersOf(lab(), "other"), ["x", "e"]);
     assert.equal(await byId(lab(), "d"), undefined);
@@ -84,12 +73,8 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
 
     // Change the id of a member in the middle, and then the id of the group.
     const renamed = address("c", 33, { ...web, resourceId: "c2" });
-    const replaced = await run(
-      ...[a, b, renamed, moving, group("web", ["a", "c", "b"]), x, both],
-    );
-    assert.deepEqual(replaced.tasks, [
-      ...["stop b", "stop c", "start c2", "start b"],
-    ]);
+    const replaced = await run(...[a, b, renamed, moving, group("web", ["a", "c", "b"]), x, both]);
+    assert.deepEqual(replaced.tasks, [...["stop b", "stop c", "start c2", "start b"]]);
     assert.deepEqual(await membersOf(lab(), "web"), ["a", "c2", "b"]);
     const moved = { group: "web2" };
     const regrouped = await run(
@@ -99,10 +84,7 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
       group("web", ["a", "c", "b"], { resourceId: "web2" }),
       ...[moving, x, both],
     );
-    assert.deepEqual(regrouped.tasks, [
-      ...["stop b", "stop c2", "stop a"],
-      ...["start a", "start c2", "start b"],
-    ]);
+    assert.deepEqual(regrouped.tasks, [...["stop b", "stop c2", "stop a"], ...["start a", "start c2", "start b"]]);
     assert.equal(await byId(lab(), "web"), undefined);
     assert.deepEqual(await membersOf(lab(), "web2"), ["a", "c2", "b"]);
 
@@ -115,14 +97,11 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
     );
     t.diagnostic(alone.words.join("; "));
     assert.equal(await byId(lab(), "web2"), undefined);
-    for (const [id, status] of await statuses(lab()))
-      assert.equal(status.role, "Started", id);
+    for (const [id, status] of await statuses(lab())) assert.equal(status.role, "Started", id);
 
     const duringDestroy = await Operations.watch(lab());
     succeeded(await project.destroy());
-    const stops = (await duringDestroy.tasks()).filter((task) =>
-      task.startsWith("stop"),
-    );
+    const stops = (await duringDestroy.tasks()).filter((task) => task.startsWith("stop"));
     assert.ok(stops.indexOf("stop e") < stops.indexOf("stop x"));
     assert.equal(await configuration(lab()), before);
   });

@@ -65,10 +65,7 @@ const invalidPrograms: Record<string, InvalidProgram> = {
       members: ["a", "b", "a"],
       listeningPorts: [0],
     })`,
-    expected: {
-      "members.2": /"a".* once/,
-      "listeningPorts.0": /0.* from 1 to 65535/,
-    },
+    expected: { "members.2": /"a".* once/, "listeningPorts.0": /0.* from 1 to 65535/ },
   },
 };
 
@@ -76,27 +73,17 @@ onFileCluster("bookworm", "invalid inputs", (lab) => {
   test("reports each invalid property with the expected value", async (t) => {
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), { program: "" });
-    for (const [kind, { program, expected }] of Object.entries(
-      invalidPrograms,
-    )) {
+    for (const [kind, { program, expected }] of Object.entries(invalidPrograms)) {
       project.writeProgram(program);
       const outcome = failedWith(await project.preview());
 
       // The engine's format: "... property NAME value {VALUE} has a problem: REASON"
       const reasons = outcome.diagnostics
         .filter(({ severity }) => severity === "error")
-        .map(({ message }) =>
-          message.split(" has a problem: [validation] ")[1]?.trim(),
-        );
+        .map(({ message }) => message.split(" has a problem: [validation] ")[1]?.trim());
       for (const [property, right] of Object.entries(expected)) {
-        const matching = reasons.filter((text) =>
-          text?.startsWith(`${property} `),
-        );
-        assert.equal(
-          matching.length,
-          1,
-          `${kind}.${property}: ${outcome.output}`,
-        );
+        const matching = reasons.filter((text) => text?.startsWith(`${property} `));
+        assert.equal(matching.length, 1, `${kind}.${property}: ${outcome.output}`);
         assert.match(matching[0]!, right, `${kind}.${property}`);
       }
       assert.equal(reasons.length, Object.keys(expected).length, kind);
@@ -152,9 +139,7 @@ onFileCluster("bookworm", "invalid inputs", (lab) => {
     const project = await makeProject(t, lab(), { program: "" });
     const declare = (inputs: object): void => {
       const given = { ip: "192.0.2.80", ...inputs };
-      project.writeProgram(
-        `new pacemaker.FloatingIp("lone_ip", { connection, ...${JSON.stringify(given)} });`,
-      );
+      project.writeProgram(`new pacemaker.FloatingIp("lone_ip", { connection, ...${JSON.stringify(given)} });`);
     };
     declare({});
     succeeded(await project.up());
@@ -162,14 +147,8 @@ onFileCluster("bookworm", "invalid inputs", (lab) => {
     const on = await whereAre(lab(), ["lone_ip"]);
 
     const restoreAgent = `test ! -e ${agent}.away || mv ${agent}.away ${agent}`;
-    t.after(() =>
-      onEveryNode(
-        lab(),
-        `ip link delete web0 2>/dev/null || :; ${restoreAgent}`,
-      ),
-    );
-    for (const node of nodes.slice(0, -1))
-      await onNode(lab(), node, ...words("ip link add web0 type veth"));
+    t.after(() => onEveryNode(lab(), `ip link delete web0 2>/dev/null || :; ${restoreAgent}`));
+    for (const node of nodes.slice(0, -1)) await onNode(lab(), node, ...words("ip link add web0 type veth"));
     await onNode(lab(), last, "mv", agent, `${agent}.away`);
     const everywhere = nodes.join(", ");
     const cases: [object, string, RegExp][] = [

@@ -22,14 +22,11 @@ const dummy = (name: string, more = "") =>
 
 for (const suite of suitesOr("bookworm"))
   onFileCluster(suite, "changes during maintenance", (lab) => {
-    const pcs = (...words: string[]) =>
-      onNode(lab(), "node-01", "pcs", ...words);
+    const pcs = (...words: string[]) => onNode(lab(), "node-01", "pcs", ...words);
     const untilStarted = (...ids: string[]) =>
       eventually(`${ids.join(", ")} to start`, async () => {
         const found = await statuses(lab());
-        return (
-          ids.every((id) => found.get(id)?.role === "Started") || undefined
-        );
+        return ids.every((id) => found.get(id)?.role === "Started") || undefined;
       });
 
     test("refuses a new address, and writes new resources that start when maintenance ends", async (t) => {
@@ -39,13 +36,9 @@ for (const suite of suitesOr("bookworm"))
       await pcs("property", "set", "maintenance-mode=true");
       const before = await configuration(lab());
       project.writeProgram(address(32));
-      const refusal =
-        "its address cannot be changed, because the cluster is in maintenance mode";
+      const refusal = "its address cannot be changed, because the cluster is in maintenance mode";
       const preview = await project.preview();
-      assert.ok(
-        preview.output.includes(`will be refused: vip: ${refusal}`),
-        preview.output,
-      );
+      assert.ok(preview.output.includes(`will be refused: vip: ${refusal}`), preview.output);
       failedWith(await project.up(), refusal);
       assert.equal(await configuration(lab()), before);
 
@@ -68,12 +61,7 @@ for (const suite of suitesOr("bookworm"))
       await pcs("node", "maintenance", node);
       project.writeProgram(more + dummy("late", `with: ["vip"]`));
       const { output } = succeeded(await project.up());
-      assert.ok(
-        output.includes(
-          `takes effect after you run "pcs node unmaintenance ${node}"`,
-        ),
-        output,
-      );
+      assert.ok(output.includes(`takes effect after you run "pcs node unmaintenance ${node}"`), output);
       await pcs("node", "unmaintenance", node);
       await untilStarted("late");
       succeeded(await project.destroy());

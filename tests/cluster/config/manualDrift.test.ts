@@ -27,17 +27,13 @@ for (const suite of suitesOr("trixie"))
       const project = await makeProject(t, lab(), {
         program: programOf(
           address("web_ip", 31, { ...web, options: { arp_count: 3 }, meta }),
-          service("web_service", "life-one", {
-            ...web,
-            timeouts: { start: "60s" },
-          }),
+          service("web_service", "life-one", { ...web, timeouts: { start: "60s" } }),
           address("web_last", 32, web),
           group("web", members),
           address("alone", 33),
         ),
       });
-      const pcs = (script: string) =>
-        onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+      const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       succeeded(await project.up());
 
       // Equivalent spellings, the defaults of pcs and undeclared settings are not drift.
@@ -50,9 +46,7 @@ for (const suite of suitesOr("trixie"))
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       nothingChanged(await project.up(["--expect-no-changes"]));
       assert.equal(await epoch(lab()), version);
-      const { stop } = startAndStopTimeouts(
-        await operationsOf(lab(), "web_last"),
-      );
+      const { stop } = startAndStopTimeouts(await operationsOf(lab(), "web_last"));
 
       // Change options, an interval, the member order and a meta attribute, and delete a resource.
       const beforeDrift = await sortedConfiguration(lab());

@@ -24,15 +24,9 @@ for (const suite of suitesOr("trixie"))
         utilization: { memory: 4096 },
         standby: false,
       };
-      const project = await makeProject(t, lab(), {
-        program: node("two", declared),
-      });
+      const project = await makeProject(t, lab(), { program: node("two", declared) });
       succeeded(await project.up());
-      assert.deepEqual(await attributesOf(lab(), "node-02"), {
-        ...first,
-        ssd: "true",
-        memory: "4096",
-      });
+      assert.deepEqual(await attributesOf(lab(), "node-02"), { ...first, ssd: "true", memory: "4096" });
       const version = await epoch(lab());
       nothingChanged(await project.up(["--expect-no-changes"]));
       nothingChanged(await project.refresh(["--expect-no-changes"]));
@@ -63,23 +57,13 @@ for (const suite of suitesOr("trixie"))
       );
       project.writeProgram(node("two", { ...more, adopt: "update" }));
       succeeded(await project.up());
-      assert.deepEqual(await attributesOf(lab(), "node-02"), {
-        rack: "b",
-        ssd: "false",
-        theirs: "2",
-        memory: "4096",
-      });
+      assert.deepEqual(await attributesOf(lab(), "node-02"), { rack: "b", ssd: "false", theirs: "2", memory: "4096" });
 
       // Changing the node restores the values of the previous one.
-      project.writeProgram(
-        node("two", { ...more, node: "node-03", utilization: {} }),
-      );
+      project.writeProgram(node("two", { ...more, node: "node-03", utilization: {} }));
       succeeded(await project.up());
       assert.deepEqual(await attributesOf(lab(), "node-02"), first);
-      assert.deepEqual(await attributesOf(lab(), "node-03"), {
-        ssd: "false",
-        theirs: "2",
-      });
+      assert.deepEqual(await attributesOf(lab(), "node-03"), { ssd: "false", theirs: "2" });
       succeeded(await project.destroy());
       assert.deepEqual(await attributesOf(lab(), "node-03"), {});
       assert.deepEqual(await attributesOf(lab(), "node-02"), first);
@@ -88,33 +72,25 @@ for (const suite of suitesOr("trixie"))
     test("refuses an unknown node and invalid attributes in the preview", async (t) => {
       const before = await configuration(lab());
       const project = await makeProject(t, lab(), { program: "" });
-      const refusals: [inputs: Record<string, unknown>, ...words: string[]][] =
+      const refusals: [inputs: Record<string, unknown>, ...words: string[]][] = [
+        [{ node: "node-09", standby: true }, "the cluster has no node node-09: it has node-01, node-02, node-03"],
         [
-          [
-            { node: "node-09", standby: true },
-            "the cluster has no node node-09: it has node-01, node-02, node-03",
-          ],
-          [
-            { node: "node-01", attributes: { standby: true } },
-            "attributes.standby cannot be set here: use the dedicated input instead",
-          ],
-          [
-            { node: "node-01", utilization: { memory: -1 } },
-            "utilization.memory must be a whole number that is not negative",
-          ],
-        ];
+          { node: "node-01", attributes: { standby: true } },
+          "attributes.standby cannot be set here: use the dedicated input instead",
+        ],
+        [
+          { node: "node-01", utilization: { memory: -1 } },
+          "utilization.memory must be a whole number that is not negative",
+        ],
+      ];
       for (const [inputs, ...words] of refusals) {
         project.writeProgram(node("one", inputs));
         failedWith(await project.preview(), ...words);
       }
       project.writeProgram(
-        node("one", { node: "node-01", standby: true }) +
-          node("other", { node: "node-01", standby: false }),
+        node("one", { node: "node-01", standby: true }) + node("other", { node: "node-01", standby: false }),
       );
-      failedWith(
-        await project.preview(),
-        "standby of the node node-01 is declared by",
-      );
+      failedWith(await project.preview(), "standby of the node node-01 is declared by");
       assert.equal(await configuration(lab()), before);
     });
   });

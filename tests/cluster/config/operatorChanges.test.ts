@@ -32,8 +32,7 @@ onFileCluster("bookworm", "an operator's manual changes", (lab) => {
           group("web", members),
         ),
       );
-    const pcs = (script: string) =>
-      onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+    const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
     const before = await configuration(lab());
     /** Returns the configuration without the values that the program changes in this test. */
     const otherSettings = async () =>
@@ -76,23 +75,16 @@ onFileCluster("bookworm", "an operator's manual changes", (lab) => {
     ] as const) {
       await pcs(`pcs resource disable ${disabled}`);
       await eventually(`${stopped} to stop`, async () =>
-        (await statuses(lab())).get(stopped)?.role === "Stopped"
-          ? true
-          : undefined,
+        (await statuses(lab())).get(stopped)?.role === "Stopped" ? true : undefined,
       );
       write(interval);
       const updated = succeeded(await project.up());
       assert.match(
         updated.output,
-        new RegExp(
-          `${disabled} is disabled by an operator \\(target-role=Stopped\\); it was left stopped`,
-        ),
+        new RegExp(`${disabled} is disabled by an operator \\(target-role=Stopped\\); it was left stopped`),
       );
       noWaitTimedOut(updated);
-      assert.equal(
-        values(await byId(lab(), disabled))["target-role"],
-        "Stopped",
-      );
+      assert.equal(values(await byId(lab(), disabled))["target-role"], "Stopped");
       nothingChanged(await project.refresh(["--expect-no-changes"]));
       await pcs(`pcs resource enable ${disabled}`);
       await eventually("the group", () => whereAre(lab(), members));
@@ -101,18 +93,8 @@ onFileCluster("bookworm", "an operator's manual changes", (lab) => {
 
     // While resources are unmanaged or in maintenance, a new interval is accepted, but a new address is refused.
     for (const [begin, end, words, last] of [
-      [
-        "pcs resource unmanage web_ip web_service",
-        "pcs resource manage web_ip web_service",
-        "unmanaged",
-        32,
-      ],
-      [
-        "pcs property set maintenance-mode=true",
-        "pcs property set maintenance-mode=false",
-        "maintenance mode",
-        33,
-      ],
+      ["pcs resource unmanage web_ip web_service", "pcs resource manage web_ip web_service", "unmanaged", 32],
+      ["pcs property set maintenance-mode=true", "pcs property set maintenance-mode=false", "maintenance mode", 33],
     ] as const) {
       await pcs(begin);
       const frozen = await otherSettings();
@@ -132,9 +114,7 @@ onFileCluster("bookworm", "an operator's manual changes", (lab) => {
     // If no node can run the group, the update fails without waiting.
     await pcs(`pcs node standby ${node}`);
     await eventually("the group to stop", async () =>
-      (await statuses(lab())).get("web_ip")?.role === "Stopped"
-        ? true
-        : undefined,
+      (await statuses(lab())).get("web_ip")?.role === "Stopped" ? true : undefined,
     );
     write("24s", 33);
     const nowhere = failedWith(

@@ -35,8 +35,7 @@ for (const suite of suitesOr("trixie"))
             group("solo", ["solo_ip"]),
           ),
         );
-      const pcs = (script: string) =>
-        onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+      const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       write("life-one", "web_ip", "solo_ip");
       succeeded(await project.up());
       const node = await whereAre(lab(), members);
@@ -63,16 +62,10 @@ for (const suite of suitesOr("trixie"))
       ] as const) {
         await pcs(begin);
         await eventually("web_service to be unmanaged", async () =>
-          (await statuses(lab())).get("web_service")?.managed === false
-            ? true
-            : undefined,
+          (await statuses(lab())).get("web_service")?.managed === false ? true : undefined,
         );
         for (const attempt of attempts) {
-          write(
-            attempt === "unit" ? "life-two" : "life-one",
-            attempt === "replace" ? "other_ip" : "web_ip",
-            "solo_ip",
-          );
+          write(attempt === "unit" ? "life-two" : "life-one", attempt === "replace" ? "other_ip" : "web_ip", "solo_ip");
           const refused = failedWith(
             await (attempt === "destroy" ? project.destroy() : project.up()),
             `cannot be stopped, ${reason}`,
@@ -82,8 +75,7 @@ for (const suite of suitesOr("trixie"))
           assert.doesNotMatch(refused.output, /waited for .* to stop, but/);
         }
         write("life-one", "web_ip", "solo_ip");
-        for (const id of members)
-          assert.ok(!("target-role" in values(await byId(lab(), id))), id);
+        for (const id of members) assert.ok(!("target-role" in values(await byId(lab(), id))), id);
         await pcs(end);
         // Recreate the resources that the failed destroy has deleted.
         succeeded(await project.up(["--refresh"]));
@@ -93,16 +85,12 @@ for (const suite of suitesOr("trixie"))
       // A disabled member does not prevent an update or a replacement, and stays disabled.
       await pcs("pcs resource disable web_service");
       await eventually("it to stop", async () =>
-        (await statuses(lab())).get("web_service")?.role === "Stopped"
-          ? true
-          : undefined,
+        (await statuses(lab())).get("web_service")?.role === "Stopped" ? true : undefined,
       );
       write("life-two", "other_ip", "solo_ip");
       succeeded(await project.up());
       assert.equal((await statuses(lab())).get("web_service")?.role, "Stopped");
-      assert.deepEqual(values(await byId(lab(), "web_service")), {
-        "target-role": "Stopped",
-      });
+      assert.deepEqual(values(await byId(lab(), "web_service")), { "target-role": "Stopped" });
       await pcs("pcs resource enable web_service");
 
       // Replacing the only member removes the group. The operator's settings on it cause an error or a warning.
@@ -118,10 +106,7 @@ for (const suite of suitesOr("trixie"))
       );
       await pcs("pcs resource enable solo");
       const replaced = succeeded(await project.up());
-      assert.match(
-        replaced.output,
-        /solo: is referenced by .*cli-ban-solo-on-\S+, the tag theirs/,
-      );
+      assert.match(replaced.output, /solo: is referenced by .*cli-ban-solo-on-\S+, the tag theirs/);
       assert.equal(await byId(lab(), "theirs"), undefined);
       assert.ok(await byId(lab(), "solo2_ip"));
       succeeded(await project.destroy());

@@ -68,8 +68,7 @@ const expected = {
   "colocation-g-a--100": "rsc=g score=-100 with-rsc=a",
   "order-b-g-Optional": "first=b kind=Optional then=g",
   "order-a-d-clone-mandatory": "first=a then=d-clone",
-  "location-d-clone-node-02--INFINITY":
-    "node=node-02 rsc=d-clone score=-INFINITY",
+  "location-d-clone-node-02--INFINITY": "node=node-02 rsc=d-clone score=-INFINITY",
 };
 
 for (const suite of suitesOr("bookworm"))
@@ -103,11 +102,7 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(await epoch(lab()), version);
 
       // A deleted constraint is shown as drift and restored, without restarting anything.
-      await onNode(
-        lab(),
-        ...(["node-01", "pcs", "constraint", "delete"] as const),
-        "order-b-g-Optional",
-      );
+      await onNode(lab(), ...(["node-01", "pcs", "constraint", "delete"] as const), "order-b-g-Optional");
       const drift = succeeded(await project.preview(["--refresh", "--diff"]));
       assert.match(drift.output, /g-after-b/);
       succeeded(await project.up(["--refresh"]));
@@ -127,8 +122,7 @@ for (const suite of suitesOr("bookworm"))
       assert.deepEqual(cloneStarts, []);
       // Everything that is ordered after a has stopped for the last time before a stops.
       const a = ends.findIndex((line) => line.startsWith("stop a "));
-      for (const one of ["b node-03", "d node-01", "d node-03"])
-        assert.ok(last(`stop ${one}`) < a, ends.join("; "));
+      for (const one of ["b node-03", "d node-01", "d node-03"]) assert.ok(last(`stop ${one}`) < a, ends.join("; "));
       assert.deepEqual(
         ends.slice(a).filter((line) => / [abd] /.test(line)),
         ["stop a node-03"],
@@ -139,9 +133,7 @@ for (const suite of suitesOr("bookworm"))
     test("adopt the constraints that pcs created, follow changes, and refuse invalid values", async (t) => {
       await makeUnits(t, lab());
       for (const words of [
-        ...names.map(
-          (name) => `resource create ${name} systemd:placed-${name} --disabled`,
-        ),
+        ...names.map((name) => `resource create ${name} systemd:placed-${name} --disabled`),
         "resource group add g c",
         "resource clone d",
         "constraint location a prefers node-03=50",
@@ -171,44 +163,25 @@ for (const suite of suitesOr("bookworm"))
           .replace("with: a, after: a.resourceId", "with: a, after: [a]"),
       );
       succeeded(await project.up());
-      const {
-        "location-a-node-03-50": gone,
-        "location-d-clone-node-02--INFINITY": away,
-        ...kept
-      } = expected;
+      const { "location-a-node-03-50": gone, "location-d-clone-node-02--INFINITY": away, ...kept } = expected;
       void [gone, away];
-      assert.deepEqual(await constraints(lab()), {
-        ...kept,
-        "location-a-node-03-60": "node=node-03 rsc=a score=60",
-      });
+      assert.deepEqual(await constraints(lab()), { ...kept, "location-a-node-03-60": "node=node-03 rsc=a score=60" });
       assert.deepEqual(await startsAndStops(operations), ["start d node-02"]);
 
       // The preview refuses invalid inputs, and the CIB does not change.
       const now = await epoch(lab());
       for (const [program, words] of [
+        [primitive("e", `group: "g", prefers: "node-01"`), "e: prefers cannot be set on a member of a group"],
+        [primitive("e", `avoids: { node: "node-01", score: -5 }`), "e: avoids has the score -5 for node-01"],
         [
-          primitive("e", `group: "g", prefers: "node-01"`),
-          "e: prefers cannot be set on a member of a group",
-        ],
-        [
-          primitive("e", `avoids: { node: "node-01", score: -5 }`),
-          "e: avoids has the score -5 for node-01",
-        ],
-        [
-          primitive(
-            "e",
-            `resourceId: a.resourceId.apply((id) => id + "e"), after: a`,
-          ),
+          primitive("e", `resourceId: a.resourceId.apply((id) => id + "e"), after: a`),
           "e: after needs a resourceId that is a plain string, not an Output",
         ],
         [
           primitive("e", `after: a.resourceId.apply((id) => id)`),
           "e: after needs resources whose id is known immediately",
         ],
-        [
-          primitive("e", `prefers: { node: "node-01", score: "much" }`),
-          `score is "much", but must be a score`,
-        ],
+        [primitive("e", `prefers: { node: "node-01", score: "much" }`), `score is "much", but must be a score`],
       ] as const) {
         project.writeProgram(placed + program);
         failedWith(await project.preview(), words);

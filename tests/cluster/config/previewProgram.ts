@@ -6,11 +6,7 @@ export const web = { group: "web" };
 export const members = ["web_ip", "web_service"];
 
 export const stack = (last: number, inputs: Record<string, unknown> = {}) =>
-  programOf(
-    address("web_ip", last, web),
-    service("web_service", "gate-one", web),
-    group("web", members, inputs),
-  );
+  programOf(address("web_ip", last, web), service("web_service", "gate-one", web), group("web", members, inputs));
 
 /** Returns the predictions and the group's warnings, sorted. A message can have several lines. */
 export function previewMessages({ diagnostics }: Outcome): string[] {

@@ -16,25 +16,16 @@ import {
 } from "../harness";
 import { byId, operationsOf, values } from "../life/observe";
 import { makeUnit } from "../life/programs";
-import {
-  canary,
-  primitive,
-  secret,
-  declared,
-  changed,
-} from "./primitiveHelpers";
+import { canary, primitive, secret, declared, changed } from "./primitiveHelpers";
 
 const first = (lab: Lab) => lab.nodes[0]!.name;
 
-const pcs = (lab: Lab, ...args: string[]) =>
-  onNode(lab, first(lab), "pcs", ...args);
+const pcs = (lab: Lab, ...args: string[]) => onNode(lab, first(lab), "pcs", ...args);
 
 for (const suite of suitesOr("bookworm"))
   onFileCluster(suite, "Primitive", (lab) => {
     test("creates, updates, repairs, replaces and deletes a primitive, and never shows a secret option", async (t) => {
-      const project = await makeProject(t, lab(), {
-        program: primitive("dummy", declared, secret),
-      });
+      const project = await makeProject(t, lab(), { program: primitive("dummy", declared, secret) });
       const texts: string[] = [];
       texts.push(succeeded(await project.up()).output);
       assert.equal(values(await byId(lab(), "dummy")).passwd, canary);
@@ -56,14 +47,9 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(repaired.priority, "5");
 
       // Change a reloadable option and an operation.
-      project.writeProgram(
-        primitive("dummy", changed, secret.replace("one", "three")),
-      );
+      project.writeProgram(primitive("dummy", changed, secret.replace("one", "three")));
       const preview = succeeded(await project.preview());
-      assert.match(
-        preview.output,
-        /ocf:pacemaker:Dummy applies the change to fake with a reload, without a restart/,
-      );
+      assert.match(preview.output, /ocf:pacemaker:Dummy applies the change to fake with a reload, without a restart/);
       texts.push(preview.output, succeeded(await project.up()).output);
       assert.equal(values(await byId(lab(), "dummy")).fake, "three");
       assert.ok("monitor 10s" in (await operationsOf(lab(), "dummy")));
@@ -82,10 +68,7 @@ for (const suite of suitesOr("bookworm"))
           }),
           /node-03: fstype is missing: the agent requires it/,
         ],
-        [
-          primitive("none", { agent: "ocf:heartbeat:NoSuchAgent" }),
-          /node-02: it is not installed/,
-        ],
+        [primitive("none", { agent: "ocf:heartbeat:NoSuchAgent" }), /node-02: it is not installed/],
       ];
       for (const [program, words] of refusals) {
         project.writeProgram(program);
@@ -94,26 +77,16 @@ for (const suite of suitesOr("bookworm"))
       assert.equal(await configuration(lab()), before);
 
       // A new agent replaces the resource. The old one is deleted first.
-      project.writeProgram(
-        primitive("dummy", { agent: "ocf:heartbeat:Dummy" }),
-      );
+      project.writeProgram(primitive("dummy", { agent: "ocf:heartbeat:Dummy" }));
       const replaced = succeeded(await project.up());
-      assert.equal(
-        replaced.changes.replace,
-        1,
-        JSON.stringify(replaced.changes),
-      );
-      assert.equal(
-        (await byId(lab(), "dummy"))?.attributes.provider,
-        "heartbeat",
-      );
+      assert.equal(replaced.changes.replace, 1, JSON.stringify(replaced.changes));
+      assert.equal((await byId(lab(), "dummy"))?.attributes.provider, "heartbeat");
 
       succeeded(await project.destroy());
       assert.equal(await byId(lab(), "dummy"), undefined);
 
       const state = await project.exportText();
-      for (const text of [...texts, state])
-        assert.ok(!text.includes(canary), "a secret option was shown");
+      for (const text of [...texts, state]) assert.ok(!text.includes(canary), "a secret option was shown");
     });
 
     test("adopts an existing primitive, and starts group members together", async (t) => {
@@ -127,14 +100,8 @@ for (const suite of suitesOr("bookworm"))
       const project = await makeProject(t, lab(), {
         program: primitive("dummy", { ...hand, options: { fake: "two" } }),
       });
-      failedWith(
-        await project.up(),
-        /its fake differs from the declared value/,
-        'set adopt to "update"',
-      );
-      project.writeProgram(
-        primitive("dummy", { ...hand, options: { fake: "one" } }),
-      );
+      failedWith(await project.up(), /its fake differs from the declared value/, 'set adopt to "update"');
+      project.writeProgram(primitive("dummy", { ...hand, options: { fake: "one" } }));
       const version = await epoch(lab());
       succeeded(await project.up());
       assert.equal(await epoch(lab()), version);

@@ -4,11 +4,7 @@ import { onEveryNode } from "../harness";
 
 export const canary = "canary-of-an-option";
 
-export const primitive = (
-  id: string,
-  inputs: Record<string, unknown>,
-  more = "",
-) =>
+export const primitive = (id: string, inputs: Record<string, unknown>, more = "") =>
   `const ${id} = new pacemaker.Primitive("${id}", { connection, ...${JSON.stringify(inputs)}${more} });\n`;
 
 export const secret = `, options: { fake: "one", passwd: pulumi.secret("${canary}") }`;
@@ -20,10 +16,7 @@ export const declared = {
   utilization: { memory: 100 },
 };
 
-export const changed = {
-  ...declared,
-  operations: { monitor: { interval: "10s", timeout: "15s" } },
-};
+export const changed = { ...declared, operations: { monitor: { interval: "10s", timeout: "15s" } } };
 
 /** Returns the times of the state file on each node. The agent writes it at every start. */
 export async function startTimes(lab: Lab, id: string): Promise<string> {

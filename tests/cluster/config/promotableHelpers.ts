@@ -12,9 +12,6 @@ export async function monitors(lab: Lab): Promise<string[]> {
   return parseCib(await cibText(lab))
     .primitives.get("db")!
     .operations.filter(({ name }) => name === "monitor")
-    .map(
-      ({ interval, attributes }) =>
-        `${attributes.role} ${interval} ${attributes.timeout}`,
-    )
+    .map(({ interval, attributes }) => `${attributes.role} ${interval} ${attributes.timeout}`)
     .sort();
 }

@@ -4,9 +4,7 @@ import type { Project } from "../harness";
 
 /** The URN of a resource by its Pulumi name. */
 export async function urnOf(project: Project, name: string): Promise<string> {
-  const found = (await project.resources()).find(({ urn }) =>
-    urn.endsWith(`::${name}`),
-  );
+  const found = (await project.resources()).find(({ urn }) => urn.endsWith(`::${name}`));
   assert.ok(found, `${name} is not in the state`);
   return found.urn;
 }

@@ -17,14 +17,7 @@ import {
 } from "../harness";
 import { all } from "../harness/xml";
 import { byId, values } from "../life/observe";
-import {
-  canary,
-  device,
-  level,
-  pcs,
-  declared,
-  levelsOf,
-} from "./stonithHelpers";
+import { canary, device, level, pcs, declared, levelsOf } from "./stonithHelpers";
 
 for (const suite of suitesOr("bookworm"))
   onFileCluster(suite, "StonithDevice and StonithLevel", (lab) => {
@@ -40,8 +33,7 @@ for (const suite of suitesOr("bookworm"))
         ...["interval=60s", "timeout=20s"],
       );
       await pcs(lab(), "stonith", "level", "add", "1", "node-01", "hand");
-      const idOfLevel = all(await cib(lab()), "fencing-level")[0]!.attributes
-        .id!;
+      const idOfLevel = all(await cib(lab()), "fencing-level")[0]!.attributes.id!;
       const hand = (more: Record<string, unknown> = {}) => ({
         ...declared,
         options,
@@ -49,19 +41,12 @@ for (const suite of suitesOr("bookworm"))
         ...more,
       });
       const levelOfDevice = (more = "") =>
-        level(
-          "first",
-          `node: "node-01", level: 1, devices: [hand.resourceId]${more}`,
-        );
+        level("first", `node: "node-01", level: 1, devices: [hand.resourceId]${more}`);
       const known = `, resourceId: "${idOfLevel}"`;
       const project = await makeProject(t, lab(), {
         program: device("hand", hand({ options: { ...options, tries: "2" } })),
       });
-      failedWith(
-        await project.preview(),
-        "its tries is not set",
-        'adopt to "update"',
-      );
+      failedWith(await project.preview(), "its tries is not set", 'adopt to "update"');
       const version = await epoch(lab());
       project.writeProgram(device("hand", hand()) + levelOfDevice(known));
       succeeded(await project.up());
@@ -70,37 +55,23 @@ for (const suite of suitesOr("bookworm"))
 
       // New ids replace both, and the new level names the new device.
       project.writeProgram(
-        device("hand", hand({ resourceId: "newer" })) +
-          levelOfDevice(`, resourceId: "newer-first"`),
+        device("hand", hand({ resourceId: "newer" })) + levelOfDevice(`, resourceId: "newer-first"`),
       );
       const replaced = succeeded(await project.up());
-      assert.equal(
-        replaced.changes.replace,
-        2,
-        JSON.stringify(replaced.changes),
-      );
+      assert.equal(replaced.changes.replace, 2, JSON.stringify(replaced.changes));
       assert.equal(await byId(lab(), "hand"), undefined);
-      assert.deepEqual(await levelsOf(lab()), [
-        { target: "node-01", index: "1", devices: "newer" },
-      ]);
+      assert.deepEqual(await levelsOf(lab()), [{ target: "node-01", index: "1", devices: "newer" }]);
       assert.equal((await statuses(lab())).get("newer")?.role, "Started");
       nothingChanged(await project.up(["--expect-no-changes"]));
 
       const other = await makeProject(t, lab(), {
-        program: device(
-          "newer",
-          hand({
-            options: { ...options, switch: "two" },
-            adopt: "update",
-          }),
-        ),
+        program: device("newer", hand({ options: { ...options, switch: "two" }, adopt: "update" })),
       });
       succeeded(await other.up());
       assert.equal(values(await byId(lab(), "newer")).switch, "two");
       succeeded(await project.destroy());
       succeeded(await other.destroy());
-      const empty = (text: string) =>
-        text.replace(/\n *<fencing-topology>(?!\n +<fencing-level)/, "");
+      const empty = (text: string) => text.replace(/\n *<fencing-topology>(?!\n +<fencing-level)/, "");
       assert.equal(empty(await configuration(lab())), empty(before));
     });
   });

@@ -11,8 +11,7 @@ export const device = (id: string, inputs: Record<string, unknown>) =>
 export const level = (id: string, inputs: string) =>
   `new pacemaker.StonithLevel("${id}", { connection, ${inputs} });\n`;
 
-export const pcs = (lab: Lab, ...args: string[]) =>
-  onNode(lab, lab.nodes[0]!.name, "pcs", ...args);
+export const pcs = (lab: Lab, ...args: string[]) => onNode(lab, lab.nodes[0]!.name, "pcs", ...args);
 
 export const declared = {
   agent: fenceAgent.name,

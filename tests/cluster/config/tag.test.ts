@@ -17,8 +17,7 @@ import {
 } from "../harness";
 import { all } from "../harness/xml";
 
-const pcs = (lab: Lab, words: string) =>
-  onNode(lab, lab.nodes[0]!.name, "pcs", ...words.split(" "));
+const pcs = (lab: Lab, words: string) => onNode(lab, lab.nodes[0]!.name, "pcs", ...words.split(" "));
 
 /** Returns the sorted members of each tag. */
 async function tags(lab: Lab): Promise<Record<string, string[]>> {
@@ -43,9 +42,7 @@ for (const suite of suitesOr("trixie"))
   onFileCluster(suite, "Tag", (lab) => {
     test("creates, updates, repairs, replaces, adopts and deletes a tag", async (t) => {
       const before = await configuration(lab());
-      const project = await makeProject(t, lab(), {
-        program: resources + tag("a, b.resourceId"),
-      });
+      const project = await makeProject(t, lab(), { program: resources + tag("a, b.resourceId") });
       succeeded(await project.up());
       assert.deepEqual(await tags(lab()), { night: ["a", "b"] });
       const version = await epoch(lab());
@@ -58,8 +55,7 @@ for (const suite of suitesOr("trixie"))
       project.writeProgram(resources + tag("a, b, c") + away);
       succeeded(await project.up());
       const placed = await statuses(lab());
-      for (const id of ["a", "b", "c"])
-        assert.notEqual(placed.get(id)?.nodes[0], "node-01", id);
+      for (const id of ["a", "b", "c"]) assert.notEqual(placed.get(id)?.nodes[0], "node-01", id);
       project.writeProgram(resources + tag("a, b"));
       succeeded(await project.up());
       assert.deepEqual(await tags(lab()), { night: ["a", "b"] });
@@ -78,10 +74,7 @@ for (const suite of suitesOr("trixie"))
       // A new id replaces the tag. The operator's member stays in the old one.
       project.writeProgram(resources + tag("b", `, resourceId: "late"`));
       const replaced = succeeded(await project.up());
-      assert.match(
-        replaced.output,
-        /night: is left in the cluster, because it still contains their/,
-      );
+      assert.match(replaced.output, /night: is left in the cluster, because it still contains their/);
       assert.deepEqual(await tags(lab()), { night: ["theirs"], late: ["b"] });
 
       // The preview refuses invalid inputs.
@@ -89,16 +82,8 @@ for (const suite of suitesOr("trixie"))
         ["", "", "is empty, but a tag must have at least one resource"],
         ["a, a", "", "names a resource twice"],
         [`"late"`, `, resourceId: "late"`, "late is a <tag>: only resources"],
-        [
-          "b",
-          `, resourceId: "cib-bootstrap-options"`,
-          "already uses this id for a <cluster_property_set>",
-        ],
-        [
-          "b",
-          `, resourceId: "c"`,
-          "two resources of this program have this id",
-        ],
+        ["b", `, resourceId: "cib-bootstrap-options"`, "already uses this id for a <cluster_property_set>"],
+        ["b", `, resourceId: "c"`, "two resources of this program have this id"],
       ] as const) {
         project.writeProgram(resources + tag(members, more));
         failedWith(await project.preview(), words);
@@ -123,9 +108,7 @@ for (const suite of suitesOr("trixie"))
         /hand exists in the cluster and differs/,
         "it contains a, c, but the program declares a, b",
       );
-      other.writeProgram(
-        tag(`"a", "b"`, `, resourceId: "hand", adopt: "update"`),
-      );
+      other.writeProgram(tag(`"a", "b"`, `, resourceId: "hand", adopt: "update"`));
       succeeded(await other.up());
       assert.deepEqual((await tags(lab())).hand, ["a", "b", "c"]);
 

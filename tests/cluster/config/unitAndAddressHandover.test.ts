@@ -16,14 +16,9 @@ import { address, makeUnit, programOf, service } from "../life/programs";
 onFileCluster("bookworm", "a handover between resources in one run", (lab) => {
   test("passes a unit and an address to resources that are declared earlier, and refuses a unit that is still in use", async (t) => {
     const before = await configuration(lab());
-    for (const unit of ["life-one", "life-two", "life-three"])
-      await makeUnit(t, lab(), unit);
+    for (const unit of ["life-one", "life-two", "life-three"]) await makeUnit(t, lab(), unit);
     const project = await makeProject(t, lab(), {
-      program: programOf(
-        service("old", "life-one"),
-        address("old_ip", 31),
-        service("older", "life-two"),
-      ),
+      program: programOf(service("old", "life-one"), address("old_ip", 31), service("older", "life-two")),
     });
     succeeded(await project.up());
     project.writeProgram(
@@ -38,8 +33,7 @@ onFileCluster("bookworm", "a handover between resources in one run", (lab) => {
     succeeded(await project.preview());
     const outcome = succeeded(await project.up());
     assert.deepEqual(outcome.changes, { create: 2, update: 2, same: 2 });
-    for (const id of ["new", "old", "older", "new_ip", "old_ip"])
-      await eventually(id, () => whereAre(lab(), [id]));
+    for (const id of ["new", "old", "older", "new_ip", "old_ip"]) await eventually(id, () => whereAre(lab(), [id]));
     nothingChanged(await project.up(["--expect-no-changes"]));
     project.writeProgram(
       programOf(
@@ -51,10 +45,7 @@ onFileCluster("bookworm", "a handover between resources in one run", (lab) => {
         service("older", "life-two"),
       ),
     );
-    failedWith(
-      await project.preview(),
-      "the cluster's resource older already manages systemd:life-two",
-    );
+    failedWith(await project.preview(), "the cluster's resource older already manages systemd:life-two");
     succeeded(await project.destroy());
     assert.equal(await configuration(lab()), before);
   });

@@ -25,14 +25,12 @@ const declared = (wanted: readonly One[]): string =>
       wanted.map(({ kind, name, inputs }) => {
         const text = JSON.stringify(inputs, (key, value: unknown) =>
           key === "group" ? `=${String(value)}` : value,
-        ).replace(
-          /"(=?)([^"]+)"(?=[,\]}])/g,
-          (all, plain: string, id: string) =>
-            plain !== ""
-              ? JSON.stringify(id)
-              : wanted.some((other) => other.name === id)
-                ? `made["${id}"].resourceId`
-                : all,
+        ).replace(/"(=?)([^"]+)"(?=[,\]}])/g, (all, plain: string, id: string) =>
+          plain !== ""
+            ? JSON.stringify(id)
+            : wanted.some((other) => other.name === id)
+              ? `made["${id}"].resourceId`
+              : all,
         );
         return `made["${name}"] = new pacemaker.${kind}("${name}", { connection, ...${text} });`;
       }),
@@ -45,9 +43,7 @@ const declared = (wanted: readonly One[]): string =>
  */
 const withYamlReferences = (inputs: object): unknown =>
   JSON.parse(JSON.stringify(inputs), (key, value: unknown) =>
-    key !== "group" && objects.some(({ name }) => name === value)
-      ? `\${${String(value)}.resourceId}`
-      : value,
+    key !== "group" && objects.some(({ name }) => name === value) ? `\${${String(value)}.resourceId}` : value,
   );
 
 for (const suite of suitesOr("trixie"))
@@ -63,9 +59,7 @@ for (const suite of suitesOr("trixie"))
           .sort();
       const operations = await history();
 
-      const project = await makeProject(t, lab(), {
-        program: declared(objects),
-      });
+      const project = await makeProject(t, lab(), { program: declared(objects) });
       const preview = succeeded(await project.preview());
       assert.doesNotMatch(preview.output, /warning:/);
       const up = succeeded(await project.up());
@@ -79,17 +73,10 @@ for (const suite of suitesOr("trixie"))
 
       // A second program differs from the cluster in one option.
       const differing = objects.map((object) =>
-        object.name === "mail_b"
-          ? { ...object, inputs: { ...object.inputs, options: { fake: "x" } } }
-          : object,
+        object.name === "mail_b" ? { ...object, inputs: { ...object.inputs, options: { fake: "x" } } } : object,
       );
-      const other = await makeProject(t, lab(), {
-        program: declared(differing),
-      });
-      failedWith(
-        await other.preview(),
-        "mail_b exists in the cluster and differs from what is declared",
-      );
+      const other = await makeProject(t, lab(), { program: declared(differing) });
+      failedWith(await other.preview(), "mail_b exists in the cluster and differs from what is declared");
       assert.equal(await epoch(lab()), version);
 
       // A YAML program adopts the same objects.
@@ -97,10 +84,7 @@ for (const suite of suitesOr("trixie"))
         resources: Object.fromEntries(
           objects.map(({ kind, name, inputs }) => [
             name,
-            {
-              type: `pacemaker:${kind}`,
-              properties: withYamlReferences(inputs),
-            },
+            { type: `pacemaker:${kind}`, properties: withYamlReferences(inputs) },
           ]),
         ),
       });

@@ -26,22 +26,13 @@ export interface Expectation {
 }
 
 /** The expected values of two revisions that differ in the arguments of `shape`. */
-function revisions<Args extends unknown[]>(
-  shape: (...args: Args) => unknown,
-  created: Args,
-  updated: Args,
-) {
+function revisions<Args extends unknown[]>(shape: (...args: Args) => unknown, created: Args, updated: Args) {
   return { created: shape(...created), updated: shape(...updated) };
 }
 
 /** Reads an element of the configuration, if it exists. */
 const reader =
-  (
-    name: string,
-    id: string,
-    describe: (found: Element, snapshot: Snapshot) => unknown,
-  ) =>
-  (snapshot: Snapshot) => {
+  (name: string, id: string, describe: (found: Element, snapshot: Snapshot) => unknown) => (snapshot: Snapshot) => {
     const found = element(snapshot, name, id);
     return found && describe(found, snapshot);
   };
@@ -50,22 +41,14 @@ const attributeOfEach = (parent: Element, name: string, attribute: string) =>
   all(parent, name).map(({ attributes }) => attributes[attribute]);
 
 const agentOf = ({ attributes }: Element) =>
-  [attributes.class, attributes.provider, attributes.type]
-    .filter(Boolean)
-    .join(":");
+  [attributes.class, attributes.provider, attributes.type].filter(Boolean).join(":");
 
-const monitorsOf = (parent: Element) =>
-  all(parent, "op").filter(({ attributes }) => attributes.name === "monitor");
+const monitorsOf = (parent: Element) => all(parent, "op").filter(({ attributes }) => attributes.name === "monitor");
 
-const metaOf = ({ children }: Element) =>
-  values(children.find(({ name }) => name === "meta_attributes"));
+const metaOf = ({ children }: Element) => values(children.find(({ name }) => name === "meta_attributes"));
 
 /** Compares the nodes that pass the test with the one node that runs the primitive. */
-function placement(
-  snapshot: Snapshot,
-  id: string,
-  test: (node: Snapshot["nodes"][number]) => boolean,
-): string {
+function placement(snapshot: Snapshot, id: string, test: (node: Snapshot["nodes"][number]) => boolean): string {
   const started = startedOn(snapshot, id);
   const found = snapshot.nodes.filter(test).map(({ name }) => name);
   return started.length === 1 && started.join() === found.join()
@@ -86,20 +69,14 @@ function modify(lab: Lab, target: Element | undefined, attribute: string) {
 }
 
 /** Drift: another value for the name-value pair `pair` below an element. */
-const setPair =
-  (name: string, id: string, pair: string, value: string) =>
-  (lab: Lab, snapshot: Snapshot) => {
-    const target = all(element(snapshot, name, id)!, "nvpair").find(
-      ({ attributes }) => attributes.name === pair,
-    );
-    return modify(lab, target, `value="${value}"`);
-  };
+const setPair = (name: string, id: string, pair: string, value: string) => (lab: Lab, snapshot: Snapshot) => {
+  const target = all(element(snapshot, name, id)!, "nvpair").find(({ attributes }) => attributes.name === pair);
+  return modify(lab, target, `value="${value}"`);
+};
 
 /** Drift: another value for an XML attribute of an element. */
-const setAttribute =
-  (name: string, id: string, attribute: string) =>
-  (lab: Lab, snapshot: Snapshot) =>
-    modify(lab, element(snapshot, name, id), attribute);
+const setAttribute = (name: string, id: string, attribute: string) => (lab: Lab, snapshot: Snapshot) =>
+  modify(lab, element(snapshot, name, id), attribute);
 
 /** An object that is one element without children, of which the program updates one attribute. */
 function flatElement(
@@ -142,15 +119,9 @@ function defaults(
 
 const onEachNode = <Value>(value: Value) => [value, value, value];
 
-const worker = (agent: string, fake: string) => ({
-  agent,
-  values: { fake },
-  startedOn: ["node-02"],
-});
+const worker = (agent: string, fake: string) => ({ agent, values: { fake }, startedOn: ["node-02"] });
 
-const alerts = (id: string, level: string) => [
-  { id, path: "/bin/true", values: { level }, recipients: ["on-call"] },
-];
+const alerts = (id: string, level: string) => [{ id, path: "/bin/true", values: { level }, recipients: ["on-call"] }];
 
 export const expectations: readonly Expectation[] = [
   {
@@ -163,12 +134,7 @@ export const expectations: readonly Expectation[] = [
     created: ["10", "5min"],
     updated: ["20", "5min"],
     destroyed: ["7", undefined],
-    drift: setPair(
-      "cluster_property_set",
-      "cib-bootstrap-options",
-      "migration-limit",
-      "30",
-    ),
+    drift: setPair("cluster_property_set", "cib-bootstrap-options", "migration-limit", "30"),
     driftOutput: "properties",
   },
   {
@@ -181,16 +147,8 @@ export const expectations: readonly Expectation[] = [
     drift: setPair("node", "2", "rack", "c"),
     driftOutput: "attributes",
   },
-  defaults(
-    ["ResourceDefaults", "resource-defaults", "rsc_defaults"],
-    "migration-threshold",
-    ["3", "4", "5"],
-  ),
-  defaults(
-    ["OperationDefaults", "operation-defaults", "op_defaults"],
-    "timeout",
-    ["60s", "90s", "120s"],
-  ),
+  defaults(["ResourceDefaults", "resource-defaults", "rsc_defaults"], "migration-threshold", ["3", "4", "5"]),
+  defaults(["OperationDefaults", "operation-defaults", "op_defaults"], "timeout", ["60s", "90s", "120s"]),
   {
     type: "StonithDevice",
     name: "power",
@@ -202,11 +160,7 @@ export const expectations: readonly Expectation[] = [
     ...revisions(
       (outlet) => ({
         agent: `stonith:${fenceAgent.name}`,
-        values: {
-          switch: outlet,
-          password: fenceAgent.password,
-          pcmk_host_list: "node-01 node-02 node-03",
-        },
+        values: { switch: outlet, password: fenceAgent.password, pcmk_host_list: "node-01 node-02 node-03" },
         instances: 1,
       }),
       ["one"],
@@ -227,12 +181,8 @@ export const expectations: readonly Expectation[] = [
     read: reader("group", "smtp-stack", (found, snapshot) => ({
       members: attributeOfEach(found, "primitive", "id"),
       monitors: monitorsOf(found).map(({ attributes }) => attributes.interval),
-      address: placement(snapshot, "smtp_service", ({ addresses }) =>
-        addresses.split(" ").includes("192.0.2.25/24"),
-      ),
-      port: placement(snapshot, "smtp_service", ({ listeners }) =>
-        /:25\b/.test(listeners),
-      ),
+      address: placement(snapshot, "smtp_service", ({ addresses }) => addresses.split(" ").includes("192.0.2.25/24")),
+      port: placement(snapshot, "smtp_service", ({ listeners }) => /:25\b/.test(listeners)),
       atBoot: snapshot.nodes.map(({ postfixAtBoot }) => postfixAtBoot),
     })),
     ...revisions(
@@ -255,14 +205,12 @@ export const expectations: readonly Expectation[] = [
   {
     type: "PostfixConfiguration",
     name: "smtp_postfix",
-    read: ({ nodes }) =>
-      nodes.map((node) => [node.messageSizeLimit, node.transport]),
+    read: ({ nodes }) => nodes.map((node) => [node.messageSizeLimit, node.transport]),
     created: onEachNode(["20000000", "discard:one"]),
     updated: onEachNode(["30000000", "discard:two"]),
     // A delete leaves the configuration on the nodes.
     destroyed: onEachNode(["30000000", "discard:two"]),
-    drift: (lab) =>
-      onNode(lab, "node-02", "postconf", "-e", "message_size_limit=15000000"),
+    drift: (lab) => onNode(lab, "node-02", "postconf", "-e", "message_size_limit=15000000"),
     driftOutput: "drift",
   },
   {
@@ -273,8 +221,7 @@ export const expectations: readonly Expectation[] = [
     updated: onEachNode("600 two"),
     // A delete leaves the files on the nodes.
     destroyed: onEachNode("600 two"),
-    drift: (lab) =>
-      onNode(lab, "node-03", "sed", "-i", "s/two/three/", synchronizedFile),
+    drift: (lab) => onNode(lab, "node-03", "sed", "-i", "s/two/three/", synchronizedFile),
     driftOutput: "drift",
   },
   {
@@ -283,16 +230,10 @@ export const expectations: readonly Expectation[] = [
     read: reader("primitive", "web_ip", (found, snapshot) => ({
       agent: agentOf(found),
       values: values(found),
-      onNodes: snapshot.nodes.flatMap(
-        ({ addresses }) => addresses.match(/192\.0\.2\.3\d\/\d+/g) ?? [],
-      ),
+      onNodes: snapshot.nodes.flatMap(({ addresses }) => addresses.match(/192\.0\.2\.3\d\/\d+/g) ?? []),
     })),
     ...revisions(
-      (ip: string) => ({
-        agent: "ocf:heartbeat:IPaddr2",
-        values: { ip, cidr_netmask: "24" },
-        onNodes: [`${ip}/24`],
-      }),
+      (ip: string) => ({ agent: "ocf:heartbeat:IPaddr2", values: { ip, cidr_netmask: "24" }, onNodes: [`${ip}/24`] }),
       ["192.0.2.31"],
       ["192.0.2.32"],
     ),
@@ -305,18 +246,10 @@ export const expectations: readonly Expectation[] = [
     read: reader("primitive", "web_service", (found, snapshot) => ({
       agent: agentOf(found),
       values: values(found),
-      unit: placement(
-        snapshot,
-        "web_service",
-        ({ nginx }) => nginx === "active",
-      ),
+      unit: placement(snapshot, "web_service", ({ nginx }) => nginx === "active"),
     })),
     ...revisions(
-      (timeout) => ({
-        agent: "systemd:nginx",
-        values: { "failure-timeout": timeout },
-        unit: onActiveNode,
-      }),
+      (timeout) => ({ agent: "systemd:nginx", values: { "failure-timeout": timeout }, unit: onActiveNode }),
       ["1h"],
       ["2h"],
     ),
@@ -330,14 +263,7 @@ export const expectations: readonly Expectation[] = [
       members: attributeOfEach(found, "primitive", "id"),
       meta: metaOf(found),
     })),
-    ...revisions(
-      (priority) => ({
-        members: ["web_ip", "web_service"],
-        meta: { priority },
-      }),
-      ["1"],
-      ["2"],
-    ),
+    ...revisions((priority) => ({ members: ["web_ip", "web_service"], meta: { priority } }), ["1"], ["2"]),
     drift: setPair("group", "web", "priority", "3"),
     driftOutput: "meta",
   },
@@ -395,13 +321,10 @@ export const expectations: readonly Expectation[] = [
   {
     type: "Tag",
     name: "jobs",
-    read: reader("tag", "jobs", (found) =>
-      attributeOfEach(found, "obj_ref", "id").sort(),
-    ),
+    read: reader("tag", "jobs", (found) => attributeOfEach(found, "obj_ref", "id").sort()),
     created: ["worker"],
     updated: ["batch", "worker"],
-    drift: (lab) =>
-      cibadmin(lab, "--delete", "--xpath", "//tag/obj_ref[@id='batch']"),
+    drift: (lab) => cibadmin(lab, "--delete", "--xpath", "//tag/obj_ref[@id='batch']"),
     driftOutput: "resources",
   },
   {
@@ -425,12 +348,8 @@ export const expectations: readonly Expectation[] = [
     name: "readers",
     read: reader("acl_role", "readers", (found, snapshot) => ({
       description: found.attributes.description,
-      permissions: all(found, "acl_permission").map(
-        ({ attributes }) => `${attributes.kind} ${attributes.xpath}`,
-      ),
-      rolesOfUser: reader("acl_target", "operator", (user) =>
-        attributeOfEach(user, "role", "id"),
-      )(snapshot),
+      permissions: all(found, "acl_permission").map(({ attributes }) => `${attributes.kind} ${attributes.xpath}`),
+      rolesOfUser: reader("acl_target", "operator", (user) => attributeOfEach(user, "role", "id"))(snapshot),
     })),
     ...revisions(
       (description: string, xpath: string) => ({

@@ -101,10 +101,7 @@ export async function prepareLab(t: TestContext, lab: Lab): Promise<void> {
 }
 
 /** Installs the lab's fence agent until the test ends. A reset of the lab does not remove it. */
-export async function installFenceAgentFor(
-  t: TestContext,
-  lab: Lab,
-): Promise<void> {
+export async function installFenceAgentFor(t: TestContext, lab: Lab): Promise<void> {
   const { name } = fenceAgent;
   t.after(() => onEveryNode(lab, `rm -f /usr/sbin/${name} /root/${name}.key`));
   await installFenceAgent(lab);

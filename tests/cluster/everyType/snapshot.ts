@@ -43,22 +43,12 @@ export async function takeSnapshot(lab: Lab): Promise<Snapshot> {
       .map(([probe, ...words]) => [probe, words.join(" ")]);
     return { name, ...Object.fromEntries(facts) } as NodeFacts;
   });
-  return {
-    configuration: one(document, "configuration"),
-    status: parseXml(status),
-    nodes,
-  };
+  return { configuration: one(document, "configuration"), status: parseXml(status), nodes };
 }
 
 /** The element of the configuration with this tag name and id. */
-export function element(
-  snapshot: Snapshot,
-  name: string,
-  id: string,
-): Element | undefined {
-  return all(snapshot.configuration, name).find(
-    ({ attributes }) => attributes.id === id,
-  );
+export function element(snapshot: Snapshot, name: string, id: string): Element | undefined {
+  return all(snapshot.configuration, name).find(({ attributes }) => attributes.id === id);
 }
 
 /** The nodes on which a primitive, or an instance of it, is started and has not failed. */
@@ -82,8 +72,7 @@ export async function waitUntilIdle(lab: Lab): Promise<void> {
  * when it deletes their last child, and they have no effect.
  */
 export async function effectiveConfiguration(lab: Lab): Promise<string> {
-  const optional =
-    /^<(acls|alerts|tags|fencing-topology|rsc_defaults|op_defaults|utilization)[ >]/;
+  const optional = /^<(acls|alerts|tags|fencing-topology|rsc_defaults|op_defaults|utilization)[ >]/;
   const lines = (await configuration(lab)).split("\n");
   const depth = (line = "") => line.length - line.trimStart().length;
   return lines

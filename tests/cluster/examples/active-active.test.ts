@@ -2,14 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import {
-  eventually,
-  onLab,
-  onNode,
-  statuses,
-  suitesOr,
-  type Watched,
-} from "../harness";
+import { eventually, onLab, onNode, statuses, suitesOr, type Watched } from "../harness";
 import { fetched } from "./client";
 import { exampleLife } from "./life";
 
@@ -26,8 +19,7 @@ async function places(lab: Lab): Promise<Record<string, string>> {
   });
   const [one, two] = entries.map(([, node]) => node);
   assert.notEqual(one, two);
-  for (const ip of Object.values(addresses))
-    assert.match(await fetched(lab, `http://${ip}/`), /^200 .*nginx/s);
+  for (const ip of Object.values(addresses)) assert.match(await fetched(lab, `http://${ip}/`), /^200 .*nginx/s);
   return Object.fromEntries(entries);
 }
 
@@ -38,12 +30,7 @@ for (const suite of suitesOr("trixie"))
     test("comes up, moves an address to where nginx is healthy, and goes", async (t) => {
       await exampleLife(t, lab(), {
         folder: "active-active",
-        config: Object.fromEntries(
-          Object.entries(addresses).map(([name, ip]) => [
-            `addresses.${name}`,
-            ip,
-          ]),
-        ),
+        config: Object.fromEntries(Object.entries(addresses).map(([name, ip]) => [`addresses.${name}`, ip])),
         remarks: ["no-fencing cluster"],
         watched: Object.values(addresses).map((address): Watched => ({
           active: { address },
@@ -51,25 +38,15 @@ for (const suite of suitesOr("trixie"))
         })),
         whileUp: async (project) => {
           const { www1: node = "", www2 } = await places(lab());
-          assert.deepEqual(await project.outputs(), {
-            urls: Object.values(addresses).map((ip) => `http://${ip}/`),
-          });
+          assert.deepEqual(await project.outputs(), { urls: Object.values(addresses).map((ip) => `http://${ip}/`) });
           // nginx stops there, and does not start again; the address goes to the one node that has none.
-          await onNode(
-            lab(),
-            node,
-            "/bin/sh",
-            "-c",
-            `echo nonsense >${broken}`,
-          );
+          await onNode(lab(), node, "/bin/sh", "-c", `echo nonsense >${broken}`);
           t.after(() => onNode(lab(), node, "rm", "-f", broken));
           const from = Date.now() / 1000;
           await onNode(lab(), node, "systemctl", "stop", "nginx");
           await eventually("www1 on the third node", async () => {
             const now = await places(lab());
-            return ![node, www2].includes(now.www1) && now.www2 === www2
-              ? true
-              : undefined;
+            return ![node, www2].includes(now.www1) && now.www2 === www2 ? true : undefined;
           });
           const to = Date.now() / 1000;
           await onNode(lab(), node, "rm", broken);

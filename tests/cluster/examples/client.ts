@@ -16,9 +16,7 @@ export async function inLab(lab: Lab, text: string): Promise<string> {
 }
 
 function startInLab(lab: Lab, text: string) {
-  const [program = "", ...args] = inNamespace(lab.namespace, [
-    ...[process.execPath, "-e", text],
-  ]);
+  const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", text]]);
   return spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
 }
 
@@ -36,12 +34,7 @@ require(url.split(":")[0]).get(url, { rejectUnauthorized: false, timeout: 5000 }
 }
 
 /** A web server in the lab's network, to the end of the test: it answers with the text. */
-export async function serveInLab(
-  test: TestContext,
-  lab: Lab,
-  port: number,
-  answer: string,
-): Promise<void> {
+export async function serveInLab(test: TestContext, lab: Lab, port: number, answer: string): Promise<void> {
   const child = startInLab(
     lab,
     `require("http").createServer((_, response) => response.end(${JSON.stringify(answer)}))
@@ -53,8 +46,5 @@ process.stdin.on("end", () => process.exit()).resume();`,
     child.stdin.end();
     await closed;
   });
-  await Promise.race([
-    once(child.stdout, "data"),
-    closed.then(() => assert.fail(`no server on port ${port}`)),
-  ]);
+  await Promise.race([once(child.stdout, "data"), closed.then(() => assert.fail(`no server on port ${port}`))]);
 }

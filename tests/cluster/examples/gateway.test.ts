@@ -27,31 +27,21 @@ const ip = "192.0.2.80";
 const ip6 = "2001:db8::80";
 const members = ["gateway_ip", "gateway_ip6"];
 /** Servers on the lab's client. */
-const backends = [8080, 8081].map((port) => ({
-  port,
-  at: `192.0.2.1:${port}`,
-  answer: `from ${port}`,
-}));
+const backends = [8080, 8081].map((port) => ({ port, at: `192.0.2.1:${port}`, answer: `from ${port}` }));
 
-const fixture = (name: string) =>
-  readFileSync(join(REPO, "tests/outcome/fixtures", name), "utf8");
+const fixture = (name: string) => readFileSync(join(REPO, "tests/outcome/fixtures", name), "utf8");
 
 /** The client's own address in the gateway's IPv6 network: it lives in the lab's namespace. */
 async function withIp6(lab: Lab): Promise<void> {
-  await run([
-    ...["ip", "-netns", lab.namespace, "address", "replace"],
-    ...["2001:db8::1/64", "dev", "lab0", "nodad"],
-  ]);
+  await run([...["ip", "-netns", lab.namespace, "address", "replace"], ...["2001:db8::1/64", "dev", "lab0", "nodad"]]);
 }
 
 /** The node that holds both addresses, once the gateway answers at each with what a backend said. */
 async function serves(lab: Lab, answer: string): Promise<string> {
   const node = await whereAre(lab, members);
   const held = await addresses(lab, node);
-  for (const one of [`${ip}/24`, `${ip6}/64`])
-    assert.ok(held.includes(one), `${node} holds ${held.join()}`);
-  for (const host of [ip, `[${ip6}]`])
-    assert.equal(await fetched(lab, `https://${host}/`), `200 ${answer}`);
+  for (const one of [`${ip}/24`, `${ip6}/64`]) assert.ok(held.includes(one), `${node} holds ${held.join()}`);
+  for (const host of [ip, `[${ip6}]`]) assert.equal(await fetched(lab, `https://${host}/`), `200 ${answer}`);
   assert.match(await fetched(lab, `http://${ip}/`), /^301 /);
   return node;
 }
@@ -60,27 +50,18 @@ for (const suite of suitesOr("bookworm"))
   onLab(suite, "examples/gateway", (lab) => {
     test("comes up, takes another backend without a restart, moves, and goes", async (t) => {
       await withIp6(lab());
-      for (const { port, answer } of backends)
-        await serveInLab(t, lab(), port, answer);
+      for (const { port, answer } of backends) await serveInLab(t, lab(), port, answer);
       const pristine = await onEveryNode(lab(), "cat /etc/nginx/nginx.conf");
       t.after(async () => {
         for (const [node, text] of Object.entries(pristine))
           await onNode(
             lab(),
             node,
-            ...[
-              "/bin/sh",
-              "-c",
-              'printf %s "$1" >/etc/nginx/nginx.conf; rm -f /etc/nginx/gateway.*',
-              "-",
-            ],
+            ...["/bin/sh", "-c", 'printf %s "$1" >/etc/nginx/nginx.conf; rm -f /etc/nginx/gateway.*', "-"],
             text,
           );
       });
-      const [first, second] = backends as [
-        (typeof backends)[0],
-        (typeof backends)[0],
-      ];
+      const [first, second] = backends as [(typeof backends)[0], (typeof backends)[0]];
       await exampleLife(t, lab(), {
         folder: "gateway",
         config: {
@@ -91,26 +72,16 @@ for (const suite of suitesOr("bookworm"))
         },
         secrets: { key: fixture("mail.key.pem") },
         remarks: ["no-fencing cluster"],
-        watched: [ip, ip6].map((address): Watched => ({
-          active: { address },
-          holds: { program: "nginx" },
-        })),
+        watched: [ip, ip6].map((address): Watched => ({ active: { address }, holds: { program: "nginx" } })),
         whileUp: async (project) => {
           const node = await serves(lab(), first.answer);
 
           // Other content is loaded everywhere by the nginx that runs; what nginx does not take reaches no node.
-          const running = () =>
-            Promise.all(
-              lab().nodes.map(({ name }) => processOf(lab(), name, "nginx")),
-            );
+          const running = () => Promise.all(lab().nodes.map(({ name }) => processOf(lab(), name, "nginx")));
           const before = await running();
-          const backend = (at: string) => [
-            ...["--config-path", "--config", `backends[0]=${at}`],
-          ];
+          const backend = (at: string) => [...["--config-path", "--config", `backends[0]=${at}`]];
           succeeded(await project.up(backend(second.at)));
-          await eventually("the other backend", () =>
-            serves(lab(), second.answer),
-          );
+          await eventually("the other backend", () => serves(lab(), second.answer));
           failedWith(
             await project.preview(backend("192.0.2.1:99999")),
             'invalid port in upstream "192.0.2.1:99999"',

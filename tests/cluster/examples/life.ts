@@ -60,10 +60,7 @@ export async function exampleLife(
   });
   const { plain, secret } = configuredConnection(lab);
   await project.configure({ ...config, ...plain }, { ...secrets, ...secret });
-  const watches = watched.map((one) => ({
-    what: one,
-    samplers: [] as { node: string; sampler: Sampler }[],
-  }));
+  const watches = watched.map((one) => ({ what: one, samplers: [] as { node: string; sampler: Sampler }[] }));
   const begin = async (node: string) => {
     for (const { what, samplers } of watches) {
       const sampler = await Sampler.start(lab, [node], what);
@@ -72,8 +69,7 @@ export async function exampleLife(
     }
   };
   const end = async (node: string) => {
-    for (const one of watches.flatMap(({ samplers }) => samplers))
-      if (one.node === node) await one.sampler.stop();
+    for (const one of watches.flatMap(({ samplers }) => samplers)) if (one.node === node) await one.sampler.stop();
   };
   const nodes = lab.nodes.map(({ name }) => name);
   await Promise.all(nodes.map(begin));
@@ -99,32 +95,22 @@ export async function exampleLife(
       broken,
       JSON.stringify(what),
     );
-  test.diagnostic(
-    `up ${up.seconds.toFixed(1)} s, destroy ${destroyed.seconds.toFixed(1)} s`,
-  );
+  test.diagnostic(`up ${up.seconds.toFixed(1)} s, destroy ${destroyed.seconds.toFixed(1)} s`);
 }
 
 /** pcs leaves the sections of defaults and of the fencing topology, with nothing in them. */
 function withoutEmpty(text: string): string {
-  return text.replace(
-    /\n {2}<(rsc_defaults|op_defaults|fencing-topology)>(?!\n {4})/g,
-    "",
-  );
+  return text.replace(/\n {2}<(rsc_defaults|op_defaults|fencing-topology)>(?!\n {4})/g, "");
 }
 
 /** Asserts that the one was never there without the other, that both were there, and that it was seen which came and went first. */
-function assertOrder(
-  samplers: readonly Sampler[],
-  broken: readonly Broken[],
-  what: string,
-): void {
+function assertOrder(samplers: readonly Sampler[], broken: readonly Broken[], what: string): void {
   const unexpected = samplers
     .flatMap((sampler) => sampler.misplacements())
     .filter((one) => !broken.some((b) => b.from < one.from && one.to < b.to));
   assert.deepEqual(unexpected, [], what);
   const changes = samplers.flatMap((sampler) => sampler.changes());
-  const is = (active: boolean, holds: boolean) =>
-    changes.some((one) => one.active === active && one.holds === holds);
+  const is = (active: boolean, holds: boolean) => changes.some((one) => one.active === active && one.holds === holds);
   assert.ok(is(true, true), `they came: ${what}`);
   assert.ok(is(false, false), `they went: ${what}`);
   assert.deepEqual(

@@ -45,9 +45,7 @@ async function serves(lab: Lab): Promise<string> {
 async function queued(lab: Lab, node: string): Promise<string[]> {
   const lines = (await onNode(lab, node, "postqueue", "-j")).split("\n");
   return lines.filter(Boolean).flatMap((line) => {
-    const { recipients } = JSON.parse(line) as {
-      recipients: { address: string }[];
-    };
+    const { recipients } = JSON.parse(line) as { recipients: { address: string }[] };
     return recipients.map(({ address }) => address);
   });
 }
@@ -76,10 +74,7 @@ for (const suite of suitesOr("bookworm"))
         whileUp: async (project) => {
           const node = await serves(lab());
           assert.deepEqual(await membersOf(lab(), "mail"), members);
-          assert.deepEqual(await project.outputs(), {
-            activeNode: node,
-            endpoint: `${ip}:25`,
-          });
+          assert.deepEqual(await project.outputs(), { activeNode: node, endpoint: `${ip}:25` });
 
           // Nobody can be asked for that domain: the message waits.
           const recipient = "somebody@elsewhere.example";

@@ -1,23 +1,8 @@
 /** examples/two-node: a node that is lost is fenced, by the second level where the first one fails, and the other one serves. */
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import {
-  execOnNode,
-  labDown,
-  startNode,
-  stopNode,
-  waitOnline,
-  type Lab,
-} from "../../../lab";
-import {
-  bringUp,
-  eventually,
-  fenceAgent,
-  installFenceAgent,
-  onNode,
-  suitesOr,
-  whereAre,
-} from "../harness";
+import { execOnNode, labDown, startNode, stopNode, waitOnline, type Lab } from "../../../lab";
+import { bringUp, eventually, fenceAgent, installFenceAgent, onNode, suitesOr, whereAre } from "../harness";
 import { byId, values } from "../life/observe";
 import { fetched } from "./client";
 import { exampleLife } from "./life";
@@ -62,44 +47,24 @@ for (const suite of suitesOr("trixie"))
         },
         secrets: {
           "pdu.password": fenceAgent.password,
-          ...Object.fromEntries(
-            nodes.map((node) => [`bmc.${node}.password`, fenceAgent.password]),
-          ),
+          ...Object.fromEntries(nodes.map((node) => [`bmc.${node}.password`, fenceAgent.password])),
         },
         watched: [{ active: { program: "nginx" }, holds: { address: ip } }],
         whileUp: async (project, watch) => {
           const lost = await serves(lab, "node-01");
           const other = nodes.find((node) => node !== lost)!;
-          assert.deepEqual(await project.outputs(), {
-            activeNode: lost,
-            url: `http://${ip}/`,
-          });
-          assert.equal(
-            values(await byId(lab, "stay"))["resource-stickiness"],
-            "100",
-          );
+          assert.deepEqual(await project.outputs(), { activeNode: lost, url: `http://${ip}/` });
+          assert.equal(values(await byId(lab, "stay"))["resource-stickiness"], "100");
 
           await watch.end(lost);
-          await onNode(
-            lab,
-            lost,
-            ...["systemctl", "kill", "-s", "KILL", "corosync"],
-          );
+          await onNode(lab, lost, ...["systemctl", "kill", "-s", "KILL", "corosync"]);
           await eventually(
             `the web server on ${other}`,
-            async () =>
-              (await serves(lab, other)) === other ? true : undefined,
+            async () => ((await serves(lab, other)) === other ? true : undefined),
             60,
           );
-          await assert.rejects(
-            async () => execOnNode(lab, lost, ["/bin/true"]),
-            /is down/,
-          );
-          const history = await onNode(
-            lab,
-            other,
-            ...["stonith_admin", "--history", lost, "--output-as=xml"],
-          );
+          await assert.rejects(async () => execOnNode(lab, lost, ["/bin/true"]), /is down/);
+          const history = await onNode(lab, other, ...["stonith_admin", "--history", lost, "--output-as=xml"]);
           assert.match(history, /status="success"/);
           const tried = await onNode(
             lab,
@@ -107,10 +72,7 @@ for (const suite of suitesOr("trixie"))
             ...["grep", "-oE", `using (bmc-${lost}|pdu)`],
             "/var/log/pacemaker/pacemaker.log",
           );
-          assert.match(
-            tried,
-            new RegExp(`^using bmc-${lost}\n[^]*using pdu\n`),
-          );
+          assert.match(tried, new RegExp(`^using bmc-${lost}\n[^]*using pdu\n`));
 
           await startNode(lab, lost);
           await waitOnline(lab);
@@ -123,9 +85,7 @@ for (const suite of suitesOr("trixie"))
           await stopNode(lab, other);
           await eventually(
             `the web server on ${lost}`,
-            async () =>
-              (await whereAre(lab, ["web_ip", "web_service"], lost)) === lost ||
-              undefined,
+            async () => (await whereAre(lab, ["web_ip", "web_service"], lost)) === lost || undefined,
             60,
           );
           assert.equal(await serves(lab, lost), lost);

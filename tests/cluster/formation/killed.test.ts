@@ -47,9 +47,7 @@ async function killAt(
 ): Promise<void> {
   await shell(lab, node, `rm -f /run/held; echo ${action} >/run/hold`);
   const run = project[verb]([], long);
-  await during(run, `${action} on ${node}`, () =>
-    shell(lab, node, "test -f /run/held"),
-  );
+  await during(run, `${action} on ${node}`, () => shell(lab, node, "test -f /run/held"));
   endRunning();
   await run;
   await shell(lab, node, "rm /run/hold");
@@ -60,14 +58,9 @@ for (const suite of suitesOr("bookworm"))
   test(`each run continues after one that was killed (${suite})`, async (t) => {
     const lab = await freshMachines(t, suite, "installed", 3);
     for (const { name } of lab.nodes)
-      await execOnNode(
-        lab,
-        name,
-        ["sh", "-c", 'cat >"$0" && chmod +x "$0"', "/usr/local/bin/mktemp"],
-        {
-          stdin: holdingMktemp,
-        },
-      );
+      await execOnNode(lab, name, ["sh", "-c", 'cat >"$0" && chmod +x "$0"', "/usr/local/bin/mktemp"], {
+        stdin: holdingMktemp,
+      });
     const project = await projectOf(t, lab, "");
     /** Kills one run at each of the actions, each time further on, and lets a last run finish. */
     const change = async (
@@ -75,20 +68,11 @@ for (const suite of suitesOr("bookworm"))
       inputs: string,
       kills: readonly (readonly [string, string])[],
     ): Promise<void> => {
-      project.writeProgram(
-        clusterProgram(
-          hostsOf(...numbers),
-          inputs,
-          noFencing + smtpAfterFencing(),
-        ),
-      );
+      project.writeProgram(clusterProgram(hostsOf(...numbers), inputs, noFencing + smtpAfterFencing()));
       for (const kill of kills) await killAt(lab, project, "up", kill);
       succeeded(await project.up([], long));
       await assertNodes(lab, namesOf(...numbers));
-      assert.doesNotMatch(
-        await cibText(lab),
-        /pulumi-joining|maintenance|dc-deadtime/,
-      );
+      assert.doesNotMatch(await cibText(lab), /pulumi-joining|maintenance|dc-deadtime/);
       nothingChanged(await project.up());
     };
 
@@ -100,10 +84,7 @@ for (const suite of suitesOr("bookworm"))
       ["node-02", "start-on-boot"],
     ]);
     assert.match(await banner(lab), /^220 node-0/);
-    assert.equal(
-      (await shell(lab, "node-02", "pcs status pcsd")).match(/Online/g)?.length,
-      2,
-    );
+    assert.equal((await shell(lab, "node-02", "pcs status pcsd")).match(/Online/g)?.length, 2);
 
     await withoutMissedGreeting(lab, async () => {
       await change([1, 2, 3], "", [

@@ -29,11 +29,7 @@ for (const suite of suitesOr("bookworm"))
   test(`a Cluster replaces Debian's default clusters, serves mail, and is destroyed (${suite})`, async (t) => {
     const lab = await freshMachines(t, suite, "installed", 2);
     assert.match(await corosyncConf(lab), /cluster_name: debian/);
-    const program = clusterProgram(
-      hostsOf(1, 2),
-      "",
-      noFencing + smtpAfterFencing(),
-    );
+    const program = clusterProgram(hostsOf(1, 2), "", noFencing + smtpAfterFencing());
     const project = await projectOf(t, lab, program);
 
     await installFenceAgent(lab);
@@ -42,48 +38,27 @@ for (const suite of suitesOr("bookworm"))
     assert.match(await banner(lab), /^220 node-0/);
     await assertNodes(lab, namesOf(1, 2));
     assert.match(await votes(lab), /2Node/);
-    const pcsd = await shell(
-      lab,
-      "node-02",
-      "pcs status pcsd; ! cibadmin -Q | grep dc-deadtime",
-    );
+    const pcsd = await shell(lab, "node-02", "pcs status pcsd; ! cibadmin -Q | grep dc-deadtime");
     assert.equal(pcsd.match(/Online/g)?.length, 2);
 
     const outputs = (await project.outputs()) as {
-      nodes: {
-        name: string;
-        id: number;
-        addresses: string[];
-        versions: { pcs: string };
-      }[];
+      nodes: { name: string; id: number; addresses: string[]; versions: { pcs: string } }[];
       credentials: Record<string, string>;
       connection: { hostKeys: object };
     };
     assert.deepEqual(
-      outputs.nodes.map(({ name, id, addresses, versions }) => [
-        name,
-        id,
-        addresses,
-        versions.pcs,
-      ]),
+      outputs.nodes.map(({ name, id, addresses, versions }) => [name, id, addresses, versions.pcs]),
       [1, 2].map((id) => [`node-0${id}`, id, hostsOf(id), lab.versions.pcs]),
     );
     assert.deepEqual(outputs.connection.hostKeys, lab.hostKeys);
     const { corosyncKey } = outputs.credentials;
-    assert.equal(
-      await shell(lab, "node-02", "base64 -w0 /etc/corosync/authkey"),
-      corosyncKey,
-    );
+    assert.equal(await shell(lab, "node-02", "base64 -w0 /etc/corosync/authkey"), corosyncKey);
     const secrets = Object.values(outputs.credentials);
-    assert.deepEqual(await linesInLogs(lab, secrets), {
-      "node-01": [],
-      "node-02": [],
-    });
+    assert.deepEqual(await linesInLogs(lab, secrets), { "node-01": [], "node-02": [] });
 
     nothingChanged(await project.up(["--refresh"]));
     const state = await project.exportText();
-    for (const secret of [...secrets, "PRIVATE KEY"])
-      assert.ok(!state.includes(secret));
+    for (const secret of [...secrets, "PRIVATE KEY"]) assert.ok(!state.includes(secret));
 
     await shell(
       lab,

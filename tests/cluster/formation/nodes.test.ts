@@ -1,14 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import {
-  rebuildMachine,
-  startNode,
-  stopNode,
-  suites,
-  waitBooted,
-  type Lab,
-} from "../../../lab";
+import { rebuildMachine, startNode, stopNode, suites, waitBooted, type Lab } from "../../../lab";
 import {
   banner,
   cibText,
@@ -63,10 +56,7 @@ const activeNumber = async (lab: Lab, asked?: string): Promise<number> =>
 const waitUntilOffline = (lab: Lab, asked: string, node: string) =>
   eventually(
     `${node} to be offline`,
-    async () =>
-      new RegExp(`OFFLINE: .*${node}`).test(
-        await shell(lab, asked, "crm_mon -1"),
-      ) || undefined,
+    async () => new RegExp(`OFFLINE: .*${node}`).test(await shell(lab, asked, "crm_mon -1")) || undefined,
   );
 
 for (const suite of suites)
@@ -85,71 +75,39 @@ for (const suite of suites)
     const project = await projectOf(t, lab, programOf(1, 2, 3));
     const change = async (...numbers: number[]): Promise<string> => {
       project.writeProgram(programOf(...numbers));
-      const { output } = await withoutMissedGreeting(lab, async () =>
-        succeeded(await project.up([], long)),
-      );
+      const { output } = await withoutMissedGreeting(lab, async () => succeeded(await project.up([], long)));
       await assertNodes(lab, namesOf(...numbers));
-      assert.doesNotMatch(
-        await cibText(lab, namesOf(...numbers)[0]),
-        /pulumi-joining|fail-count/,
-      );
+      assert.doesNotMatch(await cibText(lab, namesOf(...numbers)[0]), /pulumi-joining|fail-count/);
       return output;
     };
-    assert.doesNotMatch(
-      succeeded(await project.preview()).output,
-      /could not check/,
-    );
+    assert.doesNotMatch(succeeded(await project.preview()).output, /could not check/);
     succeeded(await project.up([], long));
 
     project.writeProgram(programOf(1, 2, 3, 4));
-    assert.match(
-      succeeded(await project.preview()).output,
-      /will add node-04 to the cluster/,
-    );
+    assert.match(succeeded(await project.preview()).output, /will add node-04 to the cluster/);
     await change(1, 2, 3, 4);
-    assert.equal(
-      await shell(lab, "node-04", "postconf -h smtpd_banner"),
-      "$myhostname declared\n",
-    );
-    assert.equal(
-      await shell(lab, "node-04", "systemctl is-enabled postfix || true"),
-      "disabled\n",
-    );
-    assert.equal(
-      (await shell(lab, "node-04", "pcs status pcsd")).match(/Online/g)?.length,
-      4,
-    );
+    assert.equal(await shell(lab, "node-04", "postconf -h smtpd_banner"), "$myhostname declared\n");
+    assert.equal(await shell(lab, "node-04", "systemctl is-enabled postfix || true"), "disabled\n");
+    assert.equal((await shell(lab, "node-04", "pcs status pcsd")).match(/Online/g)?.length, 4);
     nothingChanged(await project.up());
 
     await change(1, 2, 3);
     await shell(lab, "node-04", "test ! -e /etc/corosync/corosync.conf");
 
     const active = await activeNumber(lab);
-    const [dead = 0, other = 0] = [3, 2, 1].filter(
-      (number) => number !== active,
-    );
+    const [dead = 0, other = 0] = [3, 2, 1].filter((number) => number !== active);
     await stopNode(lab, `node-0${dead}`);
     await waitUntilOffline(lab, `node-0${active}`, `node-0${dead}`);
     project.writeProgram(programOf(1, 2, 3, 5));
     failedWith(await project.preview(), "adding node-05 would lose quorum");
     project.writeProgram(programOf(active, dead));
-    failedWith(
-      await project.preview(),
-      `removing node-0${other} would lose quorum`,
-    );
+    failedWith(await project.preview(), `removing node-0${other} would lose quorum`);
     assert.match(await change(active, other, 5), /cannot be cleaned up/);
 
     // The new node can serve: it is the only one left that may.
-    await shell(
-      lab,
-      "node-05",
-      `pcs node standby ${namesOf(active, other).join(" ")} --wait`,
-    );
+    await shell(lab, "node-05", `pcs node standby ${namesOf(active, other).join(" ")} --wait`);
     assert.equal(await banner(lab), "220 node-05.lab.example declared");
-    assert.doesNotMatch(
-      await shell(lab, "node-05", "stonith_admin --history '*'"),
-      /node-0[45] (success|fail)/,
-    );
+    assert.doesNotMatch(await shell(lab, "node-05", "stonith_admin --history '*'"), /node-0[45] (success|fail)/);
   });
 
 for (const suite of suitesOr("trixie")) {
@@ -162,11 +120,7 @@ new pacemaker.SynchronizedFiles("notes", {
   check: ["/bin/sh", "-c", "test ! -e /etc/refuse"],
 });`;
     const programOf = (numbers: number[], inputs = ""): string =>
-      clusterProgram(
-        hostsOf(...numbers),
-        inputs,
-        noFencing + files + smtpAfterFencing(`${mail}, standby: "hot"`),
-      );
+      clusterProgram(hostsOf(...numbers), inputs, noFencing + files + smtpAfterFencing(`${mail}, standby: "hot"`));
     const project = await projectOf(t, lab, programOf([1]));
     succeeded(await project.up([], long));
 
@@ -177,16 +131,12 @@ new pacemaker.SynchronizedFiles("notes", {
       await shell(lab, "node-01", "crm_resource --wait");
       await assertNodes(lab, namesOf(1, 2));
       assert.doesNotMatch(await cibText(lab), /on_node="node-02"/);
-      assert.match(
-        succeeded(await project.refresh()).output,
-        /node-02 runs nothing until synchronizedFiles-notes/,
-      );
+      assert.match(succeeded(await project.refresh()).output, /node-02 runs nothing until synchronizedFiles-notes/);
       await shell(lab, "node-02", "rm /etc/refuse");
       succeeded(await project.up([], long));
       await eventually(
         "Postfix to run on node-02",
-        async () =>
-          (await shell(lab, "node-02", "ss -Hltn 'sport = :25'")) || undefined,
+        async () => (await shell(lab, "node-02", "ss -Hltn 'sport = :25'")) || undefined,
       );
     });
 
@@ -196,11 +146,7 @@ new pacemaker.SynchronizedFiles("notes", {
       'echo text | sendmail someone@elsewhere.example; until [ -n "$(find /var/spool/postfix/deferred -type f)" ]; do sleep 0.1; done',
     );
     project.writeProgram(programOf([2]));
-    failedWith(
-      await project.preview(),
-      "queued mail would be left",
-      "node-01 has",
-    );
+    failedWith(await project.preview(), "queued mail would be left", "node-01 has");
 
     await shell(
       lab,
@@ -222,57 +168,34 @@ new pacemaker.SynchronizedFiles("notes", {
     await assertNodes(lab, namesOf(2));
     assert.equal(await banner(lab), "220 node-02.lab.example declared");
     assert.equal((await statuses(lab, "node-02")).get("db")?.role, "Promoted");
-    assert.deepEqual((await statuses(lab, "node-02")).get("smtp_ip")?.nodes, [
-      "node-02",
-    ]);
+    assert.deepEqual((await statuses(lab, "node-02")).get("smtp_ip")?.nodes, ["node-02"]);
   });
 
   test(`a changed host key is refused until the machine is declared as rebuilt (${suite})`, async (t) => {
     const lab = await freshMachines(t, suite, "installed", 3);
     const programOf = (inputs = ""): string =>
-      clusterProgram(
-        hostsOf(1, 2, 3),
-        inputs,
-        noFencing + smtpAfterFencing(mail),
-      );
+      clusterProgram(hostsOf(1, 2, 3), inputs, noFencing + smtpAfterFencing(mail));
     const project = await projectOf(t, lab, programOf());
     succeeded(await project.up([], long));
     const active = await activeNumber(lab);
-    const [rebuilt = 0, down = 0] = [3, 2, 1].filter(
-      (number) => number !== active,
-    );
+    const [rebuilt = 0, down = 0] = [3, 2, 1].filter((number) => number !== active);
 
     const key = await rebuildMachine(lab, `node-0${rebuilt}`);
     project.writeProgram(programOf("totem: { token: 4000 }"));
-    failedWith(
-      await project.up(),
-      "[trust]",
-      "not the one that was recorded",
-      "machineId",
-    );
+    failedWith(await project.up(), "[trust]", "not the one that was recorded", "machineId");
     const declared = `nodes: [{ host: "${hostsOf(rebuilt)[0]}", machineId: "second" }]`;
     project.writeProgram(programOf(declared));
-    await withoutMissedGreeting(lab, async () =>
-      succeeded(await project.up([], long)),
-    );
+    await withoutMissedGreeting(lab, async () => succeeded(await project.up([], long)));
     await assertNodes(lab, namesOf(1, 2, 3));
-    const { connection } = (await project.outputs()) as {
-      connection: { hostKeys: Record<string, string> };
-    };
+    const { connection } = (await project.outputs()) as { connection: { hostKeys: Record<string, string> } };
     assert.equal(connection.hostKeys[hostsOf(rebuilt)[0]!], key);
-    assert.equal(
-      await shell(lab, `node-0${rebuilt}`, "postconf -h smtpd_banner"),
-      "$myhostname declared\n",
-    );
+    assert.equal(await shell(lab, `node-0${rebuilt}`, "postconf -h smtpd_banner"), "$myhostname declared\n");
 
     // A node that is down during a change gets it from the next update.
     await stopNode(lab, `node-0${down}`);
     await waitUntilOffline(lab, `node-0${active}`, `node-0${down}`);
     project.writeProgram(programOf(`${declared}, totem: { token: 4000 }`));
-    assert.match(
-      succeeded(await project.up([], long)).output,
-      /is down and may lack this change/,
-    );
+    assert.match(succeeded(await project.up([], long)).output, /is down and may lack this change/);
     await startNode(lab, `node-0${down}`);
     await waitBooted(lab, [lab.nodes[down - 1]!]);
     succeeded(await project.up([], long));

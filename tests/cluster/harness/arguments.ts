@@ -26,17 +26,10 @@ interface Looks {
 }
 
 /** Looks for the words in the arguments of every process on every node, to the end of the test at most. */
-export function watchArguments(
-  test: TestContext,
-  lab: Lab,
-  words: readonly string[],
-) {
+export function watchArguments(test: TestContext, lab: Lab, words: readonly string[]) {
   const running = lab.nodes.map(async ({ name }) => {
     const argv = ["/usr/bin/python3", "-c", script];
-    const result = await execOnNode(lab, name, argv, {
-      stdin: JSON.stringify(words),
-      timeoutMs: 410_000,
-    });
+    const result = await execOnNode(lab, name, argv, { stdin: JSON.stringify(words), timeoutMs: 410_000 });
     return [name, JSON.parse(result.stdout) as Looks] as const;
   });
   const end = async (): Promise<Record<string, Looks>> => {
@@ -57,18 +50,13 @@ file=$(mktemp) && trap 'rm -f "$file"' EXIT && cat >"$file"
 `;
 
 /** The lines with any of the words, in the journal of each node since its start and in every file of /var/log. */
-export async function linesInLogs(
-  lab: Lab,
-  words: readonly string[],
-): Promise<Record<string, string[]>> {
+export async function linesInLogs(lab: Lab, words: readonly string[]): Promise<Record<string, string[]>> {
   const found = await Promise.all(
     lab.nodes.map(async ({ name }) => {
-      const { code, stdout, stderr } = await execOnNode(
-        lab,
-        name,
-        ["/bin/sh", "-ec", inLogs],
-        { stdin: `${words.join("\n")}\n`, timeoutMs: 120_000 },
-      );
+      const { code, stdout, stderr } = await execOnNode(lab, name, ["/bin/sh", "-ec", inLogs], {
+        stdin: `${words.join("\n")}\n`,
+        timeoutMs: 120_000,
+      });
       if (code !== 0) throw new Error(`the logs of ${name}: ${stderr}`);
       return [name, stdout.split("\n").filter(Boolean)] as const;
     }),

@@ -30,6 +30,5 @@ export async function hasReportedFailure(lab: Lab, resource: string) {
 export async function watchReports(lab: Lab) {
   const count = `journalctl --sync; journalctl -b -o cat | grep -c 'ended without a request' || true`;
   const before = await onEveryNode(lab, count);
-  return async (node: string) =>
-    Number(await onNode(lab, node, "sh", "-c", count)) - Number(before[node]);
+  return async (node: string) => Number(await onNode(lab, node, "sh", "-c", count)) - Number(before[node]);
 }

@@ -4,10 +4,7 @@ import { readFileSync } from "node:fs";
 import { execOnNode, type Lab } from "../../../lab";
 
 /** What the agent is called, and the password that it asks for. */
-export const fenceAgent = {
-  name: "fence_lab",
-  password: "canary-of-a-device",
-};
+export const fenceAgent = { name: "fence_lab", password: "canary-of-a-device" };
 
 /** Switches a node off by ssh, as a power switch would. With `broken`, it says that it could not. */
 export const fenceAgentText = `#!/usr/bin/python3
@@ -46,12 +43,7 @@ export async function installFenceAgent(lab: Lab): Promise<void> {
       ["/root/fence_lab.key", "600", readFileSync(lab.privateKeyPath, "utf8")],
     ] as const) {
       const script = `cat >${path} && chmod ${mode} ${path}`;
-      const { code, stderr } = await execOnNode(
-        lab,
-        name,
-        ["/bin/sh", "-c", script],
-        { stdin: text },
-      );
+      const { code, stderr } = await execOnNode(lab, name, ["/bin/sh", "-c", script], { stdin: text });
       assert.equal(code, 0, stderr);
     }
 }

@@ -8,17 +8,8 @@ import { all, parseXml } from "./xml";
 export const hotUnits = { bookworm: "postfix@-", trixie: "postfix" };
 
 /** The node that holds the address, once Postfix runs on all of the nodes given and answers there. */
-export async function servesHot(
-  lab: Lab,
-  nodes = lab.nodes.map(({ name }) => name),
-): Promise<string> {
-  const text = await onNode(
-    lab,
-    "node-01",
-    "crm_mon",
-    "-1r",
-    "--output-as=xml",
-  );
+export async function servesHot(lab: Lab, nodes = lab.nodes.map(({ name }) => name)): Promise<string> {
+  const text = await onNode(lab, "node-01", "crm_mon", "-1r", "--output-as=xml");
   const found = all(parseXml(text), "resource").map((one) => ({
     ...one.attributes,
     nodes: all(one, "node").map(({ attributes }) => attributes.name ?? ""),
@@ -37,11 +28,7 @@ export async function servesHot(
     const isOn = nodes.includes(name);
     assert.deepEqual(active[name], isOn ? [hotUnits[lab.suite]] : [], name);
   }
-  assert.ok(
-    (await addresses(lab, node)).includes(
-      `${lab.floatingAddress}/${lab.cidrNetmask}`,
-    ),
-  );
+  assert.ok((await addresses(lab, node)).includes(`${lab.floatingAddress}/${lab.cidrNetmask}`));
   assert.ok(await listens(lab, node, 25));
   return node;
 }

@@ -3,15 +3,7 @@ export { linesInLogs, watchArguments } from "./arguments";
 export * from "./cluster";
 export { fenceAgent, fenceAgentText, installFenceAgent } from "./fenceAgent";
 export { hotUnits, servesHot } from "./hot";
-export {
-  bringUp,
-  freshLab,
-  freshMachines,
-  isFullRun,
-  onFileCluster,
-  onLab,
-  suitesOr,
-} from "./labs";
+export { bringUp, freshLab, freshMachines, isFullRun, onFileCluster, onLab, suitesOr } from "./labs";
 export { copyModules, workspaceModules } from "./modules";
 export { banner, Prober, type Answer } from "./prober";
 export {
@@ -22,19 +14,8 @@ export {
   type Project,
   type ProjectOptions,
 } from "./project";
-export {
-  failedWith,
-  nameOf,
-  nothingChanged,
-  succeeded,
-  type Outcome,
-} from "./pulumi";
-export {
-  Sampler,
-  type Misplacement,
-  type Sample,
-  type Watched,
-} from "./sampler";
+export { failedWith, nameOf, nothingChanged, succeeded, type Outcome } from "./pulumi";
+export { Sampler, type Misplacement, type Sample, type Watched } from "./sampler";
 export { shareFolder } from "./share";
 export { smtpStack } from "./stack";
 export { during, eventually } from "./wait";

@@ -1,29 +1,10 @@
 /** The labs of the tests. They have names of their own, so that a lab that a person works with is left alone. */
-import {
-  after,
-  before,
-  beforeEach,
-  describe,
-  type TestContext,
-} from "node:test";
-import {
-  labDown,
-  labReset,
-  labUp,
-  suites,
-  type Lab,
-  type Stage,
-  type Suite,
-} from "../../../lab";
+import { after, before, beforeEach, describe, type TestContext } from "node:test";
+import { labDown, labReset, labUp, suites, type Lab, type Stage, type Suite } from "../../../lab";
 import { FileCluster, restoreLiveCluster } from "./fileCluster";
 import { InProcessHost } from "./inProcess";
 import type { TestLab } from "./project";
-import {
-  elapsedTimes,
-  processorTimes,
-  processorTimesSince,
-  timed,
-} from "./timing";
+import { elapsedTimes, processorTimes, processorTimesSince, timed } from "./timing";
 
 const upMinutes = 12; // with an empty cache, a lab's base is made first
 
@@ -46,9 +27,7 @@ export function testLabName(kind: string): string {
 export function bringUp(suite: Suite, nodes?: number): Promise<Lab> {
   const name = [testLabName(suite), nodes].filter(Boolean).join("-");
   return timed("lab boot", async () => {
-    const lab = await labUp({ suite, name, nodes }, (line) =>
-      console.log(`lab ${name}: ${line}`),
-    );
+    const lab = await labUp({ suite, name, nodes }, (line) => console.log(`lab ${name}: ${line}`));
     await restoreLiveCluster(lab);
     return lab;
   });
@@ -62,9 +41,7 @@ interface LabInUse {
 }
 
 /** Brings a lab up, and returns it with a function that prints where the time has gone since. */
-async function bringUpTimed(
-  suite: Suite,
-): Promise<{ lab: Lab; printTimes: () => void }> {
+async function bringUpTimed(suite: Suite): Promise<{ lab: Lab; printTimes: () => void }> {
   const started = performance.now();
   const lab = await bringUp(suite);
   const processorBefore = processorTimes(lab);
@@ -102,11 +79,7 @@ async function useFileCluster(suite: Suite): Promise<LabInUse> {
  *
  * @param tests declares the tests; they call `lab()` inside
  */
-export function onLab(
-  suite: Suite,
-  what: string,
-  tests: (lab: () => Lab) => void,
-): void {
+export function onLab(suite: Suite, what: string, tests: (lab: () => Lab) => void): void {
   describeOn(useLab, suite, what, tests);
 }
 
@@ -114,11 +87,7 @@ export function onLab(
  * Like `onLab`, for tests of configuration logic. The cluster is file-backed (see fileCluster/index.ts), and one process
  * runs the program and the provider of all Pulumi commands (see inProcess/index.ts).
  */
-export function onFileCluster(
-  suite: Suite,
-  what: string,
-  tests: (lab: () => Lab) => void,
-): void {
+export function onFileCluster(suite: Suite, what: string, tests: (lab: () => Lab) => void): void {
   describeOn(useFileCluster, suite, what, tests);
 }
 
@@ -167,7 +136,5 @@ export async function freshMachines(
   const name = testLabName("machines");
   await labDown(name);
   t.after(() => labDown(name));
-  return timed("lab boot", () =>
-    labUp({ suite, name, nodes, stage }, console.log),
-  );
+  return timed("lab boot", () => labUp({ suite, name, nodes, stage }, console.log));
 }

@@ -1,12 +1,5 @@
 /** The node_modules that a project sees. */
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-} from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { REPO } from "../../../scripts/cli/places";
@@ -24,8 +17,7 @@ export function linkDependencies(folder: string): string {
   const modules = join(folder, "node_modules");
   mkdirSync(modules);
   for (const name of readdirSync(workspaceModules))
-    if (name !== provider && !name.startsWith("."))
-      symlinkSync(join(workspaceModules, name), join(modules, name));
+    if (name !== provider && !name.startsWith(".")) symlinkSync(join(workspaceModules, name), join(modules, name));
   return modules;
 }
 
@@ -36,8 +28,7 @@ export function linkDependencies(folder: string): string {
 export function copyModules(folder: string, checkout = REPO): string {
   const copy = join(linkDependencies(folder), provider);
   const parts = ["package.json", "dist", "schema.json", "plugin", plugin];
-  for (const part of parts)
-    cpSync(join(checkout, part), join(copy, part), { recursive: true });
+  for (const part of parts) cpSync(join(checkout, part), join(copy, part), { recursive: true });
   return copy;
 }
 

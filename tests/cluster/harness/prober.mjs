@@ -2,8 +2,7 @@
 import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 
-const [host, port = "25", pause = "50", patience = "500"] =
-  process.argv.slice(2);
+const [host, port = "25", pause = "50", patience = "500"] = process.argv.slice(2);
 process.stdin.resume().on("end", () => process.exit(0));
 
 /** The banner; an error when there is none in time. */

@@ -43,11 +43,9 @@ export class Prober {
       `a 220 banner${node ? ` of ${node}` : ""}`,
       () => {
         const found = this.answers.find(
-          ({ t, ok, banner }) =>
-            t >= now && ok && (node === undefined || banner.includes(node)),
+          ({ t, ok, banner }) => t >= now && ok && (node === undefined || banner.includes(node)),
         );
-        if (!found && this.answers.length > 0)
-          throw new Error(`the last answer: ${this.answers.at(-1)!.banner}`);
+        if (!found && this.answers.length > 0) throw new Error(`the last answer: ${this.answers.at(-1)!.banner}`);
         return found;
       },
       seconds,

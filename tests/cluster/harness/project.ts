@@ -74,9 +74,7 @@ export function labConnection(lab: Lab): LabConnection {
 }
 
 /** The same by `pulumi config`, as the README has it; what is left out has its default. */
-export function configuredConnection(
-  lab: Lab,
-): Record<"plain" | "secret", Record<string, string>> {
+export function configuredConnection(lab: Lab): Record<"plain" | "secret", Record<string, string>> {
   const hosts = lab.hosts.flatMap((host, index) => [
     [`pacemaker:connection.hosts[${index}]`, host],
     [`pacemaker:connection.hostKeys["${host}"]`, lab.hostKeys[host]!],
@@ -96,8 +94,7 @@ const { connection, ip, cidrNetmask } = JSON.parse(process.env.LAB);
 
 /** What a project has beside what it makes itself. */
 const isProjectFile = (name: string): boolean =>
-  ["Pulumi.yaml", "package.json", "tsconfig.json"].includes(name) ||
-  name.endsWith(".ts");
+  ["Pulumi.yaml", "package.json", "tsconfig.json"].includes(name) || name.endsWith(".ts");
 
 const stack = "test";
 const usualSeconds = 240;
@@ -118,11 +115,7 @@ export interface TestLab extends Lab {
 }
 
 /** Creates a project with an empty stack. It is removed when the test ends, but its resources stay in the cluster. */
-export async function makeProject(
-  test: TestContext,
-  lab: TestLab,
-  options: ProjectOptions,
-): Promise<Project> {
+export async function makeProject(test: TestContext, lab: TestLab, options: ProjectOptions): Promise<Project> {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-test-"));
   test.after(() => rmSync(root, { recursive: true, force: true }));
   const [dir, state, home] = ["project", "state", "home"].map((name) => {
@@ -130,10 +123,7 @@ export async function makeProject(
     return join(root, name);
   }) as [string, string, string];
   const env = {
-    PATH: pathWith(
-      await cliFolder(),
-      [dirname(process.execPath), process.env.PATH ?? ""].join(delimiter),
-    ),
+    PATH: pathWith(await cliFolder(), [dirname(process.execPath), process.env.PATH ?? ""].join(delimiter)),
     HOME: home,
     LANG: "C.UTF-8",
     ...offlineEnv(state),
@@ -151,8 +141,7 @@ export async function makeProject(
     project.writeProgram(options.program);
   } else {
     const { folder } = options.program;
-    for (const file of readdirSync(folder).filter(isProjectFile))
-      copyFileSync(join(folder, file), join(dir, file));
+    for (const file of readdirSync(folder).filter(isProjectFile)) copyFileSync(join(folder, file), join(dir, file));
     // The checkout's own package.json would make Node look for the package in this folder.
     if (folder === REPO) writeFileSync(join(dir, "package.json"), "{}");
   }
@@ -177,10 +166,7 @@ export class Project {
       join(this.dir, "Pulumi.yaml"),
       `name: ${name}\nruntime:\n  name: nodejs\n  options:\n    typescript: ${typescript}\n`,
     );
-    writeFileSync(
-      join(this.dir, "package.json"),
-      JSON.stringify({ name, private: true }),
-    );
+    writeFileSync(join(this.dir, "package.json"), JSON.stringify({ name, private: true }));
     if (typescript)
       writeFileSync(
         join(this.dir, "tsconfig.json"),
@@ -190,10 +176,7 @@ export class Project {
 
   writeProgram(text: string): void {
     const typescript = this.language === "typescript";
-    writeFileSync(
-      join(this.dir, typescript ? "index.ts" : "index.js"),
-      typescript ? text : prelude + text,
-    );
+    writeFileSync(join(this.dir, typescript ? "index.ts" : "index.js"), typescript ? text : prelude + text);
   }
 
   /** Lets the program see another node_modules, as after an upgrade. */
@@ -204,11 +187,7 @@ export class Project {
   }
 
   /** Any command of the CLI that concerns no stack's resources. */
-  pulumi(
-    args: readonly string[],
-    settings: RunSettings = {},
-    eventLog?: string,
-  ): Promise<Outcome> {
+  pulumi(args: readonly string[], settings: RunSettings = {}, eventLog?: string): Promise<Outcome> {
     const execute = ({ args, cwd, env }: Command): Promise<Outcome> =>
       runInLab(this.lab, ["pulumi", ...args, "--non-interactive"], {
         cwd,
@@ -220,9 +199,7 @@ export class Project {
     const command = { args, cwd: this.dir, env: this.env };
     const isOperation = eventLog !== undefined;
     const host = isOperation && this.isScript() && this.lab.inProcess;
-    return timed("Pulumi", () =>
-      host ? host.run(command, execute) : execute(command),
-    );
+    return timed("Pulumi", () => (host ? host.run(command, execute) : execute(command)));
   }
 
   /** Whether the program is one that `writeProgram` wrote in JavaScript. */
@@ -230,16 +207,10 @@ export class Project {
     return existsSync(join(this.dir, "index.js"));
   }
 
-  private operation(
-    verb: string,
-    args: readonly string[],
-    settings?: RunSettings,
-  ): Promise<Outcome> {
+  private operation(verb: string, args: readonly string[], settings?: RunSettings): Promise<Outcome> {
     const eventLog = join(dirname(this.dir), `events-${(this.runs += 1)}`);
     return this.pulumi(
-      [verb, "--stack", stack, "--color=never", "--event-log", eventLog].concat(
-        args,
-      ),
+      [verb, "--stack", stack, "--color=never", "--event-log", eventLog].concat(args),
       settings,
       eventLog,
     );
@@ -255,49 +226,32 @@ export class Project {
   }
 
   refresh(args: readonly string[] = [], settings?: RunSettings) {
-    return this.operation(
-      "refresh",
-      ["--yes", "--skip-preview", ...args],
-      settings,
-    );
+    return this.operation("refresh", ["--yes", "--skip-preview", ...args], settings);
   }
 
   destroy(args: readonly string[] = [], settings?: RunSettings) {
-    return this.operation(
-      "destroy",
-      ["--yes", "--skip-preview", ...args],
-      settings,
-    );
+    return this.operation("destroy", ["--yes", "--skip-preview", ...args], settings);
   }
 
   /** The state as it is stored: secrets are encrypted unless they are asked for. */
   async exportText(showSecrets = false): Promise<string> {
     const args = ["stack", "export", "--stack", stack];
-    const outcome = await this.pulumi(
-      showSecrets ? [...args, "--show-secrets"] : args,
-    );
+    const outcome = await this.pulumi(showSecrets ? [...args, "--show-secrets"] : args);
     return succeeded(outcome).stdout;
   }
 
   async resources(showSecrets = false): Promise<StateResource[]> {
-    const state = JSON.parse(await this.exportText(showSecrets)) as {
-      deployment: { resources?: StateResource[] };
-    };
+    const state = JSON.parse(await this.exportText(showSecrets)) as { deployment: { resources?: StateResource[] } };
     return state.deployment.resources ?? [];
   }
 
   async outputs(): Promise<Record<string, unknown>> {
-    const outcome = await this.pulumi([
-      ...["stack", "output", "--json", "--show-secrets", "--stack", stack],
-    ]);
+    const outcome = await this.pulumi([...["stack", "output", "--json", "--show-secrets", "--stack", stack]]);
     return JSON.parse(succeeded(outcome).stdout) as Record<string, unknown>;
   }
 
   /** Sets values by their paths, such as "pacemaker:connection.hosts[0]". */
-  async configure(
-    plain: Record<string, string>,
-    secret: Record<string, string> = {},
-  ): Promise<void> {
+  async configure(plain: Record<string, string>, secret: Record<string, string> = {}): Promise<void> {
     const pairs = [
       ...Object.entries(plain).map((pair) => ["--plaintext", ...pair]),
       ...Object.entries(secret).map((pair) => ["--secret", ...pair]),

@@ -47,11 +47,7 @@ export interface RunOptions {
 }
 
 /** Runs a command in the lab's network, in a process group of its own, to its end or to the bound. */
-export function runInLab(
-  lab: Lab,
-  argv: readonly string[],
-  options: RunOptions,
-): Promise<Outcome> {
+export function runInLab(lab: Lab, argv: readonly string[], options: RunOptions): Promise<Outcome> {
   const [program = "", ...args] = inNamespace(lab.namespace, argv);
   const command = argv.slice(0, 3).join(" ");
   const started = Date.now();
@@ -135,17 +131,13 @@ for (const [signal, code] of [
     process.exit(code);
   });
 
-function readEvents(
-  file: string | undefined,
-): Pick<Outcome, "changes" | "steps" | "diagnostics"> {
+function readEvents(file: string | undefined): Pick<Outcome, "changes" | "steps" | "diagnostics"> {
   const text = file && existsSync(file) ? readFileSync(file, "utf8") : "";
   const events = text
     .split("\n")
     .filter(Boolean)
     .map((line) => JSON.parse(line) as EngineEvent);
-  const changes =
-    events.flatMap(({ summaryEvent }) => summaryEvent ?? []).at(-1)
-      ?.resourceChanges ?? {};
+  const changes = events.flatMap(({ summaryEvent }) => summaryEvent ?? []).at(-1)?.resourceChanges ?? {};
   const steps = events
     .flatMap(({ resourcePreEvent }) => resourcePreEvent?.metadata ?? [])
     .map(({ op, urn }) => `${op} ${nameOf(urn)}`);
@@ -176,10 +168,7 @@ export function succeeded(outcome: Outcome): Outcome {
 }
 
 /** Asserts that the command failed, with words that a person needs. */
-export function failedWith(
-  outcome: Outcome,
-  ...words: (string | RegExp)[]
-): Outcome {
+export function failedWith(outcome: Outcome, ...words: (string | RegExp)[]): Outcome {
   assert.notEqual(outcome.code, 0, account(outcome));
   // The CLI indents and wraps nothing, but repeats messages with different margins.
   const text = outcome.output.replace(/\s+/g, " ");

@@ -7,8 +7,7 @@ import type { Lab } from "../../../lab";
 import { eventually } from "./wait";
 
 /** What may be on a node: the main process of a service, an address, or something that is mounted there. */
-export type Thing =
-  { program: "postfix" | "nginx" } | { address: string } | { mount: string };
+export type Thing = { program: "postfix" | "nginx" } | { address: string } | { mount: string };
 
 /** What is looked at. */
 export interface Watched {
@@ -142,11 +141,7 @@ class NodeSampler {
     this.closed = once(child, "close");
   }
 
-  static start(
-    lab: Lab,
-    node: string,
-    { active, holds }: Watched,
-  ): NodeSampler {
+  static start(lab: Lab, node: string, { active, holds }: Watched): NodeSampler {
     const [program = "", ...args] = onNode(lab.name, node, [
       ...["/usr/bin/python3", "-c", script, JSON.stringify([active, holds])],
     ]);
@@ -209,10 +204,7 @@ export class Sampler {
   static async start(
     lab: Lab,
     nodes: readonly string[] = lab.nodes.map(({ name }) => name),
-    watched: Watched = {
-      active: { program: "postfix" },
-      holds: { address: lab.floatingAddress },
-    },
+    watched: Watched = { active: { program: "postfix" }, holds: { address: lab.floatingAddress } },
   ): Promise<Sampler> {
     const samplers = nodes.map((node) => NodeSampler.start(lab, node, watched));
     const sampler = new Sampler(samplers);
@@ -234,8 +226,7 @@ export class Sampler {
     if (this.stopped) return;
     this.stopped = true;
     const complaints = await Promise.all(this.nodes.map((one) => one.stop()));
-    if (complaints.flat().length > 0)
-      throw new Error(complaints.flat().join("\n"));
+    if (complaints.flat().length > 0) throw new Error(complaints.flat().join("\n"));
   }
 
   private on(node: string): NodeSampler {
@@ -256,9 +247,7 @@ export class Sampler {
 
   /** The seconds between one look and the next, of all nodes, sorted. */
   gaps(): number[] {
-    return this.nodes
-      .flatMap(({ samples }) => gapsBetween(samples))
-      .sort((a, b) => a - b);
+    return this.nodes.flatMap(({ samples }) => gapsBetween(samples)).sort((a, b) => a - b);
   }
 
   /** Everything that came or went, on all nodes. */
@@ -277,9 +266,7 @@ export class Sampler {
 
   /** The nodes where Postfix has never been seen inactive: there, a fresh installation's own Postfix still runs. */
   neverTakenOver(): string[] {
-    return this.nodes
-      .filter(({ samples }) => samples.every(({ active }) => active))
-      .map(({ node }) => node);
+    return this.nodes.filter(({ samples }) => samples.every(({ active }) => active)).map(({ node }) => node);
   }
 
   /**
@@ -296,9 +283,7 @@ export class Sampler {
 
   /** When a node held the address, and Postfix was not alive there: what must not be while it stands by hot. */
   unserved(): Misplacement[] {
-    return this.nodes.flatMap(({ node, samples }) =>
-      spans(node, samples, ({ active, holds }) => holds && !active),
-    );
+    return this.nodes.flatMap(({ node, samples }) => spans(node, samples, ({ active, holds }) => holds && !active));
   }
 }
 
@@ -306,11 +291,7 @@ function gapsBetween(samples: readonly Sample[]): number[] {
   return samples.slice(1).map(({ t }, index) => t - samples[index]!.t);
 }
 
-function spans(
-  node: string,
-  samples: readonly Sample[],
-  isWrong: (sample: Sample) => boolean,
-): Misplacement[] {
+function spans(node: string, samples: readonly Sample[], isWrong: (sample: Sample) => boolean): Misplacement[] {
   const found: Misplacement[] = [];
   let current: Misplacement | undefined;
   for (const sample of samples) {

@@ -31,11 +31,7 @@ check(libc.syscall(move_mount, tree, b"", at_fdcwd, target.encode(), empty_path)
 `;
 
 /** To the end of the test, each node has it at this path. */
-export async function shareFolder(
-  test: TestContext,
-  lab: Lab,
-  path: string,
-): Promise<void> {
+export async function shareFolder(test: TestContext, lab: Lab, path: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "pacemaker-test-share-"));
   test.after(async () => {
     await onEveryNode(lab, `umount '${path}'; rmdir '${path}'`);
@@ -45,16 +41,9 @@ export async function shareFolder(
 }
 
 /** Mounts a folder of this machine at `path` on every node. */
-export async function mountOnNodes(
-  lab: Lab,
-  folder: string,
-  path: string,
-): Promise<void> {
+export async function mountOnNodes(lab: Lab, folder: string, path: string): Promise<void> {
   // Users other than root must be able to read it.
   await run(["chmod", "755", folder]);
   for (const { name } of lab.nodes)
-    await run([
-      ...["/usr/bin/python3", "-I", "-c", script],
-      ...[folder, String(leaderOf(lab.name, name)), path],
-    ]);
+    await run([...["/usr/bin/python3", "-I", "-c", script], ...[folder, String(leaderOf(lab.name, name)), path]]);
 }

@@ -1,15 +1,7 @@
 /** The stack that most scenarios are about, and what must be true of it. */
 import assert from "node:assert/strict";
 import type { Lab, Suite } from "../../../lab";
-import {
-  activeUnits,
-  addresses,
-  bootedUnits,
-  configuration,
-  listens,
-  remembered,
-  whereAre,
-} from "./cluster";
+import { activeUnits, addresses, bootedUnits, configuration, listens, remembered, whereAre } from "./cluster";
 import { banner } from "./prober";
 import type { Sampler } from "./sampler";
 
@@ -21,10 +13,7 @@ exports.endpoint = smtp.endpoint;
 `;
 
 /** Postfix's units: on Debian 12, the first is an empty wrapper of the second, which is the real one. */
-const units: Record<Suite, string[]> = {
-  bookworm: ["postfix", "postfix@-"],
-  trixie: ["postfix"],
-};
+const units: Record<Suite, string[]> = { bookworm: ["postfix", "postfix@-"], trixie: ["postfix"] };
 
 /** What every program with the stack, and every order of its steps, makes: in the spelling of `configuration`. */
 const resources = (unit: string, timeout: string): string => `  <resources>
@@ -43,10 +32,7 @@ const resources = (unit: string, timeout: string): string => `  <resources>
           <op id="smtp_service-start-interval-0s" interval="0s" name="start" timeout="${timeout}">
           <op id="smtp_service-stop-interval-0s" interval="0s" name="stop" timeout="${timeout}">`;
 
-const made: Record<Suite, string> = {
-  bookworm: resources("postfix@-", "100"),
-  trixie: resources("postfix", "100s"),
-};
+const made: Record<Suite, string> = { bookworm: resources("postfix@-", "100"), trixie: resources("postfix", "100s") };
 
 export const smtpStack = {
   program,
@@ -83,15 +69,9 @@ async function serves(lab: Lab, asked?: string): Promise<string> {
  *
  * @param active the nodes where Pacemaker runs it
  */
-async function unitsAreOff(
-  lab: Lab,
-  active: readonly string[] = [],
-): Promise<void> {
+async function unitsAreOff(lab: Lab, active: readonly string[] = []): Promise<void> {
   const real = units[lab.suite].at(-1)!;
-  const [running, booted] = await Promise.all([
-    activeUnits(lab, units[lab.suite]),
-    bootedUnits(lab, "postfix"),
-  ]);
+  const [running, booted] = await Promise.all([activeUnits(lab, units[lab.suite]), bootedUnits(lab, "postfix")]);
   for (const { name } of lab.nodes) {
     assert.deepEqual(running[name], active.includes(name) ? [real] : [], name);
     assert.deepEqual(booted[name], [], `at the next boot of ${name}`);
@@ -99,11 +79,7 @@ async function unitsAreOff(
 }
 
 /** Asserts that the cluster is what it was before, to the last attribute, and remembers nothing. */
-async function isGone(
-  lab: Lab,
-  before: string,
-  sampler?: Sampler,
-): Promise<void> {
+async function isGone(lab: Lab, before: string, sampler?: Sampler): Promise<void> {
   assert.equal(await configuration(lab), before);
   assert.deepEqual(await remembered(lab), []);
   for (const { name } of lab.nodes) {

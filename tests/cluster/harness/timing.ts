@@ -4,19 +4,10 @@ import { join } from "node:path";
 import type { Lab } from "../../../lab";
 import { unifiedCgroup } from "../../../lab/cgroups";
 
-const activities = [
-  "lab boot",
-  "lab reset",
-  "Pulumi",
-  "waits",
-  "commands on nodes",
-] as const;
+const activities = ["lab boot", "lab reset", "Pulumi", "waits", "commands on nodes"] as const;
 
 /** Adds the duration of `work` to the process's performance timeline. */
-export async function timed<T>(
-  activity: (typeof activities)[number],
-  work: () => Promise<T>,
-): Promise<T> {
+export async function timed<T>(activity: (typeof activities)[number], work: () => Promise<T>): Promise<T> {
   const start = performance.now();
   try {
     return await work();
@@ -28,9 +19,7 @@ export async function timed<T>(
 /** The elapsed time of each activity since `since`. Activities can overlap: a wait runs commands on nodes. */
 export function elapsedTimes(since: number): string {
   const parts = activities.map((activity) => {
-    const entries = performance
-      .getEntriesByName(activity)
-      .filter(({ startTime }) => startTime >= since);
+    const entries = performance.getEntriesByName(activity).filter(({ startTime }) => startTime >= since);
     const total = entries.reduce((sum, { duration }) => sum + duration, 0);
     return `${activity} ${(total / 1000).toFixed(0)} s (${entries.length})`;
   });
@@ -44,9 +33,7 @@ export type ProcessorTimes = Record<string, number>;
 export function processorTimes(lab: Lab): ProcessorTimes {
   const onNodes = (cgroup: string): number =>
     lab.nodes
-      .map(({ name }) =>
-        join(unifiedCgroup(lab.name, name), cgroup, "cpu.stat"),
-      )
+      .map(({ name }) => join(unifiedCgroup(lab.name, name), cgroup, "cpu.stat"))
       .filter((path) => existsSync(path))
       .map((path) => /^usage_usec (\d+)/m.exec(readFileSync(path, "utf8")))
       .reduce((sum, match) => sum + Number(match?.[1] ?? 0) / 1e6, 0);
@@ -67,8 +54,7 @@ export function processorTimes(lab: Lab): ProcessorTimes {
 /** A node that was rebooted in between starts counting again, so the figures of such a suite are too low. */
 export function processorTimesSince(lab: Lab, before: ProcessorTimes): string {
   const parts = Object.entries(processorTimes(lab)).map(
-    ([consumer, seconds]) =>
-      `${consumer} ${Math.max(0, seconds - (before[consumer] ?? 0)).toFixed(0)} s`,
+    ([consumer, seconds]) => `${consumer} ${Math.max(0, seconds - (before[consumer] ?? 0)).toFixed(0)} s`,
   );
   return `processor: ${parts.join(", ")}`;
 }

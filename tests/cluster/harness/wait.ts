@@ -18,8 +18,7 @@ export async function eventually<T>(
     for (;;) {
       const { found, failure } = await attempt(look);
       if (found !== undefined) return found;
-      if (Date.now() >= deadline)
-        throw new Error(`Waited ${seconds} s for ${what}${failure}`);
+      if (Date.now() >= deadline) throw new Error(`Waited ${seconds} s for ${what}${failure}`);
       await sleep(100);
     }
   });
@@ -41,16 +40,11 @@ export async function during<T>(
     const { found, failure } = await attempt(look);
     if (found !== undefined) return found;
     const end = await Promise.race([ended, sleep(100, undefined)]);
-    if (end)
-      throw new Error(
-        `${end.outcome.command} ended before ${what}${failure}\n${end.outcome.output}`,
-      );
+    if (end) throw new Error(`${end.outcome.command} ended before ${what}${failure}\n${end.outcome.output}`);
   }
 }
 
-async function attempt<T>(
-  look: () => Promise<T | undefined> | T | undefined,
-): Promise<{ found?: T; failure: string }> {
+async function attempt<T>(look: () => Promise<T | undefined> | T | undefined): Promise<{ found?: T; failure: string }> {
   try {
     return { found: await look(), failure: "" };
   } catch (error) {

@@ -20,8 +20,7 @@ export async function wholeLife(
   test: TestContext,
   lab: Lab,
   options: ProjectOptions,
-  whileUp: (project: Project, node: string) => Promise<void> = () =>
-    Promise.resolve(),
+  whileUp: (project: Project, node: string) => Promise<void> = () => Promise.resolve(),
 ): Promise<void> {
   const before = await configuration(lab);
   const project = await makeProject(test, lab, options);
@@ -57,11 +56,7 @@ export async function wholeLife(
 }
 
 /** Puts the node into standby until another one answers; returns the seconds in which none did. */
-async function failOver(
-  test: TestContext,
-  lab: Lab,
-  node: string,
-): Promise<number> {
+async function failOver(test: TestContext, lab: Lab, node: string): Promise<number> {
   const prober = new Prober(lab);
   test.after(() => prober.stop());
   await prober.answered(node);
@@ -105,8 +100,6 @@ function assertInSight(test: TestContext, lab: Lab, sampler: Sampler): void {
 
   // A fresh installation runs Postfix everywhere, and what came after its end is what counts.
   assert.deepEqual(sampler.neverTakenOver(), []);
-  const held = lab.nodes.filter(({ name }) =>
-    sampler.samples(name).some(({ active, holds }) => active && holds),
-  );
+  const held = lab.nodes.filter(({ name }) => sampler.samples(name).some(({ active, holds }) => active && holds));
   assert.equal(held.length, 2, "the stack was seen on one node, then another");
 }

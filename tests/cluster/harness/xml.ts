@@ -6,13 +6,7 @@ export interface Element {
   children: Element[];
 }
 
-const entities: Record<string, string> = {
-  lt: "<",
-  gt: ">",
-  amp: "&",
-  quot: '"',
-  apos: "'",
-};
+const entities: Record<string, string> = { lt: "<", gt: ">", amp: "&", quot: '"', apos: "'" };
 
 function unescape(text: string): string {
   return text.replace(/&(\w+);/g, (whole, name: string) => {
@@ -31,10 +25,7 @@ export function parseXml(text: string): Element {
       continue;
     }
     const attributes = Object.fromEntries(
-      [...inside.matchAll(/([\w:.-]+)="([^"]*)"/g)].map(([, key, value]) => [
-        key ?? "",
-        unescape(value ?? ""),
-      ]),
+      [...inside.matchAll(/([\w:.-]+)="([^"]*)"/g)].map(([, key, value]) => [key ?? "", unescape(value ?? "")]),
     );
     const element: Element = { name, attributes, children: [] };
     open.at(-1)!.children.push(element);
@@ -47,16 +38,12 @@ export function parseXml(text: string): Element {
 
 /** Every element of a name, at any depth, in document order. */
 export function all(element: Element, name: string): Element[] {
-  return element.children.flatMap((child) => [
-    ...(child.name === name ? [child] : []),
-    ...all(child, name),
-  ]);
+  return element.children.flatMap((child) => [...(child.name === name ? [child] : []), ...all(child, name)]);
 }
 
 /** The only element of a name. */
 export function one(element: Element, name: string): Element {
   const found = all(element, name);
-  if (found.length !== 1)
-    throw new Error(`${found.length} <${name}> where one was expected`);
+  if (found.length !== 1) throw new Error(`${found.length} <${name}> where one was expected`);
   return found[0]!;
 }

@@ -9,19 +9,14 @@ import { snapshotModules } from "./modules";
 import { makeProject, type Project } from "./project";
 
 /** The folder that the plugin is in. */
-export const pluginFolder = (): string =>
-  join(snapshotModules(), "pulumi-pacemaker");
+export const pluginFolder = (): string => join(snapshotModules(), "pulumi-pacemaker");
 
 export interface YamlProgram {
   readonly resources: object;
   readonly outputs?: object;
 }
 
-export function writeYaml(
-  project: Project,
-  name: string,
-  program: YamlProgram,
-): void {
+export function writeYaml(project: Project, name: string, program: YamlProgram): void {
   // JSON is YAML.
   const text = JSON.stringify({
     name,
@@ -40,8 +35,7 @@ export async function makeYamlProject(
 ): Promise<Project> {
   const { yaml } = await ensureLanguages(console.log);
   const project = await makeProject(test, lab, { program: "", name });
-  for (const file of ["node_modules", "package.json", "index.js"])
-    rmSync(join(project.dir, file));
+  for (const file of ["node_modules", "package.json", "index.js"]) rmSync(join(project.dir, file));
   project.env.PATH = pathWith(yaml, project.env.PATH);
   writeYaml(project, name, program);
   return project;

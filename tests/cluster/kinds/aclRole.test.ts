@@ -13,16 +13,11 @@ for (const suite of suitesOr("bookworm"))
         { access: "read", xpath: "/cib" },
         { access: "write", xpath: "//node" },
       ];
-      const project = await makeProject(t, lab(), {
-        program: enableAcls + role({ permissions, users: ["alice"] }),
-      });
+      const project = await makeProject(t, lab(), { program: enableAcls + role({ permissions, users: ["alice"] }) });
       succeeded(await project.up());
       const asAlice = (...words: string[]) =>
-        execOnNode(lab(), "node-01", [
-          ...["runuser", "-u", "alice", "--", ...words],
-        ]);
-      const attribute = (...words: string[]) =>
-        asAlice("crm_attribute", ...words, "--update", "a");
+        execOnNode(lab(), "node-01", [...["runuser", "-u", "alice", "--", ...words]]);
+      const attribute = (...words: string[]) => asAlice("crm_attribute", ...words, "--update", "a");
       const allowed = await attribute("--node", "node-02", "--name", "rack");
       assert.equal(allowed.code, 0, allowed.stderr);
       const denied = await attribute("--name", "batch-limit");

@@ -1,19 +1,7 @@
 /** Pacemaker runs the agent of an Alert. */
 import { test } from "node:test";
-import {
-  eventually,
-  makeProject,
-  onEveryNode,
-  onLab,
-  succeeded,
-  suitesOr,
-} from "../harness";
-import {
-  pcs,
-  alert,
-  declared,
-  installAlertAgent,
-} from "../config/alertHelpers";
+import { eventually, makeProject, onEveryNode, onLab, succeeded, suitesOr } from "../harness";
+import { pcs, alert, declared, installAlertAgent } from "../config/alertHelpers";
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "Alert delivery", (lab) => {
@@ -24,9 +12,7 @@ for (const suite of suitesOr("trixie"))
       await pcs(lab(), "resource create event ocf:pacemaker:Dummy --wait");
       // The alert runs on the node that ran the operation.
       await eventually("the alert", async () =>
-        Object.values(await onEveryNode(lab(), "cat /run/notify")).some(
-          (text) => /^one resource event$/m.test(text),
-        )
+        Object.values(await onEveryNode(lab(), "cat /run/notify")).some((text) => /^one resource event$/m.test(text))
           ? true
           : undefined,
       );

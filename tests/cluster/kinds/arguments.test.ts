@@ -43,28 +43,20 @@ for (const suite of suitesOr("trixie"))
         t.after(() => onEveryNode(lab(), after));
         const ordinary = "--ordinary";
         const watch = watchArguments(t, lab(), [canary, password, ordinary]);
-        const project = await makeProject(t, lab(), {
-          program: program("one", { interval: "20s" }),
-        });
+        const project = await makeProject(t, lab(), { program: program("one", { interval: "20s" }) });
         succeeded(await project.up());
         project.writeProgram(program("two", { interval: "15s" }));
         succeeded(await project.up());
-        const calls = Object.values(await watch.stop()).flatMap(
-          ({ found }) => found,
-        );
+        const calls = Object.values(await watch.stop()).flatMap(({ found }) => found);
         assert.equal(calls.some((one) => one.includes(ordinary)), isOrdinary); // prettier-ignore
         const again = watchArguments(t, lab(), [canary, password, ordinary]);
         // Only pcs detects the unknown operation option, and it reports it in a direct call.
-        project.writeProgram(
-          program("two", { interval: "15s", nonsense: "1" }),
-        );
+        project.writeProgram(program("two", { interval: "15s", nonsense: "1" }));
         failedWith(await project.up(), 'refused "pcs resource');
         const samples = await again.stop();
         calls.push(...Object.values(samples).flatMap(({ found }) => found));
-        for (const one of calls)
-          assert.ok(!one.includes(canary) && !one.includes(password), one);
-        for (const [node, { count }] of Object.entries(samples))
-          assert.ok(count > 20, `${count} samples on ${node}`);
+        for (const one of calls) assert.ok(!one.includes(canary) && !one.includes(password), one);
+        for (const [node, { count }] of Object.entries(samples)) assert.ok(count > 20, `${count} samples on ${node}`);
         assert.equal(values(await byId(lab(), "dummy")).passwd, canary);
         assert.equal(values(await byId(lab(), "power")).switch, "two");
         assert.equal(values(await byId(lab(), "told")).token, canary);

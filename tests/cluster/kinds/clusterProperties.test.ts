@@ -9,9 +9,7 @@ for (const suite of suitesOr("trixie"))
     test("predicts and waits for the effects of stop-all-resources and maintenance-mode", async (t) => {
       await pcs(lab(), "resource", "create", "dummy", "ocf:pacemaker:Dummy");
       await pcs(lab(), "resource", "enable", "dummy", "--wait=30");
-      const project = await makeProject(t, lab(), {
-        program: properties("ours", { "stop-all-resources": true }),
-      });
+      const project = await makeProject(t, lab(), { program: properties("ours", { "stop-all-resources": true }) });
       const preview = succeeded(await project.preview()).output;
       assert.match(
         preview,
@@ -20,17 +18,9 @@ for (const suite of suitesOr("trixie"))
       assert.match(preview, /expected: ours: this change will stop dummy on /);
       succeeded(await project.up());
       assert.equal((await statuses(lab())).get("dummy")?.role, "Stopped");
-      project.writeProgram(
-        properties("ours", {
-          "stop-all-resources": false,
-          "maintenance-mode": true,
-        }),
-      );
+      project.writeProgram(properties("ours", { "stop-all-resources": false, "maintenance-mode": true }));
       const second = succeeded(await project.preview()).output;
-      assert.match(
-        second,
-        /with maintenance-mode=true, Pacemaker stops managing all resources/,
-      );
+      assert.match(second, /with maintenance-mode=true, Pacemaker stops managing all resources/);
       succeeded(await project.up());
       succeeded(await project.destroy());
       assert.equal((await statuses(lab())).get("dummy")?.role, "Started");

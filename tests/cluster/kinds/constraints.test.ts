@@ -24,10 +24,7 @@ for (const suite of suitesOr("bookworm"))
       // The preview predicts a move.
       project.writeProgram(declared(`"-INFINITY"`, "Serialize"));
       const moving = succeeded(await project.preview());
-      assert.match(
-        moving.output,
-        /expected: near: this change will .*move (a and b|b and a) from node-01 to node-02/,
-      );
+      assert.match(moving.output, /expected: near: this change will .*move (a and b|b and a) from node-01 to node-02/);
       succeeded(await project.up());
       const [now] = (await statuses(lab())).get("a")!.nodes;
       assert.equal(now, "node-02");

@@ -10,14 +10,10 @@ for (const suite of suitesOr("trixie"))
       await pcs(lab(), "resource", "create", "dummy", "ocf:pacemaker:Dummy");
       await pcs(lab(), "resource", "enable", "dummy", "--wait=30");
       const [home] = (await statuses(lab())).get("dummy")!.nodes;
-      const project = await makeProject(t, lab(), {
-        program: node("home", { node: home!, standby: true }),
-      });
+      const project = await makeProject(t, lab(), { program: node("home", { node: home!, standby: true }) });
       assert.match(
         succeeded(await project.preview()).output,
-        new RegExp(
-          `expected: home: this change will move dummy from ${home} to `,
-        ),
+        new RegExp(`expected: home: this change will move dummy from ${home} to `),
       );
       succeeded(await project.up());
       const moved = (await statuses(lab())).get("dummy")!;

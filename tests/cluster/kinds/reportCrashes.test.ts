@@ -14,13 +14,7 @@ import {
   suitesOr,
   whereAre,
 } from "../harness";
-import {
-  everywhere,
-  filesOnNodes,
-  hasReportedFailure,
-  installed,
-  watchReports,
-} from "../harness/crashReport";
+import { everywhere, filesOnNodes, hasReportedFailure, installed, watchReports } from "../harness/crashReport";
 
 const units = {
   // It ignores SIGTERM, so every requested stop ends with SIGKILL. SIGHUP is a clean exit for systemd.
@@ -37,10 +31,7 @@ NoNewPrivileges=yes`,
 };
 
 const writeUnits = Object.entries(units)
-  .map(
-    ([name, text]) =>
-      `cat >/etc/systemd/system/${name}.service <<'END'\n[Service]\n${text}\nEND\n`,
-  )
+  .map(([name, text]) => `cat >/etc/systemd/system/${name}.service <<'END'\n[Service]\n${text}\nEND\n`)
   .join("");
 
 const program = (inputs: object) =>
@@ -49,15 +40,12 @@ const program = (inputs: object) =>
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "reportCrashes of a plain resource", (lab) => {
     const files = () => filesOnNodes(lab(), "app-*");
-    const sh = (node: string, script: string) =>
-      onNode(lab(), node, "sh", "-ec", script);
+    const sh = (node: string, script: string) => onNode(lab(), node, "sh", "-ec", script);
 
     test("reports only unrequested exits, and only on a node where Pacemaker manages the service", async (t) => {
       const loggedReports = await watchReports(lab());
       await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
-      const project = await makeProject(t, lab(), {
-        program: program({ unit: "app-oneshot" }),
-      });
+      const project = await makeProject(t, lab(), { program: program({ unit: "app-oneshot" }) });
       failedWith(
         await project.preview(),
         "app: reportCrashes cannot work for app-oneshot.service on node-01, node-02, node-03: the unit has no main process",
@@ -67,10 +55,7 @@ for (const suite of suitesOr("bookworm"))
       const active = await whereAre(lab(), ["app"]);
       const passive = active === "node-01" ? "node-02" : "node-01";
       const end = async (node: string, signal: string) => {
-        await sh(
-          node,
-          `kill -${signal} $(systemctl show --value -p MainPID app-one)`,
-        );
+        await sh(node, `kill -${signal} $(systemctl show --value -p MainPID app-one)`);
         await eventually("the end of the unit", () =>
           sh(node, "systemctl is-active app-one | grep -xE 'failed|inactive'"),
         );
@@ -87,22 +72,13 @@ for (const suite of suitesOr("bookworm"))
       await sh(active, `pcs node maintenance ${active}`);
       await settle();
       await end(active, "KILL");
-      await sh(
-        active,
-        `systemctl start app-one; pcs node unmaintenance ${active}`,
-      );
+      await sh(active, `systemctl start app-one; pcs node unmaintenance ${active}`);
       await settle();
       assert.equal(await loggedReports(active), 0);
       assert.equal(await loggedReports(passive), 0);
 
-      await sh(
-        active,
-        "kill -HUP $(systemctl show --value -p MainPID app-one)",
-      );
-      await eventually(
-        "a report",
-        async () => (await hasReportedFailure(lab(), "app")) || undefined,
-      );
+      await sh(active, "kill -HUP $(systemctl show --value -p MainPID app-one)");
+      await eventually("a report", async () => (await hasReportedFailure(lab(), "app")) || undefined);
       await settle();
       await sh(await whereAre(lab(), ["app"]), "systemctl is-active app-one");
       assert.equal(await loggedReports(active), 1);
@@ -110,18 +86,13 @@ for (const suite of suitesOr("bookworm"))
 
     test("updates the drop-in after a change of unit or id, an offline node and a rollback", async (t) => {
       await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
-      const project = await makeProject(t, lab(), {
-        program: program({ unit: "app-one" }),
-      });
+      const project = await makeProject(t, lab(), { program: program({ unit: "app-one" }) });
       succeeded(await project.up());
 
       await stopNode(lab(), "node-03");
       await waitMissed(lab(), "node-03");
       project.writeProgram(program({ unit: "app-two" }));
-      assert.match(
-        succeeded(await project.up()).output,
-        /reportCrashes could not be updated on node-03 \(offline\)/,
-      );
+      assert.match(succeeded(await project.up()).output, /reportCrashes could not be updated on node-03 \(offline\)/);
       await startNode(lab(), "node-03");
       await waitOnline(lab());
       succeeded(await project.up());
@@ -131,10 +102,7 @@ for (const suite of suitesOr("bookworm"))
 
       project.writeProgram(program({ unit: "app-two", resourceId: "other" }));
       succeeded(await project.up());
-      assert.deepEqual(
-        await files(),
-        everywhere(lab(), installed("other", "app-two")),
-      );
+      assert.deepEqual(await files(), everywhere(lab(), installed("other", "app-two")));
       succeeded(await project.destroy());
       assert.deepEqual(await files(), everywhere(lab(), ""));
 

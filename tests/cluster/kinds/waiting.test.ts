@@ -1,16 +1,7 @@
 /** A new resource never runs on a node that its constraints forbid. The nodes are sampled every 50 ms. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  makeProject,
-  nothingChanged,
-  onLab,
-  Sampler,
-  statuses,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { configuration, makeProject, nothingChanged, onLab, Sampler, statuses, succeeded, suitesOr } from "../harness";
 import { constraint, dummies, tag } from "../config/constraintHelpers";
 
 for (const suite of suitesOr("trixie"))
@@ -23,16 +14,8 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.destroy());
 
       const away = (what: string) =>
-        constraint(
-          "Location",
-          "away",
-          `resource: ${what}, node: "${usual}", score: "-INFINITY"`,
-        ) +
-        constraint(
-          "Location",
-          "where",
-          `resource: ${what}, rule: "#uname eq node-03", score: 50`,
-        );
+        constraint("Location", "away", `resource: ${what}, node: "${usual}", score: "-INFINITY"`) +
+        constraint("Location", "where", `resource: ${what}, rule: "#uname eq node-03", score: 50`);
       const group =
         `const member = new pacemaker.FloatingIp("member", { connection, ip, cidrNetmask, group: "both" });\n` +
         `const next = new pacemaker.Primitive("next", { connection, agent: "ocf:pacemaker:Dummy", group: "both" });\n` +
@@ -47,11 +30,7 @@ for (const suite of suitesOr("trixie"))
           dummies("a") +
             address +
             away("address.resourceId") +
-            constraint(
-              "Colocation",
-              "with",
-              `resource: a, withResource: address`,
-            ),
+            constraint("Colocation", "with", `resource: a, withResource: address`),
           "address",
         ],
       ] as const) {

@@ -22,10 +22,7 @@ import {
 import { ours } from "../postfix/command";
 import { byId, membersOf, operationsOf, values } from "./observe";
 
-const agents = {
-  bookworm: ["systemd:postfix", "systemd:postfix@-"],
-  trixie: ["systemd:postfix"],
-};
+const agents = { bookworm: ["systemd:postfix", "systemd:postfix@-"], trixie: ["systemd:postfix"] };
 
 const usual = { ip: "smtp_ip", service: "smtp_service", group: "smtp-stack" };
 
@@ -78,9 +75,7 @@ for (const suite of suitesOr("trixie"))
         const node = await byHand(lab(), agent);
         const process = await master(lab(), node);
         const version = await epoch(lab());
-        const taking = await makeProject(t, lab(), {
-          program: smtpStack.program,
-        });
+        const taking = await makeProject(t, lab(), { program: smtpStack.program });
         const up = succeeded(await taking.up());
         t.diagnostic(`taken over: ${up.seconds.toFixed(1)} s`);
         nothingChanged(await taking.refresh(["--expect-no-changes"]));
@@ -102,8 +97,7 @@ for (const suite of suitesOr("trixie"))
         await onNode(lab(), node, "/bin/sh", "-ec", script);
         await running(lab());
         const differing = await configuration(lab());
-        const program = (more = "") =>
-          `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask${more} });`;
+        const program = (more = "") => `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask${more} });`;
         const other = await makeProject(t, lab(), { program: program() });
         // Pulumi stops at the first refused resource, which can be either of the two.
         failedWith(
@@ -117,12 +111,8 @@ for (const suite of suitesOr("trixie"))
         other.writeProgram(program(', adopt: "update"'));
         succeeded(await other.up());
         assert.equal(values(await byId(lab(), "smtp_ip")).cidr_netmask, "24");
-        for (const id of smtpStack.members)
-          assert.ok("monitor 30s" in (await operationsOf(lab(), id)), id);
-        assert.deepEqual(
-          await membersOf(lab(), "smtp-stack"),
-          smtpStack.members,
-        );
+        for (const id of smtpStack.members) assert.ok("monitor 30s" in (await operationsOf(lab(), id)), id);
+        assert.deepEqual(await membersOf(lab(), "smtp-stack"), smtpStack.members);
         await smtpStack.serves(lab());
         nothingChanged(await other.up(["--expect-no-changes"]));
         succeeded(await other.destroy());

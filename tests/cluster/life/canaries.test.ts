@@ -4,15 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  failedWith,
-  labConnection,
-  makeProject,
-  onEveryNode,
-  onLab,
-  succeeded,
-  watchArguments,
-} from "../harness";
+import { failedWith, labConnection, makeProject, onEveryNode, onLab, succeeded, watchArguments } from "../harness";
 import { address, group, makeUnit, programOf, service } from "./programs";
 
 const web = { group: "web" };
@@ -35,10 +27,7 @@ onLab("bookworm", "secrets of the stack", (lab) => {
     execFileSync("ssh-keygen", ["-q", "-p", "-N", passphrase, "-f", key]);
     const privateKey = readFileSync(key, "utf8");
     const password = "canary-of-the-password";
-    const canaries = [
-      ...[passphrase, password],
-      ...privateKey.split("\n").slice(1, -2),
-    ];
+    const canaries = [...[passphrase, password], ...privateKey.split("\n").slice(1, -2)];
     const { hosts, user, hostKeys } = labConnection(lab());
     const project = await makeProject(t, lab(), {
       program: program("30s"),
@@ -56,11 +45,7 @@ onLab("bookworm", "secrets of the stack", (lab) => {
           ]),
         ),
       },
-      {
-        [path("privateKey")]: privateKey,
-        [path("privateKeyPassword")]: passphrase,
-        [path("password")]: password,
-      },
+      { [path("privateKey")]: privateKey, [path("privateKeyPassword")]: passphrase, [path("password")]: password },
     );
     // Beyond 3, the CLI calls it very verbose, and writes every value of every program into its log by itself.
     const log = ["-v=3", "--logtostderr"];
@@ -83,16 +68,11 @@ onLab("bookworm", "secrets of the stack", (lab) => {
     const partly = failedWith(await project.up(["--diff", ...log]), words);
     texts.set("partial failure", partly.output);
     texts.set("state after it", await project.exportText());
-    const kept = (await project.resources(true)).find(
-      ({ initErrors }) => (initErrors ?? []).length > 0,
-    );
+    const kept = (await project.resources(true)).find(({ initErrors }) => (initErrors ?? []).length > 0);
     assert.equal(kept?.id, "web");
     const properties = JSON.stringify(kept.outputs);
     assert.ok(properties.includes(password), "it knows the connection");
-    texts.set(
-      "refresh after it",
-      succeeded(await project.refresh(["--diff", ...log])).output,
-    );
+    texts.set("refresh after it", succeeded(await project.refresh(["--diff", ...log])).output);
     texts.set("state after its refresh", await project.exportText());
     await onEveryNode(lab(), `rm -r ${broken}; systemctl daemon-reload`);
 
@@ -124,10 +104,7 @@ onLab("bookworm", "secrets of the stack", (lab) => {
       canaries
         .map((canary) => [canary, text.indexOf(canary)] as const)
         .filter(([, at]) => at >= 0)
-        .map(
-          ([canary, at]) =>
-            `${where}: ${text.slice(Math.max(0, at - 300), at + canary.length)}`,
-        ),
+        .map(([canary, at]) => `${where}: ${text.slice(Math.max(0, at - 300), at + canary.length)}`),
     );
     assert.deepEqual(leaks, []);
   });

@@ -13,14 +13,10 @@ export function clusterAs(lab: Lab, user = "root"): ClusterSession {
     address: "node-01",
     label: "node-01:22",
     exec: async (argv, { stdin } = {}) =>
-      execOnNode(
-        lab,
-        "node-01",
-        user === "root"
-          ? argv
-          : ["/usr/sbin/runuser", "--user", user, "--", ...argv],
-        { timeoutMs: 60_000, ...(stdin === undefined ? {} : { stdin }) },
-      ),
+      execOnNode(lab, "node-01", user === "root" ? argv : ["/usr/sbin/runuser", "--user", user, "--", ...argv], {
+        timeoutMs: 60_000,
+        ...(stdin === undefined ? {} : { stdin }),
+      }),
   }));
 }
 
@@ -43,24 +39,16 @@ export async function causes(lab: Lab, ...ids: string[]): Promise<string[]> {
 
 /** Adds to the configuration, in one change. */
 export async function modify(lab: Lab, sections: string): Promise<void> {
-  const done = await execOnNode(
-    lab,
-    "node-01",
-    ["cibadmin", "--modify", "--allow-create", "--xml-pipe"],
-    {
-      stdin: `<configuration>${sections}</configuration>`,
-      timeoutMs: 60_000,
-    },
-  );
+  const done = await execOnNode(lab, "node-01", ["cibadmin", "--modify", "--allow-create", "--xml-pipe"], {
+    stdin: `<configuration>${sections}</configuration>`,
+    timeoutMs: 60_000,
+  });
   assert.equal(done.code, 0, done.stderr);
 }
 
 /** The commands that the lines give, each once. */
 export function commandsIn(lines: readonly string[]): string[] {
-  const command =
-    /"((?:pcs|cibadmin|crm_\w+|stonith_admin) .*?)"(?=[ ,;:)]|$)/g;
-  const found = lines.flatMap((line) =>
-    [...line.matchAll(command)].map(([, text = ""]) => text),
-  );
+  const command = /"((?:pcs|cibadmin|crm_\w+|stonith_admin) .*?)"(?=[ ,;:)]|$)/g;
+  const found = lines.flatMap((line) => [...line.matchAll(command)].map(([, text = ""]) => text));
   return [...new Set(found)];
 }

@@ -3,15 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  labConnection,
-  makeProject,
-  nothingChanged,
-  onLab,
-  statuses,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { labConnection, makeProject, nothingChanged, onLab, statuses, succeeded, suitesOr } from "../harness";
 import { oursIn } from "../postfix/command";
 import { constraint, constraintIds, dummy } from "./constraintPrograms";
 import { foreseen, type Effects } from "./happened";
@@ -22,30 +14,15 @@ const restricted =
   dummy("db") +
   constraint("Ticket", "needs-ticket", `ticket: "siteA", resource: db`) +
   dummy("batch") +
-  constraint(
-    "Location",
-    "not-yet",
-    `resource: batch, rule: "date lt 2100-01-01", score: "-INFINITY"`,
-  ) +
+  constraint("Location", "not-yet", `resource: batch, rule: "date lt 2100-01-01", score: "-INFINITY"`) +
   dummy("report", `after: batch`) +
   `const data = new pacemaker.Primitive("data", { connection, agent: "ocf:pacemaker:Stateful" });
   const replicas = new pacemaker.Clone("replicas", { connection, resource: data, promotable: true, avoids: "node-03" });\n` +
-  constraint(
-    "Ticket",
-    "primary-site",
-    `ticket: "siteA", resource: replicas, role: "Promoted"`,
-  ) +
+  constraint("Ticket", "primary-site", `ticket: "siteA", resource: replicas, role: "Promoted"`) +
   dummy("mount") +
-  constraint(
-    "Colocation",
-    "on-primary",
-    `resource: mount, withResource: replicas, withResourceRole: "Promoted"`,
-  ) +
+  constraint("Colocation", "on-primary", `resource: mount, withResource: replicas, withResourceRole: "Promoted"`) +
   dummy("fs", `prefers: { node: "node-01", score: 50 }`) +
-  dummy(
-    "site",
-    `with: fs, after: fs, prefers: { node: "node-02", score: 200 }`,
-  ) +
+  dummy("site", `with: fs, after: fs, prefers: { node: "node-02", score: 200 }`) +
   `const other = new pacemaker.Primitive("other", { connection, agent: "ocf:pacemaker:Stateful" });
   const remote = new pacemaker.Clone("remote", { connection, resource: other, promotable: true });\n` +
   constraint("Ticket", "remote-site", `ticket: "siteA", resource: remote`) +
@@ -69,20 +46,10 @@ for (const suite of suitesOr("bookworm"))
       assert.match(output, /client: stays stopped for now/);
       nothingChanged(await project.up());
 
-      const plan = await project.pulumi(
-        "destroy --preview-only --json --stack test".split(" "),
-      );
+      const plan = await project.pulumi("destroy --preview-only --json --stack test".split(" "));
       writeFileSync(join(project.dir, "plan.json"), succeeded(plan).stdout);
-      writeFileSync(
-        join(project.dir, "connection.json"),
-        JSON.stringify(labConnection(lab())),
-      );
-      const preview = await oursIn(
-        project,
-        "preview --json --plan plan.json --connection connection.json".split(
-          " ",
-        ),
-      );
+      writeFileSync(join(project.dir, "connection.json"), JSON.stringify(labConnection(lab())));
+      const preview = await oursIn(project, "preview --json --plan plan.json --connection connection.json".split(" "));
       assert.equal(preview.code, 0, preview.stdout + preview.stderr);
 
       const stops = await Operations.watch(lab(), ["stop"]);

@@ -10,9 +10,6 @@ export const constraint = (kind: string, id: string, inputs: string): string =>
 
 /** The ids of the constraints in the CIB, sorted. */
 export async function constraintIds(lab: Lab): Promise<string[]> {
-  const pattern =
-    /<rsc_(?:location|colocation|order|ticket)\b[^>]*? id="([^"]+)"/g;
-  return [...(await configuration(lab)).matchAll(pattern)]
-    .map(([, id]) => id!)
-    .sort();
+  const pattern = /<rsc_(?:location|colocation|order|ticket)\b[^>]*? id="([^"]+)"/g;
+  return [...(await configuration(lab)).matchAll(pattern)].map(([, id]) => id!).sort();
 }

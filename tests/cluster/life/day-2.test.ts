@@ -64,18 +64,14 @@ onLab("bookworm", "the recipes of docs/day-2.md", (lab) => {
 
     await isOnlyDeclaredAnew("## Rename a stack");
     await givesBack();
-    await isOnlyDeclaredAnew("## Replace SmtpStack by its parts", [
-      "delete smtp",
-    ]);
+    await isOnlyDeclaredAnew("## Replace SmtpStack by its parts", ["delete smtp"]);
     await givesBack();
 
     const operations = await Operations.watch(lab());
     project.writeProgram(programBelow("## Add a second address"));
     succeeded(await project.up());
     assert.equal(await whereAre(lab(), ["smtp_ip2", "smtp_service"]), node);
-    assert.deepEqual(await operations.tasks(), [
-      ...["stop smtp_service", "start smtp_ip2", "start smtp_service"],
-    ]);
+    assert.deepEqual(await operations.tasks(), [...["stop smtp_service", "start smtp_ip2", "start smtp_service"]]);
 
     succeeded(await project.destroy());
     await smtpStack.isGone(lab(), before);

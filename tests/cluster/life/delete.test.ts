@@ -24,9 +24,7 @@ for (const suite of suitesOr("trixie"))
   onLab(suite, "a destroy", (lab) => {
     test("keeps resources in the state while the hosts are unreachable or a stop fails", async (t) => {
       const before = await configuration(lab());
-      await makeUnit(t, lab(), "life-stuck", [
-        ...["[Unit]", "RefuseManualStop=yes"],
-      ]);
+      await makeUnit(t, lab(), "life-stuck", [...["[Unit]", "RefuseManualStop=yes"]]);
       const project = await makeProject(t, lab(), {
         program: programOf(
           address("web_ip", 31, web),
@@ -34,8 +32,7 @@ for (const suite of suitesOr("trixie"))
           group("web", members),
         ),
       });
-      const pcs = (script: string) =>
-        onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+      const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       succeeded(await project.up());
       const node = await whereAre(lab(), members);
       const kept = async () =>
@@ -46,15 +43,9 @@ for (const suite of suitesOr("trixie"))
       const all = ["web", ...members];
 
       // No host is reachable.
-      await onEveryNode(
-        lab(),
-        "systemctl stop ssh.socket ssh 2>/dev/null || true",
-      );
+      await onEveryNode(lab(), "systemctl stop ssh.socket ssh 2>/dev/null || true");
       const attemptsTo = recordConnectionAttempts(project);
-      failedWith(
-        await project.destroy(),
-        ...lab().hosts.map((host) => `${host}:22: connection refused`),
-      );
+      failedWith(await project.destroy(), ...lab().hosts.map((host) => `${host}:22: connection refused`));
       // A provider that waited 30 s for the hosts to come back would try each of them again every 10 s.
       for (const host of lab().hosts) {
         const attempts = attemptsTo(host, 22);
@@ -87,13 +78,9 @@ for (const suite of suitesOr("trixie"))
       );
 
       // The service is removed from the CIB manually but still runs. The provider adds it again to stop it, which fails.
-      await pcs(
-        "pcs resource ungroup web; cibadmin --delete --xml-text '<primitive id=\"web_service\"/>'",
-      );
+      await pcs("pcs resource ungroup web; cibadmin --delete --xml-text '<primitive id=\"web_service\"/>'");
       await eventually("it to be an orphan", async () =>
-        (await byId(lab(), "web_service-monitor-interval-30s")) === undefined
-          ? true
-          : undefined,
+        (await byId(lab(), "web_service-monitor-interval-30s")) === undefined ? true : undefined,
       );
       failedWith(
         await project.destroy(),
@@ -107,19 +94,13 @@ for (const suite of suitesOr("trixie"))
         lab(),
         "sed -i /RefuseManualStop/d /etc/systemd/system/life-stuck.service; systemctl daemon-reload",
       );
-      await pcs(
-        "cibadmin --delete --xml-text '<primitive id=\"web_service\"/>'; crm_resource --wait",
-      );
+      await pcs("cibadmin --delete --xml-text '<primitive id=\"web_service\"/>'; crm_resource --wait");
       await onNode(lab(), node, "systemctl", "is-active", "life-stuck");
       // The delay makes the probe after the cleanup late. Until it ends, the cluster shows the service as stopped.
       await pcs("crm_attribute --name transition-delay --update 2s");
       succeeded(await project.destroy());
       await pcs("crm_attribute --name transition-delay --delete");
-      await onNode(
-        lab(),
-        node,
-        ...["/bin/sh", "-c", "! systemctl is-active life-stuck"],
-      );
+      await onNode(lab(), node, ...["/bin/sh", "-c", "! systemctl is-active life-stuck"]);
       assert.equal(await configuration(lab()), before);
       assert.deepEqual(await kept(), []);
     });

@@ -25,18 +25,12 @@ import { noWaitTimedOut } from "./waits";
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
 const program = (unit: string) =>
-  programOf(
-    address("web_ip", 31, web),
-    service("web_service", unit, web),
-    group("web", members),
-  );
+  programOf(address("web_ip", 31, web), service("web_service", unit, web), group("web", members));
 
 /** The processes that the CLI has started to run our provider. */
 function providersOf(cli: number): number[] {
   return family(cli)
-    .filter(({ argv }) =>
-      argv.some((word) => /dynamic-provider|resource-pulumi-nodejs/.test(word)),
-    )
+    .filter(({ argv }) => argv.some((word) => /dynamic-provider|resource-pulumi-nodejs/.test(word)))
     .map(({ pid }) => pid);
 }
 
@@ -45,10 +39,7 @@ const connections = ["ss", "-Htnp", "state", "established", "dport = :22"];
 /** Waits until nothing that a killed CLI's provider was or had is left, here and on the nodes. */
 async function nothingIsLeft(lab: Lab, providers: number[]): Promise<number> {
   const started = Date.now();
-  await eventually(
-    "the provider to end",
-    () => providers.every((pid) => family(pid).length === 0) || undefined,
-  );
+  await eventually("the provider to end", () => providers.every((pid) => family(pid).length === 0) || undefined);
   const seconds = (Date.now() - started) / 1000;
   const [ss = "", ...args] = inNamespace(lab.namespace, connections);
   assert.equal(execFileSync(ss, args, { encoding: "utf8" }), "");
@@ -63,20 +54,14 @@ async function nothingIsLeft(lab: Lab, providers: number[]): Promise<number> {
 }
 
 /** Its mark says that it is being started. */
-const slowStart =
-  "ExecStartPre=/bin/sh -c 'touch /run/life-starts; sleep 10; rm -f /run/life-starts'";
+const slowStart = "ExecStartPre=/bin/sh -c 'touch /run/life-starts; sleep 10; rm -f /run/life-starts'";
 
 onLab("bookworm", "a killed Pulumi engine", (lab) => {
   test("ends its provider during a change or a wait, and the next run completes the work", async (t) => {
     await makeUnit(t, lab(), "life-one", [slowStop]);
     await makeUnit(t, lab(), "life-slow", [slowStart]);
-    await onEveryNode(
-      lab(),
-      "rm -f /run/unit-stops /run/life-starts; systemctl enable --now --quiet life-one",
-    );
-    const project = await makeProject(t, lab(), {
-      program: program("life-one"),
-    });
+    await onEveryNode(lab(), "rm -f /run/unit-stops /run/life-starts; systemctl enable --now --quiet life-one");
+    const project = await makeProject(t, lab(), { program: program("life-one") });
     let providers: number[] = [];
     const ended = async (when: string) => {
       assert.equal(providers.length, 2, "the script, and its node");
@@ -154,9 +139,7 @@ onLab("bookworm", "messages of a run", (lab) => {
     assert.match(preview[0]!, alone);
 
     // A plain "pulumi up" runs a preview and then the update.
-    const up = await project.pulumi([
-      ...["up", "--yes", "--stack", "test", "--color=never"],
-    ]);
+    const up = await project.pulumi([...["up", "--yes", "--stack", "test", "--color=never"]]);
     const lines = succeeded(up)
       .output.split("\n")
       .map((line) => line.trim())

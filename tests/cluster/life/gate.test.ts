@@ -1,14 +1,7 @@
 /** Checks the predictions of `pulumi preview` against a live cluster, and the enforcement of maxDisruption. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  failedWith,
-  makeProject,
-  onLab,
-  succeeded,
-  whereAre,
-} from "../harness";
+import { configuration, failedWith, makeProject, onLab, succeeded, whereAre } from "../harness";
 import { members, previewMessages, stack, web } from "../config/previewProgram";
 import { remoteCommands } from "./commands";
 import { Operations } from "./operations";
@@ -26,9 +19,7 @@ onLab("bookworm", "the preview of a whole program", (lab) => {
     const env = { PACEMAKER_DEBUG: "1" };
     const project = await makeProject(t, lab(), { program: stack(31), env });
     const created = succeeded(await project.preview());
-    const [, node] =
-      /web_ip: is new, and starts on (\S+)\./.exec(created.output) ??
-      assert.fail(created.output);
+    const [, node] = /web_ip: is new, and starts on (\S+)\./.exec(created.output) ?? assert.fail(created.output);
     assert.deepEqual(previewMessages(created), [
       "expected: in total, not counting deletions: 2 starts.",
       `expected: web_ip: is new, and starts on ${node}.`,
@@ -36,14 +27,10 @@ onLab("bookworm", "the preview of a whole program", (lab) => {
     ]);
     // Each message appears under its resource, including the first one that Pulumi checks.
     for (const id of members) {
-      const told = created.diagnostics.find(({ message }) =>
-        message.startsWith(`expected: ${id}: `),
-      );
+      const told = created.diagnostics.find(({ message }) => message.startsWith(`expected: ${id}: `));
       assert.match(told?.urn ?? "", new RegExp(`::${id}$`));
     }
-    t.diagnostic(
-      `creation: ${created.seconds.toFixed(1)} s, ${remoteCommands(created).length} remote commands`,
-    );
+    t.diagnostic(`creation: ${created.seconds.toFixed(1)} s, ${remoteCommands(created).length} remote commands`);
     succeeded(await project.up());
     assert.equal(await whereAre(lab(), members), node);
 
@@ -51,10 +38,7 @@ onLab("bookworm", "the preview of a whole program", (lab) => {
     const other = await makeProject(t, lab(), { program: stack(31) });
     assert.deepEqual(previewMessages(succeeded(await other.preview())), [
       "expected: in total, not counting deletions: nothing starts, stops or moves.",
-      ...["web", ...members].map(
-        (id) =>
-          `expected: ${id}: already exists as declared, and is adopted unchanged.`,
-      ),
+      ...["web", ...members].map((id) => `expected: ${id}: already exists as declared, and is adopted unchanged.`),
     ]);
 
     // A new address would restart the later members. Both the preview and the update refuse that.
@@ -79,13 +63,7 @@ onLab("bookworm", "the preview of a whole program", (lab) => {
     );
     // The group's limit applies to a change of a member, even without a preview.
     const limited = group("web", members, { maxDisruption: "reload" });
-    project.writeProgram(
-      programOf(
-        address("web_ip", 32, web),
-        service("web_service", "gate-one", web),
-        limited,
-      ),
-    );
+    project.writeProgram(programOf(address("web_ip", 32, web), service("web_service", "gate-one", web), limited));
     failedWith(
       await project.up(["--skip-preview"]),
       'this change would exceed the disruption limit of web (maxDisruption "reload"): web_ip restarts on',

@@ -31,27 +31,11 @@ import {
 import { byId, processOf, values } from "./observe";
 
 /** A project with the stored program, into which the stored state is imported. */
-async function importStack(
-  t: TestContext,
-  lab: Lab,
-  stored: { name: string; program: string },
-): Promise<Project> {
-  const project = await makeProject(t, lab, {
-    program: stored.program,
-    name: "golden",
-  });
+async function importStack(t: TestContext, lab: Lab, stored: { name: string; program: string }): Promise<Project> {
+  const project = await makeProject(t, lab, { program: stored.program, name: "golden" });
   const file = join(project.dir, "state.json");
   writeFileSync(file, stateFor(lab, stored));
-  succeeded(
-    await project.pulumi([
-      "stack",
-      "import",
-      "--stack",
-      "test",
-      "--file",
-      file,
-    ]),
-  );
+  succeeded(await project.pulumi(["stack", "import", "--stack", "test", "--file", file]));
   return project;
 }
 
@@ -59,13 +43,10 @@ async function importStack(
 async function activity(lab: Lab, recording: Recording) {
   const operations = all(await cib(lab), "node_state").flatMap((node) =>
     all(node, "lrm_rsc_op").map(
-      ({ attributes }) =>
-        `${node.attributes.uname} ${attributes.id} ${attributes["call-id"]}`,
+      ({ attributes }) => `${node.attributes.uname} ${attributes.id} ${attributes["call-id"]}`,
     ),
   );
-  const processes = lab.nodes.flatMap(({ name }) =>
-    ["postfix", "nginx"].map((unit) => processOf(lab, name, unit)),
-  );
+  const processes = lab.nodes.flatMap(({ name }) => ["postfix", "nginx"].map((unit) => processOf(lab, name, unit)));
   return {
     epoch: await epoch(lab),
     operations: operations.sort(),
@@ -92,10 +73,7 @@ async function upgrade(t: TestContext, lab: Lab, recording: Recording) {
 
   await t.test("a new group starts the member that has our mark", async () => {
     const { id, group } = waitingMember;
-    assert.deepEqual(values(await byId(lab, id)), {
-      "pulumi-staged": group,
-      "target-role": "Stopped",
-    });
+    assert.deepEqual(values(await byId(lab, id)), { "pulumi-staged": group, "target-role": "Stopped" });
     project.writeProgram(
       `${recording.program}
 new pacemaker.ResourceGroup("${group}", { connection, members: [${id}.resourceId] });`,
@@ -107,8 +85,7 @@ new pacemaker.ResourceGroup("${group}", { connection, members: [${id}.resourceId
 
   await t.test("destroy restores the earlier configuration", async () => {
     const { steps } = succeeded(await project.destroy());
-    for (const { id } of resourcesOf(recording))
-      assert.ok(steps.includes(`delete ${id}`), `${id} was not deleted`);
+    for (const { id } of resourcesOf(recording)) assert.ok(steps.includes(`delete ${id}`), `${id} was not deleted`);
     assert.equal(await effectiveConfiguration(lab), original);
     assert.deepEqual(await remembered(lab), []);
     assert.deepEqual(await project.resources(), []);
@@ -126,8 +103,7 @@ for (const suite of suitesOr("trixie"))
           plan.steps.filter((step) => !step.startsWith("same ")).sort(),
           golden.unfinished.map((name) => `update ${name}`).sort(),
         );
-        if (golden.unfinished.length === 0)
-          nothingChanged(await project.up(["--expect-no-changes"]));
+        if (golden.unfinished.length === 0) nothingChanged(await project.up(["--expect-no-changes"]));
 
         // The cluster holds none of it: what is absent is gone already.
         const gone = succeeded(await project.destroy());

@@ -1,32 +1,15 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import {
-  configuration,
-  makeProject,
-  onEveryNode,
-  onLab,
-  succeeded,
-  whereAre,
-} from "../harness";
-import {
-  changesIn,
-  interrupted,
-  slowStop,
-  type Interruption,
-  type Step,
-} from "./interrupt";
+import { configuration, makeProject, onEveryNode, onLab, succeeded, whereAre } from "../harness";
+import { changesIn, interrupted, slowStop, type Interruption, type Step } from "./interrupt";
 import { misordered, Operations } from "./operations";
 import { address, group, makeUnit, programOf, service } from "./programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
 const program = (unit: string, last: number) =>
-  programOf(
-    address("web_ip", last, web),
-    service("web_service", unit, web),
-    group("web", members),
-  );
+  programOf(address("web_ip", last, web), service("web_service", unit, web), group("web", members));
 
 /** One life of a stack: what each part of it runs. */
 const life = {
@@ -101,8 +84,7 @@ onLab("bookworm", "work that is cut off", (lab) => {
             succeeded(outcome);
             const changes = (await changesIn(lab())) - since;
             // Changes that arrive together are one: this time, there were no more.
-            if (count === 1)
-              for (const step of changesAfter(changes)) steps.delete(step);
+            if (count === 1) for (const step of changesAfter(changes)) steps.delete(step);
             return;
           }
           if (how === "CLI") {
@@ -129,20 +111,13 @@ onLab("bookworm", "work that is cut off", (lab) => {
         await enableUnits(lab());
       }
       for (const [part, steps] of spared)
-        if (hitsEvery(how))
-          assert.deepEqual([...steps], [], `${part} was never cut off there`);
+        if (hitsEvery(how)) assert.deepEqual([...steps], [], `${part} was never cut off there`);
         else assert.ok(steps.size < stepsOf(part).size, `${part}: not cut off`);
-      assert.deepEqual(
-        misordered(await operations.all(), "web_ip", "web_service"),
-        [],
-      );
+      assert.deepEqual(misordered(await operations.all(), "web_ip", "web_service"), []);
     });
 });
 
-const mostChanges = Array.from(
-  { length: 20 },
-  (_, index) => `change ${index + 1}` as const,
-);
+const mostChanges = Array.from({ length: 20 }, (_, index) => `change ${index + 1}` as const);
 
 const changesAfter = (count: number): Step[] => {
   assert.ok(count > 0, "it changed nothing");

@@ -42,20 +42,14 @@ onLab("bookworm", "changes to an SmtpStack", (lab) => {
     const aliases = `{ aliases: [{ name: "smtp" }] }`;
     project.writeProgram(stackOf("mail", members));
     failedWith(await project.preview(), "idPrefix");
-    project.writeProgram(
-      stackOf("mail", `${members}, idPrefix: "smtp"`, aliases),
-    );
+    project.writeProgram(stackOf("mail", `${members}, idPrefix: "smtp"`, aliases));
     nothingChanged(await project.up(["--expect-no-changes"]));
 
     const others = lab()
       .nodes.map(({ name }) => name)
       .filter((name) => name !== node);
     const configure = (value: string) =>
-      Promise.all(
-        others.map((name) =>
-          onNode(lab(), name, "postconf", "-e", `inet_interfaces=${value}`),
-        ),
-      );
+      Promise.all(others.map((name) => onNode(lab(), name, "postconf", "-e", `inet_interfaces=${value}`)));
     await configure("loopback-only");
     await onNode(lab(), node, "pcs", "node", "standby", node);
     const now = await eventually("the failover", async () => {
@@ -70,11 +64,7 @@ onLab("bookworm", "changes to an SmtpStack", (lab) => {
     failedWith(await project.up(), "nothing listens on port 25 there");
     await configure("all");
     // Restart through Pacemaker, because a direct restart races with the monitor.
-    await onNode(
-      lab(),
-      now,
-      ...["crm_resource", "--restart", "--resource", "smtp_service"],
-    );
+    await onNode(lab(), now, ...["crm_resource", "--restart", "--resource", "smtp_service"]);
     succeeded(await project.up());
     await smtpStack.serves(lab());
     nothingChanged(await project.refresh());

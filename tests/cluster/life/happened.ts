@@ -33,10 +33,7 @@ export async function momentOf(lab: Lab): Promise<Moment> {
 }
 
 /** What became of each resource since then: "web moves from node-01 to node-02". */
-export async function happenedSince(
-  lab: Lab,
-  before: Moment,
-): Promise<string[]> {
+export async function happenedSince(lab: Lab, before: Moment): Promise<string[]> {
   const places = await placesIn(lab);
   const operations = await before.operations.all();
   return [...new Set([...before.places.keys(), ...places.keys()])]
@@ -44,9 +41,7 @@ export async function happenedSince(
       const from = (before.places.get(id) ?? []).join();
       const to = (places.get(id) ?? []).join();
       if (from === to) {
-        const isNew = operations.some(
-          ({ task, resource, ok }) => task === "start" && resource === id && ok,
-        );
+        const isNew = operations.some(({ task, resource, ok }) => task === "start" && resource === id && ok);
         return isNew && to !== "" ? [`${id} restarts on ${to}`] : [];
       }
       if (from === "") return [`${id} starts on ${to}`];
@@ -57,8 +52,7 @@ export async function happenedSince(
 }
 
 /** What a preview foresees, in the same words. */
-export const foreseen = (printed: Effects): string[] =>
-  choices(printed).map(([line]) => line!);
+export const foreseen = (printed: Effects): string[] => choices(printed).map(([line]) => line!);
 
 /** The same, each with what may happen instead of it; an empty line: that it stays as it is. */
 export const choices = ({ effects }: Effects): string[][] =>

@@ -35,19 +35,14 @@ for (const suite of suitesOr("trixie"))
   onLab(suite, "an SmtpStack with hot standby", (lab) => {
     test("runs on every node, moves only the address, switches to cold and back without a stop, and is destroyed in order", async (t) => {
       const before = await configuration(lab());
-      const project: Project = await makeProject(t, lab(), {
-        program: stackOf("hot"),
-      });
+      const project: Project = await makeProject(t, lab(), { program: stackOf("hot") });
       let node = "";
       await sampled(t, lab(), "created", async () => {
         const up = succeeded(await project.up());
         t.diagnostic(`up ${up.seconds.toFixed(1)} s`);
         node = await servesHot(lab());
       });
-      assert.deepEqual(await project.outputs(), {
-        activeNode: node,
-        endpoint: `${lab().floatingAddress}:25`,
-      });
+      assert.deepEqual(await project.outputs(), { activeNode: node, endpoint: `${lab().floatingAddress}:25` });
       const booted = await bootedUnits(lab(), "postfix");
       for (const { name } of lab().nodes) assert.deepEqual(booted[name], []);
       const version = await epoch(lab());
@@ -61,22 +56,13 @@ for (const suite of suitesOr("trixie"))
         t.after(() => prober.stop());
         await prober.answered(node);
         await onNode(lab(), node, "pcs", "node", "standby", node);
-        const rest = lab().nodes.flatMap(({ name }) =>
-          name === node ? [] : [name],
-        );
-        const other = await eventually("the address elsewhere", () =>
-          servesHot(lab(), rest),
-        );
+        const rest = lab().nodes.flatMap(({ name }) => (name === node ? [] : [name]));
+        const other = await eventually("the address elsewhere", () => servesHot(lab(), rest));
         await prober.answered(other);
         await prober.stop();
-        t.diagnostic(
-          `planned move: ${prober.outage().toFixed(2)} s without a banner`,
-        );
+        t.diagnostic(`planned move: ${prober.outage().toFixed(2)} s without a banner`);
         await onNode(lab(), other, "pcs", "node", "unstandby", node);
-        assert.equal(
-          await eventually("Postfix on all nodes", () => servesHot(lab())),
-          other,
-        );
+        assert.equal(await eventually("Postfix on all nodes", () => servesHot(lab())), other);
         node = other;
       });
 
@@ -115,10 +101,7 @@ for (const suite of suitesOr("trixie"))
           t.diagnostic(`to ${standby}: ${changed.seconds.toFixed(1)} s`);
           if (standby === "cold") await smtpStack.serves(lab());
           else assert.equal(await servesHot(lab()), node);
-          assert.deepEqual(
-            (await configuration(lab())).split("\n").sort(),
-            wanted.split("\n").sort(),
-          );
+          assert.deepEqual((await configuration(lab())).split("\n").sort(), wanted.split("\n").sort());
           nothingChanged(await project.up(["--expect-no-changes"]));
         });
       await prober.stop();
@@ -145,9 +128,7 @@ for (const suite of suitesOr("trixie"))
     if (suitesOr("bookworm").includes(suite))
       test("rolls back a failed change of the standby mode while it keeps serving clients", async (t) => {
         const rollback = ", rollback: true";
-        const project: Project = await makeProject(t, lab(), {
-          program: stackOf("cold", rollback),
-        });
+        const project: Project = await makeProject(t, lab(), { program: stackOf("cold", rollback) });
         succeeded(await project.up());
         // Where pcs takes the last meta attribute away, it leaves their set.
         const found = async (): Promise<string> =>
@@ -178,12 +159,7 @@ for (const suite of suitesOr("trixie"))
         const undone = inAnyOrder(await configuration(lab()));
         assert.match(undone, /<group id="smtp-stack">/);
         assert.doesNotMatch(undone, /<clone |<rsc_/);
-        await onNode(
-          lab(),
-          other,
-          ...["/bin/sh", "-ec"],
-          `rm -r ${folder}; systemctl daemon-reload`,
-        );
+        await onNode(lab(), other, ...["/bin/sh", "-ec"], `rm -r ${folder}; systemctl daemon-reload`);
         project.writeProgram(stackOf("cold", rollback));
         succeeded(await project.up());
         assert.equal(await found(), cold);
@@ -194,16 +170,11 @@ for (const suite of suitesOr("trixie"))
         succeeded(await project.up());
         assert.equal(await servesHot(lab()), node);
         const hot = await found();
-        project.writeProgram(
-          stackOf("cold", `${rollback}, listeningPorts: [25, 26]`),
-        );
+        project.writeProgram(stackOf("cold", `${rollback}, listeningPorts: [25, 26]`));
         const closed = failedWith(await project.up(), "smtp-stack", "port 26");
         t.diagnostic(closed.output);
         await eventually("Postfix on all nodes", () => servesHot(lab()));
-        assert.match(
-          await configuration(lab()),
-          /<clone id="smtp_service-clone">/,
-        );
+        assert.match(await configuration(lab()), /<clone id="smtp_service-clone">/);
         project.writeProgram(stackOf("hot", rollback));
         succeeded(await project.up());
         assert.equal(await found(), hot);
@@ -217,8 +188,7 @@ for (const suite of suitesOr("trixie"))
       });
 
     test("changes its standby mode in a CIB with a template, which pcs 0.12 mishandles", async (t) => {
-      const sh = (script: string) =>
-        onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+      const sh = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       const dummy = `class="ocf" provider="pacemaker" type="Dummy"`;
       await sh(
         `cibadmin --create --scope resources --xml-text '<template id="kind" ${dummy}/>'
@@ -231,10 +201,7 @@ for (const suite of suitesOr("trixie"))
         succeeded(await project.up());
         if (standby === "hot") await servesHot(lab());
         else await smtpStack.serves(lab());
-        assert.match(
-          await configuration(lab()),
-          /<primitive id="templated" template="kind">/,
-        );
+        assert.match(await configuration(lab()), /<primitive id="templated" template="kind">/);
         nothingChanged(await project.up(["--expect-no-changes"]));
       }
       succeeded(await project.destroy());

@@ -26,13 +26,9 @@ onLab("bookworm", "an SmtpStack with hot standby and manual changes", (lab) => {
     project.writeProgram(`
 const second = new pacemaker.FloatingIp("smtp_ip2", { connection, ip: "192.0.2.26", cidrNetmask: 24, group: "smtp-stack" });
 ${stackOf("hot", second)}`);
-    const sh = (node: string, script: string) =>
-      onNode(lab(), node, "/bin/sh", "-ec", script);
+    const sh = (node: string, script: string) => onNode(lab(), node, "/bin/sh", "-ec", script);
 
-    await sh(
-      "node-02",
-      `postconf -e inet_interfaces=127.0.0.1,${lab().floatingAddress}`,
-    );
+    await sh("node-02", `postconf -e inet_interfaces=127.0.0.1,${lab().floatingAddress}`);
     failedWith(
       await project.preview(),
       `on node-02: inet_interfaces contains ${lab().floatingAddress}, so on a node without that address Postfix cannot bind to it`,
@@ -72,9 +68,7 @@ ${stackOf("hot", second)}`);
         ["--target-replace", "smtp_ip"],
         ["--replace", "smtp-stack"],
       ] as const) {
-        const { urn } = (await project.resources()).find((one) =>
-          one.urn.endsWith(`::${name}`),
-        )!;
+        const { urn } = (await project.resources()).find((one) => one.urn.endsWith(`::${name}`))!;
         const outcome = succeeded(await project.up([flag, urn]));
         t.diagnostic(`${flag} ${name}: ${outcome.steps.join(", ")}`);
         assert.equal(inAnyOrder(await configuration(lab())), made, name);
@@ -83,21 +77,9 @@ ${stackOf("hot", second)}`);
     });
 
     // An identical existing configuration is adopted unchanged.
-    const others = (await project.resources()).filter(
-      ({ type }) => !/Stack$|providers/.test(type),
-    );
+    const others = (await project.resources()).filter(({ type }) => !/Stack$|providers/.test(type));
     for (const { urn } of others.reverse())
-      succeeded(
-        await project.pulumi([
-          "state",
-          "delete",
-          urn,
-          "--yes",
-          "--force",
-          "--stack",
-          "test",
-        ]),
-      );
+      succeeded(await project.pulumi(["state", "delete", urn, "--yes", "--force", "--stack", "test"]));
     const kept = await epoch(lab());
     succeeded(await project.up());
     assert.equal(await epoch(lab()), kept);

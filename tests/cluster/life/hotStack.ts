@@ -12,24 +12,13 @@ exports.endpoint = smtp.endpoint;
 `;
 
 /** Fails nowhere, and leaves no failed operation. */
-export async function sampled(
-  test: TestContext,
-  lab: Lab,
-  what: string,
-  work: () => Promise<void>,
-): Promise<void> {
+export async function sampled(test: TestContext, lab: Lab, what: string, work: () => Promise<void>): Promise<void> {
   const sampler = await Sampler.start(lab);
   test.after(() => sampler.stop());
   await work();
   await sampler.stop();
   assert.deepEqual(sampler.unserved(), [], what);
-  const failures = await onNode(
-    lab,
-    "node-01",
-    "crm_mon",
-    "-1r",
-    "--output-as=xml",
-  );
+  const failures = await onNode(lab, "node-01", "crm_mon", "-1r", "--output-as=xml");
   assert.deepEqual(all(parseXml(failures), "failure"), [], what);
 }
 

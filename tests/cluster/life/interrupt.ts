@@ -9,14 +9,9 @@ import { epoch, onEveryNode, type Outcome } from "../harness";
 export type Interruption = "provider" | "CLI" | "connection";
 
 /** Each ends what it is named after, and tells whether there was something to end. */
-const interruptions: Record<
-  Interruption,
-  (lab: Lab, cli: number) => Promise<boolean>
-> = {
-  provider: async (_lab, cli) =>
-    end(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
-  CLI: async (_lab, cli) =>
-    end(cli, ([program]) => program?.split("/").at(-1) === "pulumi"),
+const interruptions: Record<Interruption, (lab: Lab, cli: number) => Promise<boolean>> = {
+  provider: async (_lab, cli) => end(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
+  CLI: async (_lab, cli) => end(cli, ([program]) => program?.split("/").at(-1) === "pulumi"),
   connection: async (lab) => {
     const established = "ss -Htnp state established '( sport = :22 )'";
     const killed = await onEveryNode(
@@ -39,9 +34,7 @@ function processes(): Process[] {
     try {
       const stat = readFileSync(`/proc/${name}/stat`, "utf8");
       const argv = readFileSync(`/proc/${name}/cmdline`, "utf8").split("\0");
-      const parent = Number(
-        stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1],
-      );
+      const parent = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
       return [{ pid: Number(name), parent, argv }];
     } catch {
       return []; // it has ended since
@@ -52,8 +45,7 @@ function processes(): Process[] {
 /** A process and all that it has started, and these in turn. */
 export function family(root: number, all = processes()): Process[] {
   const found = all.filter(({ pid }) => pid === root);
-  for (const one of found)
-    found.push(...all.filter(({ parent }) => parent === one.pid));
+  for (const one of found) found.push(...all.filter(({ parent }) => parent === one.pid));
   return found;
 }
 
@@ -61,10 +53,8 @@ export function family(root: number, all = processes()): Process[] {
 const orphans: Process[] = [];
 
 process.on("exit", () => {
-  const same = (a: Process, b: Process): boolean =>
-    a.pid === b.pid && a.argv.join() === b.argv.join();
-  for (const one of processes())
-    if (orphans.some((orphan) => same(orphan, one))) kill(one.pid);
+  const same = (a: Process, b: Process): boolean => a.pid === b.pid && a.argv.join() === b.argv.join();
+  for (const one of processes()) if (orphans.some((orphan) => same(orphan, one))) kill(one.pid);
 });
 
 function end(cli: number, matches: (argv: string[]) => boolean): boolean {
@@ -89,8 +79,7 @@ function kill(pid: number): boolean {
 export type Step = "staging" | "stopping" | `change ${number}`;
 
 /** A unit's ExecStop that lasts long enough to be seen. */
-export const slowStop =
-  "ExecStop=/bin/sh -c 'touch /run/unit-stops; sleep 1; rm -f /run/unit-stops'";
+export const slowStop = "ExecStop=/bin/sh -c 'touch /run/unit-stops; sleep 1; rm -f /run/unit-stops'";
 
 /**
  * Prints each step as it happens on a node; it ends with its stdin. A change is read from the file that Pacemaker writes
@@ -133,9 +122,7 @@ export async function watched<Result>(
   onStep: (step: Step) => void,
   run: () => Promise<Result>,
 ): Promise<Result> {
-  const [program = "", ...args] = argvOnNode(lab.name, lab.nodes[0]!.name, [
-    ...["/usr/bin/python3", "-c", script],
-  ]);
+  const [program = "", ...args] = argvOnNode(lab.name, lab.nodes[0]!.name, [...["/usr/bin/python3", "-c", script]]);
   const child = spawn(program, args, {
     env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" },
     stdio: ["pipe", "pipe", "inherit"],
@@ -148,8 +135,7 @@ export async function watched<Result>(
       rest = lines.pop() ?? "";
       for (const line of lines)
         if (line === "ready") resolve();
-        else if (line.startsWith("epoch "))
-          onStep(`change ${Number(line.slice(6)) - since}`);
+        else if (line.startsWith("epoch ")) onStep(`change ${Number(line.slice(6)) - since}`);
         else onStep(line as Step);
     });
     child.on("close", () => reject(new Error("nobody watches the node")));

@@ -1,23 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  makeProject,
-  nothingChanged,
-  onLab,
-  statuses,
-  succeeded,
-  whereAre,
-} from "../harness";
+import { configuration, makeProject, nothingChanged, onLab, statuses, succeeded, whereAre } from "../harness";
 import { byId, membersOf } from "./observe";
 import { misordered, Operations } from "./operations";
-import {
-  address,
-  group,
-  programOf,
-  service,
-  type Declaration,
-} from "./programs";
+import { address, group, programOf, service, type Declaration } from "./programs";
 
 // A service takes its time to start and stop, and must not run where its address is not.
 onLab("bookworm", "a group that contains a service", (lab) => {
@@ -42,9 +28,7 @@ onLab("bookworm", "a group that contains a service", (lab) => {
     const second = address("second", 32, web);
     const three = group("web", ["ip", "second", "nginx"]);
     assert.deepEqual(
-      (await run(ip, second, nginx, three, ...rest)).filter(
-        (task) => !task.endsWith(" x"),
-      ),
+      (await run(ip, second, nginx, three, ...rest)).filter((task) => !task.endsWith(" x")),
       ["stop nginx", "start second", "start nginx"],
     );
     const again = address("second", 32, { ...web, resourceId: "again" });
@@ -72,17 +56,12 @@ onLab("bookworm", "a group that contains a service", (lab) => {
     await whereAre(lab(), ["ip", "nginx"]);
 
     // Dissolved: in order, and then each runs on its own.
-    const alone = await run(
-      address("ip", 31),
-      service("nginx", "nginx"),
-      address("x", 41),
-    );
+    const alone = await run(address("ip", 31), service("nginx", "nginx"), address("x", 41));
     assert.deepEqual(
       alone.filter((task) => task.startsWith("stop")),
       ["stop nginx", "stop ip"],
     );
-    for (const [id, status] of await statuses(lab()))
-      assert.equal(status.role, "Started", id);
+    for (const [id, status] of await statuses(lab())) assert.equal(status.role, "Started", id);
     // Each may run on another node now.
     succeeded(await project.refresh());
     nothingChanged(await project.up(["--expect-no-changes"]));

@@ -6,14 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathWith } from "../../../scripts/cli";
 import { ensureNode, ensureSdk, otherVersions } from "../harness/otherVersions";
-import {
-  configuration,
-  makeProject,
-  nothingChanged,
-  onLab,
-  smtpStack,
-  succeeded,
-} from "../harness";
+import { configuration, makeProject, nothingChanged, onLab, smtpStack, succeeded } from "../harness";
 import { copyModules } from "../harness/modules";
 
 onLab("trixie", "an SmtpStack", (lab) => {
@@ -33,15 +26,10 @@ onLab("trixie", "an SmtpStack", (lab) => {
       project.env.PATH = pathWith(ensureNode(node), project.env.PATH);
       // Attaching a message to its resource relies on undocumented behaviour of the SDK.
       const { diagnostics } = succeeded(await project.preview());
-      const told = diagnostics.find(({ message }) =>
-        message.startsWith("expected: smtp_ip: is new"),
-      );
+      const told = diagnostics.find(({ message }) => message.startsWith("expected: smtp_ip: is new"));
       assert.match(told?.urn ?? "", /::smtp_ip$/);
       succeeded(await project.up());
-      assert.deepEqual((await project.outputs()).versions, [
-        `v${node}`,
-        pulumi,
-      ]);
+      assert.deepEqual((await project.outputs()).versions, [`v${node}`, pulumi]);
       nothingChanged(await project.up(["--expect-no-changes", "--refresh"]));
       succeeded(await project.destroy());
       await smtpStack.isGone(lab(), clean);

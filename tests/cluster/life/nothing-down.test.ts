@@ -17,8 +17,7 @@ import {
 import { address, group, makeUnit, programOf, service } from "./programs";
 
 onLab("bookworm", "an update that cannot succeed", (lab) => {
-  const pcs = (script: string) =>
-    onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+  const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
   /** What they do, whether they would at boot, and by which process: it has not been restarted either. */
   const states = () =>
     onEveryNode(
@@ -36,12 +35,9 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
   test("leaves every unit running and enabled, reports the cause, and stages on another node if one disk is full", async (t) => {
     t.after(() => onEveryNode(lab(), heal));
     const before = await states();
-    const project = await makeProject(t, lab(), {
-      program: smtpStack.program,
-    });
+    const project = await makeProject(t, lab(), { program: smtpStack.program });
     const everywhere = (command: string) => () => onEveryNode(lab(), command);
-    const optIn =
-      "smtp_service: Pacemaker would not start it in the cluster's current state";
+    const optIn = "smtp_service: Pacemaker would not start it in the cluster's current state";
     const refused = async (
       how: "preview" | "up",
       words: string,
@@ -53,38 +49,21 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
       const { output } = failedWith(await project[how](), words);
       assert.deepEqual(await states(), before, output);
       // In an opt-in cluster, the resources that were not refused stay in the CIB for the next run.
-      if (words !== optIn)
-        assert.equal(await configuration(lab()), made, output);
+      if (words !== optIn) assert.equal(await configuration(lab()), made, output);
       await end();
     };
-    await refused(
-      "up",
-      "none of the nodes could prepare the change",
-      everywhere(fill),
-      everywhere(heal),
-    );
-    await refused(
-      "up",
-      "it is not installed",
-      everywhere(hide),
-      everywhere(heal),
-    );
+    await refused("up", "none of the nodes could prepare the change", everywhere(fill), everywhere(heal));
+    await refused("up", "it is not installed", everywhere(hide), everywhere(heal));
     await refused(
       "up",
       "the cluster's resource theirs already manages the address 192.0.2.25",
-      () =>
-        pcs(
-          "pcs resource create theirs ocf:heartbeat:IPaddr2 ip=192.0.2.25 meta target-role=Stopped",
-        ),
+      () => pcs("pcs resource create theirs ocf:heartbeat:IPaddr2 ip=192.0.2.25 meta target-role=Stopped"),
       () => pcs("pcs resource delete theirs"),
     );
     await refused(
       "preview",
       "is banned from node-01, node-02 and node-03",
-      () =>
-        pcs(
-          `pcs constraint location 'regexp%^smtp' rule score=-INFINITY '#kind' eq cluster`,
-        ),
+      () => pcs(`pcs constraint location 'regexp%^smtp' rule score=-INFINITY '#kind' eq cluster`),
       () => pcs("cibadmin --delete-all --force --xpath //rsc_location"),
     );
     await refused(
@@ -106,8 +85,7 @@ onLab("bookworm", "an update that cannot succeed", (lab) => {
 });
 
 onLab("bookworm", "a change of a resource's unit", (lab) => {
-  const pcs = (script: string) =>
-    onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+  const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
 
   test("records no failure for a wrapper's instance, an adopted alias, or a member after a disabled one", async (t) => {
     await makeUnit(t, lab(), "wrap", [
@@ -139,15 +117,10 @@ onLab("bookworm", "a change of a resource's unit", (lab) => {
         address("third_ip", 77, { group: "g" }),
         group("g", ["off", "third_ip"], { adopt: "update" }),
       );
-    const project = await makeProject(t, lab(), {
-      program: declare("wrap", { followWrapper: true }),
-    });
+    const project = await makeProject(t, lab(), { program: declare("wrap", { followWrapper: true }) });
     const made = succeeded(await project.up());
     assert.match(made.output, /Set unit to "wrap@-" to run that unit instead/);
-    assert.match(
-      made.output,
-      /off is disabled by an operator .* it was left stopped/,
-    );
+    assert.match(made.output, /off is disabled by an operator .* it was left stopped/);
     // As the warning says.
     project.writeProgram(declare("wrap@-", {}));
     succeeded(await project.up());

@@ -4,11 +4,7 @@ import { cib, onNode } from "../harness";
 import { all, type Element } from "../harness/xml";
 
 /** The process of a unit on a node, and when it started: another one, or the same started again, has another text. */
-export async function processOf(
-  lab: Lab,
-  node: string,
-  unit: string,
-): Promise<string> {
+export async function processOf(lab: Lab, node: string, unit: string): Promise<string> {
   const text = await onNode(
     lab,
     node,
@@ -19,17 +15,9 @@ export async function processOf(
 }
 
 /** The ids of a group's members, in order; undefined where there is no group. */
-export async function membersOf(
-  lab: Lab,
-  id: string,
-): Promise<string[] | undefined> {
-  const found = all(await cib(lab), "group").find(
-    ({ attributes }) => attributes.id === id,
-  );
-  return (
-    found &&
-    all(found, "primitive").map(({ attributes }) => attributes.id ?? "")
-  );
+export async function membersOf(lab: Lab, id: string): Promise<string[] | undefined> {
+  const found = all(await cib(lab), "group").find(({ attributes }) => attributes.id === id);
+  return found && all(found, "primitive").map(({ attributes }) => attributes.id ?? "");
 }
 
 /** An element of the configuration by its id. */
@@ -49,19 +37,11 @@ function find(element: Element, id: string): Element | undefined {
 /** The values of the name-value pairs below an element, by name. */
 export function values(element: Element | undefined): Record<string, string> {
   const pairs = element ? all(element, "nvpair") : [];
-  return Object.fromEntries(
-    pairs.map(({ attributes }) => [
-      attributes.name ?? "",
-      attributes.value ?? "",
-    ]),
-  );
+  return Object.fromEntries(pairs.map(({ attributes }) => [attributes.name ?? "", attributes.value ?? ""]));
 }
 
 /** By name and interval, the time-out of each operation of a resource: { "start 0s": "100" }. */
-export async function operationsOf(
-  lab: Lab,
-  id: string,
-): Promise<Record<string, string | undefined>> {
+export async function operationsOf(lab: Lab, id: string): Promise<Record<string, string | undefined>> {
   const found = await byId(lab, id);
   return Object.fromEntries(
     (found ? all(found, "op") : []).map(({ attributes }) => [

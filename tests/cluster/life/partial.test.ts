@@ -1,16 +1,7 @@
 /** Runs that delete only some of the resources, and runs whose flags change the provider's command line. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  makeProject,
-  nothingChanged,
-  onLab,
-  onNode,
-  statuses,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { configuration, makeProject, nothingChanged, onLab, onNode, statuses, succeeded, suitesOr } from "../harness";
 import { happenedSince, momentOf } from "./happened";
 import { makeUnit } from "./programs";
 
@@ -50,9 +41,7 @@ for (const suite of suitesOr("trixie"))
           ...["--type=rsc_defaults", "--name=resource-stickiness", ...words],
         );
       await stickiness("--update=100");
-      const project = await makeProject(t, lab(), {
-        program: program("first", true),
-      });
+      const project = await makeProject(t, lab(), { program: program("first", true) });
       const ids = async () => [...(await statuses(lab())).keys()].sort();
       /** The resources that stop during a run, in which nothing else may happen. */
       const stoppedBy = async (run: () => Promise<unknown>) => {
@@ -69,30 +58,14 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.up());
 
       project.writeProgram(program("renamed", true));
-      succeeded(
-        await project.pulumi([
-          "state",
-          "unprotect",
-          "--all",
-          "--yes",
-          "--stack",
-          "test",
-        ]),
-      );
-      assert.deepEqual(
-        await stoppedBy(async () =>
-          succeeded(await project.up(["--logflow", "-v=3"])),
-        ),
-        [],
-      );
+      succeeded(await project.pulumi(["state", "unprotect", "--all", "--yes", "--stack", "test"]));
+      assert.deepEqual(await stoppedBy(async () => succeeded(await project.up(["--logflow", "-v=3"]))), []);
 
       const unprotected = ["app", "c1", "c2", "cache", "p1", "p2"];
       const protectedIds = ["db", "hot_ip", "hot_service", "vip"];
       assert.deepEqual(
         await stoppedBy(async () => {
-          const { output } = succeeded(
-            await project.destroy(["--exclude-protected", "--parallel=1"]),
-          );
+          const { output } = succeeded(await project.destroy(["--exclude-protected", "--parallel=1"]));
           assert.match(output, /web: stays in the cluster/);
         }),
         unprotected,
@@ -111,14 +84,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.deepEqual(await ids(), ["retained"]);
       await onNode(lab(), "node-01", "pcs", "resource", "delete", "retained");
-      await onNode(
-        lab(),
-        "node-01",
-        "cibadmin",
-        "--delete",
-        "--xpath",
-        "//rsc_defaults",
-      );
+      await onNode(lab(), "node-01", "cibadmin", "--delete", "--xpath", "//rsc_defaults");
       assert.equal(await configuration(lab()), before);
     });
   });

@@ -21,41 +21,20 @@ for (const [kind, name, inputs] of ${JSON.stringify(resources)}) {
 `;
 }
 
-export function address(
-  name: string,
-  last: number,
-  inputs: Record<string, unknown> = {},
-): Declaration {
-  return [
-    "FloatingIp",
-    name,
-    { ip: `192.0.2.${last}`, cidrNetmask: 24, ...inputs },
-  ];
+export function address(name: string, last: number, inputs: Record<string, unknown> = {}): Declaration {
+  return ["FloatingIp", name, { ip: `192.0.2.${last}`, cidrNetmask: 24, ...inputs }];
 }
 
-export function service(
-  name: string,
-  unit: string,
-  inputs: Record<string, unknown> = {},
-): Declaration {
+export function service(name: string, unit: string, inputs: Record<string, unknown> = {}): Declaration {
   return ["SystemdResource", name, { unit, ...inputs }];
 }
 
-export function group(
-  name: string,
-  members: readonly string[],
-  inputs: Record<string, unknown> = {},
-): Declaration {
+export function group(name: string, members: readonly string[], inputs: Record<string, unknown> = {}): Declaration {
   return ["ResourceGroup", name, { members, ...inputs }];
 }
 
 /** A service that starts and stops at once, on every node; `more` are further lines of its [Service]. */
-export async function makeUnit(
-  test: TestContext,
-  lab: Lab,
-  name: string,
-  more: readonly string[] = [],
-): Promise<void> {
+export async function makeUnit(test: TestContext, lab: Lab, name: string, more: readonly string[] = []): Promise<void> {
   const path = `/etc/systemd/system/${name}.service`;
   const text = [
     ...["[Service]", "ExecStart=/bin/sleep infinity", ...more],

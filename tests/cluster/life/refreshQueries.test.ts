@@ -1,13 +1,7 @@
 /** Counts the remote commands of a refresh, from the debug output of the provider's process. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  makeProject,
-  nothingChanged,
-  onLab,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { makeProject, nothingChanged, onLab, succeeded, suitesOr } from "../harness";
 import { remoteCommands } from "./commands";
 import { address, group, makeUnit, programOf, service } from "./programs";
 
@@ -28,9 +22,7 @@ for (const suite of suitesOr("trixie"))
         env: { PACEMAKER_DEBUG: "1" },
       });
       succeeded(await project.up());
-      const refresh = nothingChanged(
-        await project.refresh(["--expect-no-changes"]),
-      );
+      const refresh = nothingChanged(await project.refresh(["--expect-no-changes"]));
       const commands = remoteCommands(refresh);
       t.diagnostic(`refresh of 5 resources: ${commands.join("; ")}`);
       assert.equal(commands.filter((line) => /cibadmin/.test(line)).length, 1);

@@ -17,45 +17,23 @@ import {
 } from "../harness";
 import { oursIn } from "../postfix/command";
 import { foreseen, happenedSince, momentOf, type Effects } from "./happened";
-import {
-  address,
-  group,
-  makeUnit,
-  programOf,
-  service,
-  type Declaration,
-} from "./programs";
+import { address, group, makeUnit, programOf, service, type Declaration } from "./programs";
 
 interface Report extends Effects {
   results: { resourceId: string; outcome: string; why?: string }[];
   after: Record<string, string[]>;
   units: string[];
   stopped: Record<string, string[]>;
-  losses?: {
-    lost: string[];
-    noQuorum?: string;
-    stopped: Record<string, string[]>;
-  }[];
+  losses?: { lost: string[]; noQuorum?: string; stopped: Record<string, string[]> }[];
 }
 
 const dummy = (name: string, inputs: Record<string, unknown> = {}) =>
-  [
-    "Primitive",
-    name,
-    { agent: "ocf:heartbeat:Dummy", ...inputs },
-  ] as unknown as Declaration;
+  ["Primitive", name, { agent: "ocf:heartbeat:Dummy", ...inputs }] as unknown as Declaration;
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "the preview of a whole program", (lab) => {
-    const preview = async (
-      project: Project,
-      args: readonly string[] = [],
-      expected = 0,
-    ): Promise<Report> => {
-      writeFileSync(
-        join(project.dir, "connection.json"),
-        JSON.stringify(labConnection(lab())),
-      );
+    const preview = async (project: Project, args: readonly string[] = [], expected = 0): Promise<Report> => {
+      writeFileSync(join(project.dir, "connection.json"), JSON.stringify(labConnection(lab())));
       const { code, stdout, stderr } = await oursIn(project, [
         ...["preview", "--json", "--connection", "connection.json", ...args],
       ]);
@@ -64,10 +42,8 @@ for (const suite of suitesOr("trixie"))
     };
 
     test("predicts what Pacemaker does for every kind of change", async (t) => {
-      for (const unit of ["one", "two"])
-        await makeUnit(t, lab(), `lab-${unit}`);
-      const sh = (script: string) =>
-        onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+      for (const unit of ["one", "two"]) await makeUnit(t, lab(), `lab-${unit}`);
+      const sh = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
       // Somebody else's, which goes where ours are not, and where they are.
       await sh(
         `pcs resource create apart ocf:heartbeat:Dummy
@@ -77,8 +53,7 @@ for (const suite of suitesOr("trixie"))
       const in1 = ["a1", "a2", "a3"];
       const members = (ids: readonly string[], name?: string) =>
         ids.map((id) => dummy(id, name === undefined ? {} : { group: name }));
-      const svc = (unit: string) =>
-        service("svc", `lab-${unit}`, { group: "served" });
+      const svc = (unit: string) => service("svc", `lab-${unit}`, { group: "served" });
       const served = (unit: string) => [
         address("addr", 41, { group: "served" }),
         svc(unit),
@@ -92,9 +67,7 @@ for (const suite of suitesOr("trixie"))
         ...served("one"),
         dummy("c"),
       ];
-      const project = await makeProject(t, lab(), {
-        program: programOf(...base),
-      });
+      const project = await makeProject(t, lab(), { program: programOf(...base) });
       const settled = () => sh("crm_resource --wait --timeout 60");
       const stand = async (
         what: string,
@@ -122,9 +95,7 @@ for (const suite of suitesOr("trixie"))
       };
 
       // Which of several groups comes first, and so gets the emptiest node, is a matter of moments.
-      const created = await stand("create all", base, (one) =>
-        one.replace(/ on .*/, ""),
-      );
+      const created = await stand("create all", base, (one) => one.replace(/ on .*/, ""));
       assert.deepEqual(created.units, []);
       await sh(
         `pcs constraint location c prefers node-01=1000
@@ -139,9 +110,7 @@ for (const suite of suitesOr("trixie"))
       ];
       await stand("leave a group to stand alone", left);
       const moved = [
-        ...base.filter(
-          ([, name]) => !["a2", "a3", "one", "two"].includes(name),
-        ),
+        ...base.filter(([, name]) => !["a2", "a3", "one", "two"].includes(name)),
         dummy("a2", { group: "two" }),
         dummy("a3"),
         group("one", ["a1"]),
@@ -164,14 +133,9 @@ for (const suite of suitesOr("trixie"))
       nothingChanged(await project.up(["--expect-no-changes"]));
 
       // Another state knows nothing of them: all is taken over, and nothing happens.
-      const again = await makeProject(t, lab(), {
-        program: programOf(...last),
-      });
+      const again = await makeProject(t, lab(), { program: programOf(...last) });
       const adopted = await preview(again);
-      assert.deepEqual(
-        [...new Set(adopted.results.map(({ outcome }) => outcome))],
-        ["taken over"],
-      );
+      assert.deepEqual([...new Set(adopted.results.map(({ outcome }) => outcome))], ["taken over"]);
       assert.deepEqual(adopted.effects, []);
 
       // What would not run is known before it is made, with the reason.
@@ -179,27 +143,14 @@ for (const suite of suitesOr("trixie"))
       project.writeProgram(programOf(...last, dummy("e", { avoids })));
       const { stopped, effects, results } = await preview(project);
       const done = results.filter(({ outcome }) => outcome !== "unchanged");
-      assert.deepEqual(
-        Object.fromEntries(
-          done.map(({ resourceId, outcome }) => [resourceId, outcome]),
-        ),
-        {
-          e: "created",
-          ...Object.fromEntries(
-            avoids.map(({ node }) => [
-              `location-e-${node}--INFINITY`,
-              "created",
-            ]),
-          ),
-        },
-      );
+      assert.deepEqual(Object.fromEntries(done.map(({ resourceId, outcome }) => [resourceId, outcome])), {
+        e: "created",
+        ...Object.fromEntries(avoids.map(({ node }) => [`location-e-${node}--INFINITY`, "created"])),
+      });
       assert.deepEqual(effects, []);
       assert.deepEqual(Object.keys(stopped), ["e"]);
       for (const { node } of avoids)
-        assert.match(
-          stopped.e!.join("\n"),
-          new RegExp(`e is banned from ${node} by the constraint`),
-        );
+        assert.match(stopped.e!.join("\n"), new RegExp(`e is banned from ${node} by the constraint`));
 
       const freed = ["b1", "a2", "b2"];
       await stand("dissolve a group", [
@@ -224,19 +175,11 @@ for (const suite of suitesOr("trixie"))
       // What is not made yet counts as made.
       const before = await preview(project, ["--survives", "1"], 3);
       const stops = ({ losses }: Report) =>
-        losses!.map(({ lost, stopped }) => [
-          lost.join(),
-          Object.keys(stopped).sort().join(),
-        ]);
-      assert.deepEqual(stops(before), [
-        [first, "pinned"],
-        ...others.map((node) => [node, ""]),
-      ]);
-      for (const { noQuorum } of before.losses!)
-        assert.equal(noQuorum, undefined);
+        losses!.map(({ lost, stopped }) => [lost.join(), Object.keys(stopped).sort().join()]);
+      assert.deepEqual(stops(before), [[first, "pinned"], ...others.map((node) => [node, ""])]);
+      for (const { noQuorum } of before.losses!) assert.equal(noQuorum, undefined);
       const why = before.losses![0]!.stopped.pinned!.join("\n");
-      for (const node of others)
-        assert.match(why, new RegExp(`pinned is banned from ${node}`));
+      for (const node of others) assert.match(why, new RegExp(`pinned is banned from ${node}`));
       assert.match(why, new RegExp(`offline[^\n]*${first}`));
       succeeded(await project.up());
 
@@ -251,18 +194,14 @@ for (const suite of suitesOr("trixie"))
       }
 
       // Without a device that fences, nobody knows what a lost node still does: nothing of it is started elsewhere.
-      const onNode1 = (script: string) =>
-        onNode(lab(), first!, "/bin/sh", "-ec", script);
+      const onNode1 = (script: string) => onNode(lab(), first!, "/bin/sh", "-ec", script);
       await onNode1("pcs property set stonith-enabled=true");
       const unfenced = await preview(project, ["--survives", "1"], 3);
       const places = unfenced.after;
       for (const { lost, stopped } of unfenced.losses!)
         for (const [id, [node]] of Object.entries(places))
           assert.equal(stopped[id] !== undefined, node === lost[0], id);
-      assert.match(
-        unfenced.losses![0]!.stopped.pinned!.join("\n"),
-        /there is no fencing device/,
-      );
+      assert.match(unfenced.losses![0]!.stopped.pinned!.join("\n"), /there is no fencing device/);
       await onNode1("pcs property set stonith-enabled=false");
 
       // A real node loss confirms the prediction.

@@ -1,14 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  configuration,
-  makeProject,
-  nothingChanged,
-  onLab,
-  Sampler,
-  smtpStack,
-  succeeded,
-} from "../harness";
+import { configuration, makeProject, nothingChanged, onLab, Sampler, smtpStack, succeeded } from "../harness";
 import { urnOf, urnsOf } from "../config/resourceUrns";
 
 // Pulumi does not call diff for a forced replacement. It deletes and creates, and the group's inputs do not change.
@@ -22,9 +14,7 @@ onLab("bookworm", "a forced replacement", (lab) => {
 
     const forced = async (what: string, args: string[]): Promise<void> => {
       const outcome = succeeded(await project.up(args));
-      t.diagnostic(
-        `${what}: ${outcome.steps.join(", ")}; ${outcome.seconds.toFixed(1)} s`,
-      );
+      t.diagnostic(`${what}: ${outcome.steps.join(", ")}; ${outcome.seconds.toFixed(1)} s`);
       assert.ok(
         outcome.steps.some((step) => step.startsWith("create-replacement")),
         outcome.output,
@@ -43,16 +33,7 @@ onLab("bookworm", "a forced replacement", (lab) => {
     await replace("--target-replace", "smtp_service");
     await replace("--replace", "smtp_ip", "smtp_service", "smtp-stack");
     const tainted = await urnOf(project, "smtp_ip");
-    succeeded(
-      await project.pulumi([
-        "state",
-        "taint",
-        tainted,
-        "--yes",
-        "--stack",
-        "test",
-      ]),
-    );
+    succeeded(await project.pulumi(["state", "taint", tainted, "--yes", "--stack", "test"]));
     await forced("taint", []);
     assert.deepEqual(sampler.misplacements(), []);
     nothingChanged(await project.up(["--expect-no-changes"]));

@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  ownNamespace,
-  relayTo,
-  suites,
-  type Lab,
-  type Relay,
-} from "../../../lab";
+import { ownNamespace, relayTo, suites, type Lab, type Relay } from "../../../lab";
 import {
   banner,
   configuration,
@@ -22,10 +16,7 @@ import {
 } from "../harness";
 
 /** The same ways into a lab as its own addresses, on loopback: 127.0.<cluster>.<node>. */
-async function reach(
-  lab: Lab,
-  cluster: number,
-): Promise<{ connection: LabConnection; relays: Relay[] }> {
+async function reach(lab: Lab, cluster: number): Promise<{ connection: LabConnection; relays: Relay[] }> {
   const relays: Relay[] = [];
   const known = labConnection(lab);
   const hostKeys: Record<string, string> = {};
@@ -35,15 +26,7 @@ async function reach(
     relays.push(await relayTo(lab, address, { host, port }));
     hostKeys[host] = known.hostKeys[address]!;
   }
-  return {
-    relays,
-    connection: {
-      ...known,
-      hosts: relays.map(({ host }) => host),
-      port: relays[0]!.port,
-      hostKeys,
-    },
-  };
+  return { relays, connection: { ...known, hosts: relays.map(({ host }) => host), port: relays[0]!.port, hostKeys } };
 }
 
 onLab(suites[0], "two clusters in one program", (first) =>
@@ -51,12 +34,8 @@ onLab(suites[0], "two clusters in one program", (first) =>
     test("each gets its own stack, which lives and goes apart from the other", async (t) => {
       const labs = [first(), second()];
       const before = await Promise.all(labs.map((lab) => configuration(lab)));
-      const ways = await Promise.all(
-        labs.map((lab, index) => reach(lab, index + 1)),
-      );
-      t.after(() =>
-        ways.forEach(({ relays }) => relays.forEach((relay) => relay.close())),
-      );
+      const ways = await Promise.all(labs.map((lab, index) => reach(lab, index + 1)));
+      t.after(() => ways.forEach(({ relays }) => relays.forEach((relay) => relay.close())));
       const connections = ways.map(({ connection }) => connection);
       // The CLI runs where the relays listen: outside of both.
       const outside = { ...first(), namespace: ownNamespace };
@@ -78,10 +57,7 @@ onLab(suites[0], "two clusters in one program", (first) =>
       const versions = await Promise.all(labs.map((lab) => epoch(lab)));
       nothingChanged(await project.up(["--expect-no-changes"]));
       nothingChanged(await project.refresh(["--expect-no-changes"]));
-      assert.deepEqual(
-        await Promise.all(labs.map((lab) => epoch(lab))),
-        versions,
-      );
+      assert.deepEqual(await Promise.all(labs.map((lab) => epoch(lab))), versions);
       succeeded(await project.destroy());
       await smtpStack.isGone(first(), before[0]!);
       await smtpStack.isGone(second(), before[1]!);

@@ -59,11 +59,7 @@ async function checks(
       process.exit(0);
     });`;
   const { stdout } = succeeded(
-    await runInLab(lab, [process.execPath, "-e", script], {
-      cwd: project.dir,
-      env: project.env,
-      timeoutSeconds: 60,
-    }),
+    await runInLab(lab, [process.execPath, "-e", script], { cwd: project.dir, env: project.env, timeoutSeconds: 60 }),
   );
   return JSON.parse(stdout) as Record<string, string>;
 }
@@ -94,14 +90,10 @@ for (const suite of suitesOr("bookworm"))
     const hasWrapper = suite === "bookworm";
     const mail = hasWrapper ? "postfix@-" : "postfix";
 
-    const pcs = (script: string) =>
-      onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+    const pcs = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
 
     test("the preview refuses a unit that another resource manages under any name, or that is unusable on a node", async (t) => {
-      const units = [
-        ...["u-service", "u-dot", "u-clone", "u-real", "u-base"],
-        "u-template",
-      ];
+      const units = [...["u-service", "u-dot", "u-clone", "u-real", "u-base"], "u-template"];
       await install(t, lab(), [...units, "u-part", "u-lost"], {
         "u-real": ["[Install]", "Alias=u-alias.service"],
         "u-part": ["[Unit]", "PartOf=u-base.service"],
@@ -217,22 +209,14 @@ for (const suite of suitesOr("bookworm"))
     });
 
     test("an alias is registered under the unit's real name, which later updates keep", async (t) => {
-      await install(t, lab(), ["maria"], {
-        maria: ["[Install]", "Alias=mysqldemo.service"],
-      });
+      await install(t, lab(), ["maria"], { maria: ["[Install]", "Alias=mysqldemo.service"] });
       await onEveryNode(lab(), "systemctl enable --now --quiet maria");
-      const program = (interval: string) =>
-        programOf(service("db", "mysqldemo", { monitorInterval: interval }));
+      const program = (interval: string) => programOf(service("db", "mysqldemo", { monitorInterval: interval }));
       const project = await makeProject(t, lab(), { program: program("30s") });
       const made = succeeded(await project.up());
-      assert.match(
-        made.output,
-        /db: its unit "mysqldemo" is an alias of maria\.service/,
-      );
+      assert.match(made.output, /db: its unit "mysqldemo" is an alias of maria\.service/);
       assert.match(await configuration(lab()), /id="db"[^>]*type="maria"/);
-      const registered = async () =>
-        (await project.resources()).find(({ id }) => id === "db")?.outputs
-          ?.registeredUnit;
+      const registered = async () => (await project.resources()).find(({ id }) => id === "db")?.outputs?.registeredUnit;
       assert.equal(await registered(), "maria");
       nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
       // Systemd has taken the alias away with the unit's place among those that are enabled.
@@ -283,15 +267,10 @@ for (const suite of suitesOr("bookworm"))
         `systemctl is-enabled co-main co-also || true
       systemctl status co-alias 2>&1 | grep -o "could not be found" || true`,
       );
-      assert.deepEqual(
-        Object.values(done),
-        Array(3).fill("disabled\ndisabled\ncould not be found\n"),
-      );
+      assert.deepEqual(Object.values(done), Array(3).fill("disabled\ndisabled\ncould not be found\n"));
       // Nothing of it is left to be said.
       await onNode(lab(), "node-02", "systemctl", "stop", "co-rival");
-      const changed = programOf(
-        service("main", "co-main", { monitorInterval: "20s" }),
-      );
+      const changed = programOf(service("main", "co-main", { monitorInterval: "20s" }));
       project.writeProgram(changed);
       const next = succeeded(await project.preview());
       assert.deepEqual(
@@ -339,30 +318,19 @@ for (const suite of suitesOr("bookworm"))
         assert.equal(await configuration(lab()), config);
         assert.deepEqual(await states(lab(), out), running);
 
-        await onEveryNode(
-          lab(),
-          `systemctl enable --quiet ${out}; systemctl disable --quiet postfix`,
-        );
+        await onEveryNode(lab(), `systemctl enable --quiet ${out}; systemctl disable --quiet postfix`);
         const program = programOf(service("mail", "postfix@-"));
         const project = await makeProject(t, lab(), { program });
         const process = (all: Record<string, string>) =>
-          Object.values(all).map((text) =>
-            text.replace(/enabled(-runtime)?/, ""),
-          );
+          Object.values(all).map((text) => text.replace(/enabled(-runtime)?/, ""));
         const made = succeeded(await project.up());
         assert.match(
           made.output,
           /mail: postfix is left running on node-01, node-02, node-03: postfix@postfix-out\.service would stop with it/,
         );
         assert.deepEqual(process(await states(lab(), out)), process(running));
-        const enabled = await onEveryNode(
-          lab(),
-          `systemctl is-enabled ${out} postfix || true`,
-        );
-        assert.deepEqual(
-          Object.values(enabled),
-          Array(3).fill("enabled\ndisabled\n"),
-        );
+        const enabled = await onEveryNode(lab(), `systemctl is-enabled ${out} postfix || true`);
+        assert.deepEqual(Object.values(enabled), Array(3).fill("enabled\ndisabled\n"));
         succeeded(await project.destroy());
         assert.deepEqual(process(await states(lab(), out)), process(running));
 
@@ -375,13 +343,9 @@ for (const suite of suitesOr("bookworm"))
         systemctl stop postfix postfix@- ${out}
         systemctl start postfix@- ${out}`,
         );
-        await pcs(
-          "pcs resource create mail systemd:postfix op monitor interval=30s",
-        );
+        await pcs("pcs resource create mail systemd:postfix op monitor interval=30s");
         await eventually("the wrapper to run", async () =>
-          (await statuses(lab())).get("mail")?.role === "Started"
-            ? true
-            : undefined,
+          (await statuses(lab())).get("mail")?.role === "Started" ? true : undefined,
         );
         // systemd starts the wrapper's instances after it.
         await eventually(
@@ -392,9 +356,7 @@ for (const suite of suitesOr("bookworm"))
           },
           startingSeconds,
         );
-        const changed = await checks(t, lab(), {
-          mail: { unit: "postfix@-", adopt: "update" },
-        });
+        const changed = await checks(t, lab(), { mail: { unit: "postfix@-", adopt: "update" } });
         assert.match(
           changed.mail ?? "",
           /^\[conflict\] mail: to run postfix@-, Pacemaker first stops postfix on node-0\d, and systemd would then also stop postfix@postfix-out\.service there\./,

@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  makeProject,
-  nothingChanged,
-  onLab,
-  succeeded,
-  whereAre,
-} from "../harness";
+import { makeProject, nothingChanged, onLab, succeeded, whereAre } from "../harness";
 import { makeUnit } from "./programs";
 
 /** Everything that can be given is an output of a resource that is not there in the first preview. */

@@ -15,14 +15,7 @@ import {
 } from "../harness";
 import { byId, membersOf, operationsOf, processOf, values } from "./observe";
 import { Operations } from "./operations";
-import {
-  address,
-  group,
-  makeUnit,
-  programOf,
-  service,
-  type Declaration,
-} from "./programs";
+import { address, group, makeUnit, programOf, service, type Declaration } from "./programs";
 
 const postfix = { bookworm: "postfix@-", trixie: "postfix" };
 
@@ -48,10 +41,7 @@ for (const suite of suitesOr("trixie"))
       const mail = { group: "mail" };
       const declared = (ids = ["mail_ip", "mail_service"]) => ({
         ip: address("mail_ip", 25, { ...mail, resourceId: ids[0] }),
-        service: service("mail_service", "postfix", {
-          ...mail,
-          ...{ resourceId: ids[1], followWrapper: true },
-        }),
+        service: service("mail_service", "postfix", { ...mail, ...{ resourceId: ids[1], followWrapper: true } }),
         group: group("mail", ["mail_ip", "mail_service"]),
       });
       const base = declared();
@@ -80,9 +70,7 @@ for (const suite of suitesOr("trixie"))
         assert.equal(operations["monitor 20s"], "25s", id);
         assert.equal(operations["start 0s"], "70s", id);
         assert.equal(operations["stop 0s"], "80s", id);
-        const { "migration-threshold": threshold } = values(
-          await byId(lab(), id),
-        );
+        const { "migration-threshold": threshold } = values(await byId(lab(), id));
         assert.equal(threshold, "5", id);
       }
       nothingChanged(await project.up(["--expect-no-changes"]));
@@ -100,16 +88,9 @@ for (const suite of suitesOr("trixie"))
       assert.notEqual(second, first);
 
       // Another unit, in its place; what names the resource goes on naming it.
-      await onNode(
-        lab(),
-        ...[node, "pcs", "constraint", "location", "mail_service"],
-        ...["prefers", `${node}=10`],
-      );
+      await onNode(lab(), ...[node, "pcs", "constraint", "location", "mail_service"], ...["prefers", `${node}=10`]);
       await onNode(lab(), node, "pcs", "tag", "create", "ours", "mail_service");
-      const unit = {
-        ...base,
-        group: group("mail", ["mail_ip", "mail_service", "mail_last"]),
-      };
+      const unit = { ...base, group: group("mail", ["mail_ip", "mail_service", "mail_last"]) };
       const last = address("mail_last", 31, mail);
       const appended = await run(last, ...Object.values(unit));
       assert.deepEqual(appended.tasks, ["start mail_last"]);
@@ -123,20 +104,12 @@ for (const suite of suitesOr("trixie"))
       const members = ["mail_ip", "mail_service", "mail_last"];
       assert.deepEqual(await membersOf(lab(), "mail"), members);
       assert.equal(await whereAre(lab(), members), node);
-      assert.equal(
-        (await byId(lab(), "mail_service"))?.attributes.type,
-        "life-one",
-      );
+      assert.equal((await byId(lab(), "mail_service"))?.attributes.type, "life-one");
       const kept = await configuration(lab());
       assert.match(kept, /<rsc_location [^>]*rsc="mail_service"/);
       assert.match(kept, /<obj_ref id="mail_service"/);
       assert.deepEqual(
-        Object.values(
-          await onEveryNode(
-            lab(),
-            "systemctl is-enabled life-one postfix || true",
-          ),
-        ),
+        Object.values(await onEveryNode(lab(), "systemctl is-enabled life-one postfix || true")),
         lab().nodes.map(() => "disabled\ndisabled\n"),
       );
       nothingChanged(await project.up(["--expect-no-changes"]));
@@ -150,29 +123,16 @@ for (const suite of suitesOr("trixie"))
       const moved = await run(...[last, unit.ip, unit.service].map(renamed), [
         "ResourceGroup",
         "new_mail",
-        {
-          resourceId: "mail",
-          members: members.map((name) => `new_${name}`),
-        },
+        { resourceId: "mail", members: members.map((name) => `new_${name}`) },
       ]);
-      assert.deepEqual(moved.outcome.changes, {
-        same: 1,
-        create: 4,
-        delete: 4,
-      });
+      assert.deepEqual(moved.outcome.changes, { same: 1, create: 4, delete: 4 });
       assert.deepEqual([moved.tasks, moved.steps], [[], 0]);
       nothingChanged(await project.up(["--expect-no-changes"]));
 
       // The destroy removes the references to the resources, and nothing else.
       const gone = succeeded(await project.destroy());
-      assert.match(
-        gone.output,
-        /mail_service: is referenced by the constraint location-mail_service\S*, the tag ours/,
-      );
-      assert.equal(
-        (await configuration(lab())).replace("\n  <tags>", ""),
-        before,
-      );
+      assert.match(gone.output, /mail_service: is referenced by the constraint location-mail_service\S*, the tag ours/);
+      assert.equal((await configuration(lab())).replace("\n  <tags>", ""), before);
       await sampler.stop();
       assert.deepEqual(sampler.misplacements(), []);
     });

@@ -9,11 +9,8 @@ export function noWaitTimedOut({ output }: Outcome): void {
   assert.doesNotMatch(output, /but timed out after \d+ s/);
   // The provider catches some of these errors. It reports progress after 10 s, 20 s, 40 s and so on, so a wait that
   // timed out has also left a report from the second half of its limit.
-  const reports = output.matchAll(
-    /still waiting for .*? \((\d+) s of at most (\d+) s\)/g,
-  );
-  for (const [report, waited, limit] of reports)
-    assert.ok(Number(waited) * 2 < Number(limit), report);
+  const reports = output.matchAll(/still waiting for .*? \((\d+) s of at most (\d+) s\)/g);
+  for (const [report, waited, limit] of reports) assert.ok(Number(waited) * 2 < Number(limit), report);
 }
 
 /**

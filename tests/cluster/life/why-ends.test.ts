@@ -13,8 +13,7 @@ const withdrawn = `which this cluster has not been granted: run "booth grant T" 
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "the commands that a diagnosis suggests", (lab) => {
-    const sh = (script: string, node = "node-01") =>
-      onNode(lab(), node, "/bin/sh", "-ec", script);
+    const sh = (script: string, node = "node-01") => onNode(lab(), node, "/bin/sh", "-ec", script);
     const until = (what: string, id: string, role: string, on?: string) =>
       eventually(`${id} to ${what}`, async () => {
         const found = (await statuses(lab())).get(id);
@@ -66,11 +65,7 @@ for (const suite of suitesOr("bookworm"))
       );
       await sh("crm_ticket --ticket T --revoke --force");
       await eventually("frozen to be left", async () =>
-        (await sh("crm_mon --output-as=xml")).match(
-          /<resource id="frozen"[^>]* blocked="true"/,
-        )
-          ? true
-          : undefined,
+        (await sh("crm_mon --output-as=xml")).match(/<resource id="frozen"[^>]* blocked="true"/) ? true : undefined,
       );
       const left = `frozen is frozen in its current state (loss-policy=freeze in the constraint tied) because it needs the ticket T, ${withdrawn}`;
       assert.deepEqual(await causes(lab(), "frozen"), [left]);
@@ -86,9 +81,7 @@ for (const suite of suitesOr("bookworm"))
       await sh("touch /run/Dummy-twice.state", second);
       await sh("crm_resource --refresh --resource twice");
       await eventually("twice to be found twice", async () =>
-        (await statuses(lab())).get("twice")?.nodes.length === 2
-          ? true
-          : undefined,
+        (await statuses(lab())).get("twice")?.nodes.length === 2 ? true : undefined,
       );
       assert.deepEqual(await causes(lab(), "twice"), [
         `twice is active on ${[first, second].sort().join(" and ")}, and twice sets multiple-active=block: ` +
@@ -97,9 +90,7 @@ for (const suite of suitesOr("bookworm"))
       await sh("rm /run/Dummy-twice.state", second);
       await sh("pcs resource refresh twice");
       await eventually("twice to be there once", async () =>
-        (await statuses(lab())).get("twice")?.nodes.length === 1
-          ? true
-          : undefined,
+        (await statuses(lab())).get("twice")?.nodes.length === 1 ? true : undefined,
       );
     });
 
@@ -122,18 +113,11 @@ for (const suite of suitesOr("bookworm"))
       await until("go back", "locked", "Started", "node-03");
 
       // A fencing device that cannot fence: nobody knows whether the node is off.
-      await modify(
-        lab(),
-        `<resources><primitive id="fence" class="stonith" type="fence_none"/></resources>`,
-      );
+      await modify(lab(), `<resources><primitive id="fence" class="stonith" type="fence_none"/></resources>`);
       await sh("crm_attribute --name stonith-enabled --update true");
       await stopNode(lab(), "node-03");
       await eventually("node-03 to be unclean", async () =>
-        (await sh("crm_mon --output-as=xml")).match(
-          /<node name="node-03"[^>]* unclean="true"/,
-        )
-          ? true
-          : undefined,
+        (await sh("crm_mon --output-as=xml")).match(/<node name="node-03"[^>]* unclean="true"/) ? true : undefined,
       );
       await ended("locked", [
         "offline: node-03",
@@ -142,9 +126,7 @@ for (const suite of suitesOr("bookworm"))
       ]);
       await eventually("locked to run elsewhere", async () => {
         const found = (await statuses(lab())).get("locked");
-        return found?.role === "Started" && !found.nodes.includes("node-03")
-          ? true
-          : undefined;
+        return found?.role === "Started" && !found.nodes.includes("node-03") ? true : undefined;
       });
     });
   });

@@ -4,14 +4,7 @@ import { transact } from "../../../provider/src/cluster/transaction/transact";
 import type { PacemakerError } from "../../../provider/src/common/errors";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { observe } from "../../../provider/src/cluster/cibReader";
-import {
-  eventually,
-  isControllerIdle,
-  onLab,
-  onNode,
-  statuses,
-  suitesOr,
-} from "../harness";
+import { eventually, isControllerIdle, onLab, onNode, statuses, suitesOr } from "../harness";
 import { causes, clusterAs, commandsIn, dummy, meta, modify } from "./causes";
 
 const nodes = "node-01, node-02 and node-03";
@@ -23,29 +16,18 @@ const rule = (id: string, operation: "gt" | "lt") =>
     .replace("OP", operation)
     .replace("WHEN", operation === "gt" ? "start" : "end");
 
-const stateful = (id: string) =>
-  `<primitive id="${id}" class="ocf" provider="pacemaker" type="Stateful"/>`;
+const stateful = (id: string) => `<primitive id="${id}" class="ocf" provider="pacemaker" type="Stateful"/>`;
 
 /** Resources that stand beside each other, each of them kept from running by something else. */
 const resources = [
-  ...["banned", "by_kind", "by_attribute", "pat_one", "avoids"].map((id) =>
-    dummy(id),
-  ),
-  ...["ticketed", "exclusive", "tagged", "in_set", "expired", "free"].map(
-    (id) => dummy(id),
-  ),
+  ...["banned", "by_kind", "by_attribute", "pat_one", "avoids"].map((id) => dummy(id)),
+  ...["ticketed", "exclusive", "tagged", "in_set", "expired", "free"].map((id) => dummy(id)),
   dummy("off", meta("off", "target-role", "Stopped")),
   ...["beside", "after", "set_beside", "set_after"].map((id) => dummy(id)),
   `<template id="tmpl" class="ocf" provider="pacemaker" type="Dummy">${meta("tmpl", "target-role", "Stopped")}</template>`,
   `<primitive id="templated" template="tmpl"/>`,
-  dummy(
-    "ruled",
-    meta("ruled", "target-role", "Stopped", rule("ruled-rule", "gt")),
-  ),
-  dummy(
-    "unruled",
-    meta("unruled", "target-role", "Stopped", rule("unruled-rule", "lt")),
-  ),
+  dummy("ruled", meta("ruled", "target-role", "Stopped", rule("ruled-rule", "gt"))),
+  dummy("unruled", meta("unruled", "target-role", "Stopped", rule("unruled-rule", "lt"))),
   `<clone id="none-clone">${meta("none", "clone-max", "0")}${dummy("none")}</clone>`,
   `<clone id="all-clone">${dummy("all")}</clone>`,
   ...["with_none", "without_all", "with_promoted"].map((id) => dummy(id)),
@@ -55,21 +37,11 @@ const resources = [
   dummy("fails", meta("fails", "migration-threshold", "3")),
 ].join("");
 
-const location = (id: string, more: string, inner = "") =>
-  `<rsc_location id="${id}" ${more}>${inner}</rsc_location>`;
-const everywhere = (
-  id: string,
-  more: string,
-  inner = "",
-  score = "-INFINITY",
-) =>
+const location = (id: string, more: string, inner = "") => `<rsc_location id="${id}" ${more}>${inner}</rsc_location>`;
+const everywhere = (id: string, more: string, inner = "", score = "-INFINITY") =>
   ["1", "2", "3"]
     .map((n) =>
-      location(
-        `${id}-${n}`,
-        `${more} node="node-0${n}" score="${score}"`,
-        inner.replaceAll("ID", `${id}-${n}`),
-      ),
+      location(`${id}-${n}`, `${more} node="node-0${n}" score="${score}"`, inner.replaceAll("ID", `${id}-${n}`)),
     )
     .join("");
 const ruled = (id: string, operator: string, ...expressions: string[]) =>
@@ -77,9 +49,7 @@ const ruled = (id: string, operator: string, ...expressions: string[]) =>
     id,
     `rsc="${id.replace("-rule", "")}"`,
     `<rule id="${id}-r" score="-INFINITY" boolean-op="${operator}">` +
-      expressions
-        .map((one, at) => one.replace(" ", ` id="${id}-${at}" `))
-        .join("") +
+      expressions.map((one, at) => one.replace(" ", ` id="${id}-${at}" `)).join("") +
       "</rule>",
   );
 
@@ -90,16 +60,8 @@ const constraints = [
   everywhere("ban-pattern", `rsc-pattern="^pat"`),
   everywhere("avoid", `rsc="avoids"`, "", "-50"),
   everywhere("ban-tag", `rsc="marked"`),
-  everywhere(
-    "ban-set",
-    "",
-    `<resource_set id="ID-set"><resource_ref id="in_set"/></resource_set>`,
-  ),
-  ruled(
-    "by_kind-rule",
-    "and",
-    `<expression attribute="#kind" operation="eq" value="cluster"/>`,
-  ),
+  everywhere("ban-set", "", `<resource_set id="ID-set"><resource_ref id="in_set"/></resource_set>`),
+  ruled("by_kind-rule", "and", `<expression attribute="#kind" operation="eq" value="cluster"/>`),
   ruled(
     "by_attribute-rule",
     "or",
@@ -112,10 +74,7 @@ const constraints = [
     `<date_expression operation="lt" end="2020-01-01"/>`,
     `<expression attribute="#uname" operation="defined"/>`,
   ),
-  location(
-    "only",
-    `rsc="exclusive" node="node-01" score="-INFINITY" resource-discovery="exclusive"`,
-  ),
+  location("only", `rsc="exclusive" node="node-01" score="-INFINITY" resource-discovery="exclusive"`),
   `<rsc_ticket id="ticket-T1" rsc="ticketed" ticket="T1"/>`,
   `<rsc_colocation id="colo" rsc="beside" with-rsc="off" score="INFINITY"/>`,
   `<rsc_order id="order" first="off" then="after"/>`,
@@ -129,44 +88,28 @@ const constraints = [
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "why a resource is not started", (lab) => {
-    const sh = (script: string) =>
-      onNode(lab(), "node-01", "/bin/sh", "-ec", script);
+    const sh = (script: string) => onNode(lab(), "node-01", "/bin/sh", "-ec", script);
     const why = (...ids: string[]) => causes(lab(), ...ids);
     const patch = (sections: string) =>
-      modify(
-        lab(),
-        sections.replaceAll(
-          "PROMOTED",
-          suite === "bookworm" ? "Master" : "Promoted",
-        ),
-      );
+      modify(lab(), sections.replaceAll("PROMOTED", suite === "bookworm" ? "Master" : "Promoted"));
     /** Runs the suggested commands. One pcs call deletes all constraints, because pcs is slow to start. */
     const end = async (lines: readonly string[]) => {
       const commands = commandsIn(lines);
       const isPart = (one: string) => one.startsWith("pcs constraint delete ");
       const ids = commands.filter(isPart).map((one) => one.split(" ").at(-1));
-      const parts =
-        ids.length > 0 ? [`pcs constraint delete ${ids.join(" ")}`] : [];
-      await sh(
-        [...commands.filter((one) => !isPart(one)), ...parts].join("\n"),
-      );
+      const parts = ids.length > 0 ? [`pcs constraint delete ${ids.join(" ")}`] : [];
+      await sh([...commands.filter((one) => !isPart(one)), ...parts].join("\n"));
     };
     /** Blocked actions stay planned for ever. */
     const idle = () =>
       eventually("the cluster to be idle", async () => {
         if (!(await isControllerIdle(lab()))) return undefined;
-        const printed = await sh(
-          "crm_simulate --live-check --simulate --output-as=xml",
-        );
-        const plansMore = printed
-          .split("\n")
-          .some((line) => /<rsc_action (?!.*blocked="true")/.test(line));
+        const printed = await sh("crm_simulate --live-check --simulate --output-as=xml");
+        const plansMore = printed.split("\n").some((line) => /<rsc_action (?!.*blocked="true")/.test(line));
         return plansMore ? undefined : true;
       });
     const stopped = (id: string) =>
-      eventually(`${id} to stop`, async () =>
-        (await statuses(lab())).get(id)?.role === "Stopped" ? true : undefined,
-      );
+      eventually(`${id} to stop`, async () => ((await statuses(lab())).get(id)?.role === "Stopped" ? true : undefined));
 
     test("reports each cause with its CIB object and a command that fixes it", async () => {
       await patch(`
@@ -189,12 +132,10 @@ for (const suite of suitesOr("bookworm"))
       );
       await stopped("fails");
       await idle();
-      const ends = (id: string) =>
-        `left unchanged. Run "pcs constraint delete ${id}" to undo this`;
+      const ends = (id: string) => `left unchanged. Run "pcs constraint delete ${id}" to undo this`;
       const eachBan = (id: string, by: string, more = "") =>
         ["1", "2", "3"].map(
-          (n) =>
-            `${id} is banned from node-0${n} by the constraint ${by}-${n}${more}; ${ends(`${by}-${n}`)}`,
+          (n) => `${id} is banned from node-0${n} by the constraint ${by}-${n}${more}; ${ends(`${by}-${n}`)}`,
         );
       const disabled = `off is disabled by an operator (target-role=Stopped); left unchanged. Run "pcs resource enable off" to undo this`;
       const expected: Record<string, string[]> = {
@@ -207,8 +148,7 @@ for (const suite of suitesOr("bookworm"))
         ],
         pat_one: eachBan("pat_one", "ban-pattern", " (rsc-pattern ^pat)"),
         avoids: ["1", "2", "3"].map(
-          (n) =>
-            `avoids is excluded from node-0${n} by the constraint avoid-${n} (score -50); ${ends(`avoid-${n}`)}`,
+          (n) => `avoids is excluded from node-0${n} by the constraint avoid-${n} (score -50); ${ends(`avoid-${n}`)}`,
         ),
         tagged: eachBan("tagged", "ban-tag"),
         in_set: eachBan("in_set", "ban-set"),
@@ -275,14 +215,12 @@ for (const suite of suitesOr("bookworm"))
           `fails is excluded from ${nodes} because it failed there (fail-count 3, migration-threshold 3): run "pcs resource cleanup fails" to clear the failures`,
         ],
       };
-      for (const [id, lines] of Object.entries(expected))
-        assert.deepEqual(await why(id), lines, id);
+      for (const [id, lines] of Object.entries(expected)) assert.deepEqual(await why(id), lines, id);
       await end(Object.values(expected).flat());
       await idle();
       const ended = await statuses(lab());
       for (const [id, lines] of Object.entries(expected))
-        if (lines.length > 0)
-          assert.notEqual(ended.get(id)?.role, "Stopped", id);
+        if (lines.length > 0) assert.notEqual(ended.get(id)?.role, "Stopped", id);
 
       // What holds for all of them at once, seen on one that is free.
       for (const [sections, undo, lines] of [
@@ -338,13 +276,9 @@ for (const suite of suitesOr("bookworm"))
           .map((line) => line.replace("NODE", "node-02").replace("...", "64"));
         await end(ends);
         await eventually("free to start", async () =>
-          (await statuses(lab())).get("free")?.role === "Started"
-            ? true
-            : undefined,
+          (await statuses(lab())).get("free")?.role === "Started" ? true : undefined,
         );
-        await sh(
-          `cibadmin --delete --force --xpath "${undo}" || [ $? -eq 105 ]`,
-        );
+        await sh(`cibadmin --delete --force --xpath "${undo}" || [ $? -eq 105 ]`);
       }
     });
 
@@ -372,9 +306,7 @@ for (const suite of suitesOr("bookworm"))
       );
       const cluster = () => clusterAs(lab(), "operator");
       await refused(
-        transact(cluster(), "change free", () => [
-          setMeta("free", { priority: "1" }),
-        ]),
+        transact(cluster(), "change free", () => [setMeta("free", { priority: "1" })]),
         "Permission denied",
       );
       // A part alone: no absence may be read out of it.

@@ -15,10 +15,7 @@ export function ours(lab: Lab, args: readonly string[], during?: During) {
   const hosts = lab.hosts.flatMap((host) => ["--host", host]);
   return run(
     lab,
-    [
-      ...[...args, ...hosts, "--identity", lab.privateKeyPath],
-      ...["--known-hosts", lab.knownHostsPath],
-    ],
+    [...[...args, ...hosts, "--identity", lab.privateKeyPath], ...["--known-hosts", lab.knownHostsPath]],
     {},
     during,
   );
@@ -35,13 +32,8 @@ async function run(
   options: { cwd?: string; env?: Record<string, string> },
   during?: During,
 ) {
-  const [program = "", ...argv] = inNamespace(lab.namespace, [
-    ...[process.execPath, command, ...args],
-  ]);
-  const child = spawn(program, argv, {
-    ...options,
-    stdio: ["ignore", "pipe", "pipe"],
-  });
+  const [program = "", ...argv] = inNamespace(lab.namespace, [...[process.execPath, command, ...args]]);
+  const child = spawn(program, argv, { ...options, stdio: ["ignore", "pipe", "pipe"] });
   let stdout = "";
   let stderr = "";
   child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
@@ -63,8 +55,6 @@ async function run(
 export async function remarksOn(project: Project): Promise<string[]> {
   const { stdout, stderr } = await oursIn(project, ["lint", "--json"]);
   assert.equal(stderr, "");
-  const { findings } = JSON.parse(stdout) as {
-    findings: { name: string; object: string }[];
-  };
+  const { findings } = JSON.parse(stdout) as { findings: { name: string; object: string }[] };
   return findings.map(({ name, object }) => `${name} ${object}`);
 }

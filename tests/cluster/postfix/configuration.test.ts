@@ -2,13 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  startNode,
-  stopNode,
-  waitMissed,
-  waitOnline,
-  type Lab,
-} from "../../../lab";
+import { startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { formatArgvForMessage } from "../../../provider/src/ssh/command";
 import {
@@ -34,12 +28,7 @@ const files = (one: string, more: Record<string, unknown> = {}) => `
 new pacemaker.SynchronizedFiles("lab", { connection, ...${JSON.stringify({
   files: {
     "/etc/lab/one.conf": { content: one },
-    "/etc/lab/two.conf": {
-      content: `password = ${canary}\n`,
-      owner: "postfix",
-      group: "postfix",
-      mode: "640",
-    },
+    "/etc/lab/two.conf": { content: `password = ${canary}\n`, owner: "postfix", group: "postfix", mode: "640" },
   },
   check: ["/usr/local/bin/lab-check", "{/etc/lab}", "{/etc/lab/one.conf}"],
   activate: ["/usr/local/bin/lab-activate"],
@@ -79,10 +68,7 @@ onLab("bookworm", "SynchronizedFiles", (lab) => {
   test("checks and replaces files, restores them after a failure, updates a node that was down, and repairs drift", async (t) => {
     t.after(() => onEveryNode(lab(), remove));
     await onEveryNode(lab(), remove);
-    const project = await makeProject(t, lab(), {
-      program: files("first\n"),
-      env: { PACEMAKER_DEBUG: "1" },
-    });
+    const project = await makeProject(t, lab(), { program: files("first\n"), env: { PACEMAKER_DEBUG: "1" } });
     const texts = new Map<string, string>();
 
     // The preview reports files that cannot be written on a node.
@@ -141,11 +127,7 @@ onLab("bookworm", "SynchronizedFiles", (lab) => {
     );
     texts.set("failed activation", put.output);
     const back = content("first\n", "first\nsecond\nfirst\n");
-    assert.deepEqual(await shown(lab()), {
-      "node-01": back,
-      "node-02": back,
-      "node-03": first["node-03"],
-    });
+    assert.deepEqual(await shown(lab()), { "node-01": back, "node-02": back, "node-03": first["node-03"] });
     await onNode(lab(), "node-03", "rm", "/run/lab-activate-fails");
     await onEveryNode(lab(), "rm /run/lab-activated");
 
@@ -168,13 +150,7 @@ onLab("bookworm", "SynchronizedFiles", (lab) => {
     nothingChanged(await project.up(["--expect-no-changes"]));
 
     // Somebody's hand on a file is a difference, without what stands in it.
-    await onNode(
-      lab(),
-      "node-02",
-      "/bin/sh",
-      "-ec",
-      "echo theirs >/etc/lab/one.conf; chmod 644 /etc/lab/two.conf",
-    );
+    await onNode(lab(), "node-02", "/bin/sh", "-ec", "echo theirs >/etc/lab/one.conf; chmod 644 /etc/lab/two.conf");
     const drift = succeeded(await project.refresh(["--diff"]));
     texts.set("drift", drift.output);
     assert.match(
@@ -186,16 +162,12 @@ onLab("bookworm", "SynchronizedFiles", (lab) => {
     assert.equal(succeeded(await project.preview()).changes.update, 1);
     const mended = succeeded(await project.up());
     assert.deepEqual(mended.changes, { same: 1, update: 1 });
-    assert.deepEqual(await shown(lab()), {
-      ...second,
-      "node-02": content("second\n", "second\nsecond\n"),
-    });
+    assert.deepEqual(await shown(lab()), { ...second, "node-02": content("second\n", "second\nsecond\n") });
 
     // What is deleted stays on the nodes.
     succeeded(await project.destroy());
     assert.match((await shown(lab()))["node-01"]!, /one\.conf/);
-    for (const [where, text] of texts)
-      assert.ok(!text.includes(canary), `${where} holds the canary`);
+    for (const [where, text] of texts) assert.ok(!text.includes(canary), `${where} holds the canary`);
   });
 });
 
@@ -213,11 +185,9 @@ const stackOf = (postfix: Postfix, ip?: string): string =>
 const onAll = (lab: Lab, value: string): Record<string, string> =>
   Object.fromEntries(lab.nodes.map(({ name }) => [name, value]));
 
-const effective = (lab: Lab, ...names: string[]) =>
-  onEveryNode(lab, `postconf -hx ${names.join(" ")}`);
+const effective = (lab: Lab, ...names: string[]) => onEveryNode(lab, `postconf -hx ${names.join(" ")}`);
 
-const masterPid = (lab: Lab, node: string) =>
-  onNode(lab, node, "cat", "/var/spool/postfix/pid/master.pid");
+const masterPid = (lab: Lab, node: string) => onNode(lab, node, "cat", "/var/spool/postfix/pid/master.pid");
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "Postfix's configuration", (lab) => {
@@ -234,24 +204,15 @@ for (const suite of suitesOr("trixie"))
       const declared = (main: Record<string, unknown>): Postfix => ({
         main: {
           relayhost: "[relay.example.org]:587",
-          smtp_sasl_password_maps:
-            "$default_database_type:/etc/postfix/sasl_passwd",
+          smtp_sasl_password_maps: "$default_database_type:/etc/postfix/sasl_passwd",
           myhostname: {
-            perNode: Object.fromEntries(
-              lab().nodes.map(({ name }) => [name, `${name}.mail.example.org`]),
-            ),
+            perNode: Object.fromEntries(lab().nodes.map(({ name }) => [name, `${name}.mail.example.org`])),
           },
           ...main,
         },
-        master: {
-          "submission/inet":
-            "n - y - - smtpd -o syslog_name=postfix/submission",
-        },
+        master: { "submission/inet": "n - y - - smtpd -o syslog_name=postfix/submission" },
         maps: {
-          sasl_passwd: {
-            content: `[relay.example.org]:587 user:${password}\n`,
-            mode: "0600",
-          },
+          sasl_passwd: { content: `[relay.example.org]:587 user:${password}\n`, mode: "0600" },
           // postmap folds such a capital as well.
           abroad: { content: "Österreich@example.org root\n" },
         },
@@ -259,9 +220,7 @@ for (const suite of suitesOr("trixie"))
       });
       const texts = new Map<string, string>();
       const project = await makeProject(t, lab(), {
-        program: stackOf(
-          declared({ relayhots: "x", message_size_limit: "abc" }),
-        ),
+        program: stackOf(declared({ relayhots: "x", message_size_limit: "abc" })),
         env: { PACEMAKER_DEBUG: "1", PULUMI_EXPERIMENTAL: "true" },
       });
       const seen = watchArguments(t, lab(), canaries);
@@ -275,10 +234,7 @@ for (const suite of suitesOr("trixie"))
         /fatal: bad numerical configuration: message_size_limit = abc/,
       );
       texts.set("refused preview", refused.output);
-      assert.deepEqual(
-        await onEveryNode(lab(), "cat /etc/postfix/main.cf"),
-        before,
-      );
+      assert.deepEqual(await onEveryNode(lab(), "cat /etc/postfix/main.cf"), before);
 
       project.writeProgram(stackOf(declared({})));
       const plan = join(project.dir, "plan.json");
@@ -290,10 +246,7 @@ for (const suite of suitesOr("trixie"))
       assert.deepEqual(
         await effective(lab(), "relayhost", "myhostname"),
         Object.fromEntries(
-          lab().nodes.map(({ name }) => [
-            name,
-            `[relay.example.org]:587\n${name}.mail.example.org\n`,
-          ]),
+          lab().nodes.map(({ name }) => [name, `[relay.example.org]:587\n${name}.mail.example.org\n`]),
         ),
       );
       assert.deepEqual(
@@ -311,26 +264,18 @@ for (const suite of suitesOr("trixie"))
         ),
       );
       // What docs/postfix.md tells of, as a person asks it on a node.
-      const byHand = (command: string) =>
-        onNode(lab(), active, "/bin/sh", "-ec", command);
-      assert.match(
-        await byHand("postconf -x"),
-        /^relayhost = \[relay\.example\.org\]:587$/m,
-      );
+      const byHand = (command: string) => onNode(lab(), active, "/bin/sh", "-ec", command);
+      assert.match(await byHand("postconf -x"), /^relayhost = \[relay\.example\.org\]:587$/m);
       assert.match(await byHand("postconf -n"), /^relayhost = /m);
       assert.match(await byHand("postconf -Mx"), /^submission inet .* smtpd/m);
       assert.equal(await byHand("postfix check"), "");
       assert.equal(
-        await byHand(
-          `postmap -s "$(postconf -h default_database_type):/etc/postfix/sasl_passwd"`,
-        ),
+        await byHand(`postmap -s "$(postconf -h default_database_type):/etc/postfix/sasl_passwd"`),
         `[relay.example.org]:587\tuser:${password}\n`,
       );
 
       // What was not declared stays, letter by letter.
-      for (const [node, text] of Object.entries(
-        await onEveryNode(lab(), "cat /etc/postfix/main.cf"),
-      ))
+      for (const [node, text] of Object.entries(await onEveryNode(lab(), "cat /etc/postfix/main.cf")))
         for (const line of before[node]!.split("\n"))
           if (!/^(relayhost|myhostname|smtpd_tls_(key|cert)_file)\b/.test(line))
             assert.ok(text.split("\n").includes(line), `${node}: ${line}`);
@@ -351,13 +296,7 @@ for (const suite of suitesOr("trixie"))
       const reloaded = succeeded(await project.up());
       assert.deepEqual(reloaded.changes, { same: 5, update: 1 });
       assert.equal(await masterPid(lab(), active), master);
-      await onNode(
-        lab(),
-        active,
-        "cmp",
-        "/etc/hosts",
-        "/var/spool/postfix/etc/hosts",
-      );
+      await onNode(lab(), active, "cmp", "/etc/hosts", "/var/spool/postfix/etc/hosts");
 
       // At a reload, Postfix ends itself over a service that it does not know: the old file is back, and then Postfix.
       const misspelt = declared({ message_size_limit: 2048000 });
@@ -372,25 +311,14 @@ for (const suite of suitesOr("trixie"))
       );
       texts.set(
         "master.cf",
-        failedWith(
-          await project.up(),
-          "Postfix exited afterwards",
-          "The old files were restored on every node",
-        ).output,
+        failedWith(await project.up(), "Postfix exited afterwards", "The old files were restored on every node").output,
       );
       assert.deepEqual(
-        await onEveryNode(
-          lab(),
-          "grep -c submision /etc/postfix/master.cf || true",
-        ),
+        await onEveryNode(lab(), "grep -c submision /etc/postfix/master.cf || true"),
         onAll(lab(), "0\n"),
       );
       // Pacemaker's next monitor finds it.
-      await eventually(
-        "Postfix to be back",
-        () => smtpStack.serves(lab()).catch(() => undefined),
-        90,
-      );
+      await eventually("Postfix to be back", () => smtpStack.serves(lab()).catch(() => undefined), 90);
 
       // A stop and a start by the cluster where it is not: on the active node alone, and the address stays.
       const interfaces = `127.0.0.1, ${lab().floatingAddress}`;
@@ -400,10 +328,7 @@ for (const suite of suitesOr("trixie"))
       assert.equal(await smtpStack.serves(lab()), active);
       assert.notEqual(await masterPid(lab(), active), master);
       assert.deepEqual(
-        await onEveryNode(
-          lab(),
-          "journalctl -b --no-pager | grep -c 'ignoring inet_' || true",
-        ),
+        await onEveryNode(lab(), "journalctl -b --no-pager | grep -c 'ignoring inet_' || true"),
         onAll(lab(), "0\n"),
         "what Postfix says of a change that a reload cannot do",
       );
@@ -455,10 +380,7 @@ for (const suite of suitesOr("trixie"))
       );
       assert.doesNotMatch(drift.output, /theirs/);
       succeeded(await project.up());
-      assert.match(
-        (await effective(lab(), "relayhost"))[passive]!,
-        /relay\.example/,
-      );
+      assert.match((await effective(lab(), "relayhost"))[passive]!, /relay\.example/);
       const asked = `${alone}; postmap -c ${folder} -q theirs.example ${table} || true; rm -r ${folder}`;
       assert.deepEqual(await onEveryNode(lab(), asked), onAll(lab(), ""));
       nothingChanged(await project.refresh(["--expect-no-changes"]));
@@ -466,15 +388,10 @@ for (const suite of suitesOr("trixie"))
 
       // The secrets are nowhere but in the files.
       const logged = await linesInLogs(lab(), canaries);
-      assert.deepEqual(
-        logged,
-        Object.fromEntries(lab().nodes.map(({ name }) => [name, []])),
-      );
+      assert.deepEqual(logged, Object.fromEntries(lab().nodes.map(({ name }) => [name, []])));
       const known = await linesInLogs(lab(), ["reload -- version"]);
       assert.ok(known[active]!.length > 0, "the logs were not read");
-      for (const [node, { count, found }] of Object.entries(
-        await seen.stop(),
-      )) {
+      for (const [node, { count, found }] of Object.entries(await seen.stop())) {
         assert.ok(count > 20, `${count} looks on ${node}`);
         assert.deepEqual(found, [], node);
       }

@@ -18,13 +18,7 @@ import {
   succeeded,
   suitesOr,
 } from "../harness";
-import {
-  everywhere,
-  filesOnNodes,
-  hasReportedFailure,
-  installed,
-  watchReports,
-} from "../harness/crashReport";
+import { everywhere, filesOnNodes, hasReportedFailure, installed, watchReports } from "../harness/crashReport";
 
 const program = (service: object, standby = "cold") => `
 const common = { connection, group: "smtp-stack" };
@@ -81,9 +75,7 @@ for (const suite of suitesOr("bookworm"))
       const master = await masterOn(lab(), node);
 
       const operator = { ...labConnection(lab()), user: "operator" };
-      project.writeProgram(
-        program({ reportCrashes: true, connection: operator }),
-      );
+      project.writeProgram(program({ reportCrashes: true, connection: operator }));
       failedWith(
         await project.preview(),
         "smtp_service: reportCrashes writes to /etc/systemd/system on every node, which needs root.",
@@ -93,27 +85,16 @@ for (const suite of suitesOr("bookworm"))
       // Only Debian 12 needs a reload.
       const reloads = suite === "bookworm";
       if (reloads) {
-        project.writeProgram(
-          program({ reportCrashes: true, maxDisruption: "none" }),
-        );
+        project.writeProgram(program({ reportCrashes: true, maxDisruption: "none" }));
         failedWith(await project.preview(), `smtp_service reloads on ${node}`);
       }
 
-      project.writeProgram(
-        program({ reportCrashes: true, maxDisruption: "reload" }),
-      );
+      project.writeProgram(program({ reportCrashes: true, maxDisruption: "reload" }));
       const { output } = succeeded(await project.preview());
       const install = `will install ${dropIn} and its script on node-01, node-02, node-03`;
       assert.ok(output.includes(install), output);
-      assert.equal(
-        output.includes(`will reload ${unit}.service on ${node},`),
-        reloads,
-        output,
-      );
-      assert.deepEqual(
-        await filesOnNodes(lab(), "postfix*"),
-        everywhere(lab(), ""),
-      );
+      assert.equal(output.includes(`will reload ${unit}.service on ${node},`), reloads, output);
+      assert.deepEqual(await filesOnNodes(lab(), "postfix*"), everywhere(lab(), ""));
       succeeded(await project.up());
       const files = everywhere(lab(), installed("smtp_service", unit));
       assert.deepEqual(await filesOnNodes(lab(), "postfix*"), files);
@@ -136,15 +117,9 @@ for (const suite of suitesOr("bookworm"))
       const removal = succeeded(await project.preview()).output;
       assert.ok(removal.includes(`will remove ${dropIn} and its`), removal);
       succeeded(await project.up());
+      assert.deepEqual(await filesOnNodes(lab(), "postfix*"), everywhere(lab(), ""));
       assert.deepEqual(
-        await filesOnNodes(lab(), "postfix*"),
-        everywhere(lab(), ""),
-      );
-      assert.deepEqual(
-        await onEveryNode(
-          lab(),
-          `systemctl show --value -p ExecStopPost ${unit} | tr -d '\\n'`,
-        ),
+        await onEveryNode(lab(), `systemctl show --value -p ExecStopPost ${unit} | tr -d '\\n'`),
         everywhere(lab(), ""),
       );
     });
@@ -153,16 +128,10 @@ for (const suite of suitesOr("bookworm"))
 for (const suite of suitesOr("trixie"))
   onLab(suite, "reportCrashes in hot standby", (lab) => {
     test("is in effect from the first start, moves the address, and is removed by a destroy", async (t) => {
-      const service = {
-        reportCrashes: true,
-        meta: { "migration-threshold": 1 },
-      };
-      const project = await makeProject(t, lab(), {
-        program: program(service, "hot"),
-      });
+      const service = { reportCrashes: true, meta: { "migration-threshold": 1 } };
+      const project = await makeProject(t, lab(), { program: program(service, "hot") });
       succeeded(await project.up());
-      const activeNode = () =>
-        eventually("Postfix on all nodes", () => servesHot(lab()));
+      const activeNode = () => eventually("Postfix on all nodes", () => servesHot(lab()));
       await move(t, lab(), await activeNode());
       const node = await activeNode();
       nothingChanged(await project.refresh(["--expect-no-changes"]));
@@ -170,9 +139,6 @@ for (const suite of suitesOr("trixie"))
       assert.doesNotMatch(await crash(t, lab(), node), new RegExp(node));
 
       succeeded(await project.destroy());
-      assert.deepEqual(
-        await filesOnNodes(lab(), "postfix*"),
-        everywhere(lab(), ""),
-      );
+      assert.deepEqual(await filesOnNodes(lab(), "postfix*"), everywhere(lab(), ""));
     });
   });

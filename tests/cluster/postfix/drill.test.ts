@@ -44,8 +44,7 @@ async function nothingLeft(lab: Lab): Promise<void> {
      nft list tables | grep pulumi || true
      crm_attribute --node "$(crm_node --name)" --name standby --lifetime reboot --query --quiet 2>/dev/null || true`,
   );
-  for (const [node, text] of Object.entries(left))
-    assert.equal(text.trim(), "", `${node}: ${text}`);
+  for (const [node, text] of Object.entries(left)) assert.equal(text.trim(), "", `${node}: ${text}`);
 }
 
 for (const suite of suitesOr("trixie"))
@@ -62,10 +61,7 @@ for (const suite of suitesOr("trixie"))
       const svg = join(tmpdir(), `drill-${process.pid}.svg`);
       t.after(() => rmSync(svg, { force: true }));
       const beforeDrill = Date.now();
-      const planned = await drill(
-        lab(),
-        ...["--svg", svg, "--mail-to", "root@lab.example", "--mails", "8"],
-      );
+      const planned = await drill(lab(), ...["--svg", svg, "--mail-to", "root@lab.example", "--mails", "8"]);
       assert.equal(planned.from, first);
       assert.notEqual(planned.to, first);
       // The outage lies within the run of the command.
@@ -74,8 +70,9 @@ for (const suite of suitesOr("trixie"))
       assert.ok(planned.sessionsReset >= 1);
       const parts = Object.keys(planned.phases);
       assert.deepEqual(parts, ["detect", "stop", "address", "start", "banner"]);
-      const { sent, accepted, refused, unanswered, delivered, queued } =
-        planned.mail as Record<string, number> & { queued: object };
+      const { sent, accepted, refused, unanswered, delivered, queued } = planned.mail as Record<string, number> & {
+        queued: object;
+      };
       assert.equal(sent, accepted! + refused! + unanswered!);
       const waiting = Object.values(queued).reduce((sum, one) => sum + one, 0);
       assert.ok(accepted! > 0, JSON.stringify(planned.mail));
@@ -86,19 +83,14 @@ for (const suite of suitesOr("trixie"))
 
       // What bounds a cut, set as docs/postfix.md has it: corosync takes it over as it runs, on every node.
       const token = (value: string) =>
-        onNode(
-          lab(),
-          "node-01",
-          ...`pcs cluster config update totem token=${value}`.split(" "),
-        );
+        onNode(lab(), "node-01", ...`pcs cluster config update totem token=${value}`.split(" "));
       t.after(() => token(""));
       await token("2000");
       const bounds = { tokenMs: 2650, consensusMs: 3180 };
 
       for (const kind of ["stop-node", "cut", "kill"]) {
         const report = await drill(lab(), "--kind", kind);
-        if (kind === "cut")
-          assert.deepEqual(report.bounds, { ...report.bounds, ...bounds });
+        if (kind === "cut") assert.deepEqual(report.bounds, { ...report.bounds, ...bounds });
         t.diagnostic(`${kind}: ${JSON.stringify(report)}`);
         assert.equal(report.to === report.from, kind === "kill", kind);
         assert.ok(report.outageMs > 200, `${kind}: ${report.outageMs}`);
@@ -110,16 +102,7 @@ for (const suite of suitesOr("trixie"))
       // An operator's ban of the others: the simulation says that the stack would run nowhere.
       const node = await smtpStack.serves(lab());
       for (const { name } of lab().nodes)
-        if (name !== node)
-          await onNode(
-            lab(),
-            node,
-            "pcs",
-            "resource",
-            "ban",
-            "smtp-stack",
-            name,
-          );
+        if (name !== node) await onNode(lab(), node, "pcs", "resource", "ban", "smtp-stack", name);
       const banned = await ours(lab(), ["drill"]);
       assert.equal(banned.code, 1);
       assert.match(
@@ -132,10 +115,7 @@ for (const suite of suitesOr("trixie"))
       const other = lab().nodes.find(({ name }) => name !== node)!.name;
       await onNode(lab(), node, "pcs", "node", "standby", other);
       const busy = await ours(lab(), ["drill"]);
-      assert.match(
-        busy.stderr,
-        new RegExp(`${other} is offline, in standby or in maintenance`),
-      );
+      assert.match(busy.stderr, new RegExp(`${other} is offline, in standby or in maintenance`));
       await onNode(lab(), node, "pcs", "node", "unstandby", other);
 
       // What a person runs on a node where a fault was left, by what docs/postfix.md says.
@@ -144,10 +124,7 @@ for (const suite of suitesOr("trixie"))
           `crm_attribute --node ${other} --name standby --lifetime reboot --update on`,
           `crm_attribute --node ${other} --name standby --lifetime reboot --delete`,
         ],
-        [
-          "nft add table inet pulumi_pacemaker_drill",
-          "nft delete table inet pulumi_pacemaker_drill",
-        ],
+        ["nft add table inet pulumi_pacemaker_drill", "nft delete table inet pulumi_pacemaker_drill"],
         ["pcs cluster stop", "pcs cluster start"],
       ] as const) {
         await onNode(lab(), other, "/bin/sh", "-ec", fault);
@@ -162,40 +139,25 @@ for (const suite of suitesOr("trixie"))
       const stopped = await ours(lab(), ["drill"], async (child) => {
         await eventually(
           "the standby",
-          async () =>
-            (await onNode(lab(), other, "crm_mon", "-1")).includes("standby") ||
-            undefined,
+          async () => (await onNode(lab(), other, "crm_mon", "-1")).includes("standby") || undefined,
         );
         child.kill("SIGINT");
       });
       assert.equal(stopped.code, 1);
-      assert.match(
-        stopped.stderr,
-        /the drill was interrupted. Its changes were reverted/,
-      );
+      assert.match(stopped.stderr, /the drill was interrupted. Its changes were reverted/);
       await nothingLeft(lab());
-      const killed = await ours(
-        lab(),
-        ["drill", "--seconds", "10", "--kind", "cut"],
-        async (child) => {
-          await eventually(
-            "the cut",
-            async () =>
-              ((await onEveryNode(lab(), "nft list tables")) &&
-                Object.values(await onEveryNode(lab(), "nft list tables")).some(
-                  (text) => text.includes("pulumi"),
-                )) ||
-              undefined,
-          );
-          child.kill("SIGKILL");
-        },
-      );
+      const killed = await ours(lab(), ["drill", "--seconds", "10", "--kind", "cut"], async (child) => {
+        await eventually(
+          "the cut",
+          async () =>
+            ((await onEveryNode(lab(), "nft list tables")) &&
+              Object.values(await onEveryNode(lab(), "nft list tables")).some((text) => text.includes("pulumi"))) ||
+            undefined,
+        );
+        child.kill("SIGKILL");
+      });
       assert.equal(killed.stdout, "");
-      await eventually(
-        "the node to take the cut back",
-        () => nothingLeft(lab()).then(() => true),
-        90,
-      );
+      await eventually("the node to take the cut back", () => nothingLeft(lab()).then(() => true), 90);
       await eventually("the stack to be served", () => smtpStack.serves(lab()));
       succeeded(await project.destroy());
     });
@@ -230,16 +192,13 @@ onLab("bookworm", "a killed master", (lab) => {
     const client = lab().nodes.find(({ name }) => name !== node)!.name;
     const clear = "rm -f /run/session-is-open /run/master-is-killed";
     t.after(() => onNode(lab(), client, "/bin/sh", "-c", clear));
-    const state = () =>
-      onNode(lab(), node, "/bin/sh", "-c", "systemctl is-active postfix@-; :");
+    const state = () => onNode(lab(), node, "/bin/sh", "-c", "systemctl is-active postfix@-; :");
     const kill = async (): Promise<void> => {
       await onNode(lab(), client, "/bin/sh", "-c", clear);
       const text = session.replace("ADDRESS", lab().floatingAddress);
       const unit = ["systemd-run", "--quiet", "--collect", "--unit=session"];
       await onNode(lab(), client, ...unit, "python3", "-c", text);
-      await eventually("the session", () =>
-        onNode(lab(), client, "ls", "/run/session-is-open"),
-      );
+      await eventually("the session", () => onNode(lab(), client, "ls", "/run/session-is-open"));
       const master = "kill -KILL $(cat /var/spool/postfix/pid/master.pid)";
       await onNode(lab(), node, "/bin/sh", "-ec", master);
       await onNode(lab(), client, "touch", "/run/master-is-killed");
@@ -260,11 +219,7 @@ onLab("bookworm", "a killed master", (lab) => {
       (await smtpStack.serves(lab())) === node ? true : undefined,
     );
     await kill();
-    await eventually(
-      "systemd to see it",
-      async () => (await state()) !== "active\n" || undefined,
-      5,
-    );
+    await eventually("systemd to see it", async () => (await state()) !== "active\n" || undefined, 5);
     await eventually("Postfix to run again", () => banner(lab(), 2), 30);
     succeeded(await project.destroy());
   });

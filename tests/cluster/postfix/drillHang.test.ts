@@ -54,22 +54,15 @@ for (const suite of suitesOr("bookworm"))
       assert.match(refused.stderr, /smtp_service has no health check/);
       const unchecked = await ours(lab(), [...hang, "--seconds", "15"]);
       assert.equal(unchecked.code, 1);
-      assert.match(
-        unchecked.stdout,
-        new RegExp(`^hang: .* on ${first}: no failover within 15 s\n`),
-        unchecked.stderr,
-      );
-      const outage = /outage seen by the client +([\d.]+) s/.exec(
-        unchecked.stdout,
-      );
+      assert.match(unchecked.stdout, new RegExp(`^hang: .* on ${first}: no failover within 15 s\n`), unchecked.stderr);
+      const outage = /outage seen by the client +([\d.]+) s/.exec(unchecked.stdout);
       assert.ok(Number(outage?.[1]) >= 15, unchecked.stdout);
       assert.equal(await leftovers(lab()), "");
       assert.equal(await smtpStack.serves(lab()), first);
 
       // The commands by which docs/postfix.md ends a hang by hand.
       const unit = hotUnits[suite];
-      const byHand = (text: string) =>
-        onNode(lab(), first, "/bin/sh", "-ec", text);
+      const byHand = (text: string) => onNode(lab(), first, "/bin/sh", "-ec", text);
       await byHand(`systemctl kill --signal=STOP ${unit}`);
       await assert.rejects(banner(lab(), 2));
       await byHand(`systemctl kill --signal=CONT ${unit}`);
@@ -91,11 +84,7 @@ for (const suite of suitesOr("bookworm"))
 
       // A drill that is killed leaves the ban to the node's timer.
       const wait = (what: string, done: (left: string) => boolean) =>
-        eventually(
-          what,
-          async () => done(await leftovers(lab())) || undefined,
-          90,
-        );
+        eventually(what, async () => done(await leftovers(lab())) || undefined, 90);
       await ours(lab(), [...hang, "--seconds", "10"], async (child) => {
         await wait("the hang", (left) => /^T/m.test(left));
         child.kill("SIGKILL");

@@ -35,15 +35,9 @@ for (const suite of suitesOr("bookworm"))
     /** Waits until the check has given up on a node so many more times: a move would have begun by then. */
     async function staysFor(node: string, times: number): Promise<void> {
       const count = async () =>
-        (await checkLog(lab(), node)).filter((line) =>
-          line.includes("stays on this node"),
-        ).length;
+        (await checkLog(lab(), node)).filter((line) => line.includes("stays on this node")).length;
       const goal = (await count()) + times;
-      await eventually(
-        `${times} more failed checks on ${node}`,
-        async () => (await count()) >= goal || undefined,
-        90,
-      );
+      await eventually(`${times} more failed checks on ${node}`, async () => (await count()) >= goal || undefined, 90);
     }
 
     const leaves = (node: string) =>
@@ -66,10 +60,7 @@ for (const suite of suitesOr("bookworm"))
 
       project.writeProgram(program({ healthCheck: shortest }));
       const preview = succeeded(await project.preview());
-      assert.match(
-        preview.output,
-        /\/usr\/lib\/ocf\/resource\.d\/pulumi-pacemaker\/smtp_check\b/,
-      );
+      assert.match(preview.output, /\/usr\/lib\/ocf\/resource\.d\/pulumi-pacemaker\/smtp_check\b/);
       assert.deepEqual(await installedFiles(lab()), everywhere(lab(), ""));
       succeeded(await project.up(["--skip-preview"]));
       await waitForResults(lab(), { [first]: "passed" });
@@ -102,9 +93,7 @@ for (const suite of suitesOr("bookworm"))
       const last = await addressNode(lab());
       await staysFor(last, 3);
       await prober.answered(last);
-      const starts = (await operations.words()).filter((one) =>
-        one.includes("smtp_service"),
-      );
+      const starts = (await operations.words()).filter((one) => one.includes("smtp_service"));
       assert.deepEqual(
         starts.sort(),
         others.map(({ name }) => `start smtp_service ${name}`),
@@ -115,11 +104,7 @@ for (const suite of suitesOr("bookworm"))
       await signalPostfix(lab(), last, "STOP");
       const next = await leaves(last);
       await waitForResults(lab(), { [last]: "banned", [next]: "passed" });
-      await sh(
-        lab(),
-        next,
-        `attrd_updater --name smtp_check --delete --node ${last}`,
-      );
+      await sh(lab(), next, `attrd_updater --name smtp_check --delete --node ${last}`);
       await waitForResults(lab(), { [next]: "passed" });
 
       const running = await masters(lab());
@@ -128,16 +113,13 @@ for (const suite of suitesOr("bookworm"))
       assert.deepEqual(await masters(lab()), running);
       assert.deepEqual(await installedFiles(lab()), everywhere(lab(), ""));
       assert.deepEqual(await results(lab()), {});
-      const resources = (text: string) =>
-        text.slice(text.indexOf("<resources"));
+      const resources = (text: string) => text.slice(text.indexOf("<resources"));
       assert.equal(resources(await configuration(lab())), resources(plain));
     });
 
     test("hot: the address leaves a hung Postfix before that has stopped, and stays if the check fails everywhere", async (t) => {
       const inputs = { standby: "hot", healthCheck: shortest };
-      const project = await makeProject(t, lab(), {
-        program: program({ ...inputs, timeouts: { stop: "5s" } }),
-      });
+      const project = await makeProject(t, lab(), { program: program({ ...inputs, timeouts: { stop: "5s" } }) });
       failedWith(await project.preview(), 'must be at least "10s"');
       project.writeProgram(program(inputs));
       t.after(() => onEveryNode(lab(), unblockCheck));
@@ -172,11 +154,7 @@ for (const suite of suitesOr("bookworm"))
         },
         60,
       );
-      assert.deepEqual(done, [
-        `stop smtp_ip ${first}`,
-        `start smtp_ip ${second}`,
-        `stop smtp_service ${first}`,
-      ]);
+      assert.deepEqual(done, [`stop smtp_ip ${first}`, `start smtp_ip ${second}`, `stop smtp_service ${first}`]);
 
       await prober.stop();
       succeeded(await project.destroy());

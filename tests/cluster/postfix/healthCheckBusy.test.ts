@@ -6,15 +6,7 @@ import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeProject, onLab, onNode, succeeded, suitesOr } from "../harness";
 import { Operations } from "../life/operations";
-import {
-  addressNode,
-  checkLog,
-  everywhere,
-  program,
-  results,
-  sh,
-  waitForResults,
-} from "./healthCheckLab";
+import { addressNode, checkLog, everywhere, program, results, sh, waitForResults } from "./healthCheckLab";
 
 const seconds = Number(process.env.PACEMAKER_WATCH_SECONDS ?? 60);
 const processLimit = 5;
@@ -35,9 +27,7 @@ for (const suite of suitesOr("bookworm"))
   onLab(suite, "the health check under load", (lab) => {
     // In hot standby the check acts soonest, because it passes on the other nodes.
     async function stackWith(t: TestContext, postfix: object) {
-      const project = await makeProject(t, lab(), {
-        program: program({ standby: "hot", healthCheck: {}, postfix }),
-      });
+      const project = await makeProject(t, lab(), { program: program({ standby: "hot", healthCheck: {}, postfix }) });
       succeeded(await project.up());
       await waitForResults(lab(), everywhere(lab(), "passed"));
       return addressNode(lab());
@@ -61,18 +51,13 @@ for (const suite of suitesOr("bookworm"))
       await waitForResults(lab(), everywhere(lab(), "passed"));
       const failed = (await checkLog(lab(), node)).length;
       const load = loads.reduce((sum, one) => sum + one) / loads.length;
-      t.diagnostic(
-        `${seconds} s at a mean load of ${load.toFixed(1)}: no failover, ${failed} failed dialogues`,
-      );
+      t.diagnostic(`${seconds} s at a mean load of ${load.toFixed(1)}: no failover, ${failed} failed dialogues`);
     }
 
-    const postfixLog = (node: string) =>
-      sh(lab(), node, "journalctl -q -b -o cat SYSLOG_FACILITY=2");
+    const postfixLog = (node: string) => sh(lab(), node, "journalctl -q -b -o cat SYSLOG_FACILITY=2");
 
     test("all smtpd processes are busy", async (t) => {
-      const node = await stackWith(t, {
-        master: { "smtp/inet": `n - y - ${processLimit} smtpd` },
-      });
+      const node = await stackWith(t, { master: { "smtp/inet": `n - y - ${processLimit} smtpd` } });
       const client = lab().nodes.find(({ name }) => name !== node)!.name;
       await onNode(
         ...([lab(), client, "systemd-run", "--collect", "--quiet"] as const),
@@ -80,20 +65,14 @@ for (const suite of suitesOr("bookworm"))
         String(seconds + 10),
       );
       await watch(t, node);
-      assert.match(
-        await postfixLog(node),
-        new RegExp(`has reached its process limit "${processLimit}"`),
-      );
+      assert.match(await postfixLog(node), new RegExp(`has reached its process limit "${processLimit}"`));
     });
 
     test("postscreen delays the greeting", async (t) => {
       const node = await stackWith(t, {
         // By default the loopback address would skip the delay.
         main: { postscreen_access_list: "", postscreen_greet_wait: "10s" },
-        master: {
-          "smtp/inet": "n - y - 1 postscreen",
-          "smtpd/pass": "- - y - - smtpd",
-        },
+        master: { "smtp/inet": "n - y - 1 postscreen", "smtpd/pass": "- - y - - smtpd" },
       });
       await watch(t, node);
       const log = await postfixLog(node);

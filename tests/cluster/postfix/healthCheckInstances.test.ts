@@ -1,23 +1,9 @@
 /** Each instance of Postfix has a health check of its own. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  eventually,
-  makeProject,
-  onEveryNode,
-  onLab,
-  succeeded,
-  suitesOr,
-  whereAre,
-} from "../harness";
+import { eventually, makeProject, onEveryNode, onLab, succeeded, suitesOr, whereAre } from "../harness";
 import { Operations } from "../life/operations";
-import {
-  addressNode,
-  everywhere,
-  installedFiles,
-  sh,
-  waitForResults,
-} from "./healthCheckLab";
+import { addressNode, everywhere, installedFiles, sh, waitForResults } from "./healthCheckLab";
 import { linesBelow } from "./runbook";
 
 const releases = {
@@ -25,10 +11,7 @@ const releases = {
     units: ["postfix@-", "postfix@postfix-mx"],
     separation: "### On Debian 12, before the first of them has a stack",
   },
-  trixie: {
-    units: ["postfix", "postfix@mx"],
-    separation: "### On Debian 13, where the usual one runs too",
-  },
+  trixie: { units: ["postfix", "postfix@mx"], separation: "### On Debian 13, where the usual one runs too" },
 } as const;
 
 const removeInstance = `
@@ -52,11 +35,7 @@ for (const suite of suitesOr("trixie"))
       t.after(() => onEveryNode(lab(), removeInstance));
       await onEveryNode(lab(), linesBelow("### To make one"));
       await onEveryNode(lab(), linesBelow(separation));
-      await sh(
-        lab(),
-        "node-01",
-        "crm_attribute --type rsc_defaults --name resource-stickiness --update 100",
-      );
+      await sh(lab(), "node-01", "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
       const project = await makeProject(t, lab(), { program: hot + cold });
       succeeded(await project.up(["--skip-preview"], { timeoutSeconds: 600 }));
       await waitForResults(lab(), everywhere(lab(), "passed"));
@@ -65,11 +44,7 @@ for (const suite of suitesOr("trixie"))
       const first = await mxNode();
       const operations = await Operations.watch(lab());
       await sh(lab(), first, `systemctl kill --signal=STOP ${units[1]}`);
-      await eventually(
-        `mx to leave ${first}`,
-        async () => (await mxNode()) !== first || undefined,
-        120,
-      );
+      await eventually(`mx to leave ${first}`, async () => (await mxNode()) !== first || undefined, 120);
       assert.deepEqual(await operations.tasks(), [
         ...["stop mx_service", "stop mx_ip"],
         ...["start mx_ip", "start mx_service"],

@@ -1,24 +1,16 @@
 /** What the tests of `healthCheck` share. */
 import assert from "node:assert/strict";
 import type { Lab } from "../../../lab";
-import {
-  eventually,
-  hotUnits,
-  onEveryNode,
-  onNode,
-  whereAre,
-} from "../harness";
+import { eventually, hotUnits, onEveryNode, onNode, whereAre } from "../harness";
 
 export const shortest = { interval: "1s", timeout: "1s", failures: 2 };
 
 export const program = (inputs: object) =>
   `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
 
-export const sh = (lab: Lab, node: string, script: string) =>
-  onNode(lab, node, "/bin/sh", "-c", script);
+export const sh = (lab: Lab, node: string, script: string) => onNode(lab, node, "/bin/sh", "-c", script);
 
-export const addressNode = (lab: Lab) =>
-  eventually("the address on one node", () => whereAre(lab, ["smtp_ip"]));
+export const addressNode = (lab: Lab) => eventually("the address on one node", () => whereAre(lab, ["smtp_ip"]));
 
 export const signalPostfix = (lab: Lab, node: string, signal: string) =>
   sh(lab, node, `systemctl kill --signal=${signal} ${hotUnits[lab.suite]}`);
@@ -28,20 +20,12 @@ export const masters = (lab: Lab) => onEveryNode(lab, "pgrep -x master || :");
 
 /** What the check has published, by node. */
 export async function results(lab: Lab): Promise<Record<string, string>> {
-  const text = await sh(
-    lab,
-    "node-01",
-    "attrd_updater --name smtp_check --query --all || :",
-  );
+  const text = await sh(lab, "node-01", "attrd_updater --name smtp_check --query --all || :");
   const found = [...text.matchAll(/host="([^"]+)" value="([^"]+)"/g)];
   return Object.fromEntries(found.map(([, node, value]) => [node!, value!]));
 }
 
-export const waitForResults = (
-  lab: Lab,
-  expected: Record<string, string>,
-  seconds = 90,
-) =>
+export const waitForResults = (lab: Lab, expected: Record<string, string>, seconds = 90) =>
   eventually(
     `the results ${JSON.stringify(expected)}`,
     async () => {
@@ -51,8 +35,7 @@ export const waitForResults = (
     seconds,
   );
 
-export const everywhere = (lab: Lab, value: string) =>
-  Object.fromEntries(lab.nodes.map(({ name }) => [name, value]));
+export const everywhere = (lab: Lab, value: string) => Object.fromEntries(lab.nodes.map(({ name }) => [name, value]));
 
 /** The lines that the check has logged on a node since its boot. */
 export async function checkLog(lab: Lab, node: string): Promise<string[]> {

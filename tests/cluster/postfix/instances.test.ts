@@ -49,8 +49,7 @@ new pacemaker.SmtpStack("${name}", { connection, ip: ${name === "mx" ? `"${mxAdd
   return stack("smtp", {}) + stack("mx", more);
 }
 
-const sh = (lab: Lab, node: string, script: string): Promise<string> =>
-  onNode(lab, node, "/bin/sh", "-ec", script);
+const sh = (lab: Lab, node: string, script: string): Promise<string> => onNode(lab, node, "/bin/sh", "-ec", script);
 
 /** Takes away what the test has made; the lab's reset brings /etc/postfix back. */
 const unmake = `
@@ -78,41 +77,27 @@ async function shown(lab: Lab, instance: string) {
   assert.equal(code, 0, stderr);
   const { nodes } = JSON.parse(stdout) as Shown;
   return Object.fromEntries(
-    Object.entries(nodes).map(([node, { postfix, deferred }]) => [
-      node,
-      `${postfix} ${deferred}`,
-    ]),
+    Object.entries(nodes).map(([node, { postfix, deferred }]) => [node, `${postfix} ${deferred}`]),
   );
 }
 
-const master = (lab: Lab, node: string, name: string) =>
-  sh(lab, node, `cat /var/spool/${name}/pid/master.pid`);
+const master = (lab: Lab, node: string, name: string) => sh(lab, node, `cat /var/spool/${name}/pid/master.pid`);
 
 /** How often a node's instance has reloaded. */
 const reloads = (lab: Lab, node: string, name: string) =>
-  sh(
-    lab,
-    node,
-    `journalctl -b --no-pager -t ${name}/master | grep -c 'reload -- version' || true`,
-  );
+  sh(lab, node, `journalctl -b --no-pager -t ${name}/master | grep -c 'reload -- version' || true`);
 
 for (const suite of suitesOr("trixie"))
   onLab(suite, "several instances of Postfix", (lab) => {
     test("each stack configures, reports and drains only its own instance", async (t) => {
       const { smtp, mx } = units[suite];
       // Each stack stays where it is until it is moved.
-      await sh(
-        lab(),
-        "node-01",
-        "crm_attribute --type rsc_defaults --name resource-stickiness --update 100",
-      );
+      await sh(lab(), "node-01", "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
       const before = await configuration(lab());
       t.after(() => onEveryNode(lab(), unmake));
       const make = linesBelow("### To make one");
       for (const node of ["node-01", "node-02"]) await sh(lab(), node, make);
-      const project = await makeProject(t, lab(), {
-        program: programOf(suite),
-      });
+      const project = await makeProject(t, lab(), { program: programOf(suite) });
 
       // The preview reports an instance that is missing on a node, and dependencies between Debian's units.
       const preview = await project.preview();
@@ -145,15 +130,10 @@ for (const suite of suitesOr("trixie"))
       await onEveryNode(lab(), linesBelow(heading));
 
       const made = succeeded(await project.up());
-      if (suite === "trixie")
-        assert.doesNotMatch(made.output, /systemd stops postfix@mx/);
-      assert.doesNotMatch(
-        made.output,
-        /configuration differs between the nodes/,
-      );
+      if (suite === "trixie") assert.doesNotMatch(made.output, /systemd stops postfix@mx/);
+      assert.doesNotMatch(made.output, /configuration differs between the nodes/);
       nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
-      const at = (stack: string) =>
-        whereAre(lab(), [`${stack}_ip`, `${stack}_service`]);
+      const at = (stack: string) => whereAre(lab(), [`${stack}_ip`, `${stack}_service`]);
       const home = await at("smtp");
       const names = await onEveryNode(
         lab(),
@@ -163,18 +143,14 @@ for (const suite of suitesOr("trixie"))
         done`,
       );
       for (const { name } of lab().nodes)
-        assert.equal(
-          names[name],
-          "smtp.example.org\nnothing\nmx.example.org\ndiscard:\n",
-        );
+        assert.equal(names[name], "smtp.example.org\nnothing\nmx.example.org\ndiscard:\n");
 
       // Both on one node, with mail in each.
       const move = async (stack: string, words: string) => {
         await sh(lab(), home, `crm_resource --resource ${stack} ${words}`);
         await sh(lab(), home, "crm_resource --wait --timeout=60");
       };
-      if ((await at("mx")) !== home)
-        await move("mx-stack", `--move --node ${home}`);
+      if ((await at("mx")) !== home) await move("mx-stack", `--move --node ${home}`);
       assert.equal(await at("mx"), home);
       const away = lab().nodes.find(({ name }) => name !== home)!.name;
       await send(lab(), away, lab().floatingAddress, 1);
@@ -188,21 +164,12 @@ for (const suite of suitesOr("trixie"))
         );
         return true;
       });
-      assert.deepEqual(
-        await shown(lab(), "postfix-mx"),
-        await shown(lab(), "mx"),
-      );
+      assert.deepEqual(await shown(lab(), "postfix-mx"), await shown(lab(), "mx"));
 
       // A change of one reloads that one.
-      const masters = () =>
-        Promise.all(
-          ["postfix", "postfix-mx"].map((one) => master(lab(), home, one)),
-        );
+      const masters = () => Promise.all(["postfix", "postfix-mx"].map((one) => master(lab(), home, one)));
       const running = await masters();
-      const reloaded = () =>
-        Promise.all(
-          ["postfix", "postfix-mx"].map((one) => reloads(lab(), home, one)),
-        );
+      const reloaded = () => Promise.all(["postfix", "postfix-mx"].map((one) => reloads(lab(), home, one)));
       const [usual, further] = await reloaded();
       project.writeProgram(programOf(suite, { message_size_limit: 2048000 }));
       const changed = succeeded(await project.up());
@@ -228,35 +195,22 @@ for (const suite of suitesOr("trixie"))
           `mx_service: mail is queued on ${home}, where Postfix is not running: 2 messages.*"npx pulumi-pacemaker queues --drain ${home} --instance ${mx.replace("postfix@", "")}"`,
         ),
       );
-      assert.match(
-        refreshed,
-        new RegExp(`smtp_service: mail is queued on ${home}.*--drain ${home}"`),
-      );
+      assert.match(refreshed, new RegExp(`smtp_service: mail is queued on ${home}.*--drain ${home}"`));
 
       // It is drained, and the usual one's mail stays where it is.
       await sh(lab(), home, "postconf -c /etc/postfix-mx -e defer_transports=");
       let conflicts = "";
-      const drained = await ours(
-        lab(),
-        ["queues", "--drain", home, "--instance", "mx", "--json"],
-        async () => {
-          const unit = "pulumi-pacemaker-drain-mx";
-          await eventually("the drain to run", async () =>
-            (await activeUnits(lab(), [unit]))[home]?.length ? true : undefined,
-          );
-          const asked = `systemctl show --property=Conflicts --value ${unit}`;
-          conflicts = await sh(lab(), home, asked);
-        },
-      );
+      const drained = await ours(lab(), ["queues", "--drain", home, "--instance", "mx", "--json"], async () => {
+        const unit = "pulumi-pacemaker-drain-mx";
+        await eventually("the drain to run", async () =>
+          (await activeUnits(lab(), [unit]))[home]?.length ? true : undefined,
+        );
+        const asked = `systemctl show --property=Conflicts --value ${unit}`;
+        conflicts = await sh(lab(), home, asked);
+      });
       assert.equal(drained.code, 0, drained.stderr);
-      const { delivered, remaining } = JSON.parse(drained.stdout) as Record<
-        string,
-        number
-      >;
-      assert.deepEqual(
-        { delivered, remaining },
-        { delivered: 2, remaining: 0 },
-      );
+      const { delivered, remaining } = JSON.parse(drained.stdout) as Record<string, number>;
+      assert.deepEqual({ delivered, remaining }, { delivered: 2, remaining: 0 });
       const rivals = conflicts.trim().split(" ");
       assert.ok(rivals.includes(`${mx}.service`), conflicts);
       assert.ok(!rivals.includes(`${smtp}.service`), conflicts);

@@ -72,18 +72,10 @@ for (const suite of suitesOr("bookworm"))
   test(`lookup tables work as people write them, and a bad line is refused by its number (${suite})`, async (t) => {
     const lab = await freshLab(t, suite);
     await onEveryNode(lab, "cp -a /etc/aliases /run/aliases.before");
-    t.after(() =>
-      onEveryNode(
-        lab,
-        "mv /run/aliases.before /etc/aliases; rm /etc/aliases.db; postalias /etc/aliases",
-      ),
-    );
+    t.after(() => onEveryNode(lab, "mv /run/aliases.before /etc/aliases; rm /etc/aliases.db; postalias /etc/aliases"));
     const project = await makeProject(t, lab, { program: program({}) });
     const assertAnswers = async () => {
-      for (const [node, text] of Object.entries(
-        await onEveryNode(lab, lookups),
-      ))
-        assert.equal(text, answers, node);
+      for (const [node, text] of Object.entries(await onEveryNode(lab, lookups))) assert.equal(text, answers, node);
     };
 
     await t.test("each entry is found, also after newaliases", async () => {
@@ -96,17 +88,12 @@ for (const suite of suitesOr("bookworm"))
     });
 
     await t.test("changed aliases are noticed and restored", async () => {
-      const byHand = (node: string, command: string) =>
-        onNode(lab, node, "/bin/sh", "-ec", command);
+      const byHand = (node: string, command: string) => onNode(lab, node, "/bin/sh", "-ec", command);
       await byHand("node-01", "echo 'x: y' | postalias -i /etc/aliases");
       await byHand("node-02", "postmap /etc/aliases");
       const { output } = succeeded(await project.up(["--refresh"]));
-      const drift =
-        /not as declared on (\S+): \/etc\/aliases\.db holds other entries/g;
-      assert.deepEqual(
-        new Set([...output.matchAll(drift)].map(([, node]) => node)),
-        new Set(["node-01", "node-02"]),
-      );
+      const drift = /not as declared on (\S+): \/etc\/aliases\.db holds other entries/g;
+      assert.deepEqual(new Set([...output.matchAll(drift)].map(([, node]) => node)), new Set(["node-01", "node-02"]));
       await assertAnswers();
     });
 
@@ -114,9 +101,7 @@ for (const suite of suitesOr("bookworm"))
       project.writeProgram(
         program({
           lists: { content: "a: b\nc@canary: d\nA canary\n" },
-          transport: {
-            content: "\n    canary-first x\n  a b\n  canary\n  A pw1\n",
-          },
+          transport: { content: "\n    canary-first x\n  a b\n  canary\n  A pw1\n" },
           // These are words of our own message too.
           clients: { content: "root: remove colon lookup clients\n" },
         }),

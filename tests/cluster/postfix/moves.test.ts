@@ -1,13 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  eventually,
-  makeProject,
-  onLab,
-  onNode,
-  succeeded,
-  whereAre,
-} from "../harness";
+import { eventually, makeProject, onLab, onNode, succeeded, whereAre } from "../harness";
 
 const members = ["mail_ip", "mail_service"];
 
@@ -26,22 +19,13 @@ onLab("bookworm", "a change that moves Postfix", (lab) => {
     succeeded(await project.up());
     const node = await whereAre(lab(), members);
     const other = lab().nodes.find(({ name }) => name !== node)!.name;
-    const sh = (where: string, script: string) =>
-      onNode(lab(), where, "/bin/sh", "-ec", script);
+    const sh = (where: string, script: string) => onNode(lab(), where, "/bin/sh", "-ec", script);
     await sh(node, `pcs constraint location mail prefers ${other}=100`);
-    await sh(
-      other,
-      `postconf -e inet_interfaces=loopback-only 'smtpd_banner=the other one'`,
-    );
+    await sh(other, `postconf -e inet_interfaces=loopback-only 'smtpd_banner=the other one'`);
     project.writeProgram(program(0));
     const preview = succeeded(await project.preview()).output;
     t.diagnostic(preview);
-    assert.match(
-      preview,
-      new RegExp(
-        `expected: mail: this change will move .* ${node} to ${other}`,
-      ),
-    );
+    assert.match(preview, new RegExp(`expected: mail: this change will move .* ${node} to ${other}`));
     assert.match(
       preview,
       new RegExp(
@@ -57,10 +41,7 @@ onLab("bookworm", "a change that moves Postfix", (lab) => {
     );
     assert.equal(await whereAre(lab(), members), node);
 
-    await sh(
-      other,
-      `postconf -e inet_interfaces=all 'smtpd_banner=${node}.lab.example ESMTP Postfix (Debian/GNU)'`,
-    );
+    await sh(other, `postconf -e inet_interfaces=all 'smtpd_banner=${node}.lab.example ESMTP Postfix (Debian/GNU)'`);
     const mended = succeeded(await project.preview()).output;
     assert.match(mended, /this change will move/);
     assert.doesNotMatch(mended, /would not accept connections|SMTP banner is/);

@@ -21,20 +21,13 @@ import { ours } from "./command";
 const program = (inputs: object) =>
   `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(inputs)} });`;
 
-const sh = (lab: Lab, node: string, script: string) =>
-  onNode(lab, node, "/bin/sh", "-ec", script);
+const sh = (lab: Lab, node: string, script: string) => onNode(lab, node, "/bin/sh", "-ec", script);
 
-const hang = (lab: Lab, node: string) =>
-  sh(lab, node, `systemctl kill -s STOP ${hotUnits[lab.suite]}`);
+const hang = (lab: Lab, node: string) => sh(lab, node, `systemctl kill -s STOP ${hotUnits[lab.suite]}`);
 
 /** Runs a command with --json as a member of haclient who has no sudo. */
 async function ask(lab: Lab, ...words: string[]) {
-  const { code, stdout, stderr } = await ours(lab, [
-    ...words,
-    "--json",
-    "--user",
-    "observer",
-  ]);
+  const { code, stdout, stderr } = await ours(lab, [...words, "--json", "--user", "observer"]);
   assert.equal(stderr, "");
   return { code, ...JSON.parse(stdout) };
 }
@@ -46,12 +39,7 @@ const addObserver = (lab: Lab) =>
      cp -r /home/operator/.ssh /home/observer/ && chown -R observer: /home/observer/.ssh`,
   );
 
-async function assertProbe(
-  lab: Lab,
-  code: number,
-  outcome: string,
-  port?: number,
-) {
+async function assertProbe(lab: Lab, code: number, outcome: string, port?: number) {
   const found = await ask(lab, "explain");
   assert.deepEqual(
     [found.code, found.smtp[0]?.outcome, found.smtp[0]?.port],
@@ -110,45 +98,27 @@ for (const suite of suitesOr("bookworm"))
         node,
         `systemd-run --collect --unit session bash -c 'exec 3<>/dev/tcp/127.0.0.1/587; head -n 1 <&3 >/run/greeted; cat <&3'`,
       );
-      await eventually("the session", () =>
-        sh(lab(), node, "grep 220 /run/greeted"),
-      );
+      await eventually("the session", () => sh(lab(), node, "grep 220 /run/greeted"));
       await assertProbe(lab(), 0, "busy", 587);
       await sh(lab(), node, "systemctl stop session; rm /run/greeted");
-      await withServices(
-        "smtp inet n - y - - smtpd -o smtpd_helo_required=true",
-      );
+      await withServices("smtp inet n - y - - smtpd -o smtpd_helo_required=true");
       await assertProbe(lab(), 1, "silent", 25);
       await withServices("# no SMTP service");
       await assertProbe(lab(), 0, "not configured");
       await withServices("smtp inet n - y - - smtpd");
-      await sh(
-        lab(),
-        node,
-        "pcs property unset maintenance-mode; crm_resource --wait",
-      );
+      await sh(lab(), node, "pcs property unset maintenance-mode; crm_resource --wait");
 
-      await assertHangIsReported(
-        lab(),
-        node,
-        "pcs resource restart smtp_service",
-      );
+      await assertHangIsReported(lab(), node, "pcs resource restart smtp_service");
       project.writeProgram(program({ standby: "hot" }));
       succeeded(await project.up());
       const active = await servesHot(lab());
-      await assertHangIsReported(
-        lab(),
-        active,
-        `pcs resource restart smtp_service-clone ${active}`,
-      );
+      await assertHangIsReported(lab(), active, `pcs resource restart smtp_service-clone ${active}`);
     });
 
     test("with a health check, they show its ban, lint has no new finding, and adopt writes it", async (t) => {
       await addObserver(lab());
       const healthCheck = { interval: "2s", failures: 2 };
-      const project = await makeProject(t, lab(), {
-        program: program({ healthCheck }),
-      });
+      const project = await makeProject(t, lab(), { program: program({ healthCheck }) });
       const assertAdopted = async (inputs: RegExp) => {
         const adopted = await takenOverWhole(t, lab());
         assert.match(adopted.program, inputs);
@@ -167,8 +137,7 @@ for (const suite of suitesOr("bookworm"))
       await hang(lab(), node);
       await eventually(
         "the failover",
-        async () =>
-          (await whereAre(lab(), smtpStack.members)) !== node || undefined,
+        async () => (await whereAre(lab(), smtpStack.members)) !== node || undefined,
         120,
       );
       const lift = `attrd_updater --name smtp_check --delete --node ${node}`;
@@ -181,9 +150,7 @@ for (const suite of suitesOr("bookworm"))
       const { healthChecks } = await ask(lab(), "status");
       assert.doesNotMatch(JSON.stringify(healthChecks), /banned/);
 
-      project.writeProgram(
-        program({ standby: "hot", healthCheck: {}, ids: { check: "probe" } }),
-      );
+      project.writeProgram(program({ standby: "hot", healthCheck: {}, ids: { check: "probe" } }));
       succeeded(await project.up());
       assert.deepEqual(await linted(), ["no-fencing", "no-stickiness"]);
       await assertAdopted(/healthCheck: \{\},\s+ids: \{ check: "probe" \}/);
@@ -203,10 +170,7 @@ for (const suite of suitesOr("bookworm"))
       );
       const stale = await ours(lab(), ["adopt"]);
       assert.equal(stale.code, 1);
-      assert.match(
-        stale.stderr,
-        new RegExp(`would install the agent of probe on ${node}:`),
-      );
+      assert.match(stale.stderr, new RegExp(`would install the agent of probe on ${node}:`));
       succeeded(await project.destroy());
     });
   });

@@ -31,9 +31,7 @@ interface Queue {
   oldestSeconds: number;
 }
 
-const empty: Queue = {
-  ...{ active: 0, deferred: 0, hold: 0, incoming: 0, oldestSeconds: 0 },
-};
+const empty: Queue = { ...{ active: 0, deferred: 0, hold: 0, incoming: 0, oldestSeconds: 0 } };
 
 /** Hands in messages that a node's Postfix can deliver, in a while. */
 async function leaveMail(lab: Lab, node: string, count: number) {
@@ -42,15 +40,12 @@ async function leaveMail(lab: Lab, node: string, count: number) {
   await onNode(lab, node, "/bin/sh", "-ec", script);
   await eventually(`${count} messages to be deferred on ${node}`, async () => {
     const printed = await onNode(lab, node, "postqueue", "-j");
-    return (
-      printed.split('"queue_name": "deferred"').length > count || undefined
-    );
+    return printed.split('"queue_name": "deferred"').length > count || undefined;
   });
 }
 
 /** Runs what docs/postfix.md tells a person to run on a node. */
-const byHand = (lab: Lab, node: string, command: string) =>
-  onNode(lab, node, ...command.split(" "));
+const byHand = (lab: Lab, node: string, command: string) => onNode(lab, node, ...command.split(" "));
 
 /** What a node's drain would leave. */
 const leftOf = (lab: Lab, node: string) =>
@@ -66,20 +61,12 @@ for (const suite of suitesOr("trixie"))
   onLab(suite, "mail queues", (lab) => {
     test("mail on a passive node is reported, blocks a destroy, and is delivered by a drain", async (t) => {
       const postconf = (...words: string[]) =>
-        onEveryNode(
-          lab(),
-          `postconf ${words.join(" ")}; postfix reload 2>/dev/null || true`,
-        );
+        onEveryNode(lab(), `postconf ${words.join(" ")}; postfix reload 2>/dev/null || true`);
       await postconf("-e", "local_transport=retry:later");
-      const project = await makeProject(t, lab(), {
-        program: program(),
-        env: { PACEMAKER_DEBUG: "1" },
-      });
+      const project = await makeProject(t, lab(), { program: program(), env: { PACEMAKER_DEBUG: "1" } });
       succeeded(await project.up());
       const first = await smtpStack.serves(lab());
-      const allEmpty = Object.fromEntries(
-        lab().nodes.map(({ name }) => [name, empty]),
-      );
+      const allEmpty = Object.fromEntries(lab().nodes.map(({ name }) => [name, empty]));
       assert.deepEqual((await project.outputs()).queues, allEmpty);
 
       const beforeMail = Date.now();
@@ -106,31 +93,18 @@ for (const suite of suitesOr("trixie"))
       assert.match(succeeded(await project.preview()).output, warning);
       const quiet = nothingChanged(await project.up(["--expect-no-changes"]));
       assert.doesNotMatch(quiet.output, /mail is queued/);
-      assert.doesNotMatch(
-        quiet.output,
-        /queue_directory/,
-        "an up with nothing to change asks no node",
-      );
+      assert.doesNotMatch(quiet.output, /queue_directory/, "an up with nothing to change asks no node");
       assert.match(succeeded(await project.refresh()).output, warning);
       // The program's own output follows with the next up, which has nothing to change for it.
       nothingChanged(await project.up(["--expect-no-changes"]));
       const queues = JSON.parse(
-        succeeded(await project.pulumi(["stack", "output", "queues", "--json"]))
-          .stdout,
+        succeeded(await project.pulumi(["stack", "output", "queues", "--json"])).stdout,
       ) as Record<string, Queue>;
       const { oldestSeconds, ...counts } = queues[passive]!;
-      assert.deepEqual(counts, {
-        active: 0,
-        deferred: 2,
-        hold: 1,
-        incoming: 0,
-      });
+      assert.deepEqual(counts, { active: 0, deferred: 2, hold: 1, incoming: 0 });
       // No message is older than the test. Its time of arrival has whole seconds.
       const sinceMail = (Date.now() - beforeMail) / 1000 + 1;
-      assert.ok(
-        oldestSeconds > 0 && oldestSeconds <= sinceMail,
-        `${oldestSeconds} s`,
-      );
+      assert.ok(oldestSeconds > 0 && oldestSeconds <= sinceMail, `${oldestSeconds} s`);
 
       // Changes that would strand the mail are refused, and the cluster is not modified.
       const version = await epoch(lab());
@@ -143,20 +117,14 @@ for (const suite of suitesOr("trixie"))
         "Nothing was changed",
       );
       project.writeProgram(program(', unit: "nginx"'));
-      failedWith(
-        await project.preview(),
-        "smtp_service: queued mail would be left with no Postfix to deliver it",
-      );
+      failedWith(await project.preview(), "smtp_service: queued mail would be left with no Postfix to deliver it");
       assert.equal(await epoch(lab()), version);
       await smtpStack.serves(lab());
 
       // The table, as an operator sees it.
       const shown = await ours(lab(), ["queues"]);
       assert.equal(shown.code, 0, shown.stderr);
-      assert.match(
-        shown.stdout,
-        new RegExp(`^${passive} +stopped +0 +2 +1 +0 +\\d`, "m"),
-      );
+      assert.match(shown.stdout, new RegExp(`^${passive} +stopped +0 +2 +1 +0 +\\d`, "m"));
       assert.match(shown.stdout, /^node-0\d +runs +0 +0 +0 +0 +-$/m);
       // In the project's folder, the connection is that of the state, unless the stack's configuration has one.
       const names = (text: string) => text.match(/^node-0\d/gm);
@@ -174,16 +142,11 @@ for (const suite of suitesOr("trixie"))
           ...Object.fromEntries(
             two.flatMap((host, index) => [
               [`pacemaker:connection.hosts[${index}]`, host],
-              [
-                `pacemaker:connection.hostKeys["${host}"]`,
-                lab().hostKeys[host]!,
-              ],
+              [`pacemaker:connection.hostKeys["${host}"]`, lab().hostKeys[host]!],
             ]),
           ),
         },
-        {
-          "pacemaker:connection.privateKey": labConnection(lab()).privateKey,
-        },
+        { "pacemaker:connection.privateKey": labConnection(lab()).privateKey },
       );
       succeeded(await project.pulumi(asked));
       const configured = await oursIn(project, ["queues"]);
@@ -191,80 +154,44 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.pulumi(["config", "rm", "pacemaker:connection"]));
 
       // A drain that is interrupted puts everything back; a killed one is cleaned up after by the next.
-      const refused = await ours(lab(), [
-        "queues",
-        "--drain",
-        await smtpStack.serves(lab()),
-      ]);
+      const refused = await ours(lab(), ["queues", "--drain", await smtpStack.serves(lab())]);
       assert.equal(refused.code, 1);
-      assert.match(
-        refused.stderr,
-        /Postfix is running on this node and delivers its own queue/,
-      );
+      assert.match(refused.stderr, /Postfix is running on this node and delivers its own queue/);
       const clean = "inactive\n0\n";
       assert.equal(await leftOf(lab(), passive), clean);
-      const killed = await ours(
-        lab(),
-        ["queues", "--drain", passive, "--seconds", "60"],
-        async (child) => {
-          await eventually(
-            "the drain to run",
-            async () =>
-              (await leftOf(lab(), passive)).startsWith("active") || undefined,
-          );
-          child.kill("SIGKILL");
-        },
-      );
+      const killed = await ours(lab(), ["queues", "--drain", passive, "--seconds", "60"], async (child) => {
+        await eventually(
+          "the drain to run",
+          async () => (await leftOf(lab(), passive)).startsWith("active") || undefined,
+        );
+        child.kill("SIGKILL");
+      });
       assert.equal(killed.stdout, "");
-      assert.match(
-        await leftOf(lab(), passive),
-        /^active\n\/run\/pulumi-pacemaker-drain\n1\n/,
-      );
+      assert.match(await leftOf(lab(), passive), /^active\n\/run\/pulumi-pacemaker-drain\n1\n/);
       assert.match(
         (await ours(lab(), ["queues", "--drain", passive])).stderr,
         /another drain is already running on this node|Postfix is running on this node/,
       );
-      await onNode(
-        lab(),
-        passive,
-        "systemctl",
-        "kill",
-        "--signal=KILL",
-        "pulumi-pacemaker-drain",
-      );
+      await onNode(lab(), passive, "systemctl", "kill", "--signal=KILL", "pulumi-pacemaker-drain");
       // systemd goes on to clean up for a moment once the master is gone: until then a drain is under way.
       await eventually(
         "systemd to have done with the killed drain",
-        async () =>
-          /^failed\n(.*\n)?0\n$/.test(await leftOf(lab(), passive)) ||
-          undefined,
+        async () => /^failed\n(.*\n)?0\n$/.test(await leftOf(lab(), passive)) || undefined,
       );
       // One is ended at once, by hand.
-      await ours(
-        lab(),
-        ["queues", "--drain", passive, "--seconds", "60"],
-        async () => {
-          await eventually(
-            "the drain to run",
-            async () =>
-              (await leftOf(lab(), passive)).startsWith("active") || undefined,
-          );
-          await byHand(lab(), passive, "systemctl stop pulumi-pacemaker-drain");
-        },
-      );
+      await ours(lab(), ["queues", "--drain", passive, "--seconds", "60"], async () => {
+        await eventually(
+          "the drain to run",
+          async () => (await leftOf(lab(), passive)).startsWith("active") || undefined,
+        );
+        await byHand(lab(), passive, "systemctl stop pulumi-pacemaker-drain");
+      });
       assert.equal(await leftOf(lab(), passive), clean);
       const held = await ours(lab(), ["queues", "--drain", passive, "--json"]);
       assert.notEqual(held.stdout, "", held.stderr);
       assert.deepEqual(
         { ...JSON.parse(held.stdout), before: 0, after: 0 },
-        {
-          node: passive,
-          delivered: 0,
-          bounced: 0,
-          remaining: 3,
-          before: 0,
-          after: 0,
-        },
+        { node: passive, delivered: 0, bounced: 0, remaining: 3, before: 0, after: 0 },
       );
       assert.equal(held.code, 1);
       assert.equal(await leftOf(lab(), passive), clean);
@@ -291,20 +218,14 @@ for (const suite of suitesOr("trixie"))
       succeeded(await project.up());
       assert.equal(await epoch(lab()), before);
       const gone = succeeded(await project.destroy());
-      assert.match(
-        gone.output,
-        new RegExp(
-          `leaves mail queued on ${now}, where Postfix is not running: 1 message`,
-        ),
-      );
+      assert.match(gone.output, new RegExp(`leaves mail queued on ${now}, where Postfix is not running: 1 message`));
     });
 
     test("a drain stops cleanly on Ctrl-C and on a failover, and each message is delivered once", async (t) => {
       const project = await makeProject(t, lab(), { program: program() });
       succeeded(await project.up());
       const node = await smtpStack.serves(lab());
-      const sh = (script: string) =>
-        onNode(lab(), node, "/bin/sh", "-ec", script);
+      const sh = (script: string) => onNode(lab(), node, "/bin/sh", "-ec", script);
       await sh("postconf -e local_transport=retry:later; postfix reload");
       await leaveMail(lab(), node, 5);
       const deferred = "cd /var/spool/postfix/deferred && find . -type f";
@@ -312,27 +233,18 @@ for (const suite of suitesOr("trixie"))
       assert.equal(ids.length, 5);
       /** The messages by their deliveries, in the log of the node. */
       const sent = async (): Promise<string[]> => {
-        const log = await sh(
-          "journalctl -b --no-pager -o cat | grep 'status=sent' || :",
-        );
+        const log = await sh("journalctl -b --no-pager -o cat | grep 'status=sent' || :");
         return ids.filter((id) => log.includes(`${id}: to=`));
       };
       await onNode(lab(), node, "pcs", "node", "standby", node);
-      await eventually(
-        "the stack on another node",
-        async () => (await smtpStack.serves(lab())) !== node || undefined,
-      );
+      await eventually("the stack on another node", async () => (await smtpStack.serves(lab())) !== node || undefined);
       await onNode(lab(), node, "pcs", "node", "unstandby", node);
       // One after the other, so that there is time for what comes between.
-      await sh(
-        "postconf -X local_transport; postconf -e local_destination_rate_delay=5s",
-      );
+      await sh("postconf -X local_transport; postconf -e local_destination_rate_delay=5s");
       const drainUntil = (during: (child: ChildProcess) => Promise<void>) =>
         ours(lab(), ["queues", "--drain", node], during);
       const more = (than: number) =>
-        eventually("one more to be delivered", async () =>
-          (await sent()).length > than ? true : undefined,
-        );
+        eventually("one more to be delivered", async () => ((await sent()).length > than ? true : undefined));
 
       const interrupted = await drainUntil(async (child) => {
         await more(0);
@@ -340,9 +252,7 @@ for (const suite of suitesOr("trixie"))
       });
       assert.match(
         interrupted.stdout,
-        new RegExp(
-          `^${node}: \\d delivered, still queued: .* Ended early: it was interrupted\\.\\n$`,
-        ),
+        new RegExp(`^${node}: \\d delivered, still queued: .* Ended early: it was interrupted\\.\\n$`),
       );
       assert.equal(interrupted.code, 1);
       assert.equal(await leftOf(lab(), node), "inactive\n0\n");
@@ -353,33 +263,19 @@ for (const suite of suitesOr("trixie"))
       const others = lab().nodes.filter(({ name }) => name !== node);
       const overtaken = await drainUntil(async () => {
         await more(before);
-        for (const { name } of others)
-          await onNode(lab(), node, "pcs", "node", "standby", name);
-        await eventually("Postfix there", async () =>
-          (await smtpStack.serves(lab())) === node ? true : undefined,
-        );
+        for (const { name } of others) await onNode(lab(), node, "pcs", "node", "standby", name);
+        await eventually("Postfix there", async () => ((await smtpStack.serves(lab())) === node ? true : undefined));
       });
-      assert.match(
-        overtaken.stdout,
-        /Ended early: Postfix was started on the node and continues the delivery\./,
-      );
-      assert.match(
-        await leftOf(lab(), node),
-        /^(inactive|failed)\n1\n$/,
-        "the master that is left is the stack's",
-      );
+      assert.match(overtaken.stdout, /Ended early: Postfix was started on the node and continues the delivery\./);
+      assert.match(await leftOf(lab(), node), /^(inactive|failed)\n1\n$/, "the master that is left is the stack's");
       await eventually(
         "each to be delivered",
         async () => ((await sent()).length === ids.length ? true : undefined),
         60,
       );
-      const log = await sh(
-        "journalctl -b --no-pager -o cat | grep 'status=sent'",
-      );
-      for (const id of ids)
-        assert.equal(log.split(`${id}: to=`).length - 1, 1, `${id}: ${log}`);
-      for (const { name } of others)
-        await onNode(lab(), node, "pcs", "node", "unstandby", name);
+      const log = await sh("journalctl -b --no-pager -o cat | grep 'status=sent'");
+      for (const id of ids) assert.equal(log.split(`${id}: to=`).length - 1, 1, `${id}: ${log}`);
+      for (const { name } of others) await onNode(lab(), node, "pcs", "node", "unstandby", name);
       succeeded(await project.destroy());
     });
   });

@@ -3,30 +3,16 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  failedWith,
-  makeProject,
-  onEveryNode,
-  onLab,
-  onNode,
-  smtpStack,
-  succeeded,
-  suitesOr,
-} from "../harness";
+import { failedWith, makeProject, onEveryNode, onLab, onNode, smtpStack, succeeded, suitesOr } from "../harness";
 
 const [key, cert] = ["key", "cert"].map((what) =>
-  readFileSync(
-    join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`),
-    "utf8",
-  ),
+  readFileSync(join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`), "utf8"),
 );
 
 const stackOf = (postfix: object, options = "{}"): string =>
   `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, postfix: ${JSON.stringify(postfix)} }, ${options});`;
 
-const access = (table: string) => ({
-  smtpd_recipient_restrictions: [`check_recipient_access ${table}`, "permit"],
-});
+const access = (table: string) => ({ smtpd_recipient_restrictions: [`check_recipient_access ${table}`, "permit"] });
 
 const badBoolean = { main: { smtpd_helo_required: "true" } };
 
@@ -37,16 +23,10 @@ const refused: [object, string][] = [
     "error: open database /etc/postfix/absent.db: No such file or directory",
   ],
   [
-    {
-      main: access("btree:/etc/postfix/list"),
-      maps: { list: { content: "a@b.example OK\n", type: "hash" } },
-    },
+    { main: access("btree:/etc/postfix/list"), maps: { list: { content: "a@b.example OK\n", type: "hash" } } },
     "error: open database /etc/postfix/list.db",
   ],
-  [
-    { main: access("hsah:/etc/postfix/list") },
-    "error: unsupported dictionary type: hsah",
-  ],
+  [{ main: access("hsah:/etc/postfix/list") }, "error: unsupported dictionary type: hsah"],
   [
     {
       main: {
@@ -58,20 +38,14 @@ const refused: [object, string][] = [
     "/etc/absent/cert.pem",
   ],
   [
-    {
-      master: {
-        "submission/inet":
-          "n - y - - smtpd -o smtpd_client_restrictions=permit_sasl_authenticated, reject",
-      },
-    },
+    { master: { "submission/inet": "n - y - - smtpd -o smtpd_client_restrictions=permit_sasl_authenticated, reject" } },
     "fatal: unexpected command-line argument: reject",
   ],
 ];
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "the trial of Postfix's configuration", (lab) => {
-    const files = () =>
-      onEveryNode(lab(), "cd /etc/postfix; ls -A; cat main.cf master.cf");
+    const files = () => onEveryNode(lab(), "cd /etc/postfix; ls -A; cat main.cf master.cf");
 
     test("the preview refuses a configuration that would stop mail, and an update restores the old files if SMTP tests fail", async (t) => {
       t.after(() => onEveryNode(lab(), "rm -rf /srv/queue"));
@@ -103,59 +77,32 @@ for (const suite of suitesOr("bookworm"))
       );
 
       await onEveryNode(lab(), "mkdir /srv/queue");
-      project.writeProgram(
-        stackOf({ main: { queue_directory: "/srv/queue" } }),
-      );
+      project.writeProgram(stackOf({ main: { queue_directory: "/srv/queue" } }));
       succeeded(await project.preview());
-      assert.deepEqual(
-        Object.values(await onEveryNode(lab(), "ls -A /srv/queue")),
-        ["", "", ""],
-      );
+      assert.deepEqual(Object.values(await onEveryNode(lab(), "ls -A /srv/queue")), ["", "", ""]);
       assert.deepEqual(await files(), original);
 
       // Only one node has the address, and the certificate is in the private copy alone.
       const working = {
         main: { inet_interfaces: `127.0.0.1, ${lab().floatingAddress}` },
-        master: {
-          [`${lab().floatingAddress}:465/inet`]:
-            "n - y - - smtpd -o smtpd_tls_wrappermode=yes",
-        },
+        master: { [`${lab().floatingAddress}:465/inet`]: "n - y - - smtpd -o smtpd_tls_wrappermode=yes" },
         tls: { key, cert },
       };
       project.writeProgram(stackOf(working));
-      assert.doesNotMatch(
-        succeeded(await project.up()).output,
-        /warning: smtp_postfix/,
-      );
+      assert.doesNotMatch(succeeded(await project.up()).output, /warning: smtp_postfix/);
       const active = await smtpStack.serves(lab());
       const deployed = await files();
 
-      project.writeProgram(
-        stackOf({
-          ...working,
-          main: { ...working.main, ...access("hash:/etc/postfix/absent") },
-        }),
-      );
+      project.writeProgram(stackOf({ ...working, main: { ...working.main, ...access("hash:/etc/postfix/absent") } }));
       failedWith(await project.up(), "/etc/postfix/absent.db");
       assert.deepEqual(await files(), deployed);
       assert.equal(
-        await onNode(
-          lab(),
-          active,
-          "/bin/sh",
-          "-c",
-          "journalctl -b -t postfix/smtpd | grep -c absent.db || true",
-        ),
+        await onNode(lab(), active, "/bin/sh", "-c", "journalctl -b -t postfix/smtpd | grep -c absent.db || true"),
         "0\n",
       );
 
-      const milter = {
-        smtpd_milters: "inet:127.0.0.1:8891",
-        milter_default_action: "tempfail",
-      };
-      project.writeProgram(
-        stackOf({ ...working, main: { ...working.main, ...milter } }),
-      );
+      const milter = { smtpd_milters: "inet:127.0.0.1:8891", milter_default_action: "tempfail" };
+      project.writeProgram(stackOf({ ...working, main: { ...working.main, ...milter } }));
       failedWith(
         await project.up(),
         "on node-01, node-02, node-03, Postfix depends on a milter that is not responding",

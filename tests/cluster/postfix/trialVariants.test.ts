@@ -9,17 +9,11 @@ import { bringUp, eventually, onNode, suitesOr } from "../harness";
 import { startRun } from "../../support/deployment";
 
 const [key, cert] = ["key", "cert"].map((what) =>
-  readFileSync(
-    join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`),
-    "utf8",
-  ),
+  readFileSync(join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`), "utf8"),
 );
 
-const smtpd = (...options: string[]) =>
-  ["n - y - - smtpd", ...options.map((one) => `-o ${one}`)].join(" ");
-const access = (table: string) => ({
-  smtpd_recipient_restrictions: `check_recipient_access ${table}`,
-});
+const smtpd = (...options: string[]) => ["n - y - - smtpd", ...options.map((one) => `-o ${one}`)].join(" ");
+const access = (table: string) => ({ smtpd_recipient_restrictions: `check_recipient_access ${table}` });
 const postscreen = {
   "smtp/inet": "n - y - 1 postscreen",
   "smtpd/pass": "- - y - - smtpd",
@@ -33,10 +27,7 @@ const dovecot = [
   "smtpd_sasl_path=private/auth",
   "smtpd_relay_restrictions=permit_sasl_authenticated,reject",
 ];
-const noCertificate = {
-  smtpd_tls_cert_file: "/etc/absent/cert.pem",
-  smtpd_tls_key_file: "/etc/absent/key.pem",
-};
+const noCertificate = { smtpd_tls_cert_file: "/etc/absent/cert.pem", smtpd_tls_key_file: "/etc/absent/key.pem" };
 const typo = "permit_mynetworks, reject_unauth_destinaton";
 
 const refused: [string, object, RegExp][] = [
@@ -52,25 +43,13 @@ const refused: [string, object, RegExp][] = [
   ],
   [
     "a table of another type",
-    {
-      main: access("btree:/etc/postfix/list"),
-      maps: { list: { content: "a@b.example OK\n", type: "hash" } },
-    },
+    { main: access("btree:/etc/postfix/list"), maps: { list: { content: "a@b.example OK\n", type: "hash" } } },
     /error: open database \/etc\/postfix\/list\.db/,
   ],
-  [
-    "a misspelt type",
-    { main: access("hsah:/etc/postfix/list") },
-    /unsupported dictionary type: hsah/,
-  ],
+  ["a misspelt type", { main: access("hsah:/etc/postfix/list") }, /unsupported dictionary type: hsah/],
   [
     "a missing table that our recipients do not reach",
-    {
-      main: {
-        relay_domains: "b.example",
-        relay_recipient_maps: "hash:/etc/postfix/absent",
-      },
-    },
+    { main: { relay_domains: "b.example", relay_recipient_maps: "hash:/etc/postfix/absent" } },
     /absent\.db: No such file/,
   ],
   [
@@ -93,27 +72,14 @@ const refused: [string, object, RegExp][] = [
   ],
   [
     "a blank in an option",
-    {
-      master: {
-        "submission/inet": smtpd(
-          "smtpd_client_restrictions=permit_sasl_authenticated, reject",
-        ),
-      },
-    },
+    { master: { "submission/inet": smtpd("smtpd_client_restrictions=permit_sasl_authenticated, reject") } },
     /submission\/inet fails[^]*unexpected command-line argument: reject/,
   ],
-  [
-    "an unknown port",
-    { master: { "submision/inet": smtpd() } },
-    /master fails[^]*fatal: .*submision/,
-  ],
+  ["an unknown port", { master: { "submision/inet": smtpd() } }, /master fails[^]*fatal: .*submision/],
   [
     // The master does not expand parameters there.
     "a service whose name refers to a parameter",
-    {
-      main: { where: "2525", smtpd_banner: "$myhostname $where" },
-      master: { "$where/inet": smtpd() },
-    },
+    { main: { where: "2525", smtpd_banner: "$myhostname $where" }, master: { "$where/inet": smtpd() } },
     /master fails[^]*fatal: .*\$where/,
   ],
   [
@@ -128,22 +94,12 @@ const refused: [string, object, RegExp][] = [
   ],
   [
     "a fault behind a milter that does not run",
-    {
-      main: {
-        smtpd_milters: "inet:localhost:8891",
-        smtpd_recipient_restrictions: typo,
-      },
-    },
+    { main: { smtpd_milters: "inet:localhost:8891", smtpd_recipient_restrictions: typo } },
     /reject_unauth_destinaton/,
   ],
   [
     "a fault behind a database that does not run",
-    {
-      main: {
-        relay_domains: "socketmap:inet:127.0.0.1:10041:domains",
-        smtpd_recipient_restrictions: typo,
-      },
-    },
+    { main: { relay_domains: "socketmap:inet:127.0.0.1:10041:domains", smtpd_recipient_restrictions: typo } },
     /reject_unauth_destinaton/,
   ],
   [
@@ -190,10 +146,7 @@ const passed: [string, object, RegExp?][] = [
   [
     "the haproxy protocol",
     {
-      master: {
-        ...postscreen,
-        "2525/inet": smtpd("smtpd_upstream_proxy_protocol=haproxy"),
-      },
+      master: { ...postscreen, "2525/inet": smtpd("smtpd_upstream_proxy_protocol=haproxy") },
       main: { postscreen_upstream_proxy_protocol: "haproxy" },
     },
   ],
@@ -221,12 +174,8 @@ const passed: [string, object, RegExp?][] = [
         smtpd_tls_security_level: "may",
         smtpd_tls_chain_files: "/etc/ssl/private/mail.pem",
       },
-      maps: {
-        "/etc/recipients": { content: "a@b.example OK\n", type: "hash" },
-      },
-      files: {
-        "/etc/ssl/private/mail.pem": { content: `${key}${cert}`, mode: "0600" },
-      },
+      maps: { "/etc/recipients": { content: "a@b.example OK\n", type: "hash" } },
+      files: { "/etc/ssl/private/mail.pem": { content: `${key}${cert}`, mode: "0600" } },
     },
   ],
   [
@@ -241,17 +190,11 @@ const passed: [string, object, RegExp?][] = [
       },
     },
   ],
-  [
-    "a service that is disabled",
-    { main: { master_service_disable: "inet", smtpd_helo_required: "true" } },
-  ],
+  ["a service that is disabled", { main: { master_service_disable: "inet", smtpd_helo_required: "true" } }],
   [
     "a policy server that the master spawns",
     {
-      main: {
-        smtpd_recipient_restrictions:
-          "check_policy_service unix:private/policy",
-      },
+      main: { smtpd_recipient_restrictions: "check_policy_service unix:private/policy" },
       master: { "policy/unix": "- n n - 0 spawn user=nobody argv=/bin/cat" },
     },
   ],
@@ -269,12 +212,7 @@ const passed: [string, object, RegExp?][] = [
   ],
   [
     "a policy server that does not run",
-    {
-      main: {
-        smtpd_recipient_restrictions:
-          "check_policy_service inet:127.0.0.1:10023",
-      },
-    },
+    { main: { smtpd_recipient_restrictions: "check_policy_service inet:127.0.0.1:10023" } },
     /depends on a policy server that is not responding.*\n +127\.0\.0\.1:10023$/,
   ],
   [
@@ -297,10 +235,7 @@ const passed: [string, object, RegExp?][] = [
     },
     /^(?=[^]*:10041:domains)(?=[^]*:10041:aliases).*depends on a database that is not responding/,
   ],
-  [
-    "a fault, with the trial turned off",
-    { main: { smtpd_helo_required: "true" }, trial: false },
-  ],
+  ["a fault, with the trial turned off", { main: { smtpd_helo_required: "true" }, trial: false }],
 ];
 
 for (const suite of suitesOr("trixie"))
@@ -308,23 +243,16 @@ for (const suite of suitesOr("trixie"))
     let lab: Lab;
     let count = 0;
     let warnings: string[] = [];
-    const shell = (script: string) =>
-      onNode(lab, "node-01", "/bin/sh", "-ec", script);
+    const shell = (script: string) => onNode(lab, "node-01", "/bin/sh", "-ec", script);
 
     /** @param prefix a wrapper command for each command that the provider runs on the node */
     function inputsOf(postfix: object, prefix: string[] = []) {
-      const connection = {
-        hosts: [`${suite}-${++count}.invalid`],
-        user: "root",
-      };
+      const connection = { hosts: [`${suite}-${++count}.invalid`], user: "root" };
       startRun(
         async (_, address) => ({
           ...{ address, label: "node-01" },
           exec: (argv, { stdin } = {}) =>
-            execOnNode(lab, "node-01", [...prefix, ...argv], {
-              stdin,
-              timeoutMs: 180_000,
-            }),
+            execOnNode(lab, "node-01", [...prefix, ...argv], { stdin, timeoutMs: 180_000 }),
         }),
         async ({ isWarning, text }) => void (isWarning && warnings.push(text)),
       );
@@ -333,10 +261,7 @@ for (const suite of suitesOr("trixie"))
     }
 
     async function refusalOf(postfix: object, prefix?: string[]) {
-      const { failures = [] } = await postfixConfiguration.check(
-        {},
-        inputsOf(postfix, prefix),
-      );
+      const { failures = [] } = await postfixConfiguration.check({}, inputsOf(postfix, prefix));
       return failures.map(({ reason }) => reason).join("\n");
     }
 
@@ -355,11 +280,7 @@ for (const suite of suitesOr("trixie"))
 
     for (const [title, postfix, reason] of refused)
       test(`refuses ${title}`, async () => {
-        assert.match(
-          await refusalOf(postfix),
-          reason,
-          warnings.join("\n") || undefined,
-        );
+        assert.match(await refusalOf(postfix), reason, warnings.join("\n") || undefined);
       });
 
     for (const [title, postfix, warning] of passed)
@@ -372,9 +293,7 @@ for (const suite of suitesOr("trixie"))
     test("redacts the content of a secret file in a quoted log line", async () => {
       const reason = await refusalOf({
         main: access("texthash:/etc/postfix/list"),
-        maps: {
-          list: { content: "postmaster@ canary_word\n", type: "texthash" },
-        },
+        maps: { list: { content: "postmaster@ canary_word\n", type: "texthash" } },
       });
       assert.match(reason, /unknown smtpd restriction: "\[secret\]"/);
       assert.doesNotMatch(reason, /canary/);
@@ -382,18 +301,10 @@ for (const suite of suitesOr("trixie"))
 
     test("writes no file outside of its temporary folder, and leaves no folder or process behind", async () => {
       await shell("mkdir -p /srv/queue; touch /run/mark");
-      const main = {
-        queue_directory: "/srv/queue",
-        data_directory: "/srv/data",
-      };
+      const main = { queue_directory: "/srv/queue", data_directory: "/srv/data" };
       assert.equal(await refusalOf({ main }), "");
       assert.equal(
-        await refusalOf({
-          main: {
-            biff: true,
-            smtpd_tls_session_cache_database: "btree:$data_directory/cache",
-          },
-        }),
+        await refusalOf({ main: { biff: true, smtpd_tls_session_cache_database: "btree:$data_directory/cache" } }),
         "",
       );
       assert.deepEqual(warnings, []);
@@ -410,45 +321,23 @@ for (const suite of suitesOr("trixie"))
       // smtpd blocks while it opens the FIFO, which keeps the trial running.
       await shell("rm -f /srv/fifo; mkfifo /srv/fifo");
       const checked = refusalOf({ main: access("texthash:/srv/fifo") });
-      await eventually(
-        "the trial's smtpd",
-        async () => /smtpd/.test(await leftovers()) || undefined,
-      );
+      await eventually("the trial's smtpd", async () => /smtpd/.test(await leftovers()) || undefined);
       await shell(`folder=$(echo /run/pulumi-pacemaker-*)
         kill $(ps -e -o ppid= -o pidns= -o args= -ww | awk -v own="$(ps -o pidns= -p 1)" -v copy="$folder/etc" '$2 == own + 0 && $3 ~ /python/ && index($0, copy) { print $1 }')`);
       assert.match(await checked, /Python exited with code 1/);
-      await eventually(
-        "the trial to be gone",
-        async () => (await leftovers()) === "" || undefined,
-      );
+      await eventually("the trial to be gone", async () => (await leftovers()) === "" || undefined);
     });
 
     test("is skipped with a warning where namespaces are not permitted", async () => {
-      const prefix = [
-        "setpriv",
-        "--bounding-set=-sys_admin",
-        "--inh-caps=-sys_admin",
-      ];
-      assert.equal(
-        await refusalOf({ main: { smtpd_helo_required: "true" } }, prefix),
-        "",
-      );
-      assert.match(
-        warnings.join("\n"),
-        /not tested, because Linux namespaces are not permitted/,
-      );
+      const prefix = ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin"];
+      assert.equal(await refusalOf({ main: { smtpd_helo_required: "true" } }, prefix), "");
+      assert.match(warnings.join("\n"), /not tested, because Linux namespaces are not permitted/);
     });
 
     test("restores the old files if the running Postfix fails an SMTP test that it passed before", async () => {
       const files = await shell("cat /etc/postfix/main.cf");
       await assert.rejects(
-        postfixConfiguration.create(
-          inputsOf({
-            main: {
-              smtpd_milters: "inet:localhost:8891",
-            },
-          }),
-        ),
+        postfixConfiguration.create(inputsOf({ main: { smtpd_milters: "inet:localhost:8891" } })),
         /smtp\/inet fails an SMTP test that passed before the change:\n[^]*(MAIL: 451|greeting: 421) [^]*connect to Milter service inet:localhost:8891[^]*The old files were restored on every node/,
       );
       assert.equal(await shell("cat /etc/postfix/main.cf"), files);
@@ -466,9 +355,7 @@ for (const suite of suitesOr("trixie"))
         }),
       );
       assert.deepEqual(
-        warnings.flatMap(
-          (text) => /\S+(?= does not work, but it is new)/.exec(text) ?? [],
-        ),
+        warnings.flatMap((text) => /\S+(?= does not work, but it is new)/.exec(text) ?? []),
         ["2525/inet"],
       );
     });

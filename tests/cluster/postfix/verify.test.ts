@@ -2,23 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import {
-  suitesOr,
-  failedWith,
-  makeProject,
-  nothingChanged,
-  onEveryNode,
-  onLab,
-  onNode,
-  succeeded,
-} from "../harness";
+import { suitesOr, failedWith, makeProject, nothingChanged, onEveryNode, onLab, onNode, succeeded } from "../harness";
 
 /** A certificate for mail.example.org, made for tests. */
 const [key, certificate] = ["key", "cert"].map((what) =>
-  readFileSync(
-    join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`),
-    "utf8",
-  ),
+  readFileSync(join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`), "utf8"),
 );
 
 const withTls = `
@@ -31,16 +19,8 @@ postconf -e smtpd_tls_chain_files=/etc/postfix/verify.pem smtpd_tls_security_lev
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "an SmtpStack with the verify input", (lab) => {
     test("the update fails and shows the SMTP dialogue unless the service responds as declared", async (t) => {
-      await onEveryNode(
-        lab(),
-        `cp /etc/postfix/main.cf /run/main.cf.before; ${withTls}`,
-      );
-      t.after(() =>
-        onEveryNode(
-          lab(),
-          "mv /run/main.cf.before /etc/postfix/main.cf; rm -f /etc/postfix/verify.pem",
-        ),
-      );
+      await onEveryNode(lab(), `cp /etc/postfix/main.cf /run/main.cf.before; ${withTls}`);
+      t.after(() => onEveryNode(lab(), "mv /run/main.cf.before /etc/postfix/main.cf; rm -f /etc/postfix/verify.pem"));
       const program = (verify: object) =>
         `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, verifySync: true, verify: ${JSON.stringify(verify)} });`;
       const right = {
@@ -98,10 +78,7 @@ for (const suite of suitesOr("bookworm"))
       );
       project.writeProgram(program(right));
       const refreshed = await project.refresh();
-      assert.match(
-        refreshed.output,
-        /does not respond to an SMTP client as "verify" specifies/,
-      );
+      assert.match(refreshed.output, /does not respond to an SMTP client as "verify" specifies/);
       failedWith(await project.up());
       await onEveryNode(
         lab(),

@@ -12,9 +12,7 @@ const runs: MailOptions[] = [
 onLab("bookworm", "mail through failovers", (lab) => {
   for (const options of runs)
     test(`each message that was accepted is delivered or in exactly one queue, ${options.standby}`, async (t) => {
-      const { verdict } = await mailThroughFailovers(lab(), options, (line) =>
-        t.diagnostic(line),
-      );
+      const { verdict } = await mailThroughFailovers(lab(), options, (line) => t.diagnostic(line));
       t.diagnostic(JSON.stringify(verdict));
       assert.deepEqual(verdict.wrong, []);
       assert.ok(verdict.accepted >= options.messages);

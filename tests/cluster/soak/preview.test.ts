@@ -21,10 +21,7 @@ onLab("trixie", "random changes of random programs", (lab) => {
       ...([enough, fewest] as const),
     );
     for (const report of reports)
-      assert.ok(
-        holds(report),
-        `seed ${seed}: ${JSON.stringify({ ...report, log: undefined }, undefined, 2)}`,
-      );
+      assert.ok(holds(report), `seed ${seed}: ${JSON.stringify({ ...report, log: undefined }, undefined, 2)}`);
     t.diagnostic(`${reports.length} rounds`);
     assert.ok(reports.length >= fewest, `${reports.length} rounds`);
   });

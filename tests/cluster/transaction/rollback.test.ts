@@ -21,15 +21,8 @@ const unit = "/etc/systemd/system/broken.service";
 /** A service that is installed everywhere and starts nowhere. */
 async function breakService(t: TestContext, lab: Lab): Promise<void> {
   const text = "[Service]\\nExecStart=/bin/false\\nType=oneshot\\n";
-  await onEveryNode(
-    lab,
-    `printf '${text}' >${unit} && systemctl daemon-reload`,
-  );
-  t.after(() =>
-    onEveryNode(lab, `rm -f ${unit}; systemctl daemon-reload`).then(
-      () => undefined,
-    ),
-  );
+  await onEveryNode(lab, `printf '${text}' >${unit} && systemctl daemon-reload`);
+  t.after(() => onEveryNode(lab, `rm -f ${unit}; systemctl daemon-reload`).then(() => undefined));
 }
 
 const program = (members: string[], rollback = true) => `
@@ -48,20 +41,11 @@ const read = async (lab: Lab): Promise<Cib> => parseCib(await cibText(lab));
 /** Operators who work on while the group is on its way: on a property, on a member, and on a constraint. */
 async function operate(lab: Lab, run: Promise<Outcome>): Promise<void> {
   await during(run, "the service fails", async () => {
-    const text = await onNode(
-      lab,
-      lab.nodes[1]!.name,
-      ...["crm_mon", "-1", "--output-as=xml"],
-    );
+    const text = await onNode(lab, lab.nodes[1]!.name, ...["crm_mon", "-1", "--output-as=xml"]);
     return /<failure /.test(text) ? true : undefined;
   });
   const node = lab.nodes[1]!.name;
-  await onNode(
-    lab,
-    node,
-    ...["crm_attribute", "--type", "crm_config"],
-    ...["--name", "operator", "--update", "here"],
-  );
+  await onNode(lab, node, ...["crm_attribute", "--type", "crm_config"], ...["--name", "operator", "--update", "here"]);
   await onNode(
     lab,
     node,
@@ -94,9 +78,7 @@ function assertStaged(cib: Cib, id: string): void {
 onLab("bookworm", "a start that fails, with rollback", (lab) => {
   test("create: the group is undone, the members wait as before, operators' changes stay", async (t) => {
     await breakService(t, lab());
-    const project = await makeProject(t, lab(), {
-      program: program(["address", "service"]),
-    });
+    const project = await makeProject(t, lab(), { program: program(["address", "service"]) });
     const run = project.up();
     const [outcome] = await Promise.all([run, operate(lab(), run)]);
     failedWith(
@@ -109,8 +91,7 @@ onLab("bookworm", "a start that fails, with rollback", (lab) => {
     assert.ok(!cib.groups.has("web"));
     for (const id of ["address", "service"]) assertStaged(cib, id);
     assertOperated(cib);
-    for (const [id, { role }] of await statuses(lab()))
-      assert.equal(role, "Stopped", id);
+    for (const [id, { role }] of await statuses(lab())) assert.equal(role, "Stopped", id);
     const names = (await project.resources()).map(({ urn }) => urn);
     assert.ok(!names.some((urn) => urn.endsWith("::web")), names.join(", "));
 
@@ -126,35 +107,25 @@ onLab("bookworm", "a start that fails, with rollback", (lab) => {
 
   test("update: the group is as it was and runs, operators' changes stay", async (t) => {
     await breakService(t, lab());
-    const project = await makeProject(t, lab(), {
-      program: program(["address"]),
-    });
+    const project = await makeProject(t, lab(), { program: program(["address"]) });
     succeeded(await project.up());
     const node = await whereAre(lab(), ["address"]);
     project.writeProgram(program(["address", "service"]));
     const run = project.up();
     const [outcome] = await Promise.all([run, operate(lab(), run)]);
-    failedWith(
-      outcome,
-      "waited for web to start",
-      "rollback: web is as it was before; nothing else was undone.",
-    );
+    failedWith(outcome, "waited for web to start", "rollback: web is as it was before; nothing else was undone.");
     const cib = await read(lab());
     assert.deepEqual(cib.groups.get("web")?.members, ["address"]);
     assertStaged(cib, "service");
     assertOperated(cib);
     t.diagnostic(`on ${node}, then on ${await whereAre(lab(), ["address"])}`);
-    const members = (await project.resources()).find(({ urn }) =>
-      urn.endsWith("::web"),
-    )?.outputs?.members;
+    const members = (await project.resources()).find(({ urn }) => urn.endsWith("::web"))?.outputs?.members;
     assert.deepEqual(members, ["address"]);
   });
 
   test("without rollback, what was made stays for the next update", async (t) => {
     await breakService(t, lab());
-    const project = await makeProject(t, lab(), {
-      program: program(["address", "service"], false),
-    });
+    const project = await makeProject(t, lab(), { program: program(["address", "service"], false) });
     const words = failedWith(await project.up(), "waited for web to start");
     assert.doesNotMatch(words.output, /rollback/);
     const cib = await read(lab());

@@ -17,10 +17,7 @@ import {
   setOptions,
   type PcsCommand,
 } from "../../../provider/src/pcs/commands";
-import {
-  heldStoppedMeta,
-  releaseHeldStoppedCommands,
-} from "../../../provider/src/model/staging";
+import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/model/staging";
 import { cibText, eventually, onLab, onNode, suitesOr } from "../harness";
 import { differenceOf, stageOn } from "./staging";
 
@@ -93,11 +90,7 @@ const batches: Record<string, PcsCommand[]> = {
     createPrimitive({
       ...ip("new-ip.6", "2001:db8::25"),
       options: { ip: "2001:db8::25", cidr_netmask: "64", nic: "eth0" },
-      operations: {
-        monitor: { interval: "1min", timeout: "45s" },
-        start: { timeout: "33s" },
-        stop: { timeout: "44" },
-      },
+      operations: { monitor: { interval: "1min", timeout: "45s" }, start: { timeout: "33s" }, stop: { timeout: "44" } },
       meta: { "migration-threshold": "3", ...heldStoppedMeta("new-group") },
     }),
     createPrimitive({
@@ -138,14 +131,9 @@ const batches: Record<string, PcsCommand[]> = {
   ],
   "hostile values": [
     setMeta("alone", hostile),
-    ...Object.entries(hostile).map(([name, value]) =>
-      setMeta("a", { [name]: value }),
-    ),
+    ...Object.entries(hostile).map(([name, value]) => setMeta("a", { [name]: value })),
     setOptions("b", { iflabel: `"'<&>$(id)`, ip: "-f" }),
-    createPrimitive({
-      ...ip("new_ip", "192.0.2.25"),
-      meta: { ...hostile, ...heldStoppedMeta("five") },
-    }),
+    createPrimitive({ ...ip("new_ip", "192.0.2.25"), meta: { ...hostile, ...heldStoppedMeta("five") } }),
     setMeta("new_ip", { "x-spaces": "", "x-quotes": "" }),
   ],
 };
@@ -181,21 +169,14 @@ const changedAlike = {
     ...["a", "b", "c"].flatMap((id, index) => [
       setOptions(id, { ip: `192.0.2.${30 + index}`, iflabel: `<&"'${id}` }),
       setOperation(id, "monitor", { interval: "45s" }),
-      setMeta(id, {
-        "resource-stickiness": "7",
-        ...heldStoppedMeta(`of-${id}`),
-      }),
+      setMeta(id, { "resource-stickiness": "7", ...heldStoppedMeta(`of-${id}`) }),
     ]),
     // Each primitive must keep its own values for the options that the command does not set.
     ...["a", "b", "c"].map((id) => setOptions(id, { nic: "" })),
     // These now have different child elements than `a` to `c`, and `alone` is not in a group.
-    ...["d", "e", "alone"].map((id) =>
-      setOperation(id, "monitor", { interval: "45s" }),
-    ),
+    ...["d", "e", "alone"].map((id) => setOperation(id, "monitor", { interval: "45s" })),
     // The default ids of the new stop operations of `a` and `c` are taken.
-    ...["a", "b", "c"].map((id) =>
-      setOperation(id, "stop", { interval: "0s", timeout: "62s" }),
-    ),
+    ...["a", "b", "c"].map((id) => setOperation(id, "stop", { interval: "0s", timeout: "62s" })),
   ],
   /** pcs runs four times for `a`, once each for `d` and `alone`, and for all three stop operations. */
   calls: 9,
@@ -259,9 +240,7 @@ for (const suite of suitesOr("trixie"))
 
     test("a primitive is not used as a template if pcs had to choose other ids for its child elements", async () => {
       const cib = await furnished(lab());
-      const commands = ["new_ip", "x1", "x2"].map((id, index) =>
-        createPrimitive(ip(id, `192.0.2.${30 + index}`)),
-      );
+      const commands = ["new_ip", "x1", "x2"].map((id, index) => createPrimitive(ip(id, `192.0.2.${30 + index}`)));
       const runner = await stageOn(lab(), cib, commands);
       assert.equal(runner.calls.length, 2);
       const ordinary = await stageOn(lab(), cib, commands, "shell");
@@ -283,19 +262,10 @@ for (const suite of suitesOr("trixie"))
     test("deleting an unreferenced primitive produces the same CIB diff as pcs resource delete", async () => {
       const cib = await furnished(lab());
       for (const id of ["waiting", "service"]) {
-        const [ours, byPcs] = [
-          deleteUnreferencedPrimitive(id),
-          deleteResource(id),
-        ];
+        const [ours, byPcs] = [deleteUnreferencedPrimitive(id), deleteResource(id)];
         const difference = differenceOf(await stageOn(lab(), cib, [ours]));
-        assert.match(
-          difference,
-          new RegExp(`operation="delete" path="[^"]*${id}`),
-        );
-        assert.equal(
-          difference,
-          differenceOf(await stageOn(lab(), cib, [byPcs], "shell")),
-        );
+        assert.match(difference, new RegExp(`operation="delete" path="[^"]*${id}`));
+        assert.equal(difference, differenceOf(await stageOn(lab(), cib, [byPcs], "shell")));
       }
     });
 
@@ -306,13 +276,7 @@ for (const suite of suitesOr("trixie"))
       const sh = (text: string) => onNode(lab(), node, "/bin/sh", "-c", text);
       const stage = async (name: string): Promise<string> => {
         const commands = [setMeta("a", { [name]: "1" })];
-        const staging = await stageOn(
-          lab(),
-          cib,
-          commands,
-          "python",
-          "of-a-test",
-        );
+        const staging = await stageOn(lab(), cib, commands, "python", "of-a-test");
         assert.match(differenceOf(staging), new RegExp(`name="${name}"`));
         return sh(`cat ${home}/pid`);
       };
@@ -325,9 +289,7 @@ for (const suite of suitesOr("trixie"))
       await sh(`kill -KILL $(pgrep -P "$(cat ${home}/pid)")`);
       await stage("fourth");
       await eventually("the runner to go", async () =>
-        (await sh(`ls -d ${home} 2>/dev/null || true`)) === ""
-          ? true
-          : undefined,
+        (await sh(`ls -d ${home} 2>/dev/null || true`)) === "" ? true : undefined,
       );
     });
 

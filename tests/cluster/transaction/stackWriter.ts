@@ -4,12 +4,7 @@ import { transact } from "../../../provider/src/cluster/transaction/transact";
 import type { Connection } from "../../../provider/src/common/connection";
 import { PacemakerError } from "../../../provider/src/common/errors";
 import type { Cib } from "../../../provider/src/model/cib";
-import {
-  addToGroup,
-  createPrimitive,
-  setMeta,
-  type PcsCommand,
-} from "../../../provider/src/pcs/commands";
+import { addToGroup, createPrimitive, setMeta, type PcsCommand } from "../../../provider/src/pcs/commands";
 import type { Change, Verdict } from "./writers";
 import { sessionFor } from "../../support/deployment";
 
@@ -23,11 +18,7 @@ function commands(cib: Cib, change: Change): PcsCommand[] {
       return [setMeta(change.resource, { [change.name]: "1" })];
     case "count":
       // Right only if nobody else counted between the look and the change.
-      return [
-        setMeta(change.resource, {
-          [change.name]: String(Number(found?.meta[change.name] ?? "0") + 1),
-        }),
-      ];
+      return [setMeta(change.resource, { [change.name]: String(Number(found?.meta[change.name] ?? "0") + 1) })];
     case "resource":
       return [
         createPrimitive({
@@ -58,8 +49,6 @@ async function make(change: Change): Promise<Verdict> {
 createInterface({ input: process.stdin })
   .on("line", (line) => {
     const { id, change } = JSON.parse(line) as { id: number; change: Change };
-    void make(change).then((verdict) =>
-      console.log(JSON.stringify({ id, ...verdict })),
-    );
+    void make(change).then((verdict) => console.log(JSON.stringify({ id, ...verdict })));
   })
   .on("close", () => process.exit(0));

@@ -64,18 +64,11 @@ export async function stageOn(
   const { code, stdout, stderr } = await execOnNode(
     lab,
     node,
-    [
-      ...["unshare", "--mount", "--propagation", "private"],
-      ...["/bin/sh", "-c", wrapper, "stage", start],
-    ],
-    {
-      stdin: buildStagingScript(cib, commands, boundary, runner),
-      timeoutMs: 240_000,
-    },
+    [...["unshare", "--mount", "--propagation", "private"], ...["/bin/sh", "-c", wrapper, "stage", start]],
+    { stdin: buildStagingScript(cib, commands, boundary, runner), timeoutMs: 240_000 },
   );
   const [printed = "", calls] = stdout.split("calls:\n");
-  if (code !== 0 || calls === undefined)
-    throw new Error(`staging ended with code ${code}: ${stdout}${stderr}`);
+  if (code !== 0 || calls === undefined) throw new Error(`staging ended with code ${code}: ${stdout}${stderr}`);
   return {
     staged: parseStagingOutput(printed + stderr, commands, boundary, node),
     calls: calls.split("\n").filter(Boolean) as Staging["calls"],
@@ -85,8 +78,5 @@ export async function stageOn(
 /** The difference that was staged, without what tells only when it was made. */
 export function differenceOf({ staged }: Staging): string {
   if ("error" in staged) throw staged.error;
-  return staged.diff.replace(
-    / (cib-last-written|update-(origin|client|user))="[^"]*"/g,
-    "",
-  );
+  return staged.diff.replace(/ (cib-last-written|update-(origin|client|user))="[^"]*"/g, "");
 }

@@ -48,51 +48,26 @@ const changes: readonly {
         `<resources><group id="group">${address("a", 1)}${address("b", 2)}${service}</group>${address("c", 3)}${address("d", 4)}</resources>`,
       ),
   },
-  {
-    what: "a changed option restarts",
-    change: (text) => text.replace("198.51.100.1", "198.51.100.11"),
-  },
-  {
-    what: "another unit takes the place of one",
-    change: (text) => text.replace('type="postfix"', 'type="cron"'),
-  },
+  { what: "a changed option restarts", change: (text) => text.replace("198.51.100.1", "198.51.100.11") },
+  { what: "another unit takes the place of one", change: (text) => text.replace('type="postfix"', 'type="cron"') },
   { what: "a node goes into standby", change: standby },
-  {
-    what: "one stops",
-    change: (text) => text.replace(address("c", 3), address("c", 3, disabled)),
-  },
-  {
-    what: "one goes while it runs",
-    isLeft: true,
-    change: (text) => text.replace(address("d", 4), ""),
-  },
-  {
-    what: "a node is lost, and nobody can fence",
-    change: (text) => markNodesLost(text, ["node-02"], true),
-  },
+  { what: "one stops", change: (text) => text.replace(address("c", 3), address("c", 3, disabled)) },
+  { what: "one goes while it runs", isLeft: true, change: (text) => text.replace(address("d", 4), "") },
+  { what: "a node is lost, and nobody can fence", change: (text) => markNodesLost(text, ["node-02"], true) },
   {
     what: "a value that means something in XML",
     isLeft: true,
-    change: (text) =>
-      text.replace(
-        'name="nic" value="eth0"',
-        'name="nic" value="&quot;&lt;eth0&gt;&amp;"',
-      ),
+    change: (text) => text.replace('name="nic" value="eth0"', 'name="nic" value="&quot;&lt;eth0&gt;&amp;"'),
   },
   {
     what: "a clone starts",
     isLeft: true,
-    change: (text) =>
-      text.replace(
-        "</resources>",
-        `<clone id="everywhere">${address("e", 5)}</clone></resources>`,
-      ),
+    change: (text) => text.replace("</resources>", `<clone id="everywhere">${address("e", 5)}</clone></resources>`),
   },
   {
     what: "another agent takes the place of a clone's",
     isLeft: true,
-    change: (text) =>
-      text.replace(/(<primitive id="e" .*? type=)"IPaddr2"/, '$1"Dummy"'),
+    change: (text) => text.replace(/(<primitive id="e" .*? type=)"IPaddr2"/, '$1"Dummy"'),
   },
 ];
 
@@ -105,9 +80,7 @@ for (const suite of suitesOr("trixie"))
         assert.notEqual(changed, text, what);
         const [ours, theirs] = await Promise.all([
           advanced(lab(), changed, (script) => script),
-          advanced(lab(), changed, (script) =>
-            script.replace(`transition "$work/cib.xml"`, "false"),
-          ),
+          advanced(lab(), changed, (script) => script.replace(`transition "$work/cib.xml"`, "false")),
         ]);
         assert.ok(ours.actions.length > 0, what);
         assert.deepEqual(ours.actions, theirs.actions, what);
@@ -137,16 +110,8 @@ for (const suite of suitesOr("trixie"))
         );
         assert.ok("diff" in staged, printed);
         const made = seenIn(printed);
-        const patched = seenIn(
-          await printedBy(
-            lab(),
-            buildSchedulerScript(whole, staged.diff, "mark"),
-          ),
-        );
-        assert.match(
-          made.text,
-          /^<cib .*<primitive id="b".*<\/status><\/cib>$/s,
-        );
+        const patched = seenIn(await printedBy(lab(), buildSchedulerScript(whole, staged.diff, "mark")));
+        assert.match(made.text, /^<cib .*<primitive id="b".*<\/status><\/cib>$/s);
         assert.deepEqual(made, { ...patched, text: made.text });
         const epoch = (text: string) => / epoch="\d+"/.exec(text)?.[0];
         assert.equal(epoch(made.text), epoch(patched.text));
@@ -155,13 +120,7 @@ for (const suite of suitesOr("trixie"))
       };
       const rests = ["meta", "target-role=Stopped"];
       const group = ["resource", "group", "add", "ab", "a", "b"];
-      assert.ok(
-        await isSimulated([
-          [...create, "a", agent],
-          [...create, "b", agent],
-          group,
-        ]),
-      );
+      assert.ok(await isSimulated([[...create, "a", agent], [...create, "b", agent], group]));
       assert.ok(
         await isSimulated([
           [...create, "a", agent],
@@ -179,23 +138,16 @@ for (const suite of suitesOr("trixie"))
     });
   });
 
-const withoutFencing = (cib: string): string =>
-  cib.replace(/(name="stonith-enabled" value=)"true"/, '$1"false"');
+const withoutFencing = (cib: string): string => cib.replace(/(name="stonith-enabled" value=)"true"/, '$1"false"');
 
-const advanced = async (
-  lab: Lab,
-  cib: string,
-  spelled: (script: string) => string,
-) =>
-  seenIn(
-    await printedBy(lab, spelled(buildSchedulerScript(cib, undefined, "mark"))),
-  );
+const advanced = async (lab: Lab, cib: string, spelled: (script: string) => string) =>
+  seenIn(await printedBy(lab, spelled(buildSchedulerScript(cib, undefined, "mark"))));
 
 async function printedBy(lab: Lab, script: string): Promise<string> {
-  const { stdout, stderr } = await execOnNode(
-    ...([lab, lab.nodes[0]!.name, ["/bin/sh", "-s"]] as const),
-    { timeoutMs: 60_000, stdin: script },
-  );
+  const { stdout, stderr } = await execOnNode(...([lab, lab.nodes[0]!.name, ["/bin/sh", "-s"]] as const), {
+    timeoutMs: 60_000,
+    stdin: script,
+  });
   return stdout + stderr;
 }
 
@@ -221,17 +173,12 @@ function historyIn(cib: string): string[] {
       [...descendants(node)]
         .filter(
           ({ name, attributes }) =>
-            name === "lrm_rsc_op" &&
-            attributes.interval === "0" &&
-            attributes["rc-code"] !== "7",
+            name === "lrm_rsc_op" && attributes.interval === "0" && attributes["rc-code"] !== "7",
         )
         .map(({ attributes }) =>
-          [
-            node.attributes.uname,
-            ...["id", "operation", "rc-code", "op-digest"].map(
-              (name) => attributes[name],
-            ),
-          ].join(" "),
+          [node.attributes.uname, ...["id", "operation", "rc-code", "op-digest"].map((name) => attributes[name])].join(
+            " ",
+          ),
         ),
     )
     .sort();

@@ -16,18 +16,9 @@ const cibWith = (resources: string) =>
   `<configuration><crm_config/><nodes><node id="1" uname="node-01"/><node id="2" uname="node-02"/></nodes>` +
   `<resources>${resources}</resources><constraints/></configuration><status/></cib>`;
 
-const create = (xml: string) => [
-  "cibadmin",
-  "--create",
-  "--scope",
-  "resources",
-  "--xml-text",
-  xml,
-];
+const create = (xml: string) => ["cibadmin", "--create", "--scope", "resources", "--xml-text", xml];
 
-const plain = create(
-  `<primitive id="plain" class="ocf" provider="pacemaker" type="Dummy"/>`,
-);
+const plain = create(`<primitive id="plain" class="ocf" provider="pacemaker" type="Dummy"/>`);
 
 for (const suite of suitesOr("bookworm"))
   onLab(suite, "crm_verify before a change", (lab) => {
@@ -44,21 +35,12 @@ for (const suite of suitesOr("bookworm"))
       test(`refuses only the new error in a CIB with ${state}`, async () => {
         assert.equal(await errorOf(resources, plain), undefined);
         const message = await errorOf(resources, create(withDuplicate("new")));
-        assert.match(
-          message ?? "",
-          /^crm_verify on node-01 rejected the changed configuration .*\n.*new-2/,
-        );
+        assert.match(message ?? "", /^crm_verify on node-01 rejected the changed configuration .*\n.*new-2/);
         assert.doesNotMatch(message!, /old-2|STONITH/);
       });
 
     test("allows deleting the only fencing device", async () => {
-      const remove = [
-        "cibadmin",
-        "--delete-all",
-        "--force",
-        "--xpath",
-        `//primitive[@id="power"]`,
-      ];
+      const remove = ["cibadmin", "--delete-all", "--force", "--xpath", `//primitive[@id="power"]`];
       assert.equal(await errorOf(device, remove), undefined);
     });
   });

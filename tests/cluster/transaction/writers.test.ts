@@ -22,8 +22,7 @@ onLab("bookworm", "writers at the same time", (lab) => {
       await writers.end();
     }
     t.diagnostic(JSON.stringify(writers.tally));
-    for (const by of ["stack a", "stack b"])
-      assert.ok(writers.tally[by]!.made >= 3 * rounds, by);
+    for (const by of ["stack a", "stack b"]) assert.ok(writers.tally[by]!.made >= 3 * rounds, by);
     await onNode(lab(), lab().nodes[0]!.name, "crm_verify", "--live-check");
   });
 
@@ -36,34 +35,25 @@ onLab("bookworm", "writers at the same time", (lab) => {
       `<primitive id="w1" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="w1-meta">` +
         `<nvpair id="w1-role" name="target-role" value="Stopped"/></meta_attributes></primitive>`,
     );
-    const updates = async () =>
-      Number((await cib(lab())).attributes.num_updates);
+    const updates = async () => Number((await cib(lab())).attributes.num_updates);
     let planned: number | undefined;
     let offers = 0;
     // The test runs outside the lab's network, so it cannot use SSH. The first push of each patch waits until the
     // status section has changed.
-    const cluster = sessionFor(
-      { hosts: [first!.address], user: "root" },
-      async (_connection, address) => ({
-        address,
-        label: `${address}:22`,
-        exec: async (argv, { stdin, timeoutSeconds = 60 } = {}) => {
-          if (argv.includes("--patch")) {
-            offers += 1;
-            const before = planned;
-            planned = undefined;
-            if (before !== undefined)
-              await eventually("the status to move", async () =>
-                (await updates()) === before ? undefined : true,
-              );
-          }
-          return execOnNode(lab(), first!.name, argv, {
-            stdin,
-            timeoutMs: timeoutSeconds * 1000,
-          });
-        },
-      }),
-    );
+    const cluster = sessionFor({ hosts: [first!.address], user: "root" }, async (_connection, address) => ({
+      address,
+      label: `${address}:22`,
+      exec: async (argv, { stdin, timeoutSeconds = 60 } = {}) => {
+        if (argv.includes("--patch")) {
+          offers += 1;
+          const before = planned;
+          planned = undefined;
+          if (before !== undefined)
+            await eventually("the status to move", async () => ((await updates()) === before ? undefined : true));
+        }
+        return execOnNode(lab(), first!.name, argv, { stdin, timeoutMs: timeoutSeconds * 1000 });
+      },
+    }));
     const traffic = execOnNode(lab(), second!.name, [
       ...["/bin/sh", "-c"],
       `until [ -e /run/quiet ]; do attrd_updater --name traffic --update "$(date +%N)" --delay 0; sleep 0.1; done; rm /run/quiet`,

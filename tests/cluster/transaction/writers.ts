@@ -52,8 +52,7 @@ class Stack {
       this.waiting.delete(id);
     });
     child.on("close", () => {
-      for (const answer of this.waiting.values())
-        answer({ ok: false, words: `the process of ${name} ended` });
+      for (const answer of this.waiting.values()) answer({ ok: false, words: `the process of ${name} ended` });
     });
   }
 
@@ -108,16 +107,9 @@ export class Writers {
     );
     const [first] = lab.nodes;
     for (const xml of primitives)
-      await onNode(
-        lab,
-        first!.name,
-        ...["cibadmin", "--create", "--scope", "resources", "--xml-text", xml],
-      );
+      await onNode(lab, first!.name, ...["cibadmin", "--create", "--scope", "resources", "--xml-text", xml]);
     const stacks = ["stack a", "stack b"].map((name, index) =>
-      Stack.start(lab, name, [
-        ...lab.hosts.slice(index),
-        ...lab.hosts.slice(0, index),
-      ]),
+      Stack.start(lab, name, [...lab.hosts.slice(index), ...lab.hosts.slice(0, index)]),
     );
     return new Writers(lab, stacks);
   }
@@ -132,13 +124,8 @@ export class Writers {
    * @returns in words, each change whose writer was told something else than what has happened; none is as it must be
    */
   async round(random: () => number): Promise<string[]> {
-    const parties = [
-      ...this.stacks.flatMap((stack) => this.ofStack(stack, random)),
-      ...this.others(random),
-    ];
-    const shuffled = parties
-      .map((write) => ({ write, at: random() }))
-      .sort((a, b) => a.at - b.at);
+    const parties = [...this.stacks.flatMap((stack) => this.ofStack(stack, random)), ...this.others(random)];
+    const shuffled = parties.map((write) => ({ write, at: random() })).sort((a, b) => a.at - b.at);
     const written = await Promise.all(
       shuffled.map(async ({ write, at }) => {
         await new Promise((resolve) => setTimeout(resolve, at * 1500));
@@ -164,16 +151,12 @@ export class Writers {
         wrong.push(`${what} was told ${ok ? "done" : words}; it is not so`);
     }
     const count = Number(cib.primitives.get("w1")?.meta[counter] ?? "0");
-    if (count !== this.counted)
-      wrong.push(`the counter is ${count} after ${this.counted} counts`);
+    if (count !== this.counted) wrong.push(`the counter is ${count} after ${this.counted} counts`);
     return wrong;
   }
 
   /** Several changes at once, as Pulumi asks for them; now and then one among them that is refused. */
-  private ofStack(
-    stack: Stack,
-    random: () => number,
-  ): (() => Promise<Written>)[] {
+  private ofStack(stack: Stack, random: () => number): (() => Promise<Written>)[] {
     const kinds: Change["kind"][] = ["attribute", "attribute", "count"];
     if (random() < 0.3) kinds.push("resource");
     if (random() < 0.3) kinds.push("refused");
@@ -181,10 +164,7 @@ export class Writers {
     return kinds.map((kind) => {
       const change: Change = {
         kind,
-        resource:
-          kind === "count"
-            ? "w1"
-            : resources[Math.floor(random() * resources.length)]!,
+        resource: kind === "count" ? "w1" : resources[Math.floor(random() * resources.length)]!,
         name: kind === "count" ? counter : `x-${(this.name += 1)}`,
       };
       return async () => ({
@@ -206,8 +186,7 @@ export class Writers {
   private others(random: () => number): (() => Promise<Written>)[] {
     const create = `op-${(this.name += 1)}`;
     const set = `op-${(this.name += 1)}`;
-    const node = () =>
-      this.lab.nodes[Math.floor(random() * this.lab.nodes.length)]!.name;
+    const node = () => this.lab.nodes[Math.floor(random() * this.lab.nodes.length)]!.name;
     const write = async (
       by: string,
       name: string,
@@ -215,9 +194,7 @@ export class Writers {
       argv: readonly string[],
       isThere: Written["isThere"],
     ): Promise<Written> => {
-      const { code, stderr } = await execOnNode(this.lab, where, argv, {
-        timeoutMs: 240_000,
-      });
+      const { code, stderr } = await execOnNode(this.lab, where, argv, { timeoutMs: 240_000 });
       const change = { kind: "resource", resource: name, name } as const;
       return { by, change, ok: code === 0, words: stderr, isThere };
     };
@@ -228,10 +205,7 @@ export class Writers {
           "pcs",
           create,
           one,
-          [
-            ...["pcs", "resource", "create", create, "ocf:heartbeat:Dummy"],
-            ...["meta", "target-role=Stopped"],
-          ],
+          [...["pcs", "resource", "create", create, "ocf:heartbeat:Dummy"], ...["meta", "target-role=Stopped"]],
           (cib) => cib.primitives.has(create),
         ),
       () =>
@@ -246,14 +220,7 @@ export class Writers {
           (cib) => cib.ids.has(set),
         ),
       // Status traffic: it moves the version of the CIB too, and is nobody's conflict.
-      () =>
-        write(
-          "status",
-          set,
-          third,
-          ["/bin/sh", "-ec", statusTraffic],
-          () => true,
-        ),
+      () => write("status", set, third, ["/bin/sh", "-ec", statusTraffic], () => true),
     ];
   }
 }

@@ -3,16 +3,7 @@
  * the next host of the connection has done the work. It runs in the lab's network: see table.ts.
  */
 import { execFileSync } from "node:child_process";
-import {
-  cutNode,
-  execOnNode,
-  healNode,
-  startNode,
-  stopNode,
-  waitMissed,
-  waitOnline,
-  type Lab,
-} from "../../../lab";
+import { cutNode, execOnNode, healNode, startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../../lab";
 import { observe } from "../../../provider/src/cluster/cibReader";
 import type { Connection } from "../../../provider/src/common/connection";
 import { PacemakerError } from "../../../provider/src/common/errors";
@@ -52,11 +43,7 @@ export async function measure(
   quick = false,
 ): Promise<{ healthy: number; rows: Row[] }> {
   const usual = labConnection(lab);
-  const [first, second] = lab.nodes as [
-    Lab["nodes"][0],
-    Lab["nodes"][0],
-    ...Lab["nodes"],
-  ];
+  const [first, second] = lab.nodes as [Lab["nodes"][0], Lab["nodes"][0], ...Lab["nodes"]];
   const others = usual.hosts.slice(1);
 
   const withPool = async <T>(work: (pool: Pool) => Promise<T>): Promise<T> => {
@@ -108,16 +95,12 @@ export async function measure(
     execFileSync("ip", ["address", "add", `${address}/32`, "dev", "lo"]);
     return address;
   };
-  const removeAddress = (address: string) =>
-    execFileSync("ip", ["address", "del", `${address}/32`, "dev", "lo"]);
+  const removeAddress = (address: string) => execFileSync("ip", ["address", "del", `${address}/32`, "dev", "lo"]);
 
   const served = (
     fault: string,
     stage: string,
-    serve: (address: string) => Promise<{
-      stop(): Promise<void>;
-      hostKey?: { public: string };
-    }>,
+    serve: (address: string) => Promise<{ stop(): Promise<void>; hostKey?: { public: string } }>,
   ): Fault => ({
     fault,
     stage,
@@ -135,65 +118,39 @@ export async function measure(
     },
   });
   const fake = (fault: string, stage: string, options: FakeOptions) =>
-    served(fault, stage, (host) =>
-      startFake({
-        onAuth: (context) => context.accept(),
-        ...options,
-        host,
-        port: 22,
-      }),
-    );
-  const bare = (
-    fault: string,
-    stage: string,
-    onSocket: Parameters<typeof listen>[0],
-  ) => served(fault, stage, (host) => listen(onSocket, host, 22));
+    served(fault, stage, (host) => startFake({ onAuth: (context) => context.accept(), ...options, host, port: 22 }));
+  const bare = (fault: string, stage: string, onSocket: Parameters<typeof listen>[0]) =>
+    served(fault, stage, (host) => listen(onSocket, host, 22));
 
   /** A node that logs in, says that the user is root, and then fails. */
   const afterLogin =
     (onExec: NonNullable<FakeOptions["onExec"]>): FakeOptions["onExec"] =>
     (command, accept, reject) => {
-      if (command.includes("pacemaker-login"))
-        answer(accept(), 0, "pacemaker-login\n0\nroot\n");
+      if (command.includes("pacemaker-login")) answer(accept(), 0, "pacemaker-login\n0\nroot\n");
       else onExec(command, accept, reject);
     };
 
   /** Those that need no node to be touched: all of them stand at once. */
   const played: Fault[] = [
-    served("nothing listens there", "connect", async () => ({
-      stop: async () => undefined,
-    })),
+    served("nothing listens there", "connect", async () => ({ stop: async () => undefined })),
     {
       fault: "nobody has the address",
       stage: "connect",
-      make: async () => ({
-        address: "192.0.2.99",
-        undo: async () => undefined,
-      }),
+      make: async () => ({ address: "192.0.2.99", undo: async () => undefined }),
     },
     bare("accepts, and says nothing", "banner", () => undefined),
-    bare("accepts, and closes (MaxStartups)", "banner", (socket) =>
-      socket.end(),
-    ),
-    bare("falls silent after its banner", "key exchange", (socket) =>
-      socket.write("SSH-2.0-Fake\r\n"),
-    ),
+    bare("accepts, and closes (MaxStartups)", "banner", (socket) => socket.end()),
+    bare("falls silent after its banner", "key exchange", (socket) => socket.write("SSH-2.0-Fake\r\n")),
     fake("has no algorithm in common", "key exchange", {
       config: { algorithms: { kex: ["diffie-hellman-group14-sha1"] } },
     }),
     {
       fault: "presents another host key",
       stage: "trust",
-      make: async () => ({
-        address: first.address,
-        key: usual.hostKeys[second.address]!,
-        undo: async () => undefined,
-      }),
+      make: async () => ({ address: first.address, key: usual.hostKeys[second.address]!, undo: async () => undefined }),
     },
     fake("does not answer the login", "login", { onAuth: () => undefined }),
-    fake("refuses the login", "login", {
-      onAuth: (context) => context.reject(["publickey"]),
-    }),
+    fake("refuses the login", "login", { onAuth: (context) => context.reject(["publickey"]) }),
     served("opens no second session (MaxSessions)", "channel", (host) => {
       let sessions = 0;
       return startFake({
@@ -203,9 +160,7 @@ export async function measure(
         onExec: afterLogin(() => undefined),
       });
     }),
-    fake("does not answer the request to run a command", "channel", {
-      onExec: afterLogin(() => undefined),
-    }),
+    fake("does not answer the request to run a command", "channel", { onExec: afterLogin(() => undefined) }),
     fake("starts the command, and no word of its end comes", "command", {
       onExec: afterLogin((_command, accept) => void accept()),
     }),
@@ -234,9 +189,7 @@ export async function measure(
         await shut(lab, first.name, `!= ${lab.clientAddress}`);
         await eventually("the loss of quorum", async () => {
           // It exits with 106 then.
-          const { stdout } = await execOnNode(lab, first.name, [
-            ...["crm_node", "--quorum"],
-          ]);
+          const { stdout } = await execOnNode(lab, first.name, [...["crm_node", "--quorum"]]);
           return stdout.trim() === "0" ? true : undefined;
         });
         return {
@@ -272,11 +225,7 @@ export async function measure(
    * cluster has taken it in again by its own word too.
    */
   const onFirst = async (
-    task: (
-      cluster: ClusterSession,
-      host: Host,
-      handover: Handover,
-    ) => Promise<Row>,
+    task: (cluster: ClusterSession, host: Host, handover: Handover) => Promise<Row>,
   ): Promise<Row> => {
     await eventually(`${first.name} to be asked first`, async () => {
       const { node } = await work(usual);
@@ -293,11 +242,7 @@ export async function measure(
   };
 
   /** What happens between two looks of that process. */
-  const during = async (
-    fault: string,
-    strike: () => Promise<unknown>,
-    undo: () => Promise<unknown>,
-  ): Promise<Row> => {
+  const during = async (fault: string, strike: () => Promise<unknown>, undo: () => Promise<unknown>): Promise<Row> => {
     const row = await onFirst(async (cluster, host) => {
       const sleeps = host.exec(["sleep", "60"], { timeoutSeconds: 60 });
       const since = performance.now();
@@ -327,17 +272,11 @@ export async function measure(
         `for tool in cibadmin crm_mon crm_node; do cd /usr/sbin; ${script}; done`,
       );
     return onFirst(async (cluster, _host, handover) => {
-      await onTools(
-        `mv $tool $tool.away; printf '#!/bin/sh\\nexec sleep 600\\n' >$tool; chmod 755 $tool`,
-      );
+      await onTools(`mv $tool $tool.away; printf '#!/bin/sh\\nexec sleep 600\\n' >$tool; chmod 755 $tool`);
       try {
         const since = performance.now();
         const observed = await observe(cluster);
-        const next = {
-          node: observed.member.node,
-          seconds: seconds(since),
-          askedAfter: handover.askedAfter(),
-        };
+        const next = { node: observed.member.node, seconds: seconds(since), askedAfter: handover.askedAfter() };
         const fault = "is in use, and then its commands hang";
         return { fault, stage: "command", next };
       } finally {
@@ -350,8 +289,7 @@ export async function measure(
     quick
       ? faults.filter(
           ({ stage, fault }, index) =>
-            fault !== "is powered off" &&
-            faults.findIndex((other) => other.stage === stage) === index,
+            fault !== "is powered off" && faults.findIndex((other) => other.stage === stage) === index,
         )
       : faults;
   await work(connection(first.address, undefined));
@@ -360,11 +298,7 @@ export async function measure(
 
   const shown = brief(played);
   const stand = await Promise.all(shown.map((fault) => fault.make()));
-  const alones = Promise.all(
-    (quick ? [] : stand).map(({ address, key }) =>
-      told(only(connection(address, key))),
-    ),
-  );
+  const alones = Promise.all((quick ? [] : stand).map(({ address, key }) => told(only(connection(address, key)))));
   const rows: Row[] = [];
   for (const [index, { fault, stage }] of shown.entries()) {
     const { address, key } = stand[index]!;
@@ -372,8 +306,7 @@ export async function measure(
     rows.push({ fault, stage, next });
     say(`${fault}: ${next.node} after ${next.seconds.toFixed(1)} s`);
   }
-  for (const [index, alone] of (await alones).entries())
-    rows[index]!.alone = alone;
+  for (const [index, alone] of (await alones).entries()) rows[index]!.alone = alone;
   await Promise.all(stand.map(({ undo }) => undo()));
 
   for (const { fault, stage, make } of brief(real)) {
@@ -404,7 +337,6 @@ export async function measure(
     ),
   );
   rows.push(await hanging());
-  for (const { fault, next } of rows.slice(-3))
-    say(`${fault}: ${next.node} after ${next.seconds.toFixed(1)} s`);
+  for (const { fault, next } of rows.slice(-3)) say(`${fault}: ${next.node} after ${next.seconds.toFixed(1)} s`);
   return { healthy, rows };
 }

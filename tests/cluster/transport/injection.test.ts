@@ -2,10 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { execOnNode } from "../../../lab";
-import {
-  parseStagingOutput,
-  buildStagingScript,
-} from "../../../provider/src/cluster/transaction/stage";
+import { parseStagingOutput, buildStagingScript } from "../../../provider/src/cluster/transaction/stage";
 import { createPrimitive } from "../../../provider/src/pcs/commands";
 import { parseXml, type XmlElement } from "../../../provider/src/model/xml";
 import { metaAttributes } from "../../../provider/src/lifecycle/schema";
@@ -40,16 +37,13 @@ const hostile = [
 function options(element: XmlElement, into: Map<string, string>): void {
   const { id = "", value } = element.attributes;
   const [, index] = /^r(\d+)-instance_attributes-fake$/.exec(id) ?? [];
-  if (element.name === "nvpair" && index !== undefined)
-    into.set(index, value ?? "");
+  if (element.name === "nvpair" && index !== undefined) into.set(index, value ?? "");
   for (const child of element.children) options(child, into);
 }
 
 onTransportLab("hostile values through a real pcs", (lab) => {
   /** Stages each value on a copy of the CIB, and returns the stored values by index, except those that pcs refuses. */
-  async function stored(
-    values: readonly string[],
-  ): Promise<Map<string, string>> {
+  async function stored(values: readonly string[]): Promise<Map<string, string>> {
     const node = lab().nodes[0]!.name;
     const cib = await cibText(lab(), node);
     let left = values.map((value, index) => ({ value, index }));
@@ -64,21 +58,11 @@ onTransportLab("hostile values through a real pcs", (lab) => {
         }),
       );
       const boundary = `stage-${Math.random().toString(36).slice(2)}`;
-      const { stdout, stderr } = await execOnNode(
-        lab(),
-        node,
-        ["/bin/sh", "-s"],
-        {
-          stdin: buildStagingScript(cib, commands, boundary),
-          timeoutMs: 200_000,
-        },
-      );
-      const staged = parseStagingOutput(
-        stdout + stderr,
-        commands,
-        boundary,
-        node,
-      );
+      const { stdout, stderr } = await execOnNode(lab(), node, ["/bin/sh", "-s"], {
+        stdin: buildStagingScript(cib, commands, boundary),
+        timeoutMs: 200_000,
+      });
+      const staged = parseStagingOutput(stdout + stderr, commands, boundary, node);
       if ("diff" in staged) {
         const found = new Map<string, string>();
         options(parseXml(staged.diff), found);
@@ -90,8 +74,7 @@ onTransportLab("hostile values through a real pcs", (lab) => {
   }
 
   /** Whether input validation accepts the value. */
-  const isInput = (value: string): boolean =>
-    metaAttributes.safeParse({ fake: value }).success;
+  const isInput = (value: string): boolean => metaAttributes.safeParse({ fake: value }).success;
 
   test("are stored unchanged or rejected by input validation, and are never executed", async () => {
     const before = await configuration(lab());
@@ -104,14 +87,10 @@ onTransportLab("hostile values through a real pcs", (lab) => {
       ...["--", "-", "=", " ", "#", "!", "{", "}", "*", "?"],
       `touch ${canary}`,
     );
-    const random = fc.sample(
-      fc.array(pieces, { minLength: 1, maxLength: 12 }),
-      { numRuns: 10, seed: 7 },
-    );
+    const random = fc.sample(fc.array(pieces, { minLength: 1, maxLength: 12 }), { numRuns: 10, seed: 7 });
     const values = [...kept, ...random.map((words) => words.join(""))];
     const found = await stored(values);
-    for (const [index, value] of found)
-      assert.equal(value, values[Number(index)]);
+    for (const [index, value] of found) assert.equal(value, values[Number(index)]);
     assert.equal(found.size, values.length, "pcs refused some");
 
     const seen = await onEveryNode(lab(), `ls ${canary}* 2>/dev/null || true`);
@@ -126,14 +105,6 @@ onTransportLab("hostile values through a real pcs", (lab) => {
   });
 
   test("with a NUL are refused before anything is sent", () => {
-    assert.throws(
-      () =>
-        buildStagingScript(
-          "<cib/>",
-          [["resource", "meta", "x", "a=\0"]],
-          "boundary",
-        ),
-      TypeError,
-    );
+    assert.throws(() => buildStagingScript("<cib/>", [["resource", "meta", "x", "a=\0"]], "boundary"), TypeError);
   });
 });

@@ -2,13 +2,7 @@
 import { spawn } from "node:child_process";
 import { after, before, describe } from "node:test";
 import { readFileSync } from "node:fs";
-import {
-  execOnNode,
-  inNamespace,
-  labReset,
-  requireLab,
-  type Lab,
-} from "../../../lab";
+import { execOnNode, inNamespace, labReset, requireLab, type Lab } from "../../../lab";
 import { listen, type Listener } from "../../ssh/fake";
 import { bringUp, onNode } from "../harness";
 
@@ -21,10 +15,7 @@ async function bring(): Promise<Lab> {
 }
 
 /** Tests on one lab, which is as after an installation before the first and after the last of them, not in between. */
-export function onTransportLab(
-  what: string,
-  tests: (lab: () => Lab) => void,
-): void {
+export function onTransportLab(what: string, tests: (lab: () => Lab) => void): void {
   describe(what, { concurrency: false }, () => {
     let found: Lab | undefined;
     const lab = (): Lab => {
@@ -49,15 +40,9 @@ export function privateKey(lab: Lab): string {
 }
 
 /** Writes a file on a node. */
-export async function writeOn(
-  lab: Lab,
-  node: string,
-  path: string,
-  text: string,
-): Promise<void> {
+export async function writeOn(lab: Lab, node: string, path: string, text: string): Promise<void> {
   const result = await execOnNode(lab, node, ["tee", path], { stdin: text });
-  if (result.code !== 0)
-    throw new Error(`${path} on ${node}: ${result.stderr}`);
+  if (result.code !== 0) throw new Error(`${path} on ${node}: ${result.stderr}`);
 }
 
 /**
@@ -66,11 +51,7 @@ export async function writeOn(
  *
  * @param match in nft's words: "192.0.2.1", or "!= 192.0.2.1"
  */
-export async function shut(
-  lab: Lab,
-  node: string,
-  match: string,
-): Promise<void> {
+export async function shut(lab: Lab, node: string, match: string): Promise<void> {
   const rules = [
     "add table inet transport",
     "add chain inet transport in { type filter hook input priority 0; }",
@@ -78,9 +59,7 @@ export async function shut(
     `add rule inet transport in iifname != "lo" ip saddr ${match} drop`,
     `add rule inet transport out oifname != "lo" ip daddr ${match} drop`,
   ];
-  const result = await execOnNode(lab, node, ["nft", "-f", "-"], {
-    stdin: `${rules.join("\n")}\n`,
-  });
+  const result = await execOnNode(lab, node, ["nft", "-f", "-"], { stdin: `${rules.join("\n")}\n` });
   if (result.code !== 0) throw new Error(`nft on ${node}: ${result.stderr}`);
 }
 
@@ -94,9 +73,7 @@ export function intoLab(lab: Lab, address: string): Promise<Listener> {
     s.on("error", () => process.exit(1)); s.on("close", () => process.exit(0));
     process.stdin.pipe(s).pipe(process.stdout);`;
   return listen((socket) => {
-    const [program = "", ...args] = inNamespace(lab.namespace, [
-      ...[process.execPath, "-e", pipe],
-    ]);
+    const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", pipe]]);
     const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
     child.stdin.on("error", () => undefined);
     child.on("close", () => socket.destroy());

@@ -22,9 +22,7 @@ import { intoLab, onTransportLab, privateKey, writeOn } from "./lab";
 /** The sudoers lines that the documentation gives: for a user in haclient, and what another one needs besides. */
 function documented(): [string, string] {
   const file = join(__dirname, "../../../docs/security.md");
-  const blocks = readFileSync(file, "utf8").matchAll(
-    /^```sudoers\n([^]*?)^```$/gm,
-  );
+  const blocks = readFileSync(file, "utf8").matchAll(/^```sudoers\n([^]*?)^```$/gm);
   const [units = "", tools = ""] = [...blocks].map(([, text]) => text ?? "");
   assert.match(units, /^Defaults:pulumi user_command_timeouts\npulumi ALL=/);
   assert.match(tools, /^pulumi ALL=/);
@@ -79,9 +77,7 @@ onTransportLab("users other than root", (lab) => {
     project.writeProgram(address("20s"));
     assert.equal(succeeded(await project.up()).changes.update, 1);
 
-    project.writeProgram(
-      `new pacemaker.SystemdResource("mail", { connection, unit: "postfix" });`,
-    );
+    project.writeProgram(`new pacemaker.SystemdResource("mail", { connection, unit: "postfix" });`);
     const refused = await project.up(["--continue-on-error"]);
     failedWith(
       refused,
@@ -99,10 +95,7 @@ onTransportLab("users other than root", (lab) => {
     await removeUser(lab());
     await addUser(lab());
     await sudoers(lab(), units);
-    const project = await makeProject(t, lab(), {
-      connection: as("pulumi"),
-      program: smtpStack.program,
-    });
+    const project = await makeProject(t, lab(), { connection: as("pulumi"), program: smtpStack.program });
     succeeded(await project.up());
     const node = await smtpStack.serves(lab());
     await smtpStack.unitsAreOff(lab(), [node]);
@@ -114,35 +107,19 @@ onTransportLab("users other than root", (lab) => {
       "pulumi ALL=(root) NOPASSWD: /usr/sbin/crm_node --name",
     );
     await sudoers(lab(), units + tools);
-    project.writeProgram(
-      smtpStack.program.replace(
-        "cidrNetmask }",
-        'cidrNetmask, monitorInterval: "20s" }',
-      ),
-    );
+    project.writeProgram(smtpStack.program.replace("cidrNetmask }", 'cidrNetmask, monitorInterval: "20s" }'));
     // A preview needs no more than the update: looking ahead reads by sudo, and works on a copy without.
     const { output } = succeeded(await project.preview());
     for (const id of ["smtp_ip", "smtp_service"])
-      assert.match(
-        output,
-        new RegExp(
-          `expected: ${id}: this change will not stop, restart or move anything`,
-        ),
-      );
+      assert.match(output, new RegExp(`expected: ${id}: this change will not stop, restart or move anything`));
     assert.equal(succeeded(await project.up()).changes.update, 2);
 
     const { env } = project;
-    const { ip, cidrNetmask } = JSON.parse(env.LAB ?? "") as object & {
-      ip: string;
-      cidrNetmask: number;
-    };
+    const { ip, cidrNetmask } = JSON.parse(env.LAB ?? "") as object & { ip: string; cidrNetmask: number };
     env.LAB = JSON.stringify({ connection: as("deploy"), ip, cidrNetmask });
     succeeded(await project.up());
     // sudo has told root by mail of what it refused, and a destroy would leave that behind.
-    await onEveryNode(
-      lab(),
-      "postsuper -d ALL maildrop incoming active deferred hold",
-    );
+    await onEveryNode(lab(), "postsuper -d ALL maildrop incoming active deferred hold");
     succeeded(await project.destroy());
     await smtpStack.isGone(lab(), before);
   });
@@ -174,31 +151,17 @@ onTransportLab("users other than root", (lab) => {
         "127.0.0.1",
       );
       const argv = ["/usr/bin/sleep", `3${index}.125`];
-      const runs = async () =>
-        (await execOnNode(lab(), name, ["pgrep", "-fx", argv.join(" ")])).code;
-      const error = await refused(
-        host.exec(argv, { rights: "root", timeoutSeconds: 2 }),
-        "timeout",
-      );
-      assert.match(
-        error.message,
-        /did not finish within 2 s and was stopped on/,
-      );
+      const runs = async () => (await execOnNode(lab(), name, ["pgrep", "-fx", argv.join(" ")])).code;
+      const error = await refused(host.exec(argv, { rights: "root", timeoutSeconds: 2 }), "timeout");
+      assert.match(error.message, /did not finish within 2 s and was stopped on/);
       assert.equal(await runs(), 1, `${user}'s command still runs`);
 
       // The connection breaks under it, and nobody waits.
-      const lost = refused(
-        host.exec(argv, { rights: "root", timeoutSeconds: 3 }),
-        "unknown-outcome",
-      );
-      await eventually("the command", async () =>
-        (await runs()) === 0 ? true : undefined,
-      );
+      const lost = refused(host.exec(argv, { rights: "root", timeoutSeconds: 3 }), "unknown-outcome");
+      await eventually("the command", async () => ((await runs()) === 0 ? true : undefined));
       way.cut();
       await lost;
-      await eventually("its end", async () =>
-        (await runs()) === 1 ? true : undefined,
-      );
+      await eventually("its end", async () => ((await runs()) === 1 ? true : undefined));
     }
   });
 });

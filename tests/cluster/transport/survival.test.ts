@@ -25,11 +25,9 @@ const program = `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask
 onTransportLab("a first host that fails", (lab) => {
   test("another host is used when the first one fails at any stage, from connecting to running a command", async (t) => {
     const table = join(__dirname, "table.ts");
-    const { stdout } = await promisify(execFile)(
-      process.execPath,
-      ["--import", "tsx", table, lab().name, "--quick"],
-      { timeout: 240_000 },
-    );
+    const { stdout } = await promisify(execFile)(process.execPath, ["--import", "tsx", table, lab().name, "--quick"], {
+      timeout: 240_000,
+    });
     const { rows } = JSON.parse(stdout) as { rows: Row[] };
     const stages = new Set(rows.map(({ stage }) => stage));
     assert.deepEqual([...stages].sort(), [
@@ -58,10 +56,7 @@ onTransportLab("a first host that fails", (lab) => {
       const members = await onNode(lab(), second!, "crm_node", "--partition");
       return members.includes(first!) ? undefined : true;
     });
-    const project = await makeProject(t, lab(), {
-      program,
-      env: { PACEMAKER_DEBUG: "1" },
-    });
+    const project = await makeProject(t, lab(), { program, env: { PACEMAKER_DEBUG: "1" } });
     const up = succeeded(await project.up());
     t.diagnostic(`up: ${up.seconds.toFixed(1)} s`);
     assert.match(up.output, /192\.0\.2\.12:22 [^\n]*cibadmin --patch/);
@@ -69,20 +64,13 @@ onTransportLab("a first host that fails", (lab) => {
     await open(lab(), first!);
     await waitOnline(lab());
     // After it rejoins, the first node must have the configuration of the quorate partition.
-    assert.equal(
-      await configuration(lab(), first!),
-      await configuration(lab(), second!),
-    );
+    assert.equal(await configuration(lab(), first!), await configuration(lab(), second!));
     succeeded(await project.destroy());
   });
 
   test("up and destroy change the designated controller's CIB when the first host has a different CIB version", async (t) => {
-    const controller = await eventually("a designated controller", () =>
-      designatedController(lab()),
-    );
-    const { name: stale, address } = lab().nodes.find(
-      ({ name }) => name !== controller,
-    )!;
+    const controller = await eventually("a designated controller", () => designatedController(lab()));
+    const { name: stale, address } = lab().nodes.find(({ name }) => name !== controller)!;
     const before = await configuration(lab(), controller);
     const connection = labConnection(lab());
     connection.hosts.sort((a) => (a === address ? -1 : 1));
@@ -95,22 +83,13 @@ onTransportLab("a first host that fails", (lab) => {
       ...["--xml-text", `<node_state id="1" x="1"/>`],
     );
     const versionOn = async (node: string) => {
-      const text = await onNode(
-        lab(),
-        stale,
-        ...["cibadmin", "--query", "--node", node],
-      );
-      return /<cib [^>]*>/
-        .exec(text)![0]
-        .match(/epoch="\d+"|num_updates="\d+"/g);
+      const text = await onNode(lab(), stale, ...["cibadmin", "--query", "--node", node]);
+      return /<cib [^>]*>/.exec(text)![0].match(/epoch="\d+"|num_updates="\d+"/g);
     };
     assert.notDeepEqual(await versionOn(stale), await versionOn(controller));
     const up = succeeded(await project.up());
     t.diagnostic(`up by way of ${stale}: ${up.seconds.toFixed(1)} s`);
-    assert.equal(
-      (await statuses(lab(), controller)).get("plain")?.role,
-      "Started",
-    );
+    assert.equal((await statuses(lab(), controller)).get("plain")?.role, "Started");
     succeeded(await project.destroy());
     assert.equal(await configuration(lab(), controller), before);
   });
@@ -118,10 +97,7 @@ onTransportLab("a first host that fails", (lab) => {
   test("another host applies the change when the first one is disconnected during staging", async (t) => {
     const [first, second] = lab().nodes.map(({ name }) => name);
     const before = await configuration(lab());
-    const project = await makeProject(t, lab(), {
-      program,
-      env: { PACEMAKER_DEBUG: "1" },
-    });
+    const project = await makeProject(t, lab(), { program, env: { PACEMAKER_DEBUG: "1" } });
     // Delay crm_diff, so that the node is still staging when it is disconnected.
     const slow = `sleep 9; exec /usr/sbin/crm_diff.real "$@"`;
     await onNode(
@@ -130,13 +106,7 @@ onTransportLab("a first host that fails", (lab) => {
       ...["/bin/sh", "-ec"],
       `cd /usr/sbin; mv crm_diff crm_diff.real; printf '#!/bin/sh\n%s\n' '${slow}' >crm_diff; chmod 755 crm_diff`,
     );
-    t.after(() =>
-      onNode(
-        lab(),
-        first!,
-        ...["mv", "/usr/sbin/crm_diff.real", "/usr/sbin/crm_diff"],
-      ),
-    );
+    t.after(() => onNode(lab(), first!, ...["mv", "/usr/sbin/crm_diff.real", "/usr/sbin/crm_diff"]));
     let cut: Promise<void> | undefined;
     const up = await watched(
       lab(),
@@ -151,14 +121,10 @@ onTransportLab("a first host that fails", (lab) => {
     await cut;
     // Staging must have completed on another host, and not on the first.
     const [lost, ...others] = lab().hosts;
-    const staged = (host: string) =>
-      new RegExp(`pacemaker: ${host}:22 [\\d.]+ s, exit 0: /bin/sh -s`);
+    const staged = (host: string) => new RegExp(`pacemaker: ${host}:22 [\\d.]+ s, exit 0: /bin/sh -s`);
     assert.doesNotMatch(up.output, staged(lost!));
     assert.match(up.output, staged(`(${others.join("|")})`));
-    assert.equal(
-      (await statuses(lab(), second!)).get("plain")?.role,
-      "Started",
-    );
+    assert.equal((await statuses(lab(), second!)).get("plain")?.role, "Started");
     nothingChanged(await project.up());
     succeeded(await project.destroy());
     assert.equal(await configuration(lab(), second!), before);
@@ -168,34 +134,24 @@ onTransportLab("a first host that fails", (lab) => {
   });
 
   test("host-keys prints commands that store working host keys in the stack configuration", async (t) => {
-    const project = await makeProject(t, lab(), {
-      program: `new pacemaker.FloatingIp("plain", { ip, cidrNetmask });`,
-    });
+    const project = await makeProject(t, lab(), { program: `new pacemaker.FloatingIp("plain", { ip, cidrNetmask });` });
     const { hosts, user, privateKey } = labConnection(lab());
-    const main = join(
-      project.dir,
-      "node_modules/pulumi-pacemaker/dist/commands/main.js",
-    );
-    const printed = await runInLab(
-      lab(),
-      [process.execPath, main, "host-keys", ...hosts],
-      { cwd: project.dir, env: project.env, timeoutSeconds: 30 },
-    );
+    const main = join(project.dir, "node_modules/pulumi-pacemaker/dist/commands/main.js");
+    const printed = await runInLab(lab(), [process.execPath, main, "host-keys", ...hosts], {
+      cwd: project.dir,
+      env: project.env,
+      timeoutSeconds: 30,
+    });
     succeeded(printed);
-    const set = await runInLab(
-      lab(),
-      ["sh", "-ec", printed.stdout.replace(/^[^#]*\n(?=#)/, "")],
-      { cwd: project.dir, env: project.env, timeoutSeconds: 60 },
-    );
+    const set = await runInLab(lab(), ["sh", "-ec", printed.stdout.replace(/^[^#]*\n(?=#)/, "")], {
+      cwd: project.dir,
+      env: project.env,
+      timeoutSeconds: 60,
+    });
     succeeded(set);
     await project.configure(
       {
-        ...Object.fromEntries(
-          hosts.map((host, index) => [
-            `pacemaker:connection.hosts[${index}]`,
-            host,
-          ]),
-        ),
+        ...Object.fromEntries(hosts.map((host, index) => [`pacemaker:connection.hosts[${index}]`, host])),
         "pacemaker:connection.user": user,
       },
       { "pacemaker:connection.privateKey": privateKey },

@@ -37,19 +37,12 @@ async function main(): Promise<void> {
     const [program = "", ...args] = inNamespace(lab.namespace, [
       ...[process.execPath, ...process.execArgv, __filename, ...words],
     ]);
-    const child = spawn(program, args, {
-      env: { ...process.env, PACEMAKER_TRANSPORT_INSIDE: "1" },
-      stdio: "inherit",
-    });
+    const child = spawn(program, args, { env: { ...process.env, PACEMAKER_TRANSPORT_INSIDE: "1" }, stdio: "inherit" });
     const [code] = (await once(child, "close")) as [number | null];
     process.exitCode = code ?? 1;
     return;
   }
-  const { healthy, rows } = await measure(
-    lab,
-    (line) => console.error(line),
-    quick,
-  );
+  const { healthy, rows } = await measure(lab, (line) => console.error(line), quick);
   if (quick) return console.log(JSON.stringify({ healthy, rows }));
   const text = readFileSync(file, "utf8");
   const [before = "", rest = ""] = text.split(begin);

@@ -18,9 +18,7 @@ export function findActiveNode(
   { resources: statusById }: ClusterStatus,
   resources: readonly string[],
 ): string | undefined {
-  const nodes = new Set(
-    resources.flatMap((id) => statusById.get(id)?.nodes ?? []),
-  );
+  const nodes = new Set(resources.flatMap((id) => statusById.get(id)?.nodes ?? []));
   return nodes.size === 1 ? [...nodes][0] : undefined;
 }
 
@@ -29,10 +27,7 @@ export function findActiveNode(
  * the cluster, and returns false if no status has been read yet. If the resource has not moved, its node is recorded in
  * the journal for `findResourcesRecordedOn`.
  */
-export function hasMoved(
-  session: ClusterSession,
-  location: StoredLocation,
-): boolean {
+export function hasMoved(session: ClusterSession, location: StoredLocation): boolean {
   const status = session.cibCache.lastStatus;
   const moved = status !== undefined && isStoredNodeStale(status, location);
   const storedNodes = session.journal.checks.storedActiveNodes;
@@ -42,10 +37,7 @@ export function hasMoved(
 }
 
 /** Whether the resources run on a node other than the stored one, or the stored node is offline. */
-function isStoredNodeStale(
-  status: ClusterStatus,
-  { node, resources }: StoredLocation,
-): boolean {
+function isStoredNodeStale(status: ClusterStatus, { node, resources }: StoredLocation): boolean {
   const activeNode = findActiveNode(status, resources);
   if (activeNode !== undefined) return activeNode !== node;
   // Resources that run on no single node may just be restarting, so they count as moved only if their node is offline.
@@ -55,11 +47,6 @@ function isStoredNodeStale(
 /**
  * Returns the ids of the resources that this run does not update, and whose `activeNode` output is one of the nodes.
  */
-export function findResourcesRecordedOn(
-  session: ClusterSession,
-  nodes: readonly string[],
-): string[] {
-  return [...session.journal.checks.storedActiveNodes]
-    .filter(([, node]) => nodes.includes(node))
-    .map(([id]) => id);
+export function findResourcesRecordedOn(session: ClusterSession, nodes: readonly string[]): string[] {
+  return [...session.journal.checks.storedActiveNodes].filter(([, node]) => nodes.includes(node)).map(([id]) => id);
 }

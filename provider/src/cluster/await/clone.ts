@@ -26,37 +26,19 @@ export interface CloneInstances {
  *
  * @param primitiveIds the primitives that the clone contains
  */
-export function findCloneInstances(
-  { resources }: ClusterStatus,
-  primitiveIds: readonly string[],
-): CloneInstances {
-  const nodesWithRole = (
-    id: string,
-    matchesRole: (role: string) => boolean,
-  ): string[] => {
+export function findCloneInstances({ resources }: ClusterStatus, primitiveIds: readonly string[]): CloneInstances {
+  const nodesWithRole = (id: string, matchesRole: (role: string) => boolean): string[] => {
     const resource = resources.get(id);
     const instances = resource ? (resource.instances ?? [resource]) : [];
-    return instances
-      .filter(({ role }) => matchesRole(role))
-      .flatMap(({ nodes }) => nodes);
+    return instances.filter(({ role }) => matchesRole(role)).flatMap(({ nodes }) => nodes);
   };
-  const nodesWhereAllHaveRole = (
-    matchesRole: (role: string) => boolean,
-  ): string[] => {
-    const [first = [], ...others] = primitiveIds.map((id) =>
-      nodesWithRole(id, matchesRole),
-    );
-    return [...new Set(first)]
-      .filter((node) => others.every((nodes) => nodes.includes(node)))
-      .sort();
+  const nodesWhereAllHaveRole = (matchesRole: (role: string) => boolean): string[] => {
+    const [first = [], ...others] = primitiveIds.map((id) => nodesWithRole(id, matchesRole));
+    return [...new Set(first)].filter((node) => others.every((nodes) => nodes.includes(node))).sort();
   };
   return {
-    nodes: nodesWhereAllHaveRole((role) =>
-      /^(Started|Promoted|Unpromoted|Master|Slave)$/.test(role),
-    ),
-    promotedNodes: nodesWhereAllHaveRole((role) =>
-      /^(Promoted|Master)$/.test(role),
-    ),
+    nodes: nodesWhereAllHaveRole((role) => /^(Started|Promoted|Unpromoted|Master|Slave)$/.test(role)),
+    promotedNodes: nodesWhereAllHaveRole((role) => /^(Promoted|Master)$/.test(role)),
   };
 }
 
@@ -92,24 +74,15 @@ export async function waitForClone(
     return findCloneInstances(status, primitiveIds);
   }
   const explain = async (current: ClusterStatus) =>
-    diagnoseNotStarted(
-      current,
-      cib,
-      primitiveIds,
-      await collectEvidence(session),
-    );
+    diagnoseNotStarted(current, cib, primitiveIds, await collectEvidence(session));
   const started = await waitFor(session, {
     description: `${id} to start`,
     resources: primitiveIds,
     timeoutSeconds: startTimeoutSeconds(cib, primitiveIds),
     reached: (current) => {
       const instances = findCloneInstances(current, primitiveIds);
-      const noneFailed = primitiveIds.every(
-        (primitiveId) => !current.resources.get(primitiveId)?.failed,
-      );
-      return instances.nodes.length > 0 && noneFailed
-        ? { instances, current }
-        : undefined;
+      const noneFailed = primitiveIds.every((primitiveId) => !current.resources.get(primitiveId)?.failed);
+      return instances.nodes.length > 0 && noneFailed ? { instances, current } : undefined;
     },
     isResourceReady: (current, primitiveId) => {
       const resource = current.resources.get(primitiveId);
@@ -123,20 +96,15 @@ export async function waitForClone(
     explain,
   }).catch(async (error: unknown) => {
     const current = await tolerateStartIfHeld(session, id, primitiveIds, error);
-    if (current)
-      return { instances: findCloneInstances(current, primitiveIds), current };
-    if (await reportIfKeptStopped(session, primitiveIds, error))
-      return undefined;
+    if (current) return { instances: findCloneInstances(current, primitiveIds), current };
+    if (await reportIfKeptStopped(session, primitiveIds, error)) return undefined;
     throw error;
   });
   if (!started) return { nodes: [], promotedNodes: [] };
   const { instances, current } = started;
   const failedNodes = new Set(
     newStartFailures(statusBefore ?? status, current)
-      .filter(
-        ({ resource, node }) =>
-          primitiveIds.includes(resource) && !instances.nodes.includes(node),
-      )
+      .filter(({ resource, node }) => primitiveIds.includes(resource) && !instances.nodes.includes(node))
       .map(({ node }) => node),
   );
   const cloneMax = Number(clone?.meta["clone-max"] ?? Infinity);

@@ -1,11 +1,7 @@
 /** Computes the extra time that a wait needs if a location rule depends on a dampened node attribute. */
 import type { Cib } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
-import {
-  resourceAndAncestors,
-  parsePlacement,
-  type Placement,
-} from "../../model/placement";
+import { resourceAndAncestors, parsePlacement, type Placement } from "../../model/placement";
 import { descendants } from "../../model/xml";
 
 /**
@@ -24,10 +20,7 @@ const reactionTimeMs = 3000;
  * ocf:pacemaker:ping writes its node attribute to the CIB only after its `dampen` delay. Returns 0 unless the cluster
  * has such an agent and a location rule that may apply to the resources tests a custom node attribute.
  */
-export function attributeDampeningMs(
-  cib: Cib,
-  resources: readonly string[],
-): number {
+export function attributeDampeningMs(cib: Cib, resources: readonly string[]): number {
   const delaysMs = cib.memo(findDampenDelays, cib.primitives);
   if (delaysMs.length === 0) return 0;
   const placement = cib.memo(parseCibPlacement, cib);
@@ -38,11 +31,9 @@ export function attributeDampeningMs(
   const hasAttributeRule = placement.constraints.some(
     (constraint) =>
       constraint.name === "rsc_location" &&
-      (constraint.attributes.rsc === undefined ||
-        affectedIds.includes(constraint.attributes.rsc)) &&
+      (constraint.attributes.rsc === undefined || affectedIds.includes(constraint.attributes.rsc)) &&
       [...descendants(constraint)].some(
-        ({ name, attributes: { attribute = "#" } }) =>
-          name === "expression" && !attribute.startsWith("#"),
+        ({ name, attributes: { attribute = "#" } }) => name === "expression" && !attribute.startsWith("#"),
       ),
   );
   return hasAttributeRule ? Math.max(...delaysMs) + reactionTimeMs : 0;
@@ -52,9 +43,7 @@ export function attributeDampeningMs(
 function findDampenDelays(primitives: Cib["primitives"]): number[] {
   return [...primitives.values()]
     .filter(({ agent }) => connectivityAgentPattern.test(agent))
-    .map(
-      ({ options }) => parseDuration(options.dampen ?? "") ?? defaultDampenMs,
-    );
+    .map(({ options }) => parseDuration(options.dampen ?? "") ?? defaultDampenMs);
 }
 
 const parseCibPlacement = ({ text }: Cib): Placement => parsePlacement(text);

@@ -9,12 +9,7 @@ import { observe, observeRecent } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
 import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
-import {
-  waitForGroupMember,
-  findCommonStartedNode,
-  startTimeoutSeconds,
-  type StartedResources,
-} from "./start";
+import { waitForGroupMember, findCommonStartedNode, startTimeoutSeconds, type StartedResources } from "./start";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatDiagnostics } from "../../diagnosis/diagnostic";
@@ -56,17 +51,10 @@ export async function waitForHotStandby(
     // Addresses that belong to different groups may follow the service to different nodes. Only the addresses of one
     // group are colocated with each other.
     const nodes =
-      addresses.length > 0
-        ? addresses.map((address) => findCommonStartedNode(status, [address]))
-        : running.slice(0, 1);
+      addresses.length > 0 ? addresses.map((address) => findCommonStartedNode(status, [address])) : running.slice(0, 1);
     const [node] = nodes;
-    const allOnServiceNodes = nodes.every(
-      (addressNode) =>
-        addressNode !== undefined && running.includes(addressNode),
-    );
-    return node !== undefined && allOnServiceNodes
-      ? { node, cib, status }
-      : undefined;
+    const allOnServiceNodes = nodes.every((addressNode) => addressNode !== undefined && running.includes(addressNode));
+    return node !== undefined && allOnServiceNodes ? { node, cib, status } : undefined;
   };
   const explain = async (status: ClusterStatus) =>
     diagnoseNotStarted(status, cib, resources, await collectEvidence(session));
@@ -75,10 +63,7 @@ export async function waitForHotStandby(
       description: `${label} to start`,
       resources,
       timeoutSeconds: startTimeoutSeconds(cib, resources),
-      reached: (status) =>
-        nodesMissingService(status, service).length === 0
-          ? findStarted(status)
-          : undefined,
+      reached: (status) => (nodesMissingService(status, service).length === 0 ? findStarted(status) : undefined),
       isResourceReady: (status, id) =>
         id === service
           ? nodesMissingService(status, service).length === 0
@@ -89,22 +74,15 @@ export async function waitForHotStandby(
     });
   } catch (error) {
     // If the cluster stays busy with other resources, the wait ends with a timeout instead of a cluster error.
-    const isWaitFailure =
-      error instanceof PacemakerError &&
-      ["cluster", "timeout"].includes(error.kind);
+    const isWaitFailure = error instanceof PacemakerError && ["cluster", "timeout"].includes(error.kind);
     if (!isWaitFailure) throw error;
     const { status } = await observe(session);
     const started = findStarted(status);
     const missingNodes = nodesMissingService(status, service);
     const hasServiceFailed = status.failures.some(
-      ({ resource, node }) =>
-        resource === service && missingNodes.includes(node),
+      ({ resource, node }) => resource === service && missingNodes.includes(node),
     );
-    if (
-      !started &&
-      (await tolerateStartIfHeld(session, label, resources, error))
-    )
-      return undefined;
+    if (!started && (await tolerateStartIfHeld(session, label, resources, error))) return undefined;
     if (!started || hasServiceFailed) throw error;
     session.reporter.warn(
       label,
@@ -127,13 +105,7 @@ export async function waitForMember(
   const clone = cib.clones.get(service?.parent?.id ?? "");
   // An address that is colocated with a promotable clone, or with a clone of a group, is not in hot standby.
   const isHotStandby = clone !== undefined && !isTrue(clone.meta.promotable);
-  if (
-    !primitive ||
-    !standby ||
-    !isHotStandby ||
-    primitive.group !== undefined ||
-    hasStagedMark(primitive)
-  )
+  if (!primitive || !standby || !isHotStandby || primitive.group !== undefined || hasStagedMark(primitive))
     return waitForGroupMember(session, id, group);
   return waitForHotStandby(session, id, {
     service: standby.service,
@@ -147,30 +119,17 @@ export async function waitForMember(
 }
 
 /** Returns the id of the clone, service or address whose target-role an operator has set to Stopped, if any. */
-function findDisabledResource(
-  cib: Cib,
-  { service, addresses }: HotStandbyResources,
-): string | undefined {
+function findDisabledResource(cib: Cib, { service, addresses }: HotStandbyResources): string | undefined {
   const clone = cib.clones.get(hotStandbyCloneId(service));
-  const primitives = [service, ...addresses].flatMap(
-    (id) => cib.primitives.get(id) ?? [],
-  );
+  const primitives = [service, ...addresses].flatMap((id) => cib.primitives.get(id) ?? []);
   return [...(clone ? [clone] : []), ...primitives].find(isDisabled)?.id;
 }
 
 /** Returns the nodes on which an instance of the service is started, has not failed and has no pending operation. */
-export function nodesRunningService(
-  { resources }: ClusterStatus,
-  service: string,
-): string[] {
+export function nodesRunningService({ resources }: ClusterStatus, service: string): string[] {
   const resource = resources.get(service);
-  return (resource?.instances ?? (resource ? [resource] : [])).flatMap(
-    (instance) =>
-      instance.role === "Started" &&
-      !instance.failed &&
-      instance.pending === undefined
-        ? instance.nodes
-        : [],
+  return (resource?.instances ?? (resource ? [resource] : [])).flatMap((instance) =>
+    instance.role === "Started" && !instance.failed && instance.pending === undefined ? instance.nodes : [],
   );
 }
 
@@ -178,14 +137,8 @@ export function nodesRunningService(
  * Returns the nodes that could run the service but do not: those that are online, and not pending, in standby or in
  * maintenance.
  */
-export function nodesMissingService(
-  status: ClusterStatus,
-  service: string,
-): string[] {
+export function nodesMissingService(status: ClusterStatus, service: string): string[] {
   const running = nodesRunningService(status, service);
-  const isAvailable = (node: NodeStatus): boolean =>
-    node.online && !node.pending && !node.standby && !node.maintenance;
-  return status.nodes
-    .filter((node) => isAvailable(node) && !running.includes(node.name))
-    .map(({ name }) => name);
+  const isAvailable = (node: NodeStatus): boolean => node.online && !node.pending && !node.standby && !node.maintenance;
+  return status.nodes.filter((node) => isAvailable(node) && !running.includes(node.name)).map(({ name }) => name);
 }

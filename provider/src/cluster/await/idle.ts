@@ -4,11 +4,7 @@ import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { assertNoResourceLost } from "./startFailures";
 import { startTimeoutSeconds } from "./start";
 import { waitFor } from "./wait";
-import {
-  observeScheduledActions,
-  observeRecent,
-  observeStatus,
-} from "../cibReader";
+import { observeScheduledActions, observeRecent, observeStatus } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
@@ -31,18 +27,10 @@ export async function waitForScheduledActions(
   const status = await observeStatus(session);
   const { actions, resources } = await observeScheduledActions(session, status);
   const scheduledIds = [
-    ...actions
-      .filter(({ blocked, action }) => !blocked && action !== "delete")
-      .map(({ resource }) => resource),
-    ...[...resources.values()]
-      .filter(hasOperationInProgress)
-      .map(({ id }) => id),
+    ...actions.filter(({ blocked, action }) => !blocked && action !== "delete").map(({ resource }) => resource),
+    ...[...resources.values()].filter(hasOperationInProgress).map(({ id }) => id),
   ];
-  const busyIds = new Set(
-    scheduledIds.filter(
-      (id) => includeFailing || !isFailingToStart(before ?? status, id),
-    ),
-  );
+  const busyIds = new Set(scheduledIds.filter((id) => includeFailing || !isFailingToStart(before ?? status, id)));
   if (busyIds.size === 0) return;
   const ids = [...busyIds].filter((id) => resources.has(id));
   const { cib } = await observeRecent(session);
@@ -51,8 +39,7 @@ export async function waitForScheduledActions(
     resources: ids,
     timeoutSeconds: startTimeoutSeconds(cib, ids),
     reached: (current) => current,
-    isResourceReady: (current, id) =>
-      !hasOperationInProgress(current.resources.get(id)),
+    isResourceReady: (current, id) => !hasOperationInProgress(current.resources.get(id)),
     untilSettled: true,
     explain: (current) => diagnoseNotStopped(current, cib, ids),
   });
@@ -60,15 +47,8 @@ export async function waitForScheduledActions(
 }
 
 /** Whether the resource has a failed start on record, and is not running normally. */
-function isFailingToStart(
-  { resources, failures }: ClusterStatus,
-  id: string,
-): boolean {
+function isFailingToStart({ resources, failures }: ClusterStatus, id: string): boolean {
   const current = resources.get(id);
-  const isRunning =
-    current?.active && !current.failed && !hasOperationInProgress(current);
-  return (
-    !isRunning &&
-    failures.some(({ resource, task }) => resource === id && task === "start")
-  );
+  const isRunning = current?.active && !current.failed && !hasOperationInProgress(current);
+  return !isRunning && failures.some(({ resource, task }) => resource === id && task === "start");
 }

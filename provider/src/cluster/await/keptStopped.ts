@@ -7,12 +7,7 @@ import { hasStagedMark } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import { parseScore } from "../../model/score";
 import { parseSimulatedActions } from "../../model/simulatedActions";
-import {
-  descendants,
-  parseXml,
-  renderXml,
-  type XmlElement,
-} from "../../model/xml";
+import { descendants, parseXml, renderXml, type XmlElement } from "../../model/xml";
 import { observe } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { explainNotStarted } from "../../diagnosis/explain";
@@ -31,21 +26,12 @@ export async function reportIfKeptStopped(
   resources: readonly string[],
   error: unknown,
 ): Promise<boolean> {
-  if (!(error instanceof PacemakerError) || error.kind !== "cluster")
-    return false;
+  if (!(error instanceof PacemakerError) || error.kind !== "cluster") return false;
   const { member, cib, status, fullXml: whole } = await observe(session);
-  const stopped = resources.filter(
-    (id) => status.resources.get(id)?.active !== true,
-  );
-  const hasFailed = status.failures.some(({ resource }) =>
-    resources.includes(resource),
-  );
-  if (stopped.length === 0 || hasFailed || !hasStartConditions(cib))
-    return false;
-  const simulationXml = await simulate(
-    member,
-    withoutStartConditions(whole, cib, status),
-  );
+  const stopped = resources.filter((id) => status.resources.get(id)?.active !== true);
+  const hasFailed = status.failures.some(({ resource }) => resources.includes(resource));
+  if (stopped.length === 0 || hasFailed || !hasStartConditions(cib)) return false;
+  const simulationXml = await simulate(member, withoutStartConditions(whole, cib, status));
   const starting = parseSimulatedActions(simulationXml)
     .filter(({ action, blocked }) => action === "start" && !blocked)
     .map(({ resource }) => resource);
@@ -63,15 +49,11 @@ export async function reportIfKeptStopped(
 function hasStartConditions(cib: Cib): boolean {
   return (
     holdsIn(cib).some(({ purpose }) => purpose === "waiting") ||
-    cib.constraints.some(
-      ({ kind, element }) =>
-        kind === "ticket" || [...descendants(element)].some(isDateExpression),
-    )
+    cib.constraints.some(({ kind, element }) => kind === "ticket" || [...descendants(element)].some(isDateExpression))
   );
 }
 
-const isDateExpression = ({ name }: XmlElement): boolean =>
-  name === "date_expression";
+const isDateExpression = ({ name }: XmlElement): boolean => name === "date_expression";
 
 /**
  * Returns the CIB's XML as it would be at the most favourable time, with all tickets granted and no resource waiting
@@ -79,31 +61,21 @@ const isDateExpression = ({ name }: XmlElement): boolean =>
  *
  * @param cibXml the whole CIB, including its status section
  */
-function withoutStartConditions(
-  cibXml: string,
-  cib: Cib,
-  status: ClusterStatus,
-): string {
+function withoutStartConditions(cibXml: string, cib: Cib, status: ClusterStatus): string {
   const holdIds = new Set(
     holdsIn(cib)
       .filter(({ purpose }) => purpose === "waiting")
       .map(({ id }) => id),
   );
   const removeConditions = (element: XmlElement): XmlElement => {
-    if (element.name === "node")
-      return withPromotionScores(
-        element,
-        findStoppedPromotablePrimitives(cib, status),
-      );
+    if (element.name === "node") return withPromotionScores(element, findStoppedPromotablePrimitives(cib, status));
     // A dependency that is being replaced stays staged (stopped) until its own handler starts it.
-    if (element.name === "resources" && holdIds.size > 0)
-      return withoutStaging(element, cib);
+    if (element.name === "resources" && holdIds.size > 0) return withoutStaging(element, cib);
     if (["cib", "configuration", "nodes"].includes(element.name))
       return { ...element, children: element.children.map(removeConditions) };
     if (element.name !== "constraints") return element;
     const kept = element.children.filter(
-      ({ name, attributes }) =>
-        name !== "rsc_ticket" && !holdIds.has(attributes.id ?? ""),
+      ({ name, attributes }) => name !== "rsc_ticket" && !holdIds.has(attributes.id ?? ""),
     );
     return {
       ...element,
@@ -122,33 +94,19 @@ function withoutStartConditions(
  * Returns a copy of the element in which the staged primitives have no target-role, so that the scheduler can start
  * them.
  */
-function withoutStaging(
-  element: XmlElement,
-  cib: Cib,
-  isInStaged = false,
-): XmlElement {
-  const primitive =
-    element.name === "primitive"
-      ? cib.primitives.get(element.attributes.id ?? "")
-      : undefined;
-  const isStagedHere =
-    isInStaged || (primitive !== undefined && hasStagedMark(primitive));
+function withoutStaging(element: XmlElement, cib: Cib, isInStaged = false): XmlElement {
+  const primitive = element.name === "primitive" ? cib.primitives.get(element.attributes.id ?? "") : undefined;
+  const isStagedHere = isInStaged || (primitive !== undefined && hasStagedMark(primitive));
   return {
     ...element,
     children: element.children
-      .filter(
-        ({ attributes }) =>
-          !(isStagedHere && attributes.name === "target-role"),
-      )
+      .filter(({ attributes }) => !(isStagedHere && attributes.name === "target-role"))
       .map((child) => withoutStaging(child, cib, isStagedHere)),
   };
 }
 
 /** Returns the stopped primitives of promotable clones. Their resource agents have not set promotion scores yet. */
-function findStoppedPromotablePrimitives(
-  cib: Cib,
-  status: ClusterStatus,
-): string[] {
+function findStoppedPromotablePrimitives(cib: Cib, status: ClusterStatus): string[] {
   return [...cib.clones.values()]
     .filter(({ meta }) => isTrue(meta.promotable))
     .flatMap(({ content }) => clonedPrimitives(cib, content))
@@ -159,21 +117,14 @@ function findStoppedPromotablePrimitives(
  * Returns a copy of a `<node>` element with a promotion score for each primitive. crm_simulate runs no resource agent,
  * so it would otherwise promote nothing.
  */
-function withPromotionScores(
-  node: XmlElement,
-  primitives: readonly string[],
-): XmlElement {
+function withPromotionScores(node: XmlElement, primitives: readonly string[]): XmlElement {
   const id = `pulumi-assumed-scores-${node.attributes.id ?? ""}`;
   const scores: XmlElement = {
     name: "instance_attributes",
     attributes: { id },
     children: primitives.map((primitive) => ({
       name: "nvpair",
-      attributes: {
-        id: `${id}-${primitive}`,
-        name: `master-${primitive}`,
-        value: "1",
-      },
+      attributes: { id: `${id}-${primitive}`, name: `master-${primitive}`, value: "1" },
       children: [],
     })),
   };
@@ -184,24 +135,12 @@ function withPromotionScores(
  * Replaces each date expression with an expression that always evaluates to `value`. Pacemaker's rules have no
  * negation, so this makes the whole rule as true, or as false, as any date could.
  */
-function replaceDateExpressions(
-  element: XmlElement,
-  value: boolean,
-): XmlElement {
+function replaceDateExpressions(element: XmlElement, value: boolean): XmlElement {
   if (!isDateExpression(element))
-    return {
-      ...element,
-      children: element.children.map((child) =>
-        replaceDateExpressions(child, value),
-      ),
-    };
+    return { ...element, children: element.children.map((child) => replaceDateExpressions(child, value)) };
   return {
     name: "expression",
-    attributes: {
-      id: element.attributes.id ?? "",
-      attribute: "#uname",
-      operation: value ? "defined" : "not_defined",
-    },
+    attributes: { id: element.attributes.id ?? "", attribute: "#uname", operation: value ? "defined" : "not_defined" },
     children: [],
   };
 }

@@ -8,11 +8,7 @@ import { parseSimulatedActions } from "../../model/simulatedActions";
 import type { ClusterStatus } from "../../model/status";
 import { indent } from "../../common/reporter";
 import { observe, type Observation } from "../cibReader";
-import {
-  findOperatorHold,
-  nodeMaintenanceHold,
-  type OperatorHold,
-} from "../../diagnosis/explain";
+import { findOperatorHold, nodeMaintenanceHold, type OperatorHold } from "../../diagnosis/explain";
 import type { ClusterSession } from "../../session/clusterSession";
 import { simulate } from "../simulate";
 
@@ -27,11 +23,7 @@ export function warnIfHeld(
   if (hold) warnChangeDeferred(session, label, hold);
 }
 
-function warnChangeDeferred(
-  session: ClusterSession,
-  label: string,
-  { why, remedy }: OperatorHold,
-): void {
+function warnChangeDeferred(session: ClusterSession, label: string, { why, remedy }: OperatorHold): void {
   session.reporter.warn(
     label,
     `${why}, so Pacemaker neither starts nor stops it. The change is in the CIB, and takes effect after you run "${remedy}".`,
@@ -55,14 +47,10 @@ export async function tolerateStartIfHeld(
   if (!observation) return undefined;
   const { status, cib } = observation;
   const stoppedIds = resources.filter((id) => !isRunning(status, id));
-  const managedIds = stoppedIds.filter(
-    (id) => !findOperatorHold(status, cib, [id]),
-  );
-  if (managedIds.length === 0)
-    return findOperatorHold(status, cib, resources) && status;
+  const managedIds = stoppedIds.filter((id) => !findOperatorHold(status, cib, [id]));
+  if (managedIds.length === 0) return findOperatorHold(status, cib, resources) && status;
   const hold = await findIndirectHold(observation, managedIds);
-  if (hold && !findOperatorHold(status, cib, resources))
-    warnChangeDeferred(session, label, hold);
+  if (hold && !findOperatorHold(status, cib, resources)) warnChangeDeferred(session, label, hold);
   return hold && status;
 }
 
@@ -82,9 +70,7 @@ export async function tolerateCheckIfHeld(
   if (!observation) return undefined;
   const { status, cib } = observation;
   const primitiveIds = resources.filter((id) => cib.primitives.has(id));
-  const allRunning =
-    primitiveIds.length > 0 &&
-    primitiveIds.every((id) => isRunning(status, id));
+  const allRunning = primitiveIds.length > 0 && primitiveIds.every((id) => isRunning(status, id));
   const hold = allRunning && findOperatorHold(status, cib, primitiveIds);
   if (!hold) return undefined;
   session.reporter.warn(
@@ -99,21 +85,14 @@ export async function tolerateCheckIfHeld(
  * Reads the cluster again after a "cluster" or "timeout" error. Returns undefined for other errors, such as a lost
  * connection, and if the read fails.
  */
-async function observeAfterFailure(
-  session: ClusterSession,
-  error: unknown,
-): Promise<Observation | undefined> {
-  const isWaitFailure =
-    error instanceof PacemakerError &&
-    ["cluster", "timeout"].includes(error.kind);
+async function observeAfterFailure(session: ClusterSession, error: unknown): Promise<Observation | undefined> {
+  const isWaitFailure = error instanceof PacemakerError && ["cluster", "timeout"].includes(error.kind);
   return isWaitFailure ? observe(session).catch(() => undefined) : undefined;
 }
 
 function isRunning({ resources }: ClusterStatus, id: string): boolean {
   const resource = resources.get(id);
-  return (
-    resource !== undefined && resource.nodes.length > 0 && !resource.failed
-  );
+  return resource !== undefined && resource.nodes.length > 0 && !resource.failed;
 }
 
 /**
@@ -126,25 +105,16 @@ async function findIndirectHold(
   resources: readonly string[],
 ): Promise<OperatorHold | undefined> {
   // A resource that failed to start is an error, even if a node in maintenance could take it later.
-  if (status.failures.some(({ resource }) => resources.includes(resource)))
-    return undefined;
+  if (status.failures.some(({ resource }) => resources.includes(resource))) return undefined;
   const holds = findAllOperatorHolds({ status, cib });
   if (holds.length === 0) return undefined;
-  const actions = await simulate(member, withoutHolds(whole), {
-    showScores: true,
-  })
+  const actions = await simulate(member, withoutHolds(whole), { showScores: true })
     .then(parseSimulatedActions)
     .catch(() => []);
   const wouldStart = (id: string): boolean =>
-    actions.some(
-      ({ resource, action, blocked }) =>
-        resource === id && action === "start" && !blocked,
-    );
+    actions.some(({ resource, action, blocked }) => resource === id && action === "start" && !blocked);
   return resources.every(wouldStart)
-    ? {
-        why: holds.map(({ why }) => why).join(" and "),
-        remedy: holds.map(({ remedy }) => remedy).join(" && "),
-      }
+    ? { why: holds.map(({ why }) => why).join(" and "), remedy: holds.map(({ remedy }) => remedy).join(" && ") }
     : undefined;
 }
 
@@ -152,24 +122,14 @@ async function findIndirectHold(
  * Returns one hold for the nodes that are in maintenance, and one for the unmanaged resources that are not on those
  * nodes.
  */
-function findAllOperatorHolds({
-  status,
-  cib,
-}: Pick<Observation, "status" | "cib">): OperatorHold[] {
-  const maintenanceNodes = status.nodes.flatMap(({ name, maintenance }) =>
-    maintenance ? [name] : [],
-  );
+function findAllOperatorHolds({ status, cib }: Pick<Observation, "status" | "cib">): OperatorHold[] {
+  const maintenanceNodes = status.nodes.flatMap(({ name, maintenance }) => (maintenance ? [name] : []));
   const idsOnOtherNodes = [...status.resources.values()]
-    .filter(
-      (resource) =>
-        !resource.nodes.some((node) => maintenanceNodes.includes(node)),
-    )
+    .filter((resource) => !resource.nodes.some((node) => maintenanceNodes.includes(node)))
     .map(({ id }) => id);
   const unmanaged = findOperatorHold(status, cib, idsOnOtherNodes);
   return [
-    ...(maintenanceNodes.length > 0
-      ? [nodeMaintenanceHold(maintenanceNodes)]
-      : []),
+    ...(maintenanceNodes.length > 0 ? [nodeMaintenanceHold(maintenanceNodes)] : []),
     ...(unmanaged ? [unmanaged] : []),
   ];
 }
@@ -179,8 +139,5 @@ function findAllOperatorHolds({
  * that references to their ids stay valid.
  */
 function withoutHolds(cibXml: string): string {
-  return cibXml.replace(
-    /(<nvpair\b[^>]*\sname=")(maintenance-mode|maintenance|is-managed)"/g,
-    '$1ignored-$2"',
-  );
+  return cibXml.replace(/(<nvpair\b[^>]*\sname=")(maintenance-mode|maintenance|is-managed)"/g, '$1ignored-$2"');
 }

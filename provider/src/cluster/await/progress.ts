@@ -14,23 +14,16 @@ export function describeProgress(
   diagnostics: readonly Diagnostic[],
   isResourceReady?: (status: ClusterStatus, id: string) => boolean,
 ): string {
-  const states = diagnostics.filter(
-    ({ code }) => code === "stopped" || code === "resource-state",
-  );
-  if (states.length === 0)
-    return diagnostics[0] ? formatDiagnostic(diagnostics[0]) : "";
-  const unready = states.filter(
-    ({ subject }) => !isResourceReady?.(status, subject),
-  );
+  const states = diagnostics.filter(({ code }) => code === "stopped" || code === "resource-state");
+  if (states.length === 0) return diagnostics[0] ? formatDiagnostic(diagnostics[0]) : "";
+  const unready = states.filter(({ subject }) => !isResourceReady?.(status, subject));
   const listed = unready.length > 0 ? unready : states;
   const phrases = listed.slice(0, maxListedResources).map((state) => {
     const { role, pending } = status.resources.get(state.subject) ?? {};
     // A resource whose first monitor is still pending already has the role Started.
-    const note =
-      pending !== undefined && pending !== role ? ` (pending: ${pending})` : "";
+    const note = pending !== undefined && pending !== role ? ` (pending: ${pending})` : "";
     return formatDiagnostic(state) + note;
   });
-  if (listed.length > phrases.length)
-    phrases.push(`and ${listed.length - phrases.length} more`);
+  if (listed.length > phrases.length) phrases.push(`and ${listed.length - phrases.length} more`);
   return phrases.join("; ");
 }

@@ -1,11 +1,6 @@
 /** Verifies on a node that a started resource has its IP addresses and listens on its TCP ports. */
 import { PacemakerError } from "../../common/errors";
-import {
-  listensOn,
-  parseAddresses,
-  sameAddress,
-  type NodeAddress,
-} from "../../model/network";
+import { listensOn, parseAddresses, sameAddress, type NodeAddress } from "../../model/network";
 import { findNodeByName, type ClusterNode } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -37,11 +32,7 @@ export async function checkAddresses(
   const network = await readNetworkState(session, node, expected[0]!.resource);
   if (!network) return;
   const [mismatch] = findAddressMismatches(network.addresses, node, expected);
-  if (mismatch)
-    throw new PacemakerError(
-      "cluster",
-      `${mismatch.resource} ${mismatch.text}`,
-    );
+  if (mismatch) throw new PacemakerError("cluster", `${mismatch.resource} ${mismatch.text}`);
 }
 
 /**
@@ -59,8 +50,7 @@ export async function checkPorts(
   if (ports.length === 0) return;
   for await (const round of poll({ intervalMs: 100 })) {
     const network = await readNetworkState(session, node, resource);
-    const closed =
-      network && describeClosedPorts(network.socketTables, ports, addresses);
+    const closed = network && describeClosedPorts(network.socketTables, ports, addresses);
     if (closed === undefined) return;
     if (round.isPast(listenTimeoutSeconds))
       throw new PacemakerError(
@@ -93,11 +83,7 @@ export async function recheckEndpoints(
   for await (const round of poll({ intervalMs: recheckDelayMs })) {
     const network = await readNetworkStateCached(session, node, resource);
     if (!network) return true;
-    const mismatches = findAddressMismatches(
-      network.addresses,
-      node,
-      addresses,
-    );
+    const mismatches = findAddressMismatches(network.addresses, node, addresses);
     const closed = describeClosedPorts(
       network.socketTables,
       ports,
@@ -106,8 +92,7 @@ export async function recheckEndpoints(
     if (mismatches.length === 0 && closed === undefined) return true;
     // Right after a failover, the service may not be listening yet, so check once more.
     if (round.elapsedMs() < recheckDelayMs) continue;
-    for (const { resource: id, text } of mismatches)
-      session.reporter.warn(id, text);
+    for (const { resource: id, text } of mismatches) session.reporter.warn(id, text);
     if (closed !== undefined)
       session.reporter.warn(
         resource,
@@ -126,10 +111,7 @@ export async function arePortsOpen(
 ): Promise<boolean> {
   const network = await readNetworkStateCached(session, node, resource);
   const ips = addresses.map(({ ip }) => ip);
-  return (
-    !network ||
-    describeClosedPorts(network.socketTables, ports, ips) === undefined
-  );
+  return !network || describeClosedPorts(network.socketTables, ports, ips) === undefined;
 }
 
 /** The delay before a refresh repeats a failed check. */
@@ -165,17 +147,14 @@ function readNetworkStateCached(
 ): Promise<NetworkState | undefined> {
   const cache = session.nodeCache.networkState;
   const cached = cache.get(node);
-  if (cached && Date.now() - cached.readAt < networkStateTtlMs)
-    return cached.state;
-  const reading = readNetworkState(session, node, resource).catch(
-    (error: unknown) => {
-      session.reporter.warn(
-        resource,
-        `could not check whether it responds on ${node}: ${error instanceof Error ? error.message : String(error)}`,
-      );
-      return undefined;
-    },
-  );
+  if (cached && Date.now() - cached.readAt < networkStateTtlMs) return cached.state;
+  const reading = readNetworkState(session, node, resource).catch((error: unknown) => {
+    session.reporter.warn(
+      resource,
+      `could not check whether it responds on ${node}: ${error instanceof Error ? error.message : String(error)}`,
+    );
+    return undefined;
+  });
   cache.set(node, { readAt: Date.now(), state: reading });
   return reading;
 }
@@ -193,9 +172,7 @@ async function readNetworkState(
   if (!member) return undefined;
   // /proc/net/tcp6 does not exist on a node without IPv6.
   const script = `ip -json address show && echo && cat /proc/net/tcp && { cat /proc/net/tcp6 2>/dev/null || true; }`;
-  const output = await runReadOnly(member, [
-    ...["/usr/bin/env", pathAssignment, "sh", "-c", script],
-  ]);
+  const output = await runReadOnly(member, [...["/usr/bin/env", pathAssignment, "sh", "-c", script]]);
   const [json = "", ...tables] = output.split("\n");
   return { addresses: parseAddresses(json), socketTables: tables.join("\n") };
 }
@@ -207,9 +184,7 @@ function findAddressMismatches(
   expected: readonly ExpectedAddress[],
 ): { resource: string; text: string }[] {
   const formatAddresses = (addresses: readonly NodeAddress[]): string =>
-    addresses
-      .map(({ ip, prefix, nic }) => `${ip}/${prefix} on ${nic}`)
-      .join(", ");
+    addresses.map(({ ip, prefix, nic }) => `${ip}/${prefix} on ${nic}`).join(", ");
   return expected.flatMap(({ resource, ip, cidrNetmask }) => {
     const matching = actual.filter((address) => sameAddress(address.ip, ip));
     if (matching.length === 0)
@@ -221,9 +196,7 @@ function findAddressMismatches(
             `Run "ip address show" on ${node} for details.`,
         },
       ];
-    const isAsDeclared =
-      cidrNetmask === undefined ||
-      matching.some(({ prefix }) => prefix === cidrNetmask);
+    const isAsDeclared = cidrNetmask === undefined || matching.some(({ prefix }) => prefix === cidrNetmask);
     return isAsDeclared
       ? []
       : [
@@ -248,24 +221,12 @@ function describeClosedPorts(
 ): string | undefined {
   const portsByLocation = new Map<string, number[]>();
   for (const port of ports) {
-    const closed = addresses.filter(
-      (address) => !listensOn(socketTables, port, [address]),
-    );
-    if (
-      addresses.length > 0
-        ? closed.length === 0
-        : listensOn(socketTables, port, [])
-    )
-      continue;
+    const closed = addresses.filter((address) => !listensOn(socketTables, port, [address]));
+    if (addresses.length > 0 ? closed.length === 0 : listensOn(socketTables, port, [])) continue;
     const location = `there${closed.length > 0 ? ` at ${closed.join(", ")}` : ""}`;
-    portsByLocation.set(location, [
-      ...(portsByLocation.get(location) ?? []),
-      port,
-    ]);
+    portsByLocation.set(location, [...(portsByLocation.get(location) ?? []), port]);
   }
-  const phrases = [...portsByLocation].map(
-    ([location, closed]) => `${closed.join(", ")} ${location}`,
-  );
+  const phrases = [...portsByLocation].map(([location, closed]) => `${closed.join(", ")} ${location}`);
   return phrases.length > 0 ? phrases.join(", nor on port ") : undefined;
 }
 
@@ -287,10 +248,7 @@ async function connectOrWarn(
   return member;
 }
 
-async function runReadOnly(
-  member: ClusterNode,
-  argv: readonly string[],
-): Promise<string> {
+async function runReadOnly(member: ClusterNode, argv: readonly string[]): Promise<string> {
   const result = await member.host.exec(argv, { reads: true });
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(

@@ -1,17 +1,9 @@
 /** Waits for a primitive, or for the members of a group, to start on one node. */
-import {
-  withLaterGroupMembers,
-  type Cib,
-  type Primitive,
-} from "../../model/cib";
+import { withLaterGroupMembers, type Cib, type Primitive } from "../../model/cib";
 import { waitTimeoutSeconds } from "./timeout";
 import { attributeDampeningMs } from "./dampening";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
-import {
-  enableResourceCommand,
-  explainNotStarted,
-  diagnoseNotStarted,
-} from "../../diagnosis/explain";
+import { enableResourceCommand, explainNotStarted, diagnoseNotStarted } from "../../diagnosis/explain";
 import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
 import { isDisabled, hasStagedMark } from "../../model/staging";
@@ -29,15 +21,8 @@ export const baseStartTimeoutSeconds = 300;
  * Returns the timeout for starting the resources, in seconds. It includes stopping them first, because a change may
  * restart them.
  */
-export const startTimeoutSeconds = (
-  cib: Cib,
-  resources: readonly string[],
-): number =>
-  waitTimeoutSeconds(cib, resources, baseStartTimeoutSeconds, [
-    "stop",
-    "start",
-    "promote",
-  ]);
+export const startTimeoutSeconds = (cib: Cib, resources: readonly string[]): number =>
+  waitTimeoutSeconds(cib, resources, baseStartTimeoutSeconds, ["stop", "start", "promote"]);
 
 /** The node on which the resources were found started, with the CIB and the cluster status at that time. */
 export interface StartedResources {
@@ -62,8 +47,7 @@ export async function waitForStart(
   selection: readonly string[] | ((cib: Cib) => readonly string[]),
 ): Promise<StartedResources | undefined> {
   const startedAt = Date.now();
-  const selectResources =
-    typeof selection === "function" ? selection : () => selection;
+  const selectResources = typeof selection === "function" ? selection : () => selection;
   const seen = await observeRecent(session);
   const { cib: initialCib, status: before } = seen;
   const resources = selectResources(initialCib);
@@ -93,22 +77,13 @@ export async function waitForStart(
         timeoutSeconds,
         reached: (status) => {
           const node = findCommonStartedNode(status, awaitedIds);
-          return node === undefined
-            ? undefined
-            : { node, cib: attemptCib, status };
+          return node === undefined ? undefined : { node, cib: attemptCib, status };
         },
-        isResourceReady: (status, id) =>
-          findCommonStartedNode(status, [id]) !== undefined,
+        isResourceReady: (status, id) => findCommonStartedNode(status, [id]) !== undefined,
         untilSettled,
         ...(attemptCib === initialCib ? { seen } : {}),
         idleGraceMs: attributeDampeningMs(attemptCib, awaitedIds),
-        explain: async (status) =>
-          diagnoseNotStarted(
-            status,
-            attemptCib,
-            awaitedIds,
-            await collectEvidence(session),
-          ),
+        explain: async (status) => diagnoseNotStarted(status, attemptCib, awaitedIds, await collectEvidence(session)),
       });
       warnOfIgnoredStartFailures(session, label, started.status, awaitedIds);
       return started;
@@ -118,14 +93,10 @@ export async function waitForStart(
       expected = awaitedIds.filter((id) => stillExpected.includes(id));
       // Retry if the configuration has changed during the wait: another handler may have stopped a resource and started
       // it again.
-      const isFinalAttempt =
-        hasSameConfigVersion(attemptCib, cib) ||
-        Date.now() - startedAt > timeoutSeconds * 1000;
+      const isFinalAttempt = hasSameConfigVersion(attemptCib, cib) || Date.now() - startedAt > timeoutSeconds * 1000;
       if (expected.length < awaitedIds.length || !isFinalAttempt) continue;
-      if (await tolerateStartIfHeld(session, label, awaitedIds, error))
-        return undefined;
-      if (await reportIfKeptStopped(session, awaitedIds, error))
-        return undefined;
+      if (await tolerateStartIfHeld(session, label, awaitedIds, error)) return undefined;
+      if (await reportIfKeptStopped(session, awaitedIds, error)) return undefined;
       throw error;
     }
   }
@@ -142,8 +113,7 @@ function warnOfIgnoredStartFailures(
   for (const id of awaitedIds) {
     const { isFailureIgnored, nodes = [] } = resources.get(id) ?? {};
     const failure = failures.find(
-      ({ resource, task, node }) =>
-        resource === id && task === "start" && nodes.includes(node),
+      ({ resource, task, node }) => resource === id && task === "start" && nodes.includes(node),
     );
     if (isFailureIgnored && failure)
       session.reporter.warn(
@@ -177,29 +147,17 @@ export async function waitForGroupMember(
   const isExcluded = (primitive: Primitive): boolean =>
     hasStagedMark(primitive) || failedFollowers?.has(primitive.id) === true;
   const { cib, status } = await observeRecent(session);
-  const failedMember = withLaterGroupMembers(cib, id).find((member) =>
-    failedFollowers?.has(member),
-  );
-  if (
-    failedMember !== undefined &&
-    status.resources.get(failedMember)?.role !== "Started"
-  )
+  const failedMember = withLaterGroupMembers(cib, id).find((member) => failedFollowers?.has(member));
+  if (failedMember !== undefined && status.resources.get(failedMember)?.role !== "Started")
     session.reporter.warn(
       id,
       `${failedMember}, a later member of the group ${group}, was not running before the change either, so it is not waited for:\n` +
-        explainNotStarted(
-          status,
-          cib,
-          [failedMember],
-          await collectEvidence(session),
-        ),
+        explainNotStarted(status, cib, [failedMember], await collectEvidence(session)),
     );
   return waitForStart(session, id, (currentCib) => {
     if (currentCib.primitives.get(id)?.group !== group) return [];
     const members = withLaterGroupMembers(currentCib, id);
-    const end = members.findIndex((member) =>
-      isExcluded(currentCib.primitives.get(member)!),
-    );
+    const end = members.findIndex((member) => isExcluded(currentCib.primitives.get(member)!));
     return end < 0 ? members : members.slice(0, end);
   });
 }
@@ -233,17 +191,12 @@ export function recordFailedFollowers(
  * Returns the primitives that run on no node and are not staged. `id` is a group, whose members are checked, or a
  * primitive, which is checked together with the members after it.
  */
-export function findStoppedMembers(
-  { cib, status }: Observation,
-  id: string,
-): string[] {
+export function findStoppedMembers({ cib, status }: Observation, id: string): string[] {
   const members = cib.groups.get(id)?.members ?? withLaterGroupMembers(cib, id);
   return members.filter((member) => {
     const primitive = cib.primitives.get(member);
     const { nodes = [] } = status.resources.get(member) ?? {};
-    return (
-      primitive !== undefined && !hasStagedMark(primitive) && nodes.length === 0
-    );
+    return primitive !== undefined && !hasStagedMark(primitive) && nodes.length === 0;
   });
 }
 
@@ -252,9 +205,7 @@ export function findStoppedMembers(
  * on.
  */
 function takeUntilDisabled(cib: Cib, resources: readonly string[]): string[] {
-  const end = resources.findIndex(
-    (id) => findDisablingResource(cib, id) !== undefined,
-  );
+  const end = resources.findIndex((id) => findDisablingResource(cib, id) !== undefined);
   return resources.slice(0, end < 0 ? resources.length : end);
 }
 
@@ -262,15 +213,9 @@ function takeUntilDisabled(cib: Cib, resources: readonly string[]): string[] {
  * Returns the id of the object that keeps a resource stopped because an operator set its target-role to Stopped: the
  * resource itself, an earlier member of its group, or the group.
  */
-export function findDisablingResource(
-  cib: Cib,
-  id: string,
-): string | undefined {
+export function findDisablingResource(cib: Cib, id: string): string | undefined {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
-  const membersUpToId = group?.members.slice(
-    0,
-    group.members.indexOf(id) + 1,
-  ) ?? [id];
+  const membersUpToId = group?.members.slice(0, group.members.indexOf(id) + 1) ?? [id];
   for (const member of membersUpToId) {
     const disabledId = findDisabledSelfOrGroup(cib, member);
     if (disabledId !== undefined) return disabledId;
@@ -293,19 +238,14 @@ function findDisabledSelfOrGroup(cib: Cib, id: string): string | undefined {
 
 function isUp({ resources }: ClusterStatus, id: string): boolean {
   const resource = resources.get(id);
-  return (
-    resource !== undefined && (resource.active || resource.nodes.length > 0)
-  );
+  return resource !== undefined && (resource.active || resource.nodes.length > 0);
 }
 
 /**
  * Returns the node on which all the resources are started without a pending operation, or undefined if there is no such
  * single node.
  */
-export function findCommonStartedNode(
-  status: ClusterStatus,
-  resources: readonly string[],
-): string | undefined {
+export function findCommonStartedNode(status: ClusterStatus, resources: readonly string[]): string | undefined {
   const nodes = new Set<string>();
   for (const id of resources) {
     const resource = status.resources.get(id);

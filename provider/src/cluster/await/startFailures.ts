@@ -11,16 +11,10 @@ import { explainNotStarted } from "../../diagnosis/explain";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** Returns the failed start operations that are in `after` and not in `before`. */
-export function newStartFailures(
-  before: ClusterStatus,
-  after: ClusterStatus,
-): FailureStatus[] {
-  const failureKey = ({ operationKey, node, lastChange }: FailureStatus) =>
-    `${operationKey} ${node} ${lastChange}`;
+export function newStartFailures(before: ClusterStatus, after: ClusterStatus): FailureStatus[] {
+  const failureKey = ({ operationKey, node, lastChange }: FailureStatus) => `${operationKey} ${node} ${lastChange}`;
   const oldKeys = new Set(before.failures.map(failureKey));
-  return after.failures.filter(
-    (failure) => failure.task === "start" && !oldKeys.has(failureKey(failure)),
-  );
+  return after.failures.filter((failure) => failure.task === "start" && !oldKeys.has(failureKey(failure)));
 }
 
 /**
@@ -41,19 +35,11 @@ export async function assertNoResourceLost(
   const shouldRun = (id: string): boolean => {
     const primitive = cib.primitives.get(id);
     const group = cib.groups.get(primitive?.group ?? "");
-    return (
-      !!primitive &&
-      !isTargetRoleStopped(primitive) &&
-      !(group && isTargetRoleStopped(group))
-    );
+    return !!primitive && !isTargetRoleStopped(primitive) && !(group && isTargetRoleStopped(group));
   };
-  const lostIds = [
-    ...new Set(newStartFailures(before, after).map(({ resource }) => resource)),
-  ].filter(
+  const lostIds = [...new Set(newStartFailures(before, after).map(({ resource }) => resource))].filter(
     (id) =>
-      (before.resources.get(id)?.nodes.length ?? 0) > 0 &&
-      after.resources.get(id)?.nodes.length === 0 &&
-      shouldRun(id),
+      (before.resources.get(id)?.nodes.length ?? 0) > 0 && after.resources.get(id)?.nodes.length === 0 && shouldRun(id),
   );
   if (lostIds.length === 0) return;
   throw new PacemakerError(

@@ -1,9 +1,5 @@
 /** Computes the timeout of a wait from the operation timeouts in the CIB. */
-import {
-  clonedPrimitives,
-  withLaterGroupMembers,
-  type Cib,
-} from "../../model/cib";
+import { clonedPrimitives, withLaterGroupMembers, type Cib } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 
 /**
@@ -26,26 +22,16 @@ export function waitTimeoutSeconds(
   operations: readonly string[],
 ): number {
   const timeouts = findOperationTimeouts(cib, resources, operations);
-  const dependentTimeouts = findOperationTimeouts(
-    cib,
-    findDependentsToStop(cib, resources),
-    ["stop"],
-  );
+  const dependentTimeouts = findOperationTimeouts(cib, findDependentsToStop(cib, resources), ["stop"]);
   // Operations run one after another, so their sum can exceed the base timeout even if none of them is long.
-  return (
-    Math.max(baseSeconds + sumExcessSeconds(timeouts), sumOf(timeouts)) +
-    sumExcessSeconds(dependentTimeouts)
-  );
+  return Math.max(baseSeconds + sumExcessSeconds(timeouts), sumOf(timeouts)) + sumExcessSeconds(dependentTimeouts);
 }
 
-const sumOf = (values: readonly number[]): number =>
-  values.reduce((sum, value) => sum + value, 0);
+const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
 
 /** Returns the total number of seconds by which the timeouts exceed `standardTimeoutSeconds`. */
 const sumExcessSeconds = (timeouts: readonly number[]): number =>
-  sumOf(
-    timeouts.map((timeout) => Math.max(0, timeout - standardTimeoutSeconds)),
-  );
+  sumOf(timeouts.map((timeout) => Math.max(0, timeout - standardTimeoutSeconds)));
 
 /** Returns the configured timeouts of the named operations of the resources, in seconds. */
 const findOperationTimeouts = (
@@ -56,18 +42,13 @@ const findOperationTimeouts = (
   resources
     .flatMap((id) => primitives.get(id)?.operations ?? [])
     .filter(({ name }) => operations.includes(name))
-    .map(
-      ({ attributes }) => (parseDuration(attributes.timeout ?? "") ?? 0) / 1000,
-    );
+    .map(({ attributes }) => (parseDuration(attributes.timeout ?? "") ?? 0) / 1000);
 
 /**
  * Returns the resources that must stop before these can: later group members and the `then` resources of order
  * constraints, transitively.
  */
-function findDependentsToStop(
-  cib: Cib,
-  resources: readonly string[],
-): string[] {
+function findDependentsToStop(cib: Cib, resources: readonly string[]): string[] {
   const visited = new Set(resources);
   // This finds related resources transitively: the loop also visits the ids that it adds to the Set.
   for (const id of visited) {
@@ -75,17 +56,11 @@ function findDependentsToStop(
     const selfAndParentIds = [id, group, parent?.id];
     const orderedAfter = cib.constraints.flatMap(({ kind, attributes }) => {
       const { first, then = "" } = attributes;
-      return kind === "order" &&
-        first !== undefined &&
-        selfAndParentIds.includes(first)
+      return kind === "order" && first !== undefined && selfAndParentIds.includes(first)
         ? clonedPrimitives(cib, cib.clones.get(then)?.content ?? then)
         : [];
     });
-    for (const dependent of [
-      ...withLaterGroupMembers(cib, id),
-      ...orderedAfter,
-    ])
-      visited.add(dependent);
+    for (const dependent of [...withLaterGroupMembers(cib, id), ...orderedAfter]) visited.add(dependent);
   }
   return [...visited].filter((id) => !resources.includes(id));
 }

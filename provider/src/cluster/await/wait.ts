@@ -1,18 +1,8 @@
 /** The polling loop that waits for the cluster to reach a state after a change. */
 import { PacemakerError } from "../../common/errors";
 import type { SchedulerSnapshot } from "../../model/simulatedActions";
-import {
-  hasOperationInProgress,
-  withoutPendingMonitors,
-  type ClusterStatus,
-} from "../../model/status";
-import {
-  isDcIdle,
-  observeScheduledActions,
-  observeStatus,
-  scheduledActionsFor,
-  type Observation,
-} from "../cibReader";
+import { hasOperationInProgress, withoutPendingMonitors, type ClusterStatus } from "../../model/status";
+import { isDcIdle, observeScheduledActions, observeStatus, scheduledActionsFor, type Observation } from "../cibReader";
 import { isNodeLostError } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import { type Diagnostic, formatDiagnostics } from "../../diagnosis/diagnostic";
@@ -48,9 +38,7 @@ export interface WaitOptions<Result> {
   /**
    * Returns the reasons why the state is not reached in the given status. It may query the cluster, and must not throw.
    */
-  readonly explain: (
-    status: ClusterStatus,
-  ) => readonly Diagnostic[] | Promise<readonly Diagnostic[]>;
+  readonly explain: (status: ClusterStatus) => readonly Diagnostic[] | Promise<readonly Diagnostic[]>;
 }
 
 const minPollIntervalMs = 25;
@@ -78,10 +66,7 @@ const statusOutageTimeoutMs = 30_000;
  * @throws PacemakerError (cluster) if the controller is idle and schedules nothing for the resources, but the state is
  *   not reached; (timeout) if `wait.timeoutSeconds` has passed.
  */
-export async function waitFor<Result>(
-  session: ClusterSession,
-  wait: WaitOptions<Result>,
-): Promise<Result> {
+export async function waitFor<Result>(session: ClusterSession, wait: WaitOptions<Result>): Promise<Result> {
   const { seen } = wait;
   if (seen && session.cibCache.pushCount === 0) {
     // A program may adopt hundreds of resources unchanged. They can all share one observation.
@@ -89,8 +74,7 @@ export async function waitFor<Result>(
     const result = await checkReached(wait, seen.status, readPlans);
     if (result !== undefined) return result;
   }
-  const intervalMs = (pauses: number): number =>
-    Math.min(maxPollIntervalMs, minPollIntervalMs * 1.3 ** pauses);
+  const intervalMs = (pauses: number): number => Math.min(maxPollIntervalMs, minPollIntervalMs * 1.3 ** pauses);
   let idleSince: number | undefined;
   let lastBusyAt = Date.now();
   for await (const round of poll({ intervalMs })) {
@@ -106,18 +90,9 @@ export async function waitFor<Result>(
     if (elapsedMs > wait.timeoutSeconds * 1000) {
       // With a start-delay, the first monitor operation can stay pending for minutes after everything else has
       // finished.
-      const settled = await statusIfNothingScheduled(
-        readPlans(),
-        status,
-        wait.resources,
-      );
-      const isBusy = wait.resources.some((id) =>
-        hasOperationInProgress(settled?.resources.get(id)),
-      );
-      const lateResult =
-        settled && !isBusy
-          ? wait.reached(withoutPendingMonitors(settled))
-          : undefined;
+      const settled = await statusIfNothingScheduled(readPlans(), status, wait.resources);
+      const isBusy = wait.resources.some((id) => hasOperationInProgress(settled?.resources.get(id)));
+      const lateResult = settled && !isBusy ? wait.reached(withoutPendingMonitors(settled)) : undefined;
       if (lateResult !== undefined) {
         session.cibCache.invalidate();
         return lateResult;
@@ -140,15 +115,11 @@ export async function waitFor<Result>(
     if (elapsedMs > minIdleGraceMs) {
       const isNowIdle = await isDcIdle(session, status).catch(ignoreLostNode);
       if (!isNowIdle) lastBusyAt = Date.now();
-      const settled = isNowIdle
-        ? await statusIfNothingScheduled(readPlans(), status, wait.resources)
-        : undefined;
+      const settled = isNowIdle ? await statusIfNothingScheduled(readPlans(), status, wait.resources) : undefined;
       if (!settled) {
         idleSince = undefined;
         const idleResult =
-          Date.now() - lastBusyAt > ignorePlansAfterIdleMs
-            ? acceptDespitePlans(session, wait, status)
-            : undefined;
+          Date.now() - lastBusyAt > ignorePlansAfterIdleMs ? acceptDespitePlans(session, wait, status) : undefined;
         if (idleResult !== undefined) {
           session.cibCache.invalidate();
           return idleResult;
@@ -199,19 +170,12 @@ function acceptDespitePlans<Result>(
  * Reads the cluster status, and retries for up to `statusOutageTimeoutMs` if the node is lost. Throws at once if the
  * session has never reached a node.
  */
-async function readStatusWithRetry(
-  session: ClusterSession,
-): Promise<ClusterStatus> {
+async function readStatusWithRetry(session: ClusterSession): Promise<ClusterStatus> {
   for await (const round of poll({ intervalMs: maxPollIntervalMs })) {
     try {
       return await observeStatus(session);
     } catch (error) {
-      if (
-        !isNodeLostError(error) ||
-        !session.nodes.isReached ||
-        round.elapsedMs() > statusOutageTimeoutMs
-      )
-        throw error;
+      if (!isNodeLostError(error) || !session.nodes.isReached || round.elapsedMs() > statusOutageTimeoutMs) throw error;
     }
   }
   return pollNeverEnds();
@@ -233,15 +197,9 @@ async function checkReached<Result>(
 ): Promise<Result | undefined> {
   const result = wait.reached(status);
   if (result === undefined || !wait.untilSettled) return result;
-  const unplanned = await statusIfNothingScheduled(
-    readPlans(),
-    status,
-    wait.resources,
-  );
+  const unplanned = await statusIfNothingScheduled(readPlans(), status, wait.resources);
   // The scheduler does not list a stop or start that is already in progress, so check for those separately.
-  const isBusy = wait.resources.some((id) =>
-    hasOperationInProgress(unplanned?.resources.get(id)),
-  );
+  const isBusy = wait.resources.some((id) => hasOperationInProgress(unplanned?.resources.get(id)));
   return unplanned && !isBusy ? wait.reached(unplanned) : undefined;
 }
 
@@ -256,10 +214,6 @@ async function statusIfNothingScheduled(
   ids: readonly string[],
 ): Promise<ClusterStatus | undefined> {
   const plans = await planning.catch(ignoreLostNode);
-  const isPlanned = plans?.actions.some(
-    ({ resource, blocked }) => ids.includes(resource) && !blocked,
-  );
-  return !plans || isPlanned
-    ? undefined
-    : { ...status, resources: plans.resources };
+  const isPlanned = plans?.actions.some(({ resource, blocked }) => ids.includes(resource) && !blocked);
+  return !plans || isPlanned ? undefined : { ...status, resources: plans.resources };
 }

@@ -7,8 +7,7 @@ import { readNodeScript } from "../../common/nodeScripts";
 /** The script is killed after this time, because systemd cannot start the unit again while the script runs. */
 const reportTimeoutSeconds = 10;
 
-const folderOfFullUnit = (fullUnit: string): string =>
-  `/etc/systemd/system/${fullUnit}.d`;
+const folderOfFullUnit = (fullUnit: string): string => `/etc/systemd/system/${fullUnit}.d`;
 
 /**
  * Returns the file name without its extension. It contains the resource's id, so that if a unit moves to another
@@ -16,8 +15,7 @@ const folderOfFullUnit = (fullUnit: string): string =>
  */
 const baseName = (resource: string): string => `pulumi-pacemaker-${resource}`;
 
-export const dropInFolder = (unit: string): string =>
-  folderOfFullUnit(fullUnitName(unit));
+export const dropInFolder = (unit: string): string => folderOfFullUnit(fullUnitName(unit));
 
 export const dropInPath = (resource: string, unit: string): string =>
   `${dropInFolder(unit)}/${baseName(resource)}.conf`;
@@ -26,10 +24,7 @@ export const dropInPath = (resource: string, unit: string): string =>
  * Returns the report script and the drop-in for a unit. The script comes first, so that it exists before the drop-in
  * refers to it.
  */
-export function crashReportFiles(
-  resource: string,
-  unit: string,
-): DesiredFile[] {
+export function crashReportFiles(resource: string, unit: string): DesiredFile[] {
   const script = `${baseName(resource)}.sh`;
   const header = `# Installed by pulumi-pacemaker for reportCrashes of ${resource}. Do not edit.`;
   const dropIn = [
@@ -48,10 +43,6 @@ export function crashReportFiles(
       content: `${header}\n${readNodeScript(__dirname, "report.sh")}`,
       ...access,
     },
-    {
-      path: dropInPath(resource, unit),
-      content: `${dropIn.join("\n")}\n`,
-      ...access,
-    },
+    { path: dropInPath(resource, unit), content: `${dropIn.join("\n")}\n`, ...access },
   ];
 }

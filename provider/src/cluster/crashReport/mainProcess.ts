@@ -1,9 +1,6 @@
 /** Determines whether systemd knows the main process of a service. Without it, systemd does not notice a crash. */
 import { fullUnitName } from "../../model/unit";
-import {
-  instanceShellFunctions,
-  postfixInstanceOfUnit,
-} from "../../postfix/instance";
+import { instanceShellFunctions, postfixInstanceOfUnit } from "../../postfix/instance";
 import { systemctl } from "../systemd/inspect";
 
 /**
@@ -24,19 +21,13 @@ export const showMainProcessCommand = (unit: string): string[] => [
 ];
 
 /** Classifies a unit from the output of `showMainProcessCommand`. */
-export function parseMainProcess(
-  unit: string,
-  showOutput: string,
-): MainProcess {
+export function parseMainProcess(unit: string, showOutput: string): MainProcess {
   const lines = new Set(showOutput.split("\n"));
   if (lines.has("Type=oneshot")) return "never";
   if (!lines.has("Type=forking")) return "known";
-  const isActiveWithoutMainPid =
-    lines.has("ActiveState=active") && lines.has("MainPID=0");
-  if (postfixInstanceOfUnit(unit) !== undefined)
-    return isActiveWithoutMainPid ? "after-reload" : "known";
-  const cannotFindMainPid =
-    lines.has("GuessMainPID=no") && !/^PIDFile=./m.test(showOutput);
+  const isActiveWithoutMainPid = lines.has("ActiveState=active") && lines.has("MainPID=0");
+  if (postfixInstanceOfUnit(unit) !== undefined) return isActiveWithoutMainPid ? "after-reload" : "known";
+  const cannotFindMainPid = lines.has("GuessMainPID=no") && !/^PIDFile=./m.test(showOutput);
   if (cannotFindMainPid && lines.has("RemainAfterExit=yes")) return "never";
   return cannotFindMainPid || isActiveWithoutMainPid ? "unknown" : "known";
 }
@@ -48,10 +39,7 @@ export function parseMainProcess(
  * GuessMainPID works at a start, but not at a reload: "postfix reload" leaves postsuper running in the background, and
  * systemd does not choose between two processes. The command therefore gives the unit a PIDFile for this one reload.
  */
-export function trackPostfixMasterCommand(
-  unit: string,
-  instance: string,
-): string[] {
+export function trackPostfixMasterCommand(unit: string, instance: string): string[] {
   const script = `${instanceShellFunctions}
 unit=$1
 isKnown() { [ "$(systemctl show --property=MainPID --value -- "$unit")" != 0 ]; }
@@ -65,8 +53,5 @@ mkdir -p "$folder" &&
   systemctl daemon-reload &&
   systemctl reload -- "$unit" || exit
 isKnown || { echo "systemd has not found the master that $queue/pid/master.pid names."; exit 1; }`;
-  return [
-    ...["/bin/sh", "-c", script, "the reload of Postfix"],
-    ...[fullUnitName(unit), instance],
-  ];
+  return [...["/bin/sh", "-c", script, "the reload of Postfix"], ...[fullUnitName(unit), instance]];
 }

@@ -8,12 +8,7 @@ import { formatFailedCommands, rollOut } from "../files/rollout";
 import { deleteFiles } from "../files/script";
 import { systemctl } from "../systemd/inspect";
 import { crashReportFiles, dropInFolder } from "./dropIn";
-import {
-  trackPostfixMasterCommand,
-  parseMainProcess,
-  showMainProcessCommand,
-  type MainProcess,
-} from "./mainProcess";
+import { trackPostfixMasterCommand, parseMainProcess, showMainProcessCommand, type MainProcess } from "./mainProcess";
 import type { ClusterSession } from "../../session/clusterSession";
 
 export interface CrashReportTarget {
@@ -48,52 +43,31 @@ const daemonReload = [systemctl, "daemon-reload"];
 const crashReportPaths = (resource: string, unit: string): string[] =>
   crashReportFiles(resource, unit).map(({ path }) => path);
 
-export const needsInstall = ({
-  files,
-  reloads,
-}: CrashReportNodePlan): boolean => !isFilesPlanEmpty(files) || reloads;
+export const needsInstall = ({ files, reloads }: CrashReportNodePlan): boolean => !isFilesPlanEmpty(files) || reloads;
 
 /** Works out which files each node needs to have installed or removed. Runs one read-only command per node. */
-export async function planCrashReport(
-  target: CrashReportTarget,
-): Promise<CrashReportPlan> {
+export async function planCrashReport(target: CrashReportTarget): Promise<CrashReportPlan> {
   const { session, resource, unit, dropped, isRegistered } = target;
-  const desiredFiles =
-    unit === undefined ? [] : crashReportFiles(resource, unit);
+  const desiredFiles = unit === undefined ? [] : crashReportFiles(resource, unit);
   const units = [...(unit === undefined ? [] : [unit]), ...dropped];
-  const { nodes, down } = await inspectFilesOnAllNodes(
-    session,
-    resource,
-    resource,
-    {
-      paths: units.flatMap((unitName) => crashReportPaths(resource, unitName)),
-      folders: units.map(dropInFolder),
-      texts: [],
-      owners: [],
-      reports: unit === undefined ? [] : [showMainProcessCommand(unit)],
-    },
-  );
+  const { nodes, down } = await inspectFilesOnAllNodes(session, resource, resource, {
+    paths: units.flatMap((unitName) => crashReportPaths(resource, unitName)),
+    folders: units.map(dropInFolder),
+    texts: [],
+    owners: [],
+    reports: unit === undefined ? [] : [showMainProcessCommand(unit)],
+  });
   const planNode = (at: FilesNode): CrashReportNodePlan => {
     const { files, reports } = at.inspection;
     const mainProcess = parseMainProcess(unit ?? "", reports[0]?.words ?? "");
-    const observedFiles = Object.entries(files).filter(([path]) =>
-      desiredFiles.some((file) => file.path === path),
-    );
+    const observedFiles = Object.entries(files).filter(([path]) => desiredFiles.some((file) => file.path === path));
     return {
       at,
-      files: planFiles(
-        { files: desiredFiles, builds: [] },
-        Object.fromEntries(observedFiles),
-      ),
+      files: planFiles({ files: desiredFiles, builds: [] }, Object.fromEntries(observedFiles)),
       mainProcess,
-      reloads:
-        mainProcess === "after-reload" &&
-        isRegistered &&
-        at.nodesRunning(resource).includes(at.node),
+      reloads: mainProcess === "after-reload" && isRegistered && at.nodesRunning(resource).includes(at.node),
       dropped: dropped.filter((droppedUnit) =>
-        crashReportPaths(resource, droppedUnit).some(
-          (path) => files[path]?.sha256,
-        ),
+        crashReportPaths(resource, droppedUnit).some((path) => files[path]?.sha256),
       ),
     };
   };
@@ -106,35 +80,22 @@ export async function planCrashReport(
  * @returns the nodes that were lost during the final cleanup of the rollout
  * @throws PacemakerError if the installation fails on a node. The old files are then restored on all nodes.
  */
-export async function installCrashReport(
-  plan: CrashReportPlan,
-): Promise<readonly string[]> {
+export async function installCrashReport(plan: CrashReportPlan): Promise<readonly string[]> {
   const { session, resource, unit, isRegistered } = plan;
   const outdatedNodes = plan.nodes.filter(needsInstall);
   if (unit === undefined || outdatedNodes.length === 0) return [];
   if (session.isShadow) {
     for (const { at, reloads } of outdatedNodes) {
       await at.target.host.exec(daemonReload);
-      if (reloads)
-        await at.target.host.exec([systemctl, "reload", fullUnitName(unit)]);
+      if (reloads) await at.target.host.exec([systemctl, "reload", fullUnitName(unit)]);
     }
     return [];
   }
   const instance = isRegistered ? postfixInstanceOfUnit(unit) : undefined;
   // Every node checks for itself whether it needs the reload, because Postfix may have moved since the plan was made.
-  const argv = [
-    daemonReload,
-    ...(instance === undefined
-      ? []
-      : [trackPostfixMasterCommand(unit, instance)]),
-  ];
+  const argv = [daemonReload, ...(instance === undefined ? [] : [trackPostfixMasterCommand(unit, instance)])];
   return rollOut(
-    {
-      resource,
-      folders: [dropInFolder(unit)],
-      checks: [],
-      activation: () => ({ argv }),
-    },
+    { resource, folders: [dropInFolder(unit)], checks: [], activation: () => ({ argv }) },
     outdatedNodes.map(({ at, files }) => ({
       at,
       files: crashReportFiles(resource, unit),
@@ -151,10 +112,7 @@ export async function removeCrashReport(
   units: readonly string[],
 ): Promise<void> {
   if (units.length === 0) return;
-  const removeFrom = async ({
-    at,
-    dropped,
-  }: CrashReportNodePlan): Promise<void> => {
+  const removeFrom = async ({ at, dropped }: CrashReportNodePlan): Promise<void> => {
     if (session.isShadow) {
       if (dropped.length > 0) await at.target.host.exec(daemonReload);
       return;

@@ -23,17 +23,12 @@ export async function deleteFilesOnAllNodes(
   resource: string,
   deletion: FileDeletion,
 ): Promise<void> {
-  const { nodes, down } = await inspectFilesOnAllNodes(
-    session,
-    resource,
-    undefined,
-    {
-      paths: [],
-      texts: [],
-      owners: [],
-      reports: [],
-    },
-  );
+  const { nodes, down } = await inspectFilesOnAllNodes(session, resource, undefined, {
+    paths: [],
+    texts: [],
+    owners: [],
+    reports: [],
+  });
   for (const { target, node } of nodes) {
     const failed = await deleteFiles(target, node, { ...deletion, files: [] });
     if (failed.length > 0)

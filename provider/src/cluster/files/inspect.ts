@@ -3,17 +3,8 @@ import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import { asPacemakerError, noUsableHostError } from "../nodes/nodeSet";
-import {
-  findMaintenanceHold,
-  findUnmanagedResources,
-  type OperatorHold,
-} from "../../diagnosis/explain";
-import {
-  inspectFiles,
-  type FileInspection,
-  type FileInspectionRequest,
-  type FileScriptTarget,
-} from "./script";
+import { findMaintenanceHold, findUnmanagedResources, type OperatorHold } from "../../diagnosis/explain";
+import { inspectFiles, type FileInspection, type FileInspectionRequest, type FileScriptTarget } from "./script";
 import type { ClusterSession } from "../../session/clusterSession";
 import { onEachHost } from "../nodes/onEach";
 
@@ -73,52 +64,28 @@ export async function inspectFilesOnAllNodes(
   activeResource: string | undefined,
   request: FileInspectionRequest,
 ): Promise<ClusterFileInspection> {
-  const { answered: allAnswers, lost } = await inspectAllHosts(
-    session,
-    resource,
-    request,
-  );
+  const { answered: allAnswers, lost } = await inspectAllHosts(session, resource, request);
   // The connection may list several addresses of one node, one per network. Keep only the first.
   const answered = allAnswers.filter(
     ({ looked: { node } }, index) =>
-      node === "" ||
-      allAnswers.findIndex((answer) => answer.looked.node === node) === index,
+      node === "" || allAnswers.findIndex((answer) => answer.looked.node === node) === index,
   );
   if (answered.length === 0)
-    throw noUsableHostError(
-      session.connection.hosts,
-      new Map(lost.map(({ address, error }) => [address, error])),
-    );
-  const fatal = lost.find(
-    ({ error }) => !hostDownErrorKinds.includes(error.kind),
-  );
+    throw noUsableHostError(session.connection.hosts, new Map(lost.map(({ address, error }) => [address, error])));
+  const fatal = lost.find(({ error }) => !hostDownErrorKinds.includes(error.kind));
   if (fatal) throw fatal.error;
   const status = chooseClusterStatus(answered);
-  const agents = [...(status?.resources.values() ?? [])].map(
-    ({ agent }) => agent,
-  );
-  const nodes = answered.map(
-    ({ who: target, looked: inspection }): FilesNode => {
-      const node = resolveNodeName(inspection, status);
-      const nodesRunning = (id: string) =>
-        status?.resources.get(id)?.nodes ?? [];
-      const isActive = nodesRunning(activeResource ?? "").includes(node);
-      const findHold = (id: string) => status && findHoldInStatus(status, id);
-      return {
-        target,
-        node,
-        inspection,
-        isActive,
-        nodesRunning,
-        findHold,
-        agents,
-      };
-    },
-  );
+  const agents = [...(status?.resources.values() ?? [])].map(({ agent }) => agent);
+  const nodes = answered.map(({ who: target, looked: inspection }): FilesNode => {
+    const node = resolveNodeName(inspection, status);
+    const nodesRunning = (id: string) => status?.resources.get(id)?.nodes ?? [];
+    const isActive = nodesRunning(activeResource ?? "").includes(node);
+    const findHold = (id: string) => status && findHoldInStatus(status, id);
+    return { target, node, inspection, isActive, nodesRunning, findHold, agents };
+  });
   assertHostsAreClusterNodes(resource, nodes, status);
   const missing = (status?.nodes ?? []).filter(
-    ({ name, isRemote }) =>
-      !isRemote && !nodes.some(({ node }) => node === name),
+    ({ name, isRemote }) => !isRemote && !nodes.some(({ node }) => node === name),
   );
   const missingOnline = missing.filter((node) => node.online);
   if (lost.length > 0 && missingOnline.length > 0)
@@ -130,17 +97,9 @@ export async function inspectFilesOnAllNodes(
     );
   const down = missing.map(({ name }) => name);
   return {
-    nodes: [
-      ...nodes.filter(({ isActive }) => !isActive),
-      ...nodes.filter(({ isActive }) => isActive),
-    ],
+    nodes: [...nodes.filter(({ isActive }) => !isActive), ...nodes.filter(({ isActive }) => isActive)],
     // If every host has answered, a missing node is not in `connection.hosts`, so it is not reported as down.
-    down:
-      lost.length === 0
-        ? []
-        : status
-          ? down
-          : lost.map(({ address }) => address),
+    down: lost.length === 0 ? [] : status ? down : lost.map(({ address }) => address),
     status,
   };
 }
@@ -149,17 +108,11 @@ export async function inspectFilesOnAllNodes(
  * Returns the operator hold on a resource. The status does not show which setting makes a resource unmanaged, so the
  * remedy is the usual pcs command.
  */
-function findHoldInStatus(
-  status: ClusterStatus,
-  id: string,
-): OperatorHold | undefined {
+function findHoldInStatus(status: ClusterStatus, id: string): OperatorHold | undefined {
   const [unmanaged] = findUnmanagedResources(status, [id]);
   return (
     findMaintenanceHold(status, [id]) ??
-    (unmanaged && {
-      why: `${id} is unmanaged`,
-      remedy: `pcs resource manage ${id}`,
-    })
+    (unmanaged && { why: `${id} is unmanaged`, remedy: `pcs resource manage ${id}` })
   );
 }
 
@@ -177,13 +130,7 @@ async function inspectAllHosts(
   const lost = new Map<string, FailedHost>(
     hosts.map((address) => [
       address,
-      {
-        address,
-        error: new PacemakerError(
-          "timeout",
-          `${address} has not responded yet.`,
-        ),
-      },
+      { address, error: new PacemakerError("timeout", `${address} has not responded yet.`) },
     ]),
   );
   const inspectHost = async (address: string): Promise<void> => {
@@ -199,36 +146,23 @@ async function inspectAllHosts(
   };
   const isEnough = (): boolean => {
     const status = chooseClusterStatus(answered);
-    const answeredNodes = answered.map(({ looked: inspection }) =>
-      resolveNodeName(inspection, status),
-    );
+    const answeredNodes = answered.map(({ looked: inspection }) => resolveNodeName(inspection, status));
     // Trust only a status with quorum, because an isolated node reports all the others as offline.
     return (
       status?.quorate === true &&
-      status.nodes.every(
-        ({ name, online, isRemote }) =>
-          !online || isRemote || answeredNodes.includes(name),
-      )
+      status.nodes.every(({ name, online, isRemote }) => !online || isRemote || answeredNodes.includes(name))
     );
   };
-  await onEachHost(session, inspectHost, {
-    isEnough,
-    graceMs: remainingHostsGraceMs,
-  });
-  const hostIndex = ({ address }: { address: string }) =>
-    hosts.indexOf(address);
+  await onEachHost(session, inspectHost, { isEnough, graceMs: remainingHostsGraceMs });
+  const hostIndex = ({ address }: { address: string }) => hosts.indexOf(address);
   return {
-    answered: [...answered].sort(
-      (left, right) => hostIndex(left) - hostIndex(right),
-    ),
+    answered: [...answered].sort((left, right) => hostIndex(left) - hostIndex(right)),
     lost: [...lost.values()],
   };
 }
 
 /** Returns the status from a node that has quorum, or else from any node that reported one. */
-function chooseClusterStatus(
-  answered: readonly InspectedHost[],
-): ClusterStatus | undefined {
+function chooseClusterStatus(answered: readonly InspectedHost[]): ClusterStatus | undefined {
   const statuses = answered.flatMap(({ looked: inspection }) => {
     try {
       return inspection.status === "" ? [] : [parseStatus(inspection.status)];
@@ -240,22 +174,13 @@ function chooseClusterStatus(
 }
 
 /** Returns the name by which the cluster knows the inspected host, or the host's own name if no node matches. */
-function resolveNodeName(
-  inspection: FileInspection,
-  status: ClusterStatus | undefined,
-): string {
+function resolveNodeName(inspection: FileInspection, status: ClusterStatus | undefined): string {
   const clusterNames = status?.nodes.map(({ name }) => name) ?? [];
-  const candidates = [
-    inspection.node,
-    inspection.hostName,
-    inspection.hostName.split(".")[0]!,
-  ];
+  const candidates = [inspection.node, inspection.hostName, inspection.hostName.split(".")[0]!];
   return (
     candidates.find((name) => clusterNames.includes(name)) ??
     // If Pacemaker is stopped on the host, only its host name is known. The cluster may use the fully qualified name.
-    (inspection.node === ""
-      ? clusterNames.find((name) => name.startsWith(`${inspection.hostName}.`))
-      : undefined) ??
+    (inspection.node === "" ? clusterNames.find((name) => name.startsWith(`${inspection.hostName}.`)) : undefined) ??
     candidates.find((name) => name !== "")!
   );
 }

@@ -18,12 +18,7 @@ import {
   type CommandReport,
   type TrialFinding,
 } from "./script";
-import {
-  recordServiceBaseline,
-  formatBlockingFindings,
-  warnOfFindings,
-  type Trial,
-} from "./trial";
+import { recordServiceBaseline, formatBlockingFindings, warnOfFindings, type Trial } from "./trial";
 
 /** The part of a rollout that applies to one node. */
 export interface NodeRollout {
@@ -78,10 +73,7 @@ export interface Rollout {
    * @throws PacemakerError if the reports show that the new files must not be used.
    */
   readonly accept?: (node: string, reports: readonly CommandReport[]) => void;
-  readonly activation: (
-    node: NodeRollout,
-    reports: readonly CommandReport[],
-  ) => Activation;
+  readonly activation: (node: NodeRollout, reports: readonly CommandReport[]) => Activation;
   /**
    * Validates the activation of a node. It is called for every node before any file is replaced.
    *
@@ -95,15 +87,8 @@ export interface Rollout {
  *
  * @throws PacemakerError with the output of each failed check, or with the reason why the files could not be activated.
  */
-export async function checkRollout(
-  rollout: Rollout,
-  nodes: readonly NodeRollout[],
-): Promise<void> {
-  validateActivations(
-    rollout,
-    nodes,
-    await stageOnAllNodes(rollout, nodes, true),
-  );
+export async function checkRollout(rollout: Rollout, nodes: readonly NodeRollout[]): Promise<void> {
+  validateActivations(rollout, nodes, await stageOnAllNodes(rollout, nodes, true));
 }
 
 /**
@@ -152,15 +137,9 @@ export async function rollOut(
     try {
       const activation = rollout.activation(node, reports.get(node) ?? []);
       const wasInterrupted = hasBackups(node) && !completed.includes(node);
-      const updatedNode: UpdatedNode = {
-        node,
-        activation,
-        byCluster: wasInterrupted,
-      };
+      const updatedNode: UpdatedNode = { node, activation, byCluster: wasInterrupted };
       const assertServiceNotWorse =
-        trial && activation.isServing
-          ? await recordServiceBaseline(resource, trial, node)
-          : undefined;
+        trial && activation.isServing ? await recordServiceBaseline(resource, trial, node) : undefined;
       updated.push(updatedNode);
       const failed = await commitFiles(node.at.target, node.at.node, {
         files: node.files,
@@ -183,9 +162,7 @@ export async function rollOut(
     } catch (error) {
       const remaining = nodes.slice(updated.length);
       await unstage(remaining);
-      const notCompleted = remaining.filter(
-        (remainingNode) => !completed.includes(remainingNode),
-      );
+      const notCompleted = remaining.filter((remainingNode) => !completed.includes(remainingNode));
       throw await rollBack(
         resource,
         [...updated, ...findInterruptedNodes(rollout, notCompleted, reports)],
@@ -193,12 +170,8 @@ export async function rollOut(
       );
     }
   }
-  const finished = await Promise.allSettled(
-    nodes.map(({ at, all }) => finishFiles(at.target, all)),
-  );
-  return nodes.flatMap(({ at }, index) =>
-    finished[index]!.status === "rejected" ? [at.node] : [],
-  );
+  const finished = await Promise.allSettled(nodes.map(({ at, all }) => finishFiles(at.target, all)));
+  return nodes.flatMap(({ at }, index) => (finished[index]!.status === "rejected" ? [at.node] : []));
 }
 
 /** Whether the node has backup files from a rollout that did not finish there. */
@@ -215,19 +188,13 @@ function findCompletedNodes(
   lostDuringCleanup: readonly string[],
 ): NodeRollout[] {
   const digestKey = ({ at, all }: NodeRollout): string =>
-    JSON.stringify(
-      all.map((path) => at.inspection.files[path]?.sha256 ?? null),
-    );
-  const completedKeys = [
-    ...nodes.filter((node) => !hasBackups(node)),
-    ...upToDate,
-  ].map(digestKey);
+    JSON.stringify(all.map((path) => at.inspection.files[path]?.sha256 ?? null));
+  const completedKeys = [...nodes.filter((node) => !hasBackups(node)), ...upToDate].map(digestKey);
   return nodes.filter(
     (node) =>
       hasBackups(node) &&
       // Digests differ if the files have node-specific parts, so also accept the nodes that the state lists.
-      (lostDuringCleanup.includes(node.at.node) ||
-        completedKeys.includes(digestKey(node))),
+      (lostDuringCleanup.includes(node.at.node) || completedKeys.includes(digestKey(node))),
   );
 }
 
@@ -302,12 +269,10 @@ async function stageOnAllNodes(
       return;
     }
     const { failed, reports, findings: stagedFindings = [] } = outcome.value;
-    const nodeFindings =
-      trial && isTrial ? stagedFindings.map(trial.inPreview) : stagedFindings;
+    const nodeFindings = trial && isTrial ? stagedFindings.map(trial.inPreview) : stagedFindings;
     findings.set(node.at.node, nodeFindings);
     const refusals = trial ? formatBlockingFindings(trial, nodeFindings) : [];
-    if (trial && refusals.length > 0)
-      advice = `Correct the files. ${trial.howToSkip}`;
+    if (trial && refusals.length > 0) advice = `Correct the files. ${trial.howToSkip}`;
     if (failed.length > 0) refusals.push(formatFailedCommands(failed));
     if (refusals.length === 0) reportsByNode.set(node, reports);
     else nodeFailures.push(`On ${node.at.node}:\n${refusals.join("\n")}`);
@@ -329,9 +294,7 @@ async function stageOnAllNodes(
  * is still unfinished.
  */
 async function unstage(nodes: readonly NodeRollout[]): Promise<void> {
-  await Promise.allSettled(
-    nodes.map(({ at, all }) => unstageFiles(at.target, all)),
-  );
+  await Promise.allSettled(nodes.map(({ at, all }) => unstageFiles(at.target, all)));
 }
 
 /**
@@ -360,9 +323,7 @@ async function rollBack(
               `The old files were restored on ${node.at.node}, but could not be activated there:\n${formatFailedCommands(failed)}`,
             ];
       } catch (error) {
-        return [
-          `The old files could not be restored on ${node.at.node}: ${asPacemakerError(error).message}`,
-        ];
+        return [`The old files could not be restored on ${node.at.node}: ${asPacemakerError(error).message}`];
       }
     }),
   );
@@ -394,7 +355,5 @@ export function formatFailedCommands(failed: readonly FailedCommand[]): string {
 /** Returns the name of a command for messages. An inline `sh -c` script is named by its `$0` argument. */
 function formatCommandName(argv: readonly string[]): string {
   const [program, option, , name] = argv;
-  return program === "/bin/sh" && option === "-c" && name !== undefined
-    ? name
-    : quoteArgv(argv);
+  return program === "/bin/sh" && option === "-c" && name !== undefined ? name : quoteArgv(argv);
 }

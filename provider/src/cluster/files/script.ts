@@ -132,9 +132,7 @@ ${findPython}
  */
 export function buildFileScript(request: object): string {
   const script = readNodeScript(__dirname, "node.py");
-  const encodedRequest = Buffer.from(JSON.stringify(request), "utf8").toString(
-    "base64",
-  );
+  const encodedRequest = Buffer.from(JSON.stringify(request), "utf8").toString("base64");
   return `import base64, json\nrequest = json.loads(base64.b64decode("${encodedRequest}"))\n${script}`;
 }
 
@@ -152,18 +150,15 @@ export interface FileScriptTarget {
 /**
  * Returns the state of the files on a node, together with the node's name and its view of the cluster. Changes nothing.
  */
-export async function inspectFiles(
-  target: FileScriptTarget,
-  request: FileInspectionRequest,
-): Promise<FileInspection> {
-  const response = await runFileScript<
-    Partial<FileInspection> & ProblemResponse
-  >(target, { do: "look", ...request }, ...([true, 60] as const));
+export async function inspectFiles(target: FileScriptTarget, request: FileInspectionRequest): Promise<FileInspection> {
+  const response = await runFileScript<Partial<FileInspection> & ProblemResponse>(
+    target,
+    { do: "look", ...request },
+    ...([true, 60] as const),
+  );
   // If the script failed before it could inspect anything, the response contains only `problems`.
   if (response.hostName === undefined)
-    assertNoFileProblems(target.resource, [
-      { node: target.host.label, problems: response.problems ?? [] },
-    ]);
+    assertNoFileProblems(target.resource, [{ node: target.host.label, problems: response.problems ?? [] }]);
   const inspection = response as FileInspection;
   assertSupportedPacemaker(target.host, inspection);
   return inspection;
@@ -184,9 +179,7 @@ export async function stageFiles(
     request.isTrial,
     180,
   );
-  assertNoFileProblems(target.resource, [
-    { node, problems: response.problems ?? [] },
-  ]);
+  assertNoFileProblems(target.resource, [{ node, problems: response.problems ?? [] }]);
   return response;
 }
 
@@ -196,12 +189,13 @@ export async function probeService(
   node: string,
   request: Pick<ActivateRequest, "files"> & { argv: readonly string[] },
 ): Promise<ServiceProbeResult> {
-  const response = await runFileScript<
-    Partial<ServiceProbeResult> & ProblemResponse
-  >(target, { do: "probe", ...request }, true, 90);
-  assertNoFileProblems(target.resource, [
-    { node, problems: response.problems ?? [] },
-  ]);
+  const response = await runFileScript<Partial<ServiceProbeResult> & ProblemResponse>(
+    target,
+    { do: "probe", ...request },
+    true,
+    90,
+  );
+  assertNoFileProblems(target.resource, [{ node, problems: response.problems ?? [] }]);
   return { findings: response.findings ?? [], state: response.state };
 }
 
@@ -239,18 +233,12 @@ export async function deleteFiles(
 }
 
 /** Removes the staged copies of the files. */
-export async function unstageFiles(
-  target: FileScriptTarget,
-  paths: readonly string[],
-): Promise<void> {
+export async function unstageFiles(target: FileScriptTarget, paths: readonly string[]): Promise<void> {
   await runFileScript(target, { do: "unstage", paths }, true, 60);
 }
 
 /** Removes the backups and staged copies that a rollout has left next to the files. */
-export async function finishFiles(
-  target: FileScriptTarget,
-  paths: readonly string[],
-): Promise<void> {
+export async function finishFiles(target: FileScriptTarget, paths: readonly string[]): Promise<void> {
   await runFileScript(target, { do: "finish", paths }, true, 60);
 }
 
@@ -263,9 +251,12 @@ async function runAndActivate(
   node: string,
   request: ActivateRequest & { do: string },
 ): Promise<readonly FailedCommand[]> {
-  const { failed, problems } = await runFileScript<
-    { failed: readonly FailedCommand[] } & ProblemResponse
-  >(target, { ...request, activateSeconds }, false, activateSeconds + 60);
+  const { failed, problems } = await runFileScript<{ failed: readonly FailedCommand[] } & ProblemResponse>(
+    target,
+    { ...request, activateSeconds },
+    false,
+    activateSeconds + 60,
+  );
   assertNoFileProblems(target.resource, [{ node, problems: problems ?? [] }]);
   return failed;
 }
@@ -274,15 +265,10 @@ async function runAndActivate(
  * Returns the command that runs Python on the node. A sudoers rule names the interpreter itself, so its path is looked
  * up first for a user other than root.
  */
-async function resolvePythonCommand(
-  target: FileScriptTarget,
-): Promise<string[]> {
+async function resolvePythonCommand(target: FileScriptTarget): Promise<string[]> {
   if (target.user === "root") return pythonCommand("-");
   if (target.python === undefined) {
-    const { stdout } = await target.host.exec(["/bin/sh", "-s"], {
-      stdin: findPythonForSudo,
-      reads: true,
-    });
+    const { stdout } = await target.host.exec(["/bin/sh", "-s"], { stdin: findPythonForSudo, reads: true });
     // If no interpreter was found, use the usual path. Running it then reports what is wrong.
     target.python = /^\/\S+$/.exec(stdout.trim())?.[0] ?? "/usr/bin/python3";
   }
@@ -328,21 +314,14 @@ async function runFileScript<Result>(
   );
 }
 
-const problemFormatters: Readonly<
-  Record<string, (problem: FileProblem) => string>
-> = {
-  "no-folder": ({ detail }) =>
-    `the directory ${detail} does not exist: create it on each node, or correct the path`,
-  "link-on-the-way": ({ detail }) =>
-    `${detail} through a symbolic link: declare the real path`,
-  link: ({ detail }) =>
-    `it is a symbolic link to ${detail}: declare the real path`,
+const problemFormatters: Readonly<Record<string, (problem: FileProblem) => string>> = {
+  "no-folder": ({ detail }) => `the directory ${detail} does not exist: create it on each node, or correct the path`,
+  "link-on-the-way": ({ detail }) => `${detail} through a symbolic link: declare the real path`,
+  link: ({ detail }) => `it is a symbolic link to ${detail}: declare the real path`,
   folder: () => `it is a directory: declare a file`,
   "no-file": () => `it exists, but is not a regular file: choose another path`,
-  "no-owner": ({ detail }) =>
-    `the user ${detail} does not exist: create it on each node, or correct "owner"`,
-  "no-group": ({ detail }) =>
-    `the group ${detail} does not exist: create it on each node, or correct "group"`,
+  "no-owner": ({ detail }) => `the user ${detail} does not exist: create it on each node, or correct "owner"`,
+  "no-group": ({ detail }) => `the group ${detail} does not exist: create it on each node, or correct "group"`,
   "too-large": () =>
     `the directory has more than 5000 files or 64 MiB, which is too much to copy for a check: move unneeded files elsewhere, ` +
     `or name a smaller directory or a file in "check"`,
@@ -353,15 +332,11 @@ const problemFormatters: Readonly<
 /** Throws a PacemakerError (conflict) that lists the file problems of all nodes, if there are any. */
 export function assertNoFileProblems(
   resource: string,
-  problemsByNode: readonly {
-    readonly node: string;
-    readonly problems: readonly FileProblem[];
-  }[],
+  problemsByNode: readonly { readonly node: string; readonly problems: readonly FileProblem[] }[],
 ): void {
   const lines = problemsByNode.flatMap(({ node, problems }) =>
     problems.map(
-      (problem) =>
-        `- ${problem.path} on ${node}: ${problemFormatters[problem.kind]?.(problem) ?? problem.kind}`,
+      (problem) => `- ${problem.path} on ${node}: ${problemFormatters[problem.kind]?.(problem) ?? problem.kind}`,
     ),
   );
   if (lines.length === 0) return;

@@ -32,13 +32,8 @@ const formatFinding = (trial: Trial, finding: TrialFinding): string =>
   `${trial.describe(finding)}:\n${indent(finding.lines.join("\n") || "no output")}`;
 
 /** Returns the message of each finding that makes the change fail. */
-export function formatBlockingFindings(
-  trial: Trial,
-  findings: readonly TrialFinding[],
-): string[] {
-  return findings
-    .filter(({ kind }) => trial.refusing.includes(kind))
-    .map((finding) => formatFinding(trial, finding));
+export function formatBlockingFindings(trial: Trial, findings: readonly TrialFinding[]): string[] {
+  return findings.filter(({ kind }) => trial.refusing.includes(kind)).map((finding) => formatFinding(trial, finding));
 }
 
 /** Logs the findings that do not fail the change as warnings. A finding that several nodes share is logged once. */
@@ -52,13 +47,9 @@ export function warnOfFindings(
     for (const finding of findings) {
       if (trial.refusing.includes(finding.kind)) continue;
       const text = formatFinding(trial, finding);
-      nodesByMessage.set(
-        text,
-        (nodesByMessage.get(text) ?? new Set<string>()).add(node),
-      );
+      nodesByMessage.set(text, (nodesByMessage.get(text) ?? new Set<string>()).add(node));
     }
-  for (const [text, nodes] of nodesByMessage)
-    trial.warn(resource, `on ${[...nodes].sort().join(", ")}, ${text}`);
+  for (const [text, nodes] of nodesByMessage) trial.warn(resource, `on ${[...nodes].sort().join(", ")}, ${text}`);
 }
 
 /**
@@ -72,15 +63,10 @@ export async function recordServiceBaseline(
   { at, files }: NodeRollout,
 ): Promise<() => Promise<void>> {
   const probe = (...extraArgs: string[]) =>
-    probeService(at.target, at.node, {
-      argv: [...trial.live, ...extraArgs],
-      files,
-    });
+    probeService(at.target, at.node, { argv: [...trial.live, ...extraArgs], files });
   const before = await probe();
   return async () => {
-    const { findings } = before.state
-      ? await probe(JSON.stringify(before.state))
-      : before;
+    const { findings } = before.state ? await probe(JSON.stringify(before.state)) : before;
     const refusals = formatBlockingFindings(trial, findings);
     if (refusals.length > 0)
       throw new PacemakerError(

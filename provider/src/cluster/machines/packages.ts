@@ -13,13 +13,8 @@ const installTimeoutSeconds = 1800;
 /** The exit code of install.sh if the package manager is locked. */
 const exitLocked = 75;
 
-export function missingPackages(
-  { facts }: Machine,
-  packages: readonly string[],
-): string[] {
-  return [...new Set(packages)].filter(
-    (name) => !facts.installedPackages.has(name),
-  );
+export function missingPackages({ facts }: Machine, packages: readonly string[]): string[] {
+  return [...new Set(packages)].filter((name) => !facts.installedPackages.has(name));
 }
 
 /** Installs the packages, after waiting for the package manager to be free. */
@@ -34,14 +29,11 @@ export async function installPackages(
       const awaited = `the packages on ${host.address}`;
       reporter.progress(awaited, round.elapsedMs() / 1000, limit, state);
     };
-    const running = execScript(host, "install.sh", packages, {
-      timeoutSeconds: installTimeoutSeconds,
-    });
+    const running = execScript(host, "install.sh", packages, { timeoutSeconds: installTimeoutSeconds });
     while (!(await withTimeoutFallback(5000, running, () => undefined)))
       report(installTimeoutSeconds, `installing ${packages.join(", ")}`);
     const result = await running;
-    if (result.code !== exitLocked)
-      return void outputOf(host, `install ${packages.join(" ")}`, result);
+    if (result.code !== exitLocked) return void outputOf(host, `install ${packages.join(" ")}`, result);
     if (round.isPast(lockTimeoutSeconds))
       throw new PacemakerError(
         "timeout",

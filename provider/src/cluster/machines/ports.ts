@@ -41,9 +41,7 @@ interface NetworkPath {
  */
 export async function checkPorts(check: PortCheck): Promise<void> {
   const paths = listPaths(check);
-  const peers = check.peers.filter((peer) =>
-    paths.some(({ from }) => from === peer),
-  );
+  const peers = check.peers.filter((peer) => paths.some(({ from }) => from === peer));
   if (!(await Promise.all(peers.map(hasPython))).every(Boolean)) return;
   const found = await Promise.all(peers.map((peer) => probe(peer, paths)));
   const blocked = paths
@@ -60,25 +58,20 @@ export async function checkPorts(check: PortCheck): Promise<void> {
   );
 }
 
-function listPaths({
-  peers,
-  options,
-  deviceAddress,
-}: PortCheck): NetworkPath[] {
+function listPaths({ peers, options, deviceAddress }: PortCheck): NetworkPath[] {
   return peers.flatMap((from) => {
     const tcp = { from, source: from.addresses[0]!, protocol: "TCP" } as const;
     const toPeers = peers
       .filter((to) => to !== from && (to.isNew || from.isNew))
       .flatMap((to): NetworkPath[] => [
-        ...from.addresses.slice(0, to.addresses.length).map((source, link) => ({
-          ...{ from, source, to, destination: to.addresses[link]! },
-          ...{ port: linkPort(options, link), service: "corosync" },
-          protocol: "UDP" as const,
-        })),
-        {
-          ...{ ...tcp, to, destination: to.addresses[0]! },
-          ...{ port: pcsdPort, service: "pcsd" },
-        },
+        ...from.addresses
+          .slice(0, to.addresses.length)
+          .map((source, link) => ({
+            ...{ from, source, to, destination: to.addresses[link]! },
+            ...{ port: linkPort(options, link), service: "corosync" },
+            protocol: "UDP" as const,
+          })),
+        { ...{ ...tcp, to, destination: to.addresses[0]! }, ...{ port: pcsdPort, service: "pcsd" } },
       ]);
     if (deviceAddress === undefined) return toPeers;
     return toPeers.concat({
@@ -89,41 +82,23 @@ function listPaths({
 }
 
 async function hasPython({ machine }: Peer): Promise<boolean> {
-  const { code } = await machine.host.exec(
-    ["/bin/sh", "-c", `command -v "$(${findPython})"`],
-    { reads: true },
-  );
+  const { code } = await machine.host.exec(["/bin/sh", "-c", `command -v "$(${findPython})"`], { reads: true });
   return code === 0;
 }
 
 /** Returns the blocked paths that this peer can see: incoming UDP and outgoing TCP. */
-async function probe(
-  peer: Peer,
-  paths: readonly NetworkPath[],
-): Promise<NetworkPath[]> {
-  const udp = paths.filter(
-    ({ from, to, protocol }) => protocol === "UDP" && [from, to].includes(peer),
-  );
-  const tcp = paths.filter(
-    ({ from, protocol }) => protocol === "TCP" && from === peer,
-  );
+async function probe(peer: Peer, paths: readonly NetworkPath[]): Promise<NetworkPath[]> {
+  const udp = paths.filter(({ from, to, protocol }) => protocol === "UDP" && [from, to].includes(peer));
+  const tcp = paths.filter(({ from, protocol }) => protocol === "TCP" && from === peer);
   const request = JSON.stringify({
-    udp: udp.map(({ from, source, destination, port }) => [
-      ...[source, destination, port, from === peer],
-    ]),
+    udp: udp.map(({ from, source, destination, port }) => [...[source, destination, port, from === peer]]),
     tcp: tcp.map(({ destination, port }) => [destination, port]),
   });
   const { host } = peer.machine;
-  const result = await host.exec(
-    pythonCommand("-c", readNodeScript(__dirname, "ports.py"), request),
-    { rights: "root", reads: true },
-  );
-  const blocked = JSON.parse(outputOf(host, "check ports", result)) as Record<
-    "udp" | "tcp",
-    number[]
-  >;
-  return [
-    ...blocked.udp.map((index) => udp[index]!),
-    ...blocked.tcp.map((index) => tcp[index]!),
-  ];
+  const result = await host.exec(pythonCommand("-c", readNodeScript(__dirname, "ports.py"), request), {
+    rights: "root",
+    reads: true,
+  });
+  const blocked = JSON.parse(outputOf(host, "check ports", result)) as Record<"udp" | "tcp", number[]>;
+  return [...blocked.udp.map((index) => udp[index]!), ...blocked.tcp.map((index) => tcp[index]!)];
 }

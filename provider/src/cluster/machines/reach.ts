@@ -26,17 +26,11 @@ export interface ReachedHost {
 
 /** Whether the error means that the machine is off, or cannot be reached. */
 export const isDownError = (error: unknown): error is PacemakerError =>
-  error instanceof PacemakerError &&
-  ["connect", "timeout"].includes(error.kind);
+  error instanceof PacemakerError && ["connect", "timeout"].includes(error.kind);
 
 /** Returns the key that the connection pins for a host. */
-export function pinnedKey(
-  { hostKeys = {} }: Connection,
-  address: string,
-): HostKey | undefined {
-  return Object.entries(hostKeys).find(
-    ([host]) => host.toLowerCase() === address.toLowerCase(),
-  )?.[1];
+export function pinnedKey({ hostKeys = {} }: Connection, address: string): HostKey | undefined {
+  return Object.entries(hostKeys).find(([host]) => host.toLowerCase() === address.toLowerCase())?.[1];
 }
 
 /** Returns the connection with these hosts, each with the given key if it has one. */
@@ -49,18 +43,11 @@ export function withHosts(
     const key = keyOf(address);
     return key === undefined ? [] : [[address, key] as const];
   });
-  return {
-    ...connection,
-    hosts: [...hosts],
-    hostKeys: Object.fromEntries(pins),
-  };
+  return { ...connection, hosts: [...hosts], hostKeys: Object.fromEntries(pins) };
 }
 
 /** @throws PacemakerError (timeout) if the machine does not answer in time, or the error of the login. */
-export async function reachHost(
-  session: ClusterSession,
-  request: ReachRequest,
-): Promise<ReachedHost> {
+export async function reachHost(session: ClusterSession, request: ReachRequest): Promise<ReachedHost> {
   const { address, waitSeconds } = request;
   for await (const round of poll({ intervalMs: 1000 })) {
     try {
@@ -74,12 +61,7 @@ export async function reachHost(
           address,
         );
       if (round.isProgressDue())
-        session.reporter.progress(
-          `${address} to answer ssh`,
-          round.elapsedMs() / 1000,
-          waitSeconds,
-          error.message,
-        );
+        session.reporter.progress(`${address} to answer ssh`, round.elapsedMs() / 1000, waitSeconds, error.message);
     }
   }
   return pollNeverEnds();
@@ -89,16 +71,13 @@ async function connect(
   { deployment: { transport } }: ClusterSession,
   { connection, address, recordedKey, trustOnFirstUse }: ReachRequest,
 ): Promise<ReachedHost> {
-  const only = (key: HostKey | undefined): Connection =>
-    withHosts(connection, [address], () => key);
+  const only = (key: HostKey | undefined): Connection => withHosts(connection, [address], () => key);
   const pinned = pinnedKey(connection, address);
   const key =
     pinned ??
     recordedKey ??
     (trustedHostKeys(only(undefined))[address] as HostKey | undefined) ??
-    (trustOnFirstUse
-      ? await transport.presentedKey(connection, address)
-      : undefined);
+    (trustOnFirstUse ? await transport.presentedKey(connection, address) : undefined);
   try {
     return { host: await transport.openHost(only(key), address), key };
   } catch (error) {

@@ -14,14 +14,7 @@ export interface Machine {
 /** Long enough for Pacemaker to shut down. */
 const actionTimeoutSeconds = 300;
 
-const readingActions = [
-  "resolve",
-  "render",
-  "check",
-  "keys",
-  "not-enabled",
-  "empty-cib",
-];
+const readingActions = ["resolve", "render", "check", "keys", "not-enabled", "empty-cib"];
 
 export function execScript(
   host: Host,
@@ -29,18 +22,11 @@ export function execScript(
   args: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
-  return host.exec(
-    ["/bin/sh", "-c", readNodeScript(__dirname, script), "sh", ...args],
-    { rights: "root", ...options },
-  );
+  return host.exec(["/bin/sh", "-c", readNodeScript(__dirname, script), "sh", ...args], { rights: "root", ...options });
 }
 
 /** Returns the output of a script, or throws if it has failed. */
-export function outputOf(
-  host: Host,
-  step: string,
-  { code, stdout, stderr }: ExecResult,
-): string {
+export function outputOf(host: Host, step: string, { code, stdout, stderr }: ExecResult): string {
   if (code === 0) return stdout;
   throw new PacemakerError(
     "cluster",
@@ -51,15 +37,9 @@ export function outputOf(
 }
 
 /** @param packages the packages of which to report whether they are installed */
-export async function inspectMachine(
-  host: Host,
-  packages: readonly string[],
-): Promise<Machine> {
+export async function inspectMachine(host: Host, packages: readonly string[]): Promise<Machine> {
   const startedAt = Date.now();
-  const result = await execScript(host, "inspect.sh", packages, {
-    reads: true,
-    timeoutSeconds: 60,
-  });
+  const result = await execScript(host, "inspect.sh", packages, { reads: true, timeoutSeconds: 60 });
   const output = outputOf(host, "inspect", result);
   return { host, facts: parseMachineFacts(output, startedAt, Date.now()) };
 }
@@ -89,22 +69,17 @@ export async function runCertificateAction(
   clusterName: string,
   stdin = "",
 ): Promise<string> {
-  const result = await execScript(
-    host,
-    "certificates.sh",
-    [action, clusterName],
-    { stdin, timeoutSeconds: actionTimeoutSeconds },
-  );
+  const result = await execScript(host, "certificates.sh", [action, clusterName], {
+    stdin,
+    timeoutSeconds: actionTimeoutSeconds,
+  });
   return outputOf(host, action, result);
 }
 
-export const toBase64 = (text: string): string =>
-  Buffer.from(text).toString("base64");
+export const toBase64 = (text: string): string => Buffer.from(text).toString("base64");
 
 /** Like `Promise.all`, but waits for all of the work before it throws, so that nothing still changes a machine. */
-export async function allFinished<Result>(
-  work: readonly Promise<Result>[],
-): Promise<Result[]> {
+export async function allFinished<Result>(work: readonly Promise<Result>[]): Promise<Result[]> {
   await Promise.allSettled(work);
   return Promise.all(work);
 }
@@ -115,7 +90,5 @@ export async function runActionOnAll(
   action: readonly string[],
   input?: readonly string[],
 ): Promise<void> {
-  await allFinished(
-    machines.map((machine) => runAction(machine, action, input)),
-  );
+  await allFinished(machines.map((machine) => runAction(machine, action, input)));
 }

@@ -9,10 +9,7 @@ import { onEachNode } from "./onEach";
  * Returns the nodes where a file of the health check agent is missing or differs from this version's. Unreachable nodes
  * are omitted.
  */
-export async function findNodesWithOutdatedAgent(
-  session: ClusterSession,
-  check: string,
-): Promise<string[]> {
+export async function findNodesWithOutdatedAgent(session: ClusterSession, check: string): Promise<string[]> {
   const stdin = Object.entries(healthCheckAgentFiles(check).files)
     .map(([path, { content }]) => {
       const hash = createHash("sha256").update(content).digest("hex");
@@ -28,14 +25,7 @@ export async function findNodesWithOutdatedAgent(
 
 /** Returns the paths of the systemd drop-ins under /etc/systemd/system on a node, using one command for all units. */
 export async function listDropIns({ host }: ClusterNode): Promise<Set<string>> {
-  const argv = [
-    "/usr/bin/find",
-    "/etc/systemd/system",
-    "-maxdepth",
-    "2",
-    "-name",
-    "*.conf",
-  ];
+  const argv = ["/usr/bin/find", "/etc/systemd/system", "-maxdepth", "2", "-name", "*.conf"];
   // Ignore the exit code: find continues past directories that it cannot read, and our directories are readable.
   const { stdout } = await host.exec(argv, { reads: true });
   return new Set(stdout.split("\n"));

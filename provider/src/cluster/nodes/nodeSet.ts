@@ -1,18 +1,9 @@
 /** Connects to a cluster's hosts, chooses the node that runs commands, and fails over to another if it is lost. */
 import type { Connection } from "../../common/connection";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
-import {
-  parseStatus,
-  findCrmMonError,
-  type ClusterStatus,
-} from "../../model/status";
+import { parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
 import { XmlDepthError } from "../../model/xml";
-import {
-  AllFailedError,
-  firstSuccessful,
-  type ExecOptions,
-  type Host,
-} from "../../ssh";
+import { AllFailedError, firstSuccessful, type ExecOptions, type Host } from "../../ssh";
 import { commandError, assertCibVisible } from "./refusal";
 import { checkPacemakerVersion } from "./version";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -35,10 +26,7 @@ export type HostAttempt =
     };
 
 /** Opens an SSH connection to one address of a connection. */
-export type OpenHost = (
-  connection: Connection,
-  address: string,
-) => Promise<Host>;
+export type OpenHost = (connection: Connection, address: string) => Promise<Host>;
 
 /** The hosts of a connection, and which of them is used for commands. */
 export class NodeSet {
@@ -105,29 +93,18 @@ function routeOf({ hosts, port = 22, proxy }: Connection): unknown[] {
  * Connects to all hosts in parallel and reads their node names. Returns one promise per host. The promises never
  * reject: a failure is returned in the result.
  */
-export function connectToAllHosts(
-  session: ClusterSession,
-): Promise<HostAttempt>[] {
-  return session.connection.hosts.map((address) =>
-    connectToHost(session, address),
-  );
+export function connectToAllHosts(session: ClusterSession): Promise<HostAttempt>[] {
+  return session.connection.hosts.map((address) => connectToHost(session, address));
 }
 
 /** Connects to one host and reads its node name. It never rejects: a failure is returned in the result. */
-export async function connectToHost(
-  session: ClusterSession,
-  address: string,
-): Promise<HostAttempt> {
+export async function connectToHost(session: ClusterSession, address: string): Promise<HostAttempt> {
   let host: Host | undefined;
   try {
     host = await session.nodes.open(session.connection, address);
     return { address, member: await identifyNode(session, address, host) };
   } catch (error) {
-    return {
-      address,
-      error: asPacemakerError(error),
-      ...(host ? { host } : {}),
-    };
+    return { address, error: asPacemakerError(error), ...(host ? { host } : {}) };
   }
 }
 
@@ -145,8 +122,7 @@ export async function findNodeByName(
   return new Promise((resolve) => {
     const pending = attempts.map(async (attempt) => {
       const result = await attempt;
-      if ("member" in result && result.member.node === node)
-        resolve(result.member);
+      if ("member" in result && result.member.node === node) resolve(result.member);
     });
     void Promise.all(pending).then(() => resolve(undefined));
   });
@@ -176,18 +152,13 @@ export async function withNodeFailover<Result>(
       if (isNodeLostError(error)) return retryOnAnotherNode();
       throw error;
     });
-  return Promise.any([reading, retryOnAnotherNode()]).catch(
-    ({ errors }: AggregateError) => {
-      throw errors[0];
-    },
-  );
+  return Promise.any([reading, retryOnAnotherNode()]).catch(({ errors }: AggregateError) => {
+    throw errors[0];
+  });
 }
 
 /** Whether the promise resolves or rejects within the given time. */
-async function settlesWithin(
-  work: Promise<unknown>,
-  timeoutMs: number,
-): Promise<boolean> {
+async function settlesWithin(work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<boolean>((resolve) => {
     timer = setTimeout(() => resolve(false), timeoutMs);
@@ -208,17 +179,11 @@ async function settlesWithin(
  * command itself.
  */
 export function isNodeLostError(error: unknown): boolean {
-  return (
-    error instanceof PacemakerError &&
-    ["connect", "unknown-outcome", "quorum", "timeout"].includes(error.kind)
-  );
+  return error instanceof PacemakerError && ["connect", "unknown-outcome", "quorum", "timeout"].includes(error.kind);
 }
 
 /** Moves a node to the end of the order of preference, so that the next command uses another node if there is one. */
-export function deprioritizeNode(
-  session: ClusterSession,
-  member: ClusterNode,
-): void {
+export function deprioritizeNode(session: ClusterSession, member: ClusterNode): void {
   session.nodes.deprioritizedHosts.add(member.host.address);
   // A concurrent caller may already have replaced this node. Keep the new choice in that case.
   if (session.nodes.member === member) delete session.nodes.chosen;
@@ -246,10 +211,7 @@ async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
     ...allHosts.filter((address) => !setBack.has(address)),
     ...allHosts.filter((address) => setBack.has(address)),
   ];
-  const headStartMs = Math.min(
-    maxHeadStartMs,
-    tryAllHostsWithinMs / hosts.length,
-  );
+  const headStartMs = Math.min(maxHeadStartMs, tryAllHostsWithinMs / hosts.length);
   try {
     return await firstSuccessful(
       hosts,
@@ -259,21 +221,13 @@ async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
     );
   } catch (error) {
     if (!(error instanceof AllFailedError)) throw error;
-    const errors = new Map(
-      hosts.map((address, index) => [
-        address,
-        asPacemakerError(error.errors[index]),
-      ]),
-    );
+    const errors = new Map(hosts.map((address, index) => [address, asPacemakerError(error.errors[index])]));
     throw noUsableHostError(allHosts, errors);
   }
 }
 
 /** Connects to a host and reads its status. Throws unless the host is in the quorate partition of this cluster. */
-async function probeHost(
-  session: ClusterSession,
-  address: string,
-): Promise<ChosenNode> {
+async function probeHost(session: ClusterSession, address: string): Promise<ChosenNode> {
   const host = await session.nodes.open(session.connection, address);
   session.nodes.isReached = true;
   const member = await identifyNode(session, address, host);
@@ -286,11 +240,7 @@ async function probeHost(
  * Throws if the host shares no node name with the cluster that was seen first. A host that is listed by mistake must
  * not cause changes to another cluster.
  */
-function assertSameCluster(
-  session: ClusterSession,
-  { host }: ClusterNode,
-  { nodes }: ClusterStatus,
-): void {
+function assertSameCluster(session: ClusterSession, { host }: ClusterNode, { nodes }: ClusterStatus): void {
   const names = nodes.map((node) => node.name);
   const knownNames = (session.nodes.nodeNames ??= names);
   if (!names.some((name) => knownNames.includes(name)))
@@ -303,11 +253,7 @@ function assertSameCluster(
 }
 
 /** Pairs a connected host with its Pacemaker node name, which is cached by address. */
-async function identifyNode(
-  session: ClusterSession,
-  address: string,
-  host: Host,
-): Promise<ClusterNode> {
+async function identifyNode(session: ClusterSession, address: string, host: Host): Promise<ClusterNode> {
   let name = session.nodes.names.get(address);
   if (!name) {
     name = readNodeName(host);
@@ -318,35 +264,24 @@ async function identifyNode(
 }
 
 async function readNodeName(host: Host): Promise<string> {
-  const result = await host.exec([crmNode, "--name"], {
-    rights: "cluster",
-    reads: true,
-  });
+  const result = await host.exec([crmNode, "--name"], { rights: "cluster", reads: true });
   const text = result.stdout.trim();
   if (result.code === 0 && text !== "") return text;
-  throw await commandError(
-    { host, node: host.address },
-    "crm_node --name",
-    result,
-  );
+  throw await commandError({ host, node: host.address }, "crm_node --name", result);
 }
 
 /** Reads the cluster status as the node sees it, even if its partition has no quorum. */
-export async function readPartitionStatus(
-  member: ClusterNode,
-): Promise<ClusterStatus> {
-  const text = await runClusterCommand(member, [
-    crmMon,
-    "--output-as=xml",
-    "--inactive",
-  ]).catch(async (error: unknown) => {
-    if (error instanceof PacemakerError && error.kind === "cluster") {
-      await checkPacemakerVersion(member.host, "");
-      // In Pacemaker 3.0, crm_mon crashes if an ACL hides part of the configuration.
-      await assertCibVisible(member);
-    }
-    throw error;
-  });
+export async function readPartitionStatus(member: ClusterNode): Promise<ClusterStatus> {
+  const text = await runClusterCommand(member, [crmMon, "--output-as=xml", "--inactive"]).catch(
+    async (error: unknown) => {
+      if (error instanceof PacemakerError && error.kind === "cluster") {
+        await checkPacemakerVersion(member.host, "");
+        // In Pacemaker 3.0, crm_mon crashes if an ACL hides part of the configuration.
+        await assertCibVisible(member);
+      }
+      throw error;
+    },
+  );
   await checkPacemakerVersion(member.host, text);
   return parseCrmMonOutput(member, text);
 }
@@ -388,11 +323,7 @@ export async function runClusterCommand(
   argv: readonly string[],
   options: ExecOptions = {},
 ): Promise<string> {
-  const result = await member.host.exec(argv, {
-    rights: "cluster",
-    reads: true,
-    ...options,
-  });
+  const result = await member.host.exec(argv, { rights: "cluster", reads: true, ...options });
   if (result.code === 0) return result.stdout;
   throw await commandError(member, argv.join(" "), result);
 }
@@ -404,10 +335,7 @@ const quorumIgnoredNote =
  * Parses the XML of crm_mon. If it shows no DC, checks for ACLs first: when they hide the configuration, crm_mon
  * succeeds and shows a cluster with no nodes and no DC.
  */
-async function parseCrmMonOutput(
-  member: ClusterNode,
-  text: string,
-): Promise<ClusterStatus> {
+async function parseCrmMonOutput(member: ClusterNode, text: string): Promise<ClusterStatus> {
   const hasController = /<current_dc [^>]*present="true"/.test(text);
   if (!hasController) await assertCibVisible(member);
   const cause = findCrmMonError(text);
@@ -455,33 +383,21 @@ export function noUsableHostError(
   if (causes.length === 1) return causes[0]!;
   const kinds = new Set(causes.map((cause) => cause.kind));
   // For the error kind, prefer a problem that the user must fix over a host that is down.
-  const kindsByPriority: ErrorKind[] = [
-    "trust",
-    "auth",
-    "configuration",
-    "rights",
-  ];
+  const kindsByPriority: ErrorKind[] = ["trust", "auth", "configuration", "rights"];
   const kind =
-    kindsByPriority.find((candidate) => kinds.has(candidate)) ??
-    (kinds.has("quorum") ? "quorum" : causes[0]!.kind);
+    kindsByPriority.find((candidate) => kinds.has(candidate)) ?? (kinds.has("quorum") ? "quorum" : causes[0]!.kind);
   return new PacemakerError(
     kind,
     `none of the cluster's ${hosts.length} hosts can be used:\n` +
-      hosts
-        .map((address) => `- ${address}: ${errors.get(address)!.message}`)
-        .join("\n"),
+      hosts.map((address) => `- ${address}: ${errors.get(address)!.message}`).join("\n"),
   );
 }
 
 /** Returns a PacemakerError unchanged, and wraps any other error in one of kind "cluster". */
 export function asPacemakerError(error: unknown): PacemakerError {
   if (error instanceof PacemakerError) return error;
-  return new PacemakerError(
-    "cluster",
-    error instanceof Error ? error.message : String(error),
-  );
+  return new PacemakerError("cluster", error instanceof Error ? error.message : String(error));
 }
 
 /** Identifies a cluster by its hosts, without the credentials. */
-export const clusterKey = (connection: Connection): string =>
-  JSON.stringify(routeOf(connection));
+export const clusterKey = (connection: Connection): string => JSON.stringify(routeOf(connection));

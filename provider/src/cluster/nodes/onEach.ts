@@ -1,13 +1,7 @@
 /** Runs work on all hosts of a connection in parallel. */
 import { withTimeoutFallback } from "../../common/deferred";
 import type { ClusterSession } from "../../session/clusterSession";
-import {
-  connectToHost,
-  isNodeLostError,
-  findNodeByName,
-  connectToAllHosts,
-  type ClusterNode,
-} from "./nodeSet";
+import { connectToHost, isNodeLostError, findNodeByName, connectToAllHosts, type ClusterNode } from "./nodeSet";
 
 /** When to stop waiting for hosts that do not answer. */
 export interface EarlyExit {
@@ -61,11 +55,7 @@ export async function queryNodes<Answer>(
 ): Promise<ReadonlyMap<string, Answer>> {
   const attempts = connectToAllHosts(session);
   const queries = nodes.map(async (node) => {
-    const member = await withTimeoutFallback(
-      nodeTimeoutMs,
-      findNodeByName(session, node, attempts),
-      () => undefined,
-    );
+    const member = await withTimeoutFallback(nodeTimeoutMs, findNodeByName(session, node, attempts), () => undefined);
     if (!member) return [];
     try {
       return [[node, await query(member)] as const];

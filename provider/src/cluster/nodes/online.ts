@@ -42,9 +42,7 @@ export async function findOnlineNodes(
         `\nThe cluster reports that ${unreached.map((node) => node.name).join(", ")} is online.`,
       lost[0]!.address,
     );
-  const partitioned = members.filter(
-    ({ isPartitioned: isStranded }) => isStranded,
-  );
+  const partitioned = members.filter(({ isPartitioned: isStranded }) => isStranded);
   const offline = [
     ...others.filter((node) => !node.online).map((node) => node.name),
     ...partitioned.map(({ node }) => node),
@@ -64,8 +62,7 @@ export async function findOnlineNodes(
   return {
     members: members.filter(({ isPartitioned: isStranded }) => !isStranded),
     // If every host answered, the other offline nodes are not in `connection.hosts`, so a later run cannot reach them.
-    pendingNodes:
-      lost.length > 0 ? offline : partitioned.map(({ node }) => node),
+    pendingNodes: lost.length > 0 ? offline : partitioned.map(({ node }) => node),
   };
 }
 
@@ -90,23 +87,14 @@ async function reachNodes(
   const members = new Map<string, ReachedNode>();
   const lost = new Map<string, LostHost>();
   for (const address of session.connection.hosts)
-    lost.set(address, {
-      address,
-      error: new PacemakerError("timeout", `${address} has not responded yet.`),
-    });
+    lost.set(address, { address, error: new PacemakerError("timeout", `${address} has not responded yet.`) });
   const online = nodes.filter((node) => node.online && !node.pending);
   const recordResult = async (address: string): Promise<void> => {
     const result = await connectToHost(session, address);
-    const member =
-      "member" in result
-        ? result.member
-        : await identifyStoppedNode(result, nodes);
+    const member = "member" in result ? result.member : await identifyStoppedNode(result, nodes);
     if (member) {
       const nodeStatus = nodes.find(({ name }) => name === member.node);
-      const isStranded =
-        "member" in result &&
-        nodeStatus !== undefined &&
-        (!nodeStatus.online || nodeStatus.pending);
+      const isStranded = "member" in result && nodeStatus !== undefined && (!nodeStatus.online || nodeStatus.pending);
       members.set(address, { ...member, isPartitioned: isStranded });
       lost.delete(address);
     } else if ("error" in result) {
@@ -120,9 +108,7 @@ async function reachNodes(
   // The grace period is for other hosts that answer quickly, such as a node whose Pacemaker is stopped.
   await onEachHost(session, recordResult, { isEnough, graceMs: gracePeriodMs });
   return {
-    members: session.connection.hosts.flatMap(
-      (address) => members.get(address) ?? [],
-    ),
+    members: session.connection.hosts.flatMap((address) => members.get(address) ?? []),
     lost: [...lost.values()],
   };
 }
@@ -143,9 +129,7 @@ async function identifyStoppedNode(
     const node = nodes.find(
       (candidate) =>
         !candidate.online &&
-        (candidate.name === name ||
-          candidate.name === name.split(".")[0] ||
-          candidate.name.startsWith(`${name}.`)),
+        (candidate.name === name || candidate.name === name.split(".")[0] || candidate.name.startsWith(`${name}.`)),
     );
     return node && { host, node: node.name };
   } catch {

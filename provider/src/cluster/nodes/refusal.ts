@@ -18,19 +18,12 @@ const notInGroupRemedy =
  * Builds the error for a failed Pacemaker command. If permission was denied, runs `id` on the node to tell whether the
  * SSH user is missing from the haclient group or is restricted by an ACL.
  */
-export async function commandError(
-  member: ClusterNode,
-  command: string,
-  result: ExecResult,
-): Promise<PacemakerError> {
+export async function commandError(member: ClusterNode, command: string, result: ExecResult): Promise<PacemakerError> {
   const error = failure(member, command, result);
   if (result.code !== exitInsufficientPrivileges) return error;
-  const idResult = await member.host
-    .exec(["/usr/bin/id"], { reads: true })
-    .catch(() => undefined);
+  const idResult = await member.host.exec(["/usr/bin/id"], { reads: true }).catch(() => undefined);
   const user = /^uid=\d+\(([^)]+)\)/.exec(idResult?.stdout ?? "")?.[1];
-  if (user === undefined || !/\(haclient\)/.test(idResult?.stdout ?? ""))
-    return error;
+  if (user === undefined || !/\(haclient\)/.test(idResult?.stdout ?? "")) return error;
   return failure(
     member,
     command,
@@ -46,19 +39,13 @@ export async function commandError(
  */
 export async function assertCibVisible(member: ClusterNode): Promise<void> {
   const argv = [cibadmin, "--query", "--no-children"];
-  const header = await member.host.exec(argv, {
-    rights: "cluster",
-    reads: true,
-  });
-  const isPartlyHidden =
-    header.code === 0 && /<cib\b(?![^>]*\bepoch=)/.test(header.stdout);
+  const header = await member.host.exec(argv, { rights: "cluster", reads: true });
+  const isPartlyHidden = header.code === 0 && /<cib\b(?![^>]*\bepoch=)/.test(header.stdout);
   if (header.code !== exitInsufficientPrivileges && !isPartlyHidden) return;
   throw await commandError(member, argv.join(" "), {
     ...header,
     code: exitInsufficientPrivileges,
-    ...(isPartlyHidden
-      ? { stderr: "a part of the configuration is hidden" }
-      : {}),
+    ...(isPartlyHidden ? { stderr: "a part of the configuration is hidden" } : {}),
   });
 }
 
@@ -73,17 +60,11 @@ function failure(
   const output = result.stderr.trim() || result.stdout.trim() || "no output";
   const [kind, remedy]: [ErrorKind, string] =
     result.code === exitNotConnected
-      ? [
-          "quorum",
-          `Pacemaker is not running on that node. Run "pcs cluster start" to start it.`,
-        ]
+      ? ["quorum", `Pacemaker is not running on that node. Run "pcs cluster start" to start it.`]
       : result.code === exitInsufficientPrivileges
         ? ["rights", rightsRemedy]
         : result.code === 127
-          ? [
-              "configuration",
-              `Pacemaker's command line tools are expected in /usr/sbin: is it a cluster node?`,
-            ]
+          ? ["configuration", `Pacemaker's command line tools are expected in /usr/sbin: is it a cluster node?`]
           : result.code === exitTimeout
             ? ["timeout", `See "pcs status" there.`]
             : ["cluster", `See "pcs status" there.`];

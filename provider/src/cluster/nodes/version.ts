@@ -16,18 +16,13 @@ const showVersionCommand = ["/usr/sbin/crm_mon", "--version"];
  *
  * @param status the output of crm_mon, or an empty string if crm_mon failed
  */
-export async function checkPacemakerVersion(
-  host: Host,
-  status: string,
-): Promise<void> {
+export async function checkPacemakerVersion(host: Host, status: string): Promise<void> {
   assertSupportedPacemaker(host, { status });
   const root = /<pacemaker-result\b[^>]*>/.exec(status)?.[0];
   const api = / api-version="([^"]*)"/.exec(root ?? "")?.[1];
   if (root !== undefined && !isOlder(api, oldestApiVersion)) return;
   // Ignore a failure of this command, because the caller's own error is more informative.
-  const result = await host
-    .exec(showVersionCommand, { reads: true })
-    .catch(() => undefined);
+  const result = await host.exec(showVersionCommand, { reads: true }).catch(() => undefined);
   assertSupportedPacemaker(host, { status, version: result?.stdout });
 }
 
@@ -45,15 +40,11 @@ interface CrmMonOutput {
  *
  * @throws PacemakerError (configuration) if the node or the DC is too old.
  */
-export function assertSupportedPacemaker(
-  host: Host,
-  { status, version = "" }: CrmMonOutput,
-): void {
+export function assertSupportedPacemaker(host: Host, { status, version = "" }: CrmMonOutput): void {
   const dc = /<current_dc [^>]*>/.exec(status)?.[0] ?? "";
-  const unsupportedVersion = [
-    /^Pacemaker (\d[\d.]*)/m.exec(version)?.[1],
-    / version="(\d[\d.]*)/.exec(dc)?.[1],
-  ].find((candidate) => isOlder(candidate, oldestVersion));
+  const unsupportedVersion = [/^Pacemaker (\d[\d.]*)/m.exec(version)?.[1], / version="(\d[\d.]*)/.exec(dc)?.[1]].find(
+    (candidate) => isOlder(candidate, oldestVersion),
+  );
   if (unsupportedVersion !== undefined)
     throw new PacemakerError(
       "configuration",
@@ -65,9 +56,5 @@ export function assertSupportedPacemaker(
 
 /** Whether `version` is lower than `minimum`. Returns false if the version is unknown. */
 function isOlder(version: string | undefined, minimum: string): boolean {
-  return (
-    version !== undefined &&
-    /^\d/.test(version) &&
-    version.localeCompare(minimum, "en", { numeric: true }) < 0
-  );
+  return version !== undefined && /^\d/.test(version) && version.localeCompare(minimum, "en", { numeric: true }) < 0;
 }

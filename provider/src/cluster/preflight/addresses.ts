@@ -1,10 +1,6 @@
 /** Detects IP addresses that are already in use by a machine outside the cluster. */
 import { managedIpAddress } from "../../model/addresses";
-import {
-  parseAddresses,
-  sameAddress,
-  showAddressesCommand,
-} from "../../model/network";
+import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import type { ClusterNode } from "../nodes/nodeSet";
@@ -25,26 +21,19 @@ const pingAllCommand =
  *
  * @throws PacemakerError if no node is reachable.
  */
-export async function findAddressesInUse(
-  session: ClusterSession,
-  addresses: readonly string[],
-): Promise<string[]> {
+export async function findAddressesInUse(session: ClusterSession, addresses: readonly string[]): Promise<string[]> {
   const { member, cib, status } = await observeShared(session);
-  const managed = [...cib.primitives.values()].flatMap(
-    (primitive) => managedIpAddress(primitive) ?? [],
-  );
+  const managed = [...cib.primitives.values()].flatMap((primitive) => managedIpAddress(primitive) ?? []);
   const candidates = excludeAddresses(addresses, managed);
   if (candidates.length === 0) return [];
-  const { stdout } = await member.host.exec(
-    ["/bin/sh", "-c", pingAllCommand, "ping", ...candidates],
-    { reads: true, stdin: readNodeScript(__dirname, "echo.py") },
-  );
+  const { stdout } = await member.host.exec(["/bin/sh", "-c", pingAllCommand, "ping", ...candidates], {
+    reads: true,
+    stdin: readNodeScript(__dirname, "echo.py"),
+  });
   const answering = stdout.split("\n").filter((ip) => candidates.includes(ip));
   if (answering.length === 0) return [];
   // An address that is already on a node is not a conflict: Pacemaker's probe finds it there and takes it over.
-  const nodes = status.nodes.filter(
-    ({ online, isRemote }) => online && !isRemote,
-  );
+  const nodes = status.nodes.filter(({ online, isRemote }) => online && !isRemote);
   const addressesByNode = await queryNodes(
     session,
     nodes.map(({ name }) => name),
@@ -55,20 +44,12 @@ export async function findAddressesInUse(
   return excludeAddresses(answering, [...addressesByNode.values()].flat());
 }
 
-const excludeAddresses = (
-  addresses: readonly string[],
-  excluded: readonly string[],
-): string[] =>
+const excludeAddresses = (addresses: readonly string[], excluded: readonly string[]): string[] =>
   addresses.filter((ip) => !excluded.some((other) => sameAddress(other, ip)));
 
 async function readNodeAddresses({ host }: ClusterNode): Promise<string[]> {
-  const { stdout } = await host.exec(
-    [
-      "/usr/bin/env",
-      "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
-      ...showAddressesCommand,
-    ],
-    { reads: true },
-  );
+  const { stdout } = await host.exec(["/usr/bin/env", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", ...showAddressesCommand], {
+    reads: true,
+  });
   return parseAddresses(stdout).map(({ ip }) => ip);
 }

@@ -2,11 +2,7 @@
 import { PacemakerError } from "../../common/errors";
 import { parseAgentValidation, type AgentValidation } from "../../model/agent";
 import type { Cib } from "../../model/cib";
-import {
-  resourceAndAncestors,
-  parsePlacement,
-  type Placement,
-} from "../../model/placement";
+import { resourceAndAncestors, parsePlacement, type Placement } from "../../model/placement";
 import type { ClusterNode } from "../nodes/nodeSet";
 import { bannedNodes } from "../../diagnosis/causes/location";
 import { indent } from "../../common/reporter";
@@ -44,23 +40,15 @@ export async function assertAgentAcceptsOptions(
 ): Promise<void> {
   const { resource, group, provider, type } = request;
   const { nodes, placement } = findCandidateNodes(observation, resource, group);
-  const resultsByNode = await queryNodes(session, nodes, (member) =>
-    validateCached(session, member, request),
-  );
-  const failures = [...resultsByNode].filter(
-    ([, validation]) => validation?.isValid === false,
-  );
+  const resultsByNode = await queryNodes(session, nodes, (member) => validateCached(session, member, request));
+  const failures = [...resultsByNode].filter(([, validation]) => validation?.isValid === false);
   const uncheckedNodes = nodes.filter((node) => !resultsByNode.has(node));
   if (failures.length > 0)
     throw new PacemakerError(
       "conflict",
       `${resource}: the agent ocf:${provider}:${type} would not be able to start it on ` +
         `${failures.map(([node]) => node).join(", ")}:\n` +
-        failures
-          .map(([node, validation]) =>
-            indent(`${node}: ${describeValidationFailure(validation!)}`),
-          )
-          .join("\n") +
+        failures.map(([node, validation]) => indent(`${node}: ${describeValidationFailure(validation!)}`)).join("\n") +
         `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (it is in the package resource-agents)" : remedy}, ` +
         `or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE"). ` +
         `Nothing was changed.`,
@@ -93,14 +81,10 @@ export function findCandidateNodes(
   group: string | undefined,
 ): { nodes: string[]; placement: Placement } {
   const placement = placementOf(cib);
-  const subjects = [resource, ...(group === undefined ? [] : [group])].flatMap(
-    (id) => [
-      id,
-      ...resourceAndAncestors(placement, id).map(
-        (resourceOrAncestor) => resourceOrAncestor.id,
-      ),
-    ],
-  );
+  const subjects = [resource, ...(group === undefined ? [] : [group])].flatMap((id) => [
+    id,
+    ...resourceAndAncestors(placement, id).map((resourceOrAncestor) => resourceOrAncestor.id),
+  ]);
   const banned = bannedNodes({ placement, now: Date.now() }, subjects);
   const nodes = status.nodes
     .filter(({ online, pending }) => online && !pending)
@@ -113,17 +97,11 @@ export function findCandidateNodes(
  * Returns the argument that selects a resource in `pcs constraint location`. pcs accepts a resource that does not exist
  * yet only as a pattern.
  */
-export function pcsResourceSelector(
-  { objects }: Placement,
-  id: string,
-): string {
+export function pcsResourceSelector({ objects }: Placement, id: string): string {
   return objects.has(id) ? id : `'regexp%^${id}$'`;
 }
 
-function describeValidationFailure({
-  isMissing,
-  reason,
-}: AgentValidation): string {
+function describeValidationFailure({ isMissing, reason }: AgentValidation): string {
   if (reason !== "") return reason.replaceAll("\n", "; ");
   return isMissing ? "it is not installed" : "the agent reported no reason";
 }
@@ -136,18 +114,14 @@ function validateCached(
   const { provider, type, cacheKey: alike } = request;
 
   const key = JSON.stringify([member.node, provider, type, alike]);
-  return session.nodeCache.agentValidations.get(key, () =>
-    runAgentValidation(member, request),
-  );
+  return session.nodeCache.agentValidations.get(key, () => runAgentValidation(member, request));
 }
 
 /**
  * An environment that cuts crm_resource off from D-Bus. Otherwise it lists all systemd units first, whatever the agent,
  * which takes a second on each node.
  */
-const withoutSystemd = {
-  DBUS_SYSTEM_BUS_ADDRESS: "unix:path=/nonexistent",
-};
+const withoutSystemd = { DBUS_SYSTEM_BUS_ADDRESS: "unix:path=/nonexistent" };
 
 async function runAgentValidation(
   { host }: ClusterNode,
@@ -157,10 +131,7 @@ async function runAgentValidation(
     [
       ...[crmResource, "--validate", "--output-as=xml", "--class", "ocf"],
       ...["--provider", provider, "--agent", type],
-      ...Object.entries(options).flatMap(([name, value]) => [
-        "--option",
-        `${name}=${value}`,
-      ]),
+      ...Object.entries(options).flatMap(([name, value]) => ["--option", `${name}=${value}`]),
     ],
     { reads: true, environment: withoutSystemd },
   );

@@ -1,18 +1,10 @@
 /** Checks a resource's options against the metadata of its agent on the nodes. */
 import { PacemakerError } from "../../common/errors";
-import {
-  validateAgentOptions,
-  parseAgentMetadata,
-  type AgentMetadata,
-} from "../../model/metadata";
+import { validateAgentOptions, parseAgentMetadata, type AgentMetadata } from "../../model/metadata";
 import type { ClusterNode } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
-import {
-  findCandidateNodes,
-  pcsResourceSelector,
-  warnOfUncheckedNodes,
-} from "./agents";
+import { findCandidateNodes, pcsResourceSelector, warnOfUncheckedNodes } from "./agents";
 import type { ClusterSession } from "../../session/clusterSession";
 import { queryNodes } from "../nodes/onEach";
 
@@ -46,17 +38,10 @@ export async function assertOptionsMatchMetadata(
   const existing = observation.cib.primitives.get(resource);
   const isKept = existing?.agent === agent && isMadeAnew !== true;
   const currentOptions = isKept ? existing.options : undefined;
-  const metadataByNode = await queryNodes(session, nodes, (member) =>
-    cachedAgentMetadata(session, member, agent),
-  );
+  const metadataByNode = await queryNodes(session, nodes, (member) => cachedAgentMetadata(session, member, agent));
   const problems = [...metadataByNode].flatMap(([node, metadata]) => {
     const mistakes = metadata
-      ? validateAgentOptions(
-          metadata,
-          options,
-          agent.startsWith("stonith:"),
-          currentOptions,
-        )
+      ? validateAgentOptions(metadata, options, agent.startsWith("stonith:"), currentOptions)
       : ["it is not installed"];
     return mistakes.map((mistake) => `${node}: ${mistake}`);
   });
@@ -73,10 +58,7 @@ export async function assertOptionsMatchMetadata(
       // problem.
       {
         isOfMissing:
-          problems.length ===
-          [...metadataByNode.values()].filter(
-            (metadata) => metadata === undefined,
-          ).length,
+          problems.length === [...metadataByNode.values()].filter((metadata) => metadata === undefined).length,
       },
     );
   }
@@ -92,9 +74,7 @@ export async function assertOptionsMatchMetadata(
  * ocf:heartbeat:Filesystem".
  */
 function describeSubcommand(agent: string): string {
-  return agent.startsWith("stonith:")
-    ? agent.replace(":", " describe ")
-    : `resource describe ${agent}`;
+  return agent.startsWith("stonith:") ? agent.replace(":", " describe ") : `resource describe ${agent}`;
 }
 
 /**
@@ -119,24 +99,12 @@ export async function findReloadableOptions(
 type MetadataResult = Promise<AgentMetadata | undefined>;
 
 /** Returns the agent's metadata on a node, or undefined if the agent is not installed. The result is cached. */
-function cachedAgentMetadata(
-  session: ClusterSession,
-  member: ClusterNode,
-  agent: string,
-): MetadataResult {
-  return session.nodeCache.agentMetadata.get(`${member.node} ${agent}`, () =>
-    readAgentMetadata(member, agent),
-  );
+function cachedAgentMetadata(session: ClusterSession, member: ClusterNode, agent: string): MetadataResult {
+  return session.nodeCache.agentMetadata.get(`${member.node} ${agent}`, () => readAgentMetadata(member, agent));
 }
 
-async function readAgentMetadata(
-  { host }: ClusterNode,
-  agent: string,
-): MetadataResult {
-  const { code, stdout, stderr } = await host.exec(
-    [crmResource, "--show-metadata", agent],
-    { reads: true },
-  );
+async function readAgentMetadata({ host }: ClusterNode, agent: string): MetadataResult {
+  const { code, stdout, stderr } = await host.exec([crmResource, "--show-metadata", agent], { reads: true });
   if (code === 0) return parseAgentMetadata(stdout);
   // Only CRM_EX_NOSUCH means that the agent is missing. A permission error or a timeout does not show that.
   if (code === 105) return undefined;

@@ -13,10 +13,7 @@ const unreachableErrorKinds: readonly ErrorKind[] = [
 
 /** Whether the error means that the cluster could not be queried. */
 export function isClusterUnreachableError(error: unknown): boolean {
-  return (
-    error instanceof PacemakerError &&
-    unreachableErrorKinds.includes(error.kind)
-  );
+  return error instanceof PacemakerError && unreachableErrorKinds.includes(error.kind);
 }
 
 /**
@@ -34,20 +31,12 @@ export interface PreflightTimeout {
 
 const defaultTimeout: PreflightTimeout = {
   milliseconds: timeoutsMs.check,
-  late: (seconds) =>
-    new PacemakerError(
-      "timeout",
-      `not all nodes responded within ${seconds} s.`,
-    ),
+  late: (seconds) => new PacemakerError("timeout", `not all nodes responded within ${seconds} s.`),
 };
 
 /** Returns the default timeout, or one of the given length for a check that runs programs on the nodes. */
-export const preflightTimeoutOf = (
-  seconds: number | undefined,
-): PreflightTimeout =>
-  seconds === undefined
-    ? defaultTimeout
-    : { ...defaultTimeout, milliseconds: seconds * 1000 };
+export const preflightTimeoutOf = (seconds: number | undefined): PreflightTimeout =>
+  seconds === undefined ? defaultTimeout : { ...defaultTimeout, milliseconds: seconds * 1000 };
 
 /**
  * Runs a preflight check and returns its error, or undefined if it passes. If the cluster cannot be queried, logs one
@@ -63,8 +52,7 @@ export async function findPreflightError(
   const connectTimeoutError = await awaitError(
     firstObservation,
     timeoutsMs.connect,
-    (seconds) =>
-      new PacemakerError("timeout", `no node responded within ${seconds} s.`),
+    (seconds) => new PacemakerError("timeout", `no node responded within ${seconds} s.`),
   );
   const error =
     connectTimeoutError && !session.nodes.isReached
@@ -72,10 +60,7 @@ export async function findPreflightError(
       : await awaitError(checkResult, timeout.milliseconds, timeout.late);
   if (!error || !isClusterUnreachableError(error)) return error;
   if (session.reporter.isFirst("preflight without answer"))
-    session.reporter.warn(
-      "cluster",
-      `could not check the declared resources against the cluster: ${error.message}`,
-    );
+    session.reporter.warn("cluster", `could not check the declared resources against the cluster: ${error.message}`);
 
   return undefined;
 }
@@ -86,8 +71,6 @@ async function awaitError(
   timeoutMs: number,
   timeoutError: (seconds: number) => PacemakerError,
 ): Promise<PacemakerError | undefined> {
-  const result = await withTimeoutFallback(timeoutMs, work, () =>
-    timeoutError(timeoutMs / 1000),
-  );
+  const result = await withTimeoutFallback(timeoutMs, work, () => timeoutError(timeoutMs / 1000));
   return result instanceof PacemakerError ? result : undefined;
 }

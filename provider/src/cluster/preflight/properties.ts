@@ -1,10 +1,6 @@
 /** Checks declared cluster properties against the metadata of the Pacemaker that is installed. */
 import { PacemakerError } from "../../common/errors";
-import {
-  expectedOptionValue,
-  parseClusterOptionMetadata,
-  type AgentMetadata,
-} from "../../model/metadata";
+import { expectedOptionValue, parseClusterOptionMetadata, type AgentMetadata } from "../../model/metadata";
 import { propertySets, unconditionalValues } from "../../model/settings";
 import { sameValue } from "../../model/values";
 import type { ClusterNode } from "../nodes/nodeSet";
@@ -23,17 +19,9 @@ const listOptionsScript = [
   "done; done; true",
 ].join(" ");
 
-function readClusterOptions(
-  session: ClusterSession,
-  member: ClusterNode,
-): Promise<AgentMetadata> {
+function readClusterOptions(session: ClusterSession, member: ClusterNode): Promise<AgentMetadata> {
   return session.nodeCache.clusterOptions.get(member.node, async () => {
-    const { stdout } = await member.host.exec(
-      ["/bin/sh", "-c", listOptionsScript],
-      {
-        reads: true,
-      },
-    );
+    const { stdout } = await member.host.exec(["/bin/sh", "-c", listOptionsScript], { reads: true });
     return parseClusterOptionMetadata(stdout);
   });
 }
@@ -57,12 +45,9 @@ export async function assertValidClusterProperties(
   const mistakes = Object.entries(properties).flatMap(([name, value]) => {
     if (sameValue(name, currentValues[name], value)) return [];
     const option = options.get(name);
-    if (!option)
-      return [`${name} is not a cluster property: check the spelling`];
+    if (!option) return [`${name} is not a cluster property: check the spelling`];
     const expected = expectedOptionValue(name, option, value);
-    return expected === undefined
-      ? []
-      : [`${name} is ${value}, but must be ${expected}`];
+    return expected === undefined ? [] : [`${name} is ${value}, but must be ${expected}`];
   });
   if (mistakes.length > 0)
     throw new PacemakerError(

@@ -29,9 +29,7 @@ export async function withAffectedUnits(
 ): Promise<StarterUnit> {
   const [ends, strands] = await Promise.all([
     unit.isActive ? findUnitsStoppedWith(member, unit, ownUnits) : [],
-    unit.isEnabled
-      ? findOrphanedInstances(member, unit, new Set([...ownUnits, ...managed]))
-      : [],
+    unit.isEnabled ? findOrphanedInstances(member, unit, new Set([...ownUnits, ...managed])) : [],
   ]);
   return { ...unit, ends, strands };
 }
@@ -68,8 +66,7 @@ export async function findUnitsStoppedWith(
       next.map(async (name) => {
         const dependent = await inspectUnit(member, name);
         if (!dependent.isActive) return;
-        if (!passiveUnitPattern.test(name) && !isHelperOf(unit, dependent))
-          stoppedUnits.push(name);
+        if (!passiveUnitPattern.test(name) && !isHelperOf(unit, dependent)) stoppedUnits.push(name);
         await visit(dependent);
       }),
     );
@@ -87,14 +84,10 @@ async function findOrphanedInstances(
   const others = wrappedInstances(wrapper)
     .map(fullUnitName)
     .filter((name) => !excluded.has(name));
-  const instances = await Promise.all(
-    others.map((name) => inspectUnit(member, name)),
-  );
+  const instances = await Promise.all(others.map((name) => inspectUnit(member, name)));
   return instances
     .filter(({ loadState }) => loadState === "loaded")
-    .filter(({ startedBy }) =>
-      startedBy.every((name) => wrapper.names.includes(name)),
-    )
+    .filter(({ startedBy }) => startedBy.every((name) => wrapper.names.includes(name)))
     .map(({ names }) => names[0]!)
     .sort();
 }
@@ -122,11 +115,7 @@ export function protectDependentUnits(
   tell: Warn,
   managerOf: (name: string) => string | undefined,
 ): Map<ClusterNode, readonly StarterUnit[]> {
-  const bootConflict = summarizeAffected(
-    startersByNode,
-    (starter) => starter.name !== unit,
-    "strands",
-  );
+  const bootConflict = summarizeAffected(startersByNode, (starter) => starter.name !== unit, "strands");
   if (bootConflict) {
     const { name, others, nodes } = bootConflict;
     throw new PacemakerError(
@@ -136,8 +125,7 @@ export function protectDependentUnits(
         `Nothing was changed.`,
     );
   }
-  const isStopped = (starter: StarterUnit, { node }: ClusterNode): boolean =>
-    starter.isActive && stopsOn(node);
+  const isStopped = (starter: StarterUnit, { node }: ClusterNode): boolean => starter.isActive && stopsOn(node);
   const stopConflict = summarizeAffected(
     startersByNode,
     (starter, member) => starter.name === unit && isStopped(starter, member),
@@ -145,18 +133,12 @@ export function protectDependentUnits(
   );
   if (stopConflict) {
     const ids = stopConflict.others.flatMap((name) => managerOf(name) ?? []);
-    const unmanagedUnits = stopConflict.others.filter(
-      (name) => managerOf(name) === undefined,
-    );
+    const unmanagedUnits = stopConflict.others.filter((name) => managerOf(name) === undefined);
     const remedies = [
       // A managed unit that is stopped with systemctl counts as failed, and Pacemaker restarts it. Disable its
       // resource.
-      ...(ids.length > 0
-        ? [`"pcs resource disable ${ids.join(" ")}" until this is done`]
-        : []),
-      ...(unmanagedUnits.length > 0
-        ? [`"systemctl stop ${unmanagedUnits.join(" ")}"`]
-        : []),
+      ...(ids.length > 0 ? [`"pcs resource disable ${ids.join(" ")}" until this is done`] : []),
+      ...(unmanagedUnits.length > 0 ? [`"systemctl stop ${unmanagedUnits.join(" ")}"`] : []),
     ];
     throw new PacemakerError(
       "conflict",
@@ -165,18 +147,9 @@ export function protectDependentUnits(
         `remove their dependency on ${unit}. Nothing was changed.`,
     );
   }
-  const mustKeepRunning = (
-    starter: StarterUnit,
-    member: ClusterNode,
-  ): boolean =>
-    starter.name !== unit &&
-    starter.ends.length > 0 &&
-    isStopped(starter, member);
-  const keptRunning = summarizeAffected(
-    startersByNode,
-    mustKeepRunning,
-    "ends",
-  );
+  const mustKeepRunning = (starter: StarterUnit, member: ClusterNode): boolean =>
+    starter.name !== unit && starter.ends.length > 0 && isStopped(starter, member);
+  const keptRunning = summarizeAffected(startersByNode, mustKeepRunning, "ends");
   if (keptRunning)
     tell(
       resource,
@@ -186,11 +159,7 @@ export function protectDependentUnits(
   return new Map(
     startersByNode.map(({ member, starters }) => [
       member,
-      starters.map((starter) =>
-        mustKeepRunning(starter, member)
-          ? { ...starter, staysUp: true }
-          : starter,
-      ),
+      starters.map((starter) => (mustKeepRunning(starter, member) ? { ...starter, staysUp: true } : starter)),
     ]),
   );
 }
@@ -211,8 +180,7 @@ function summarizeAffected(
       .map((starter) => ({ member, starter })),
   );
   if (affected.length === 0) return undefined;
-  const unique = (names: readonly string[]): string[] =>
-    [...new Set(names)].sort();
+  const unique = (names: readonly string[]): string[] => [...new Set(names)].sort();
   return {
     name: affected[0]!.starter.name,
     nodes: unique(affected.map(({ member }) => member.node)),

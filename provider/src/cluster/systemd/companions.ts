@@ -1,11 +1,7 @@
 /**
  * Warns of the side effects on other units when a service is started, or is disabled so that only Pacemaker starts it.
  */
-import {
-  parseInstallSection,
-  type InstallSection,
-  type Unit,
-} from "../../model/unit";
+import { parseInstallSection, type InstallSection, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
 import { filterActiveUnits, inspectUnit, systemctl } from "./inspect";
 import { passiveUnitPattern } from "./bootLinks";
@@ -31,10 +27,7 @@ export async function warnOfUnitSideEffects(
   resource: string,
   unit: string,
   startersByNode: readonly NodeStarters[],
-  {
-    ownUnits,
-    isAlreadyManaged,
-  }: { ownUnits: ReadonlySet<string>; isAlreadyManaged: boolean },
+  { ownUnits, isAlreadyManaged }: { ownUnits: ReadonlySet<string>; isAlreadyManaged: boolean },
   tell: Warn,
 ): Promise<void> {
   const stopped: NodesByUnit = new Map();
@@ -43,31 +36,22 @@ export async function warnOfUnitSideEffects(
   await Promise.all(
     startersByNode.map(async ({ member, starters }) => {
       const record = (nodesByUnit: NodesByUnit, name: string) =>
-        nodesByUnit.set(
-          name,
-          (nodesByUnit.get(name) ?? new Set()).add(member.node),
-        );
+        nodesByUnit.set(name, (nodesByUnit.get(name) ?? new Set()).add(member.node));
       const isOther = (name: string) => !ownUnits.has(name);
       const conflicting = (isAlreadyManaged ? [] : starters.at(-1)!.conflicts)
         .filter(isOther)
         .filter((name) => !passiveUnitPattern.test(name));
       const enabled = starters.filter(({ isEnabled }) => isEnabled);
-      const installs = await Promise.all(
-        enabled.map((unit) => readInstallSection(member, unit)),
-      );
+      const installs = await Promise.all(enabled.map((unit) => readInstallSection(member, unit)));
       const also = installs.flatMap((install) => install.also);
       await Promise.all([
-        filterActiveUnits(member, conflicting).then((names) =>
-          names.forEach((name) => record(stopped, name)),
-        ),
+        filterActiveUnits(member, conflicting).then((names) => names.forEach((name) => record(stopped, name))),
         ...also.filter(isOther).map(async (name) => {
-          if ((await inspectUnit(member, name)).isEnabled)
-            record(disabled, name);
+          if ((await inspectUnit(member, name)).isEnabled) record(disabled, name);
         }),
       ]);
       installs.forEach(({ aliases }, index) => {
-        for (const name of aliases)
-          if (enabled[index]!.names.includes(name)) record(lostAliases, name);
+        for (const name of aliases) if (enabled[index]!.names.includes(name)) record(lostAliases, name);
       });
     }),
   );
@@ -95,17 +79,10 @@ const formatUnitNames = (nodesByUnit: NodesByUnit, separator = ", "): string =>
   [...nodesByUnit.keys()].sort().join(separator);
 
 const formatNodeNames = (nodesByUnit: NodesByUnit): string =>
-  [...new Set([...nodesByUnit.values()].flatMap((nodes) => [...nodes]))]
-    .sort()
-    .join(", ");
+  [...new Set([...nodesByUnit.values()].flatMap((nodes) => [...nodes]))].sort().join(", ");
 
 /** Reads the [Install] section of a unit. It is empty if the unit files cannot be read, since only warnings use it. */
-export async function readInstallSection(
-  member: ClusterNode,
-  { names: [name = ""] }: Unit,
-): Promise<InstallSection> {
-  const { stdout } = await member.host.exec([systemctl, "cat", "--", name], {
-    reads: true,
-  });
+export async function readInstallSection(member: ClusterNode, { names: [name = ""] }: Unit): Promise<InstallSection> {
+  const { stdout } = await member.host.exec([systemctl, "cat", "--", name], { reads: true });
   return parseInstallSection(stdout);
 }

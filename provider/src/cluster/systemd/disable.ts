@@ -23,26 +23,21 @@ const withoutSysV = { SYSTEMCTL_SKIP_SYSV: "1" };
  * Returns the path of a unit file that is outside systemd's directories and linked into them, or undefined for an
  * ordinary unit. `systemctl disable` removes that link too, after which the unit cannot be started.
  */
-async function findLinkedUnitFile(
-  { host }: ClusterNode,
-  name: string,
-): Promise<string | undefined> {
+async function findLinkedUnitFile({ host }: ClusterNode, name: string): Promise<string | undefined> {
   const link = `/etc/systemd/system/${name.replace(/@.*$/, "@")}.service`;
   const readLink = async (...options: string[]): Promise<string> => {
     const argv = ["/bin/readlink", ...options, "--", link];
     return (await host.exec(argv, { reads: true })).stdout.trim();
   };
   const file = await readLink("-f");
-  const standardLocation =
-    /^(\/dev\/null|\/(etc|run|lib|usr\/lib|usr\/local\/lib)\/systemd\/.*)?$/;
+  const standardLocation = /^(\/dev\/null|\/(etc|run|lib|usr\/lib|usr\/local\/lib)\/systemd\/.*)?$/;
   if (standardLocation.test(file)) return undefined;
   // Return the link's direct target. The fully resolved path may go through a symlink to the current version.
   return posix.resolve("/etc/systemd/system", await readLink());
 }
 
 /** Links a unit file into systemd's directories. It has no effect if the link exists. */
-const linkUnitFile = ({ host }: ClusterNode, file: string) =>
-  host.exec([systemctl, "link", file], { rights: "root" });
+const linkUnitFile = ({ host }: ClusterNode, file: string) => host.exec([systemctl, "link", file], { rights: "root" });
 
 /** Returns, by unit name, the nodes on which the unit or its wrapper runs outside Pacemaker and would be stopped. */
 export function findUnitsRunningOutsideCluster(
@@ -57,11 +52,8 @@ export function findUnitsRunningOutsideCluster(
   return nodes;
 }
 
-const runsOutsideCluster = (
-  { isActive }: StarterUnit,
-  node: string,
-  runsOn: ReadonlySet<string>,
-): boolean => isActive && !runsOn.has(node);
+const runsOutsideCluster = ({ isActive }: StarterUnit, node: string, runsOn: ReadonlySet<string>): boolean =>
+  isActive && !runsOn.has(node);
 
 /**
  * Stops and disables the unit and its wrappers on every node, so that only Pacemaker starts the service. On the nodes
@@ -80,15 +72,12 @@ export async function disableUnit(
   holdReason?: string,
   changes: UnitChange[] = [],
 ): Promise<void> {
-  const units = [...starters].flatMap(([member, nodeStarters]) =>
-    nodeStarters.map((before) => ({ member, before })),
-  );
+  const units = [...starters].flatMap(([member, nodeStarters]) => nodeStarters.map((before) => ({ member, before })));
   const outcomes = await Promise.allSettled(
     units.map(async ({ member, before }) => {
       const { name } = before;
       const isOutsideCluster = runsOutsideCluster(before, member.node, runsOn);
-      const shouldStop =
-        isOutsideCluster && holdReason === undefined && before.staysUp !== true;
+      const shouldStop = isOutsideCluster && holdReason === undefined && before.staysUp !== true;
       if (isOutsideCluster && holdReason !== undefined)
         session.reporter.warn(
           resource,
@@ -103,9 +92,7 @@ export async function disableUnit(
         `${name}.service`,
       ];
       const environment = before.isScript ? {} : { environment: withoutSysV };
-      const file = before.isEnabled
-        ? await findLinkedUnitFile(member, name)
-        : undefined;
+      const file = before.isEnabled ? await findLinkedUnitFile(member, name) : undefined;
       // Test that we are allowed to recreate the link before `systemctl disable` removes it.
       if (file !== undefined) {
         const { code, stderr } = await linkUnitFile(member, file);
@@ -123,11 +110,7 @@ export async function disableUnit(
         ...{ wasEnabled: before.isEnabled, wasStopped: shouldStop },
       });
       const result = await member.host
-        .exec(argv, {
-          rights: "root",
-          timeoutSeconds: stopTimeoutSeconds,
-          ...environment,
-        })
+        .exec(argv, { rights: "root", timeoutSeconds: stopTimeoutSeconds, ...environment })
         .catch((error: unknown) => {
           // If the connection was lost, the inspection below shows whether the command took effect.
           if (!isNodeLostError(error)) throw error;
@@ -154,6 +137,5 @@ export async function disableUnit(
         );
     }),
   );
-  for (const outcome of outcomes)
-    if (outcome.status === "rejected") throw outcome.reason;
+  for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
 }

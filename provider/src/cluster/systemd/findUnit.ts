@@ -3,21 +3,11 @@ import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { managesAnyUnit, listUnitManagers } from "../../model/managers";
 import type { ClusterStatus } from "../../model/status";
-import {
-  fullUnitName,
-  wrappedInstances,
-  shortUnitName,
-  type Unit,
-} from "../../model/unit";
+import { fullUnitName, wrappedInstances, shortUnitName, type Unit } from "../../model/unit";
 import { ignoreWarning, type Warn } from "../../common/reporter";
 import { warnOfUnitSideEffects } from "./companions";
 import { inspectUnit, inspectUnitOrAlias } from "./inspect";
-import {
-  findUnitsStoppedWith,
-  protectDependentUnits,
-  withAffectedUnits,
-  type StarterUnit,
-} from "./bootLinks";
+import { findUnitsStoppedWith, protectDependentUnits, withAffectedUnits, type StarterUnit } from "./bootLinks";
 import { findUnitsOfOtherResources, type UnitNames } from "./managedUnits";
 import { assertNoSecondManager, warnOfLikelyManagers } from "./managers";
 import type { ClusterNode } from "../nodes/nodeSet";
@@ -73,20 +63,12 @@ export async function findUnit(
   followWrapper: boolean,
   tell: Warn = session.reporter.warn,
 ): Promise<UnitOnNodes> {
-  const { members, pendingNodes } = await findOnlineNodes(
-    session,
-    observation.status,
-    resource,
-    tell,
-  );
+  const { members, pendingNodes } = await findOnlineNodes(session, observation.status, resource, tell);
   const nodeUnits = await Promise.all(
     members.map(async (member): Promise<NodeUnit> => {
       const first = await inspectUnitOrAlias(member, declared);
       const instances = followWrapper ? wrappedInstances(first) : [];
-      const unit =
-        instances.length === 1
-          ? await inspectUnit(member, instances[0]!)
-          : first;
+      const unit = instances.length === 1 ? await inspectUnit(member, instances[0]!) : first;
       return { member, declaredUnit: first, unit, instances };
     }),
   );
@@ -109,48 +91,23 @@ export async function findUnit(
       );
   }
   const startersByNode = await Promise.all(
-    nodeUnits.map(async (nodeUnit) => ({
-      member: nodeUnit.member,
-      starters: await findStarterUnits(nodeUnit),
-    })),
+    nodeUnits.map(async (nodeUnit) => ({ member: nodeUnit.member, starters: await findStarterUnits(nodeUnit) })),
   );
-  if (tell !== ignoreWarning)
-    await warnOfOutsideStarts(resource, startersByNode, tell);
-  const { names, managed } = await collectUnitNames(
-    session,
-    observation,
-    resource,
-    members,
-    [
-      ...startersByNode.flatMap(({ starters }) => starters),
-      ...nodeUnits.map((nodeUnit) => nodeUnit.unit),
-    ],
-  );
+  if (tell !== ignoreWarning) await warnOfOutsideStarts(resource, startersByNode, tell);
+  const { names, managed } = await collectUnitNames(session, observation, resource, members, [
+    ...startersByNode.flatMap(({ starters }) => starters),
+    ...nodeUnits.map((nodeUnit) => nodeUnit.unit),
+  ]);
   const knownUnit = { unit: unit.name, names };
-  await warnOfPartOfUnits(
-    resource,
-    nodeUnits,
-    { ownUnits: names, managed },
-    tell,
-  );
+  await warnOfPartOfUnits(resource, nodeUnits, { ownUnits: names, managed }, tell);
   assertNoSecondManager(observation.cib, resource, knownUnit);
   warnOfLikelyManagers(observation.cib, resource, knownUnit, tell);
-  await assertOldUnitStopsAlone(
-    resource,
-    unit.name,
-    observation,
-    members,
-    names,
-  );
+  await assertOldUnitStopsAlone(resource, unit.name, observation, members, names);
   const [startersWithEffects] = await Promise.all([
     Promise.all(
       startersByNode.map(async ({ member, starters }) => ({
         member,
-        starters: await Promise.all(
-          starters.map((starter) =>
-            withAffectedUnits(member, starter, names, managed),
-          ),
-        ),
+        starters: await Promise.all(starters.map((starter) => withAffectedUnits(member, starter, names, managed))),
       })),
     ),
     // Skip these queries if the caller discards the warnings.
@@ -160,10 +117,7 @@ export async function findUnit(
           resource,
           unit.name,
           startersByNode,
-          {
-            ownUnits: names,
-            isAlreadyManaged: isManagedBy(observation.cib, resource, names),
-          },
+          { ownUnits: names, isAlreadyManaged: isManagedBy(observation.cib, resource, names) },
           tell,
         ),
   ]);
@@ -179,19 +133,14 @@ export async function findUnit(
       tell,
       (name) =>
         listUnitManagers(observation.cib, resource).find(
-          (manager) =>
-            manager.kind === "unit" && managesAnyUnit(manager, new Set([name])),
+          (manager) => manager.kind === "unit" && managesAnyUnit(manager, new Set([name])),
         )?.id,
     ),
   };
 }
 
 /** Throws if the declared unit wraps several instances, is not loaded on a node, or differs between the nodes. */
-function assertUnitUsable(
-  resource: string,
-  declared: string,
-  nodeUnits: readonly NodeUnit[],
-): void {
+function assertUnitUsable(resource: string, declared: string, nodeUnits: readonly NodeUnit[]): void {
   const ambiguous = nodeUnits.find(({ instances }) => instances.length > 1);
   if (ambiguous)
     throw new PacemakerError(
@@ -206,12 +155,7 @@ function assertUnitUsable(
     throw new PacemakerError(
       "cluster",
       `${resource}: there is no usable unit "${declared}" on ` +
-        missing
-          .map(
-            ({ member, unit }) =>
-              `${member.node} (LoadState=${unit.loadState})`,
-          )
-          .join(", ") +
+        missing.map(({ member, unit }) => `${member.node} (LoadState=${unit.loadState})`).join(", ") +
         `. Install the service there ("systemctl status ${declared}" shows what systemd knows), or correct "unit". ` +
         `Nothing was changed.`,
       undefined,
@@ -222,35 +166,22 @@ function assertUnitUsable(
     throw new PacemakerError(
       "cluster",
       `${resource}: "${declared}" does not resolve to the same unit on every node: ` +
-        nodeUnits
-          .map(({ member, unit }) => `${unit.name} on ${member.node}`)
-          .join(", ") +
+        nodeUnits.map(({ member, unit }) => `${unit.name} on ${member.node}`).join(", ") +
         `. Install the same version everywhere, or set "unit". Nothing was changed.`,
     );
 }
 
 const isService = (name: string): boolean => name.endsWith(".service");
 
-const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean =>
-  wrappedInstances(wrapper).includes(name);
+const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean => wrappedInstances(wrapper).includes(name);
 
 /** Returns the wrappers that start the unit, followed by the unit itself. */
-async function findStarterUnits({
-  member,
-  declaredUnit: first,
-  unit,
-}: NodeUnit): Promise<Unit[]> {
+async function findStarterUnits({ member, declaredUnit: first, unit }: NodeUnit): Promise<Unit[]> {
   const candidates = await Promise.all(
-    unit.startedBy
-      .filter(isService)
-      .map((name) =>
-        first.names.includes(name) ? first : inspectUnit(member, name),
-      ),
+    unit.startedBy.filter(isService).map((name) => (first.names.includes(name) ? first : inspectUnit(member, name))),
   );
   // A service that does its own work and also starts the unit is not a wrapper, and must not be disabled.
-  const wrappers = candidates.filter((candidate) =>
-    isWrapperOf(candidate, unit),
-  );
+  const wrappers = candidates.filter((candidate) => isWrapperOf(candidate, unit));
   return [...wrappers, unit];
 }
 
@@ -263,8 +194,7 @@ async function collectUnitNames(
   units: readonly Unit[],
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
   const names = new Set(units.flatMap((unit) => unit.names));
-  for (const name of wrappedInstances(units.at(-1)!))
-    names.add(fullUnitName(name));
+  for (const name of wrappedInstances(units.at(-1)!)) names.add(fullUnitName(name));
   return findUnitsOfOtherResources(session, cib, members, resource, names);
 }
 
@@ -288,11 +218,7 @@ async function assertOldUnitStopsAlone(
       .filter(({ node }) => runsOn.includes(node))
       .map(async (member) => ({
         node: member.node,
-        others: await findUnitsStoppedWith(
-          member,
-          await inspectUnit(member, oldUnit),
-          names,
-        ),
+        others: await findUnitsStoppedWith(member, await inspectUnit(member, oldUnit), names),
       })),
   );
   const [conflict] = stoppedByNode.filter(({ others }) => others.length > 0);
@@ -306,11 +232,7 @@ async function assertOldUnitStopsAlone(
 }
 
 /** Whether the resource already manages the unit or its wrapper. */
-function isManagedBy(
-  { primitives }: ObservedCluster["cib"],
-  resource: string,
-  names: ReadonlySet<string>,
-): boolean {
+function isManagedBy({ primitives }: ObservedCluster["cib"], resource: string, names: ReadonlySet<string>): boolean {
   const { agent = "" } = primitives.get(resource) ?? {};
   const [, unit] = /^systemd:(.+)$/.exec(agent) ?? [];
   return unit !== undefined && names.has(fullUnitName(unit));

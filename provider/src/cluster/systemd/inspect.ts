@@ -24,36 +24,24 @@ const unitFolders = [
 ];
 
 /** Reads the state and the dependencies of a unit on a node. */
-export async function inspectUnit(
-  member: ClusterNode,
-  name: string,
-): Promise<Unit> {
+export async function inspectUnit(member: ClusterNode, name: string): Promise<Unit> {
   const unit = fullUnitName(name);
   const text = await systemctlShow(member, unitProperties, [unit]);
   const parsed = parseUnit(unit, text);
   if (!parsed.isScript) return parsed;
   // For a generated unit, `systemctl show` does not say whether it is enabled. For a SysV init script, `is-enabled`
   // reads the init links, as on Debian. Units of other generators, such as Podman's, cannot be enabled or disabled.
-  const { code, stdout } = await member.host.exec(
-    [systemctl, "is-enabled", unit],
-    { reads: true },
-  );
+  const { code, stdout } = await member.host.exec([systemctl, "is-enabled", unit], { reads: true });
   return stdout.trim() === "generated"
     ? { ...parsed, isScript: false, isStatic: true }
     : { ...parsed, isEnabled: code === 0 };
 }
 
 /** Like `inspectUnit`, but also resolves an alias that systemd removed when the unit was disabled. */
-export async function inspectUnitOrAlias(
-  member: ClusterNode,
-  name: string,
-): Promise<Unit> {
+export async function inspectUnitOrAlias(member: ClusterNode, name: string): Promise<Unit> {
   const unit = await inspectUnit(member, name);
   if (unit.loadState !== "not-found") return unit;
-  const primaryName = findUnitWithAlias(
-    fullUnitName(name),
-    await readAliasLines(member),
-  );
+  const primaryName = findUnitWithAlias(fullUnitName(name), await readAliasLines(member));
   return primaryName === undefined ? unit : inspectUnit(member, primaryName);
 }
 
@@ -79,9 +67,7 @@ export async function resolveUnitNames(
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const key = (name: string): string => `${member.node} ${name}`;
-  const uncached = names.filter(
-    (name) => !session.nodes.unitNames.has(key(name)),
-  );
+  const uncached = names.filter((name) => !session.nodes.unitNames.has(key(name)));
   if (uncached.length > 0) {
     const query = queryPrimaryNames(member, uncached);
     uncached.forEach((name, index) => {
@@ -90,31 +76,18 @@ export async function resolveUnitNames(
       primaryName.catch(() => session.nodes.unitNames.delete(key(name)));
     });
   }
-  const entries = names.map(
-    async (name) =>
-      [name, await session.nodes.unitNames.get(key(name))] as const,
-  );
+  const entries = names.map(async (name) => [name, await session.nodes.unitNames.get(key(name))] as const);
   return new Map(await Promise.all(entries));
 }
 
 /** Returns those of the named units that are active on a node. */
-export async function filterActiveUnits(
-  member: ClusterNode,
-  names: readonly string[],
-): Promise<string[]> {
+export async function filterActiveUnits(member: ClusterNode, names: readonly string[]): Promise<string[]> {
   if (names.length === 0) return [];
-  return parseActiveUnits(
-    await systemctlShow(member, ["Id", "ActiveState"], names),
-  );
+  return parseActiveUnits(await systemctlShow(member, ["Id", "ActiveState"], names));
 }
 
-async function queryPrimaryNames(
-  member: ClusterNode,
-  names: readonly string[],
-): Promise<(string | undefined)[]> {
-  const primaryNames = parseUnitIds(
-    await systemctlShow(member, ["Id", "LoadState"], names),
-  );
+async function queryPrimaryNames(member: ClusterNode, names: readonly string[]): Promise<(string | undefined)[]> {
+  const primaryNames = parseUnitIds(await systemctlShow(member, ["Id", "LoadState"], names));
   if (primaryNames.length !== names.length)
     throw new PacemakerError(
       "cluster",
@@ -124,10 +97,7 @@ async function queryPrimaryNames(
     );
   if (!primaryNames.includes(undefined)) return primaryNames;
   const aliases = await readAliasLines(member);
-  return primaryNames.map(
-    (primaryName, index) =>
-      primaryName ?? findUnitWithAlias(names[index]!, aliases),
-  );
+  return primaryNames.map((primaryName, index) => primaryName ?? findUnitWithAlias(names[index]!, aliases));
 }
 
 /** Runs `systemctl show` for the given properties and units, and returns its output. */

@@ -34,18 +34,12 @@ export async function findUnitsOfOtherResources(
   own: ReadonlySet<string>,
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
   const index = cib.memo(indexUnits, cib.primitives);
-  const isManagedByOther = (unit: string): boolean =>
-    index.managers.get(unit)?.some((id) => id !== resource) === true;
-  const mayBeAlias = (unit: string): boolean =>
-    isManagedByOther(unit) && !own.has(unit);
+  const isManagedByOther = (unit: string): boolean => index.managers.get(unit)?.some((id) => id !== resource) === true;
+  const mayBeAlias = (unit: string): boolean => isManagedByOther(unit) && !own.has(unit);
   const names = new Set(own);
   const primaryNames = new Set<string>();
   if (some(index.managers.keys(), mayBeAlias))
-    for (const [name, primaryName] of await resolveAliases(
-      session,
-      members,
-      index,
-    )) {
+    for (const [name, primaryName] of await resolveAliases(session, members, index)) {
       if (!mayBeAlias(name)) continue;
       primaryNames.add(primaryName);
       if (names.has(primaryName)) names.add(name);
@@ -62,10 +56,7 @@ export async function findUnitsOfOtherResources(
   };
 }
 
-function some(
-  units: Iterable<string>,
-  test: (unit: string) => boolean,
-): boolean {
+function some(units: Iterable<string>, test: (unit: string) => boolean): boolean {
   for (const unit of units) if (test(unit)) return true;
   return false;
 }
@@ -73,8 +64,7 @@ function some(
 function indexUnits(primitives: Cib["primitives"]): UnitIndex {
   const managers = new Map<string, string[]>();
   for (const { id, kind, units } of listUnitManagers({ primitives }, ""))
-    for (const unit of kind === "unit" ? units : [])
-      managers.set(unit, [...(managers.get(unit) ?? []), id]);
+    for (const unit of kind === "unit" ? units : []) managers.set(unit, [...(managers.get(unit) ?? []), id]);
   return { managers, aliases: new Map() };
 }
 
@@ -84,24 +74,16 @@ function resolveAliases(
   members: readonly ClusterNode[],
   { managers, aliases }: UnitIndex,
 ): Promise<Alias[]> {
-  const key = JSON.stringify([
-    session.nodes.key,
-    members.map(({ node }) => node),
-  ]);
+  const key = JSON.stringify([session.nodes.key, members.map(({ node }) => node)]);
   const cached = aliases.get(key);
   if (cached) return cached;
-  const query = Promise.all(
-    members.map((member) =>
-      resolveUnitNames(session, member, [...managers.keys()]),
-    ),
-  ).then((namesByNode) =>
-    namesByNode
-      .flatMap((primaryNames) => [...primaryNames])
-      .flatMap(([name, primaryName]): Alias[] =>
-        primaryName === undefined || primaryName === name
-          ? []
-          : [[name, primaryName]],
-      ),
+  const query = Promise.all(members.map((member) => resolveUnitNames(session, member, [...managers.keys()]))).then(
+    (namesByNode) =>
+      namesByNode
+        .flatMap((primaryNames) => [...primaryNames])
+        .flatMap(([name, primaryName]): Alias[] =>
+          primaryName === undefined || primaryName === name ? [] : [[name, primaryName]],
+        ),
   );
   aliases.set(key, query);
   query.catch(() => aliases.delete(key));

@@ -22,9 +22,7 @@ export function assertNoSecondManager(
   id: string,
   { unit, names }: KnownUnit,
 ): void {
-  const other = findManagersOfUnits(cib, names).find(
-    (manager) => manager.kind !== "perhaps" && manager.id !== id,
-  );
+  const other = findManagersOfUnits(cib, names).find((manager) => manager.kind !== "perhaps" && manager.id !== id);
   if (!other) return;
   if (other.kind === "daemon")
     throw new PacemakerError(
@@ -38,9 +36,7 @@ export function assertNoSecondManager(
   throw new PacemakerError(
     "conflict",
     `${id}: the cluster's resource ${other.id} already manages ${other.agent}. ` +
-      (isSame
-        ? ""
-        : `That unit is an alias of ${unit}, or stops and starts it. `) +
+      (isSame ? "" : `That unit is an alias of ${unit}, or stops and starts it. `) +
       (other.parent
         ? `It is in the clone ${other.parent.id}: let the clone manage the service, or remove the clone first. `
         : other.agent.startsWith("systemd:")

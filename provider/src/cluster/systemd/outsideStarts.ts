@@ -61,35 +61,19 @@ export async function warnOfOutsideStarts(
  *
  * @param inspected units that have already been read from the node
  */
-async function findOutsideStarts(
-  member: ClusterNode,
-  unit: Unit,
-  inspected: readonly Unit[],
-): Promise<UnitStart[]> {
+async function findOutsideStarts(member: ClusterNode, unit: Unit, inspected: readonly Unit[]): Promise<UnitStart[]> {
   const isUpheld = unit.startLinks.some(({ setting }) => setting === "Upholds");
-  const upheldByInstall =
-    isUpheld && unit.isEnabled
-      ? (await readInstallSection(member, unit)).upheldBy
-      : [];
+  const upheldByInstall = isUpheld && unit.isEnabled ? (await readInstallSection(member, unit)).upheldBy : [];
   const starts = await Promise.all(
     linksAfterDisable(unit, upheldByInstall)
       // Skip targets that want a static unit: `findUnit` has a separate warning for them.
       .filter(
-        ({ by, setting }) =>
-          !(
-            unit.isStatic &&
-            by.endsWith(".target") &&
-            ["Wants", "Requires"].includes(setting)
-          ),
+        ({ by, setting }) => !(unit.isStatic && by.endsWith(".target") && ["Wants", "Requires"].includes(setting)),
       )
       .map(async (link) => {
-        const other =
-          inspected.find(({ names }) => names.includes(link.by)) ??
-          (await inspectUnit(member, link.by));
+        const other = inspected.find(({ names }) => names.includes(link.by)) ?? (await inspectUnit(member, link.by));
         return findOutsideStart(unit, link, other);
       }),
   );
-  return starts.flatMap((start) =>
-    start ? [{ start, unit: fullUnitName(unit.name) }] : [],
-  );
+  return starts.flatMap((start) => (start ? [{ start, unit: fullUnitName(unit.name) }] : []));
 }

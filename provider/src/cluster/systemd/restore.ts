@@ -22,14 +22,8 @@ const startTimeoutSeconds = 120;
  *
  * @returns the changes that could not be rolled back
  */
-export async function restoreUnits(
-  changes: readonly UnitChange[],
-): Promise<UnitChange[]> {
-  const failed = await Promise.all(
-    changes.map(async (change) =>
-      (await restoreUnit(change)) ? [] : [change],
-    ),
-  );
+export async function restoreUnits(changes: readonly UnitChange[]): Promise<UnitChange[]> {
+  const failed = await Promise.all(changes.map(async (change) => ((await restoreUnit(change)) ? [] : [change])));
   return failed.flat();
 }
 
@@ -46,20 +40,13 @@ async function restoreUnit(change: UnitChange): Promise<boolean> {
       // Ignore errors: the inspection below shows whether the command took effect.
       .catch(() => undefined);
     const unit = await inspectUnit(member, name);
-    return (
-      (unit.isEnabled || !change.wasEnabled) &&
-      (unit.isActive || !change.wasStopped)
-    );
+    return (unit.isEnabled || !change.wasEnabled) && (unit.isActive || !change.wasStopped);
   } catch {
     return false;
   }
 }
 
-function restoreCommand({
-  name,
-  wasEnabled,
-  wasStopped,
-}: UnitChange): string[] {
+function restoreCommand({ name, wasEnabled, wasStopped }: UnitChange): string[] {
   return [
     systemctl,
     wasEnabled ? "enable" : "start",
@@ -79,17 +66,12 @@ export function formatRestoreCommands(changes: readonly UnitChange[]): string {
     const command = `"systemctl ${quoteArgv(args)}"`;
     nodes.set(command, [...(nodes.get(command) ?? []), change.member.node]);
   }
-  return [...nodes]
-    .map(([command, names]) => `${command} on ${names.sort().join(", ")}`)
-    .join("; ");
+  return [...nodes].map(([command, names]) => `${command} on ${names.sort().join(", ")}`).join("; ");
 }
 
 /** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
 export function formatChangedUnits(changes: readonly UnitChange[]): string {
   const nodes = new Map<string, string[]>();
-  for (const { name, member } of changes)
-    nodes.set(name, [...(nodes.get(name) ?? []), member.node]);
-  return [...nodes]
-    .map(([name, names]) => `${name} on ${names.sort().join(", ")}`)
-    .join("; ");
+  for (const { name, member } of changes) nodes.set(name, [...(nodes.get(name) ?? []), member.node]);
+  return [...nodes].map(([name, names]) => `${name} on ${names.sort().join(", ")}`).join("; ");
 }

@@ -25,15 +25,8 @@ export async function warnOfPartOfUnits(
         .filter((name) => name.endsWith(".service") && !ownUnits.has(name))
         .map(async (name) => {
           const other = await inspectUnit(member, name);
-          const isUsed =
-            other.isActive ||
-            other.isEnabled ||
-            other.names.some((otherName) => managed.has(otherName));
-          if (isUsed && !other.isWrapper)
-            nodesByUnit.set(name, [
-              ...(nodesByUnit.get(name) ?? []),
-              member.node,
-            ]);
+          const isUsed = other.isActive || other.isEnabled || other.names.some((otherName) => managed.has(otherName));
+          if (isUsed && !other.isWrapper) nodesByUnit.set(name, [...(nodesByUnit.get(name) ?? []), member.node]);
         }),
     ),
   );

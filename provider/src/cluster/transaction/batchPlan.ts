@@ -38,28 +38,19 @@ export function unblockChange(change: Change): boolean {
  * A change is blocked if it needs an object that is neither in the CIB nor created by this batch. A change with no
  * commands is resolved here, and a change whose plan throws is rejected here.
  */
-export function planBatch(
-  changes: readonly Change[],
-  observation: Observation,
-): PlannedChange[] {
+export function planBatch(changes: readonly Change[], observation: Observation): PlannedChange[] {
   const unsettled = new Set(changes);
   for (;;) {
     const runnable = findRunnableChanges([...unsettled], observation.cib);
-    const createdInBatch = new Set(
-      runnable.flatMap(({ makes }) => makes ?? []),
-    );
-    const planned = runnable.flatMap((change) =>
-      planChange(change, observation, createdInBatch),
-    );
+    const createdInBatch = new Set(runnable.flatMap(({ makes }) => makes ?? []));
+    const planned = runnable.flatMap((change) => planChange(change, observation, createdInBatch));
     const withCommands = new Set(planned.map(({ change }) => change));
     const settled = runnable.filter((change) => !withCommands.has(change));
     for (const change of settled) {
       unsettled.delete(change);
       unblockChange(change);
     }
-    const isCreateDropped = settled.some(
-      ({ makes }) => makes !== undefined && !observation.cib.ids.has(makes),
-    );
+    const isCreateDropped = settled.some(({ makes }) => makes !== undefined && !observation.cib.ids.has(makes));
     // An object that was expected from this batch will not be created. Plan again, as other changes may depend on it.
     if (isCreateDropped) continue;
     for (const change of unsettled) blockChange(change);
@@ -70,19 +61,12 @@ export function planBatch(
 
 /** Returns the changes whose needed objects exist or are created by an earlier change in the result. */
 function findRunnableChanges(changes: readonly Change[], cib: Cib): Change[] {
-  const needs = new Map(
-    changes.map((change) => [
-      change,
-      change.needsAreMet ? [] : (change.needs?.(cib) ?? []),
-    ]),
-  );
+  const needs = new Map(changes.map((change) => [change, change.needsAreMet ? [] : (change.needs?.(cib) ?? [])]));
   const runnable = new Set<Change>();
   const createdIds = new Set<string>();
   for (;;) {
     const newlyRunnable = changes.filter(
-      (change) =>
-        !runnable.has(change) &&
-        needs.get(change)!.every((id) => createdIds.has(id)),
+      (change) => !runnable.has(change) && needs.get(change)!.every((id) => createdIds.has(id)),
     );
     if (newlyRunnable.length === 0) return [...runnable];
     for (const change of newlyRunnable) {
@@ -93,11 +77,7 @@ function findRunnableChanges(changes: readonly Change[], cib: Cib): Change[] {
 }
 
 /** Runs the plan of one change. If it has no commands or throws, settles the change and returns an empty list. */
-function planChange(
-  change: Change,
-  observation: Observation,
-  createdInBatch: ReadonlySet<string>,
-): PlannedChange[] {
+function planChange(change: Change, observation: Observation, createdInBatch: ReadonlySet<string>): PlannedChange[] {
   try {
     const commands = change.plan(observation, createdInBatch);
     // If an earlier push had an unknown outcome and nothing is left to do, that push was applied.
@@ -118,12 +98,8 @@ function planChange(
  * before the transaction, so one may add a hold on a resource that another one deletes. The deletions therefore come
  * last, and remove those holds too. Otherwise each hold would be refused, and the batch would be staged again.
  */
-export function orderCommands(
-  planned: readonly PlannedChange[],
-): { change: Change; command: PcsCommand }[] {
-  const all = planned.flatMap(({ change, commands }) =>
-    commands.map((command) => ({ change, command })),
-  );
+export function orderCommands(planned: readonly PlannedChange[]): { change: Change; command: PcsCommand }[] {
+  const all = planned.flatMap(({ change, commands }) => commands.map((command) => ({ change, command })));
   return [
     ...all.filter(({ command }) => !command.deletesResource),
     ...all.filter(({ command }) => command.deletesResource),

@@ -29,9 +29,7 @@ export function reserveBatchSlot({ queue }: ClusterSession): BatchSlot {
 }
 
 /** Waits up to `batchWindowMs` for the reserved slots to be released. Each slot is waited for only once. */
-export async function awaitReservedSlots(
-  session: ClusterSession,
-): Promise<void> {
+export async function awaitReservedSlots(session: ClusterSession): Promise<void> {
   const slots = session.queue.reservedSlots;
   if (slots.size === 0) return;
   // Use the wait to start the pcs runner. A failure is ignored, because staging runs into it again and reports it.
@@ -39,9 +37,5 @@ export async function awaitReservedSlots(
   const reserved = [...slots];
   // Drop the reservations, so that a slow change delays only this transaction and not every later one.
   slots.clear();
-  await withTimeoutFallback(
-    batchWindowMs,
-    Promise.all(reserved.map(({ ended }) => ended)),
-    () => undefined,
-  );
+  await withTimeoutFallback(batchWindowMs, Promise.all(reserved.map(({ ended }) => ended)), () => undefined);
 }

@@ -19,8 +19,7 @@ const longRunLength = 5;
  */
 const callIntervalMs = 50;
 
-const isRecent = (timestamp: number, maxAgeMs = batchWindowMs): boolean =>
-  Date.now() - timestamp < maxAgeMs;
+const isRecent = (timestamp: number, maxAgeMs = batchWindowMs): boolean => Date.now() - timestamp < maxAgeMs;
 
 /** Records that Pulumi has checked a resource, so its create or update is expected soon. */
 export function expectChange(session: ClusterSession, changeKey: string): void {
@@ -30,10 +29,7 @@ export function expectChange(session: ClusterSession, changeKey: string): void {
 }
 
 /** Records that an expected change has started. A change that was not expected is ignored. */
-export function recordChangeStart(
-  session: ClusterSession,
-  changeKey: string,
-): void {
+export function recordChangeStart(session: ClusterSession, changeKey: string): void {
   const window = session.queue.window;
   if (!window.expected.delete(changeKey)) return;
   // While a transaction is waiting, count this change as consecutive even after a gap: the gap may have been caused by
@@ -48,14 +44,7 @@ export function recordChangeStart(
 
 /** Whether more changes are likely to start soon enough to be worth waiting for. */
 function areMoreChangesExpected(window: BatchWindow): boolean {
-  const {
-    expected,
-    lastExpectedAt,
-    lastStartedAt,
-    consecutive,
-    inFlight,
-    maxInFlight,
-  } = window;
+  const { expected, lastExpectedAt, lastStartedAt, consecutive, inFlight, maxInFlight } = window;
   if (inFlight >= maxInFlight) return false;
   // An expected change may never start, for example if another resource failed, so the expectation expires quickly.
   // During a run of consecutive changes it lasts longer, because Pulumi may have checked the next resource long ago.
@@ -81,22 +70,13 @@ export async function awaitBatchWindow(session: ClusterSession): Promise<void> {
   let idleMs = 0;
   let lastSeenStart = window.lastStartedAt;
   window.waiting += 1;
-  while (
-    areMoreChangesExpected(window) &&
-    idleMs < batchWindowMs &&
-    Date.now() < deadline
-  ) {
+  while (areMoreChangesExpected(window) && idleMs < batchWindowMs && Date.now() < deadline) {
     await sleep(callIntervalMs / 2);
-    idleMs =
-      window.lastStartedAt === lastSeenStart ? idleMs + callIntervalMs / 2 : 0;
+    idleMs = window.lastStartedAt === lastSeenStart ? idleMs + callIntervalMs / 2 : 0;
     lastSeenStart = window.lastStartedAt;
   }
   window.waiting -= 1;
-  if (
-    idleMs >= batchWindowMs &&
-    window.expected.size > 0 &&
-    window.inFlight >= longRunLength
-  )
+  if (idleMs >= batchWindowMs && window.expected.size > 0 && window.inFlight >= longRunLength)
     window.maxInFlight = Math.min(window.maxInFlight, window.inFlight);
   window.inFlight = 0;
 }

@@ -5,12 +5,7 @@ import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
 import { batchWindowMs, type BatchSlot } from "./batchSlots";
 import type { Observation } from "../cibReader";
-import {
-  runPreCommitHook,
-  rollBackPreCommitHook,
-  type PreCommitHook,
-  type PreCommitResult,
-} from "./preCommit";
+import { runPreCommitHook, rollBackPreCommitHook, type PreCommitHook, type PreCommitResult } from "./preCommit";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**
@@ -20,10 +15,7 @@ import type { ClusterSession } from "../../session/clusterSession";
  * @param createdInBatch the ids of the objects that the same transaction creates
  * @throws PacemakerError if the cluster's state does not allow the change. Nothing is changed in that case.
  */
-export type Plan = (
-  observation: Observation,
-  createdInBatch: ReadonlySet<string>,
-) => readonly PcsCommand[];
+export type Plan = (observation: Observation, createdInBatch: ReadonlySet<string>) => readonly PcsCommand[];
 
 /** The optional settings of a change that is passed to `transact`. */
 export interface ChangeOptions {
@@ -84,10 +76,7 @@ async function awaitMemberChecks({ session, group }: Change): Promise<void> {
 }
 
 /** Returns the session's mutable set of rejected members for the change's group. */
-function rejectedMembersOf({
-  session,
-  group,
-}: Pick<Change, "session" | "group">): Set<string> {
+function rejectedMembersOf({ session, group }: Pick<Change, "session" | "group">): Set<string> {
   if (group === undefined) return new Set();
   const groups = session.transactions.refusedMembers;
   const members = groups.get(group) ?? new Set();
@@ -102,24 +91,14 @@ export function resolveChange(change: Change, before: Observation): void {
 }
 
 /** Rejects a change. If its pre-commit hook has started, waits for the hook and rolls it back first. */
-export async function rejectChange(
-  change: Change,
-  error: unknown,
-): Promise<void> {
+export async function rejectChange(change: Change, error: unknown): Promise<void> {
   const { preparation, hookRun: preparing } = change;
   rejectedMembersOf(change).add(change.what);
   await preparing;
-  change.reject(
-    preparation && preparing
-      ? await rollBackPreCommitHook(preparation, error)
-      : error,
-  );
+  change.reject(preparation && preparing ? await rollBackPreCommitHook(preparation, error) : error);
 }
 
-export async function rejectChanges(
-  changes: readonly Change[],
-  error: unknown,
-): Promise<void> {
+export async function rejectChanges(changes: readonly Change[], error: unknown): Promise<void> {
   await Promise.all(changes.map((change) => rejectChange(change, error)));
 }
 
@@ -134,9 +113,7 @@ function isSameGroup(a: Change, b: Change): boolean {
 
 /** A comparator that sorts changes with a pre-commit hook last. */
 export function compareHooksLast(a: Change, b: Change): number {
-  return (
-    Number(a.preparation !== undefined) - Number(b.preparation !== undefined)
-  );
+  return Number(a.preparation !== undefined) - Number(b.preparation !== undefined);
 }
 
 /** Access to the queue of changes that are submitted while a transaction is running. */
@@ -152,32 +129,21 @@ export interface ChangeQueue {
  *
  * @returns the changes that are ready to be pushed
  */
-export async function runPreCommitHooks(
-  changes: readonly Change[],
-  queue: ChangeQueue,
-): Promise<Change[]> {
-  const unprepared = changes.filter(
-    ({ preparation, hookResult: prepared }) => preparation && !prepared?.isDone,
-  );
+export async function runPreCommitHooks(changes: readonly Change[], queue: ChangeQueue): Promise<Change[]> {
+  const unprepared = changes.filter(({ preparation, hookResult: prepared }) => preparation && !prepared?.isDone);
   const excluded = new Set<Change>();
   await Promise.all(unprepared.map(awaitMemberChecks));
   for (const change of unprepared) {
-    const rejectedMember = [...rejectedMembersOf(change)].find(
-      (description) => description !== change.what,
-    );
+    const rejectedMember = [...rejectedMembersOf(change)].find((description) => description !== change.what);
     if (rejectedMember === undefined || change.hookRun) continue;
     excluded.add(change);
     change.reject(groupMemberRejectedError(change, rejectedMember));
   }
   const started = unprepared.filter((change) => !excluded.has(change));
   for (const change of started)
-    change.hookRun ??= runPreCommitHook(change.preparation!).then(
-      (outcome) => (change.hookResult = outcome),
-    );
+    change.hookRun ??= runPreCommitHook(change.preparation!).then((outcome) => (change.hookResult = outcome));
   const delaysOthers = changes.some(
-    (change) =>
-      !unprepared.includes(change) &&
-      !started.every((other) => isSameGroup(change, other)),
+    (change) => !unprepared.includes(change) && !started.every((other) => isSameGroup(change, other)),
   );
   await awaitHooks(started, delaysOthers, queue);
   for (const change of started) {
@@ -194,10 +160,7 @@ export async function runPreCommitHooks(
  * Builds the error for a member whose hook is skipped because another member of its group was rejected. A running
  * service must not be stopped for a group that cannot start anyway.
  */
-function groupMemberRejectedError(
-  { group, what }: Change,
-  rejectedMember: string,
-): PacemakerError {
+function groupMemberRejectedError({ group, what }: Change, rejectedMember: string): PacemakerError {
   return new PacemakerError(
     "conflict",
     `${what}: ${rejectedMember}, another member of the group ${group}, could not be created or updated; see its error. Nothing was ` +
@@ -209,17 +172,9 @@ function groupMemberRejectedError(
  * Waits for the running pre-commit hooks to finish. After `batchWindowMs`, the wait also ends as soon as it delays
  * another change, either in this batch (`delaysOthers`) or newly queued.
  */
-async function awaitHooks(
-  changes: readonly Change[],
-  delaysOthers: boolean,
-  queue: ChangeQueue,
-): Promise<void> {
+async function awaitHooks(changes: readonly Change[], delaysOthers: boolean, queue: ChangeQueue): Promise<void> {
   if (changes.length === 0) return;
-  const allFinished = Promise.all(
-    changes.map(({ hookRun: preparing }) => preparing),
-  );
+  const allFinished = Promise.all(changes.map(({ hookRun: preparing }) => preparing));
   const nextArrival = queue.next();
-  await withTimeoutFallback(batchWindowMs, allFinished, () =>
-    delaysOthers ? undefined : nextArrival,
-  );
+  await withTimeoutFallback(batchWindowMs, allFinished, () => (delaysOthers ? undefined : nextArrival));
 }

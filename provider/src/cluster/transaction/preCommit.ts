@@ -18,14 +18,10 @@ export interface PreCommitHook {
 }
 
 /** The result of running a pre-commit hook. */
-export type PreCommitResult =
-  | { readonly isDone: true }
-  | { readonly isDone: false; readonly error: unknown };
+export type PreCommitResult = { readonly isDone: true } | { readonly isDone: false; readonly error: unknown };
 
 /** Runs a pre-commit hook. The promise never rejects: a failure is returned in the result. */
-export function runPreCommitHook({
-  run,
-}: PreCommitHook): Promise<PreCommitResult> {
+export function runPreCommitHook({ run }: PreCommitHook): Promise<PreCommitResult> {
   return run().then(
     () => ({ isDone: true }),
     (error: unknown) => ({ isDone: false, error }),
@@ -36,10 +32,7 @@ export function runPreCommitHook({
  * Rolls back a hook after its change failed, and returns the error with a report of the rollback appended. If the
  * outcome of the change is unknown, the hook's work is only described and not rolled back.
  */
-export async function rollBackPreCommitHook(
-  hook: PreCommitHook,
-  error: unknown,
-): Promise<unknown> {
+export async function rollBackPreCommitHook(hook: PreCommitHook, error: unknown): Promise<unknown> {
   const kind = error instanceof PacemakerError ? error.kind : "cluster";
   const report = await (kind === "unknown-outcome"
     ? Promise.resolve(hook.describe())
@@ -48,9 +41,7 @@ export async function rollBackPreCommitHook(
   return new PacemakerError(
     kind,
     `${errorMessage(error)}\n${report}`,
-    ...(error instanceof PacemakerError && error.host !== undefined
-      ? [error.host]
-      : []),
+    ...(error instanceof PacemakerError && error.host !== undefined ? [error.host] : []),
   );
 }
 

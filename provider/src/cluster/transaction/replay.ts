@@ -22,10 +22,7 @@ export function recordCreatedObject(change: Change, before: Cib): void {
  * Returns the changes that created the missing objects, and removes them from the journal so that only one caller
  * replays them.
  */
-export function claimLostCreates(
-  session: ClusterSession,
-  missingIds: readonly string[],
-): CreatingChange[] {
+export function claimLostCreates(session: ClusterSession, missingIds: readonly string[]): CreatingChange[] {
   const created = session.journal.created;
   const changes = missingIds.flatMap((id) => created.get(id) ?? []);
   for (const { makes } of changes) created.delete(makes);
@@ -33,10 +30,7 @@ export function claimLostCreates(
 }
 
 /** Warns that another writer removed an object, and that it was created again. */
-export function warnOfReplayedCreate(
-  session: ClusterSession,
-  id: string,
-): void {
+export function warnOfReplayedCreate(session: ClusterSession, id: string): void {
   session.reporter.warn(
     id,
     `was removed by someone else's change right after it was created (older pcs commands, for example, overwrite the whole ` +

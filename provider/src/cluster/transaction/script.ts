@@ -14,16 +14,8 @@ export const workDirPrologue = [
 ];
 
 /** Returns the script lines that write `text` to a file in `$work`. `boundary` must not occur in the text. */
-export function writeFileLines(
-  name: string,
-  text: string,
-  boundary: string,
-): string[] {
-  return [
-    `cat >"$work/${name}" <<'${boundary}'`,
-    text.endsWith("\n") ? text.slice(0, -1) : text,
-    boundary,
-  ];
+export function writeFileLines(name: string, text: string, boundary: string): string[] {
+  return [`cat >"$work/${name}" <<'${boundary}'`, text.endsWith("\n") ? text.slice(0, -1) : text, boundary];
 }
 
 /** The exit code and the output of one step of a script. */
@@ -34,10 +26,7 @@ export interface ScriptSection {
 }
 
 /** Splits a script's output into sections. Each section starts with a line of the form "BOUNDARY NAME EXIT_CODE". */
-export function parseScriptSections(
-  output: string,
-  boundary: string,
-): ScriptSection[] {
+export function parseScriptSections(output: string, boundary: string): ScriptSection[] {
   return output
     .split(`${boundary} `)
     .slice(1)

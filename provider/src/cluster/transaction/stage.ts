@@ -1,26 +1,14 @@
 /** Builds the script that applies pcs commands to a copy of the CIB on a node, and parses the script's output. */
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
-import {
-  cibadminWord,
-  formatCommand,
-  type PcsCommand,
-} from "../../pcs/commands";
+import { cibadminWord, formatCommand, type PcsCommand } from "../../pcs/commands";
 import type { TransitionDiff } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
-import {
-  parseSimulatedActions,
-  type SimulatedAction,
-} from "../../model/simulatedActions";
+import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
 import { quoteArgv } from "../../ssh";
 import { indent } from "../../common/reporter";
 import { readNodeScript } from "../../common/nodeScripts";
-import {
-  writeFileLines,
-  workDirPrologue,
-  parseScriptSections,
-  exitNoSpace,
-} from "./script";
+import { writeFileLines, workDirPrologue, parseScriptSections, exitNoSpace } from "./script";
 import { findAddedErrors, referenceCib } from "./verifyCib";
 import { simulateCommand } from "../simulate";
 
@@ -32,10 +20,7 @@ const scriptFooter = "exit 0\n}\n";
  * Appends lines to a staging script, or returns undefined if `script` is not a staging script. The lines run only if no
  * command was rejected. At that point `$work/out` holds the CIB diff, and `$code` is 1 if the diff is not empty.
  */
-export function extendStagingScript(
-  script: string,
-  lines: readonly string[],
-): string | undefined {
+export function extendStagingScript(script: string, lines: readonly string[]): string | undefined {
   return script.startsWith(scriptHeader)
     ? `${script.slice(0, -scriptFooter.length)}${lines.join("\n")}\n${scriptFooter}`
     : undefined;
@@ -121,33 +106,21 @@ export function buildStagingScript(
     `run crm_diff --original "$work/old.xml" --new "$work/new.xml" --no-version`,
     "fi",
     `section diff "$code"`,
-    ...(shouldSimulate
-      ? [simulationLines("old"), simulationLines("new")].flat()
-      : []),
+    ...(shouldSimulate ? [simulationLines("old"), simulationLines("new")].flat() : []),
   ];
   return `${scriptHeader}${lines.join("\n")}\n${scriptFooter}`;
 }
 
 /** Returns the script lines that run crm_simulate on the old or the new copy of the CIB. */
 function simulationLines(copy: "old" | "new"): string[] {
-  return [
-    `run ${simulateCommand(`"$work/${copy}.xml"`)}`,
-    `section simulate-${copy} "$code"`,
-  ];
+  return [`run ${simulateCommand(`"$work/${copy}.xml"`)}`, `section simulate-${copy} "$code"`];
 }
 
 /**
  * Returns a shell script that starts the pcs runner with this id, unless it is running, and waits until it is ready.
  */
 export function buildWarmUpScript(boundary: string, runnerId: string): string {
-  const lines = [
-    "{",
-    ...workDirPrologue,
-    `: >"$work/old.xml"`,
-    ...runnerLines([], boundary, runnerId),
-    "exit 0",
-    "}",
-  ];
+  const lines = ["{", ...workDirPrologue, `: >"$work/old.xml"`, ...runnerLines([], boundary, runnerId), "exit 0", "}"];
   return `${lines.join("\n")}\n`;
 }
 
@@ -178,19 +151,13 @@ const supervisorScript = [
  * Returns the script lines that send all commands to the pcs runner, and start the runner first if necessary.
  * Afterwards, `$code` is 0 only if every command succeeded.
  */
-function runnerLines(
-  commands: readonly PcsCommand[],
-  boundary: string,
-  runnerId: string,
-): string[] {
+function runnerLines(commands: readonly PcsCommand[], boundary: string, runnerId: string): string[] {
   const timeoutSeconds = 20 + 4 * commands.length;
   return [
     ...writeFileLines("commands.json", JSON.stringify(commands), boundary),
     ...writeFileLines(
       "runner.py",
-      ["alike.py", "runner.py"]
-        .map((name) => readNodeScript(__dirname, name))
-        .join("\n"),
+      ["alike.py", "runner.py"].map((name) => readNodeScript(__dirname, name)).join("\n"),
       boundary,
     ),
     // The runner gets its own copy of the CIB, because it may still write to the file after it has timed out.
@@ -225,8 +192,7 @@ function runnerLines(
 }
 
 /** Whether a word of a command removes a property: an empty value for pcs, or an XPath for cibadmin. */
-const isPropertyRemoval = (word: string): boolean =>
-  word.endsWith("=") || word.startsWith("//");
+const isPropertyRemoval = (word: string): boolean => word.endsWith("=") || word.startsWith("//");
 
 /**
  * Parses the output of a staging script.
@@ -240,17 +206,8 @@ export function parseStagingOutput(
   node: string,
   hasResources = true,
 ): StagingResult {
-  const refuse = (text: string) =>
-    new PacemakerError(
-      "cluster",
-      `${text}\nNothing was changed in the cluster.`,
-    );
-  const sections = new Map(
-    parseScriptSections(output, boundary).map((section) => [
-      section.name,
-      section,
-    ]),
-  );
+  const refuse = (text: string) => new PacemakerError("cluster", `${text}\nNothing was changed in the cluster.`);
+  const sections = new Map(parseScriptSections(output, boundary).map((section) => [section.name, section]));
   for (const [index, command] of commands.entries()) {
     if (sections.has(`bare-${index}`))
       return {
@@ -263,9 +220,7 @@ export function parseStagingOutput(
     const refused = sections.get(`command-${index}`);
     if (refused)
       return {
-        ...(cannotRunExitCodes.includes(refused.code)
-          ? ({ isUnable: true } as const)
-          : { refusedCommand: index }),
+        ...(cannotRunExitCodes.includes(refused.code) ? ({ isUnable: true } as const) : { refusedCommand: index }),
         error: refuse(
           `${node} refused "${formatCommand(command)}" (exit code ${refused.code}):\n${indent(redactCommandOutput(command, refused.output))}`,
         ),
@@ -275,24 +230,14 @@ export function parseStagingOutput(
   const reference = sections.get("verify-reference");
   const verified = sections.get("verify");
   const diff = sections.get("diff");
-  const isDiffComplete =
-    diff?.code !== 1 || /<\/diff>|<diff[^>]*\/>/.test(diff.output);
-  if (
-    !verified ||
-    !diff ||
-    (verified.code !== 0 && !reference) ||
-    !isDiffComplete
-  )
+  const isDiffComplete = diff?.code !== 1 || /<\/diff>|<diff[^>]*\/>/.test(diff.output);
+  if (!verified || !diff || (verified.code !== 0 && !reference) || !isDiffComplete)
     return {
       isUnable: true,
       error: refuse(
         // Do not print a partial diff: it contains option values, which may be secrets.
         `the change could not be prepared on ${node}: the script ended early and printed\n` +
-          indent(
-            diff
-              ? "part of the CIB diff, which is omitted here. Check the free space in /tmp."
-              : output,
-          ),
+          indent(diff ? "part of the CIB diff, which is omitted here. Check the free space in /tmp." : output),
       ),
     };
   // Fencing may briefly have no device while the only device is replaced, and running resources are not affected. But a
@@ -301,13 +246,8 @@ export function parseStagingOutput(
   const setsFencing = commands
     .flat()
     .filter((word) => hasResources || !isPropertyRemoval(word))
-    .some((word) =>
-      propertyNames("stonith-enabled").some((name) => word.includes(name)),
-    );
-  const errors =
-    old &&
-    reference &&
-    findAddedErrors({ old, changed: verified, reference }, !setsFencing);
+    .some((word) => propertyNames("stonith-enabled").some((name) => word.includes(name)));
+  const errors = old && reference && findAddedErrors({ old, changed: verified, reference }, !setsFencing);
   if (errors !== undefined)
     return {
       error: refuse(
@@ -318,31 +258,18 @@ export function parseStagingOutput(
   if (diff.code > 1)
     return {
       isUnable: true,
-      error: refuse(
-        `crm_diff on ${node} failed (exit code ${diff.code}):\n${indent(diff.output)}`,
-      ),
+      error: refuse(`crm_diff on ${node} failed (exit code ${diff.code}):\n${indent(diff.output)}`),
     };
-  const simulatedActions = (
-    copy: "old" | "new",
-  ): SimulatedAction[] | undefined => {
+  const simulatedActions = (copy: "old" | "new"): SimulatedAction[] | undefined => {
     const simulation = sections.get(`simulate-${copy}`);
     if (simulation && simulation.code !== 0)
-      throw refuse(
-        `crm_simulate on ${node} failed (exit code ${simulation.code}):\n${indent(simulation.output)}`,
-      );
-    return (
-      simulation && parseSimulatedActions(extractXmlResult(simulation.output))
-    );
+      throw refuse(`crm_simulate on ${node} failed (exit code ${simulation.code}):\n${indent(simulation.output)}`);
+    return simulation && parseSimulatedActions(extractXmlResult(simulation.output));
   };
-  const [withoutChange, withChange] = [
-    simulatedActions("old"),
-    simulatedActions("new"),
-  ];
+  const [withoutChange, withChange] = [simulatedActions("old"), simulatedActions("new")];
   return {
     diff: diff.code === 0 ? "" : diff.output,
-    ...(withoutChange && withChange
-      ? { foresight: { before: withoutChange, after: withChange } }
-      : {}),
+    ...(withoutChange && withChange ? { foresight: { before: withoutChange, after: withChange } } : {}),
   };
 }
 
@@ -352,17 +279,12 @@ export function parseStagingOutput(
  */
 function shortenToolOutput(output: string): string {
   const lines = output.trimEnd().split("\n");
-  const start = lines.findIndex((line) =>
-    line.startsWith("Traceback (most recent call last)"),
-  );
-  const [before, trace] =
-    start < 0 ? [lines, []] : [lines.slice(0, start), lines.slice(start)];
+  const start = lines.findIndex((line) => line.startsWith("Traceback (most recent call last)"));
+  const [before, trace] = start < 0 ? [lines, []] : [lines.slice(0, start), lines.slice(start)];
   const last = trace.filter((line) => /^\S/.test(line)).at(-1);
   return [
     ...before.filter((line) => !/^\s*\d*\s*<.*>\s*$/.test(line)),
-    ...(last === undefined
-      ? []
-      : [`the command crashed with an internal error: ${last}`]),
+    ...(last === undefined ? [] : [`the command crashed with an internal error: ${last}`]),
   ].join("\n");
 }
 
@@ -376,19 +298,11 @@ function extractXmlResult(output: string): string {
  * Returns the script lines that run one command on the CIB copy without the runner. Values that may be secrets are
  * never passed as process arguments.
  */
-function commandLines(
-  command: PcsCommand,
-  index: number,
-  boundary: string,
-): string[] {
+function commandLines(command: PcsCommand, index: number, boundary: string): string[] {
   if (command[0] !== cibadminWord) {
     const commandLine = `pcs -f "$work/new.xml" ${quoteArgv(command)}`;
     return [
-      ...(command.secrets
-        ? [
-            `case $python in *python*) ;; *) section bare-${index} 0; exit 0 ;; esac`,
-          ]
-        : []),
+      ...(command.secrets ? [`case $python in *python*) ;; *) section bare-${index} 0; exit 0 ;; esac`] : []),
       `ordinary ${index} ${commandLine}`,
     ];
   }
@@ -397,11 +311,7 @@ function commandLines(
   const argv =
     xmlText === undefined
       ? command
-      : [
-          ...command.slice(0, xmlOptionIndex),
-          "--xml-pipe",
-          ...command.slice(xmlOptionIndex + 2),
-        ];
+      : [...command.slice(0, xmlOptionIndex), "--xml-pipe", ...command.slice(xmlOptionIndex + 2)];
   return [
     ...(xmlText === undefined ? [] : writeFileLines("in", xmlText, boundary)),
     `run env CIB_file="$work/new.xml" ${quoteArgv(argv)}`,
@@ -410,14 +320,9 @@ function commandLines(
 }
 
 /** Returns a command's output for an error message, or a placeholder if the output contains one of its secrets. */
-function redactCommandOutput(
-  { secrets = [] }: PcsCommand,
-  output: string,
-): string {
+function redactCommandOutput({ secrets = [] }: PcsCommand, output: string): string {
   // Ignore values of one or two characters. They are not real secrets, and would match almost any output.
-  const containsSecret = secrets.some(
-    (value) => value.length > 2 && output.includes(value),
-  );
+  const containsSecret = secrets.some((value) => value.length > 2 && output.includes(value));
   return containsSecret
     ? "(output omitted: it contains the value of an option, which may be a secret)"
     : shortenToolOutput(output);

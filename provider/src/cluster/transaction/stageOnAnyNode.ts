@@ -39,8 +39,7 @@ export async function stageOnAnyNode(
       if (!isNodeLostError(error)) throw error;
       failures.push(error as PacemakerError);
     }
-    if (failures.length >= session.connection.hosts.length)
-      throw combineFailures(failures);
+    if (failures.length >= session.connection.hosts.length) throw combineFailures(failures);
     // Staging only changes a copy of the CIB, so it is safe to start again on another node.
     deprioritizeNode(session, observation.member);
     observation = await observe(session);
@@ -49,9 +48,7 @@ export async function stageOnAnyNode(
 
 /** Combines the failures of all attempts into one error. Duplicates, from a node that was tried twice, are dropped. */
 function combineFailures(failures: readonly PacemakerError[]): PacemakerError {
-  const [first, ...others] = [
-    ...new Map(failures.map((failure) => [failure.message, failure])).values(),
-  ];
+  const [first, ...others] = [...new Map(failures.map((failure) => [failure.message, failure])).values()];
   if (others.length === 0) return first!;
   return new PacemakerError(
     first!.kind,

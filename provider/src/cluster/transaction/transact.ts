@@ -1,21 +1,11 @@
 /** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
 import { deferred } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
-import {
-  type Observation,
-  observe,
-  observeRecent,
-  push,
-  refreshCibVersion,
-} from "../cibReader";
+import { type Observation, observe, observeRecent, push, refreshCibVersion } from "../cibReader";
 import { deprioritizeNode } from "../nodes/nodeSet";
 import { sectionsRelevantToDiff } from "../../model/cib";
 import { findResourcesRecordedOn } from "../await/activeNode";
-import {
-  recordCreatedObject,
-  claimLostCreates,
-  warnOfReplayedCreate,
-} from "./replay";
+import { recordCreatedObject, claimLostCreates, warnOfReplayedCreate } from "./replay";
 import { awaitReservedSlots } from "./batchSlots";
 import { stageOnAnyNode, type StagingAttempt } from "./stageOnAnyNode";
 import {
@@ -78,10 +68,7 @@ function createChange(
   session.transactions.hasBegun = true;
   options.announcement?.end();
   const { promise: applied, ...callbacks } = deferred<Observation>();
-  return {
-    change: { ...options, session, what, plan, ...callbacks },
-    made: applied,
-  };
+  return { change: { ...options, session, what, plan, ...callbacks }, made: applied };
 }
 
 /** A handle to a change that is blocked until the objects that it needs exist. */
@@ -128,17 +115,10 @@ export function transactBlocked(
  *   first and make it valid. Then only a rejected command is an error.
  * @throws PacemakerError if the plan or the tools reject the change, or if no node can stage it.
  */
-export async function validateOnCopy(
-  session: ClusterSession,
-  plan: Plan,
-  mustVerify = true,
-): Promise<void> {
-  const staging = await stageOnAnyNode(session, observeRecent, (observation) =>
-    plan(observation, new Set()),
-  );
+export async function validateOnCopy(session: ClusterSession, plan: Plan, mustVerify = true): Promise<void> {
+  const staging = await stageOnAnyNode(session, observeRecent, (observation) => plan(observation, new Set()));
   if (!staging || !("error" in staging.staged)) return;
-  if (mustVerify || "refusedCommand" in staging.staged)
-    throw staging.staged.error;
+  if (mustVerify || "refusedCommand" in staging.staged) throw staging.staged.error;
 }
 
 /**
@@ -146,10 +126,7 @@ export async function validateOnCopy(
  *
  * @returns whether this run had created any of the missing objects
  */
-export async function replayLostCreates(
-  session: ClusterSession,
-  missingIds: readonly string[],
-): Promise<boolean> {
+export async function replayLostCreates(session: ClusterSession, missingIds: readonly string[]): Promise<boolean> {
   const changes = claimLostCreates(session, missingIds);
   await Promise.all(
     changes.map(async ({ what, plan, group, makes }) => {
@@ -188,19 +165,12 @@ function changeQueueOf(queue: TransactionQueue): ChangeQueue {
 }
 
 /** Runs transactions until the queue is empty. Each transaction takes all pending changes of one session. */
-async function drainQueue(
-  queue: TransactionQueue,
-  pending: Change[],
-): Promise<void> {
+async function drainQueue(queue: TransactionQueue, pending: Change[]): Promise<void> {
   while (pending.length > 0) {
     const { session } = pending[0]!;
     await Promise.all([awaitBatchWindow(session), awaitReservedSlots(session)]);
     const batch = pending.filter((change) => change.session === session);
-    pending.splice(
-      0,
-      pending.length,
-      ...pending.filter((change) => !batch.includes(change)),
-    );
+    pending.splice(0, pending.length, ...pending.filter((change) => !batch.includes(change)));
     await commit(session, batch);
   }
   delete queue.pending;
@@ -211,11 +181,7 @@ async function drainQueue(
  *
  * @param skipBlocked whether to leave the blocked changes out of this transaction
  */
-async function commit(
-  session: ClusterSession,
-  changes: readonly Change[],
-  skipBlocked = false,
-): Promise<void> {
+async function commit(session: ClusterSession, changes: readonly Change[], skipBlocked = false): Promise<void> {
   const inTransaction = new Set(changes);
   try {
     await runTransaction(session, changes, inTransaction, skipBlocked);
@@ -249,9 +215,7 @@ async function runTransaction(
     try {
       staging = await stageOnAnyNode(session, observeCluster, (observation) => {
         planned = planBatch(
-          skipBlocked
-            ? remaining
-            : [...new Set([...remaining, ...blockedChanges(session)])],
+          skipBlocked ? remaining : [...new Set([...remaining, ...blockedChanges(session)])],
           observation,
         );
         if (planned.length > 0) warnOfOfflineNodes(session, observation);
@@ -274,28 +238,17 @@ async function runTransaction(
         // a pre-commit hook go last, so that their hooks are skipped if it fails again.
         const refused = orderCommands(planned)[staged.refusedCommand]!.change;
         const others = remaining.filter((change) => change !== refused);
-        const dependents = others.filter((change) =>
-          hookDependsOn(change, refused),
-        );
-        for (const batch of [
-          others.filter((change) => !dependents.includes(change)),
-          [refused],
-          dependents,
-        ])
+        const dependents = others.filter((change) => hookDependsOn(change, refused));
+        for (const batch of [others.filter((change) => !dependents.includes(change)), [refused], dependents])
           await commit(session, batch, true);
       } else {
         // crm_verify does not show which change is at fault, so commit each change separately.
-        for (const change of [...remaining].sort(compareHooksLast))
-          await commit(session, [change], true);
+        for (const change of [...remaining].sort(compareHooksLast)) await commit(session, [change], true);
       }
       return;
     }
-    const ready = await runPreCommitHooks(
-      remaining,
-      changeQueueOf(session.queue),
-    );
-    if (ready.length < remaining.length)
-      return commit(session, ready, skipBlocked);
+    const ready = await runPreCommitHooks(remaining, changeQueueOf(session.queue));
+    if (ready.length < remaining.length) return commit(session, ready, skipBlocked);
     tries += 1;
     try {
       const pushed = await pushWithRetry(session, observation, staged.diff);
@@ -319,10 +272,8 @@ async function runTransaction(
       }
       // A patch applies to one CIB version only, so a retry cannot apply the change twice. After an unknown outcome,
       // observe and plan again: if nothing is left to do, the first patch was applied.
-      const isOutcomeUnknown =
-        error instanceof PacemakerError && error.kind === "unknown-outcome";
-      if (isOutcomeUnknown)
-        for (const change of remaining) change.sentAfter = observation;
+      const isOutcomeUnknown = error instanceof PacemakerError && error.kind === "unknown-outcome";
+      if (isOutcomeUnknown) for (const change of remaining) change.sentAfter = observation;
       if (!isOutcomeUnknown || unknownOutcome) throw error;
       unknownOutcome = error;
       deprioritizeNode(session, observation.member);
@@ -337,10 +288,7 @@ async function runTransaction(
 }
 
 /** Builds the error for a push whose outcome is unknown, if the attempt to check the outcome failed too. */
-function unverifiedPushError(
-  pushError: PacemakerError,
-  error: unknown,
-): PacemakerError {
+function unverifiedPushError(pushError: PacemakerError, error: unknown): PacemakerError {
   return new PacemakerError(
     "unknown-outcome",
     `${pushError.message}\nThe outcome could not be checked: ${error instanceof Error ? error.message : String(error)}`,
@@ -370,8 +318,7 @@ async function pushWithRetry(
     // A different admin_epoch means that an administrator has replaced the whole configuration.
     if (
       currentCib.version.adminEpoch !== plannedCib.version.adminEpoch ||
-      sectionsRelevantToDiff(currentCib, diff) !==
-        sectionsRelevantToDiff(plannedCib, diff)
+      sectionsRelevantToDiff(currentCib, diff) !== sectionsRelevantToDiff(plannedCib, diff)
     )
       return undefined;
   }
@@ -382,13 +329,8 @@ async function pushWithRetry(
  * Warns of offline nodes, which receive a change only when they rejoin. The warning is repeated only if the list of
  * offline nodes changes.
  */
-function warnOfOfflineNodes(
-  session: ClusterSession,
-  { status }: Observation,
-): void {
-  const nodes = status.nodes
-    .filter((node) => !node.online)
-    .map((node) => node.name);
+function warnOfOfflineNodes(session: ClusterSession, { status }: Observation): void {
+  const nodes = status.nodes.filter((node) => !node.online).map((node) => node.name);
   const offline = nodes.join(", ");
   if (offline !== "" && session.transactions.offlineNodes !== offline) {
     const staleResourceIds = findResourcesRecordedOn(session, nodes);

@@ -46,21 +46,16 @@ export function findAddedErrors(
 ): string | undefined {
   if (changed.code === 0) return undefined;
   // crm_verify crashed or could not read the CIB, so the CIB was not checked.
-  if (changed.code !== exitConfig && changed.code !== old.code)
-    return changed.output;
+  if (changed.code !== exitConfig && changed.code !== old.code) return changed.output;
   const lines = linesOf(changed);
   const referenceLines = linesOf(reference);
   // The last line is the summary. It is the only sign of an error in Pacemaker 2.1.7, which prints no severities.
   const hasErrors =
-    lines.some((line) => ["error", "crit"].includes(severityOf(line))) ||
-    lines.at(-1) === referenceLines.at(-1);
+    lines.some((line) => ["error", "crit"].includes(severityOf(line))) || lines.at(-1) === referenceLines.at(-1);
   if (!hasErrors) return undefined;
   const oldLines = new Set(linesOf(old));
-  const added = [...new Set(lines)].filter(
-    (line) => !oldLines.has(line) && severityOf(line) !== "warning",
-  );
-  const isAllowed = (line: string): boolean =>
-    mayLackDevice && referenceLines.includes(line);
+  const added = [...new Set(lines)].filter((line) => !oldLines.has(line) && severityOf(line) !== "warning");
+  const isAllowed = (line: string): boolean => mayLackDevice && referenceLines.includes(line);
   return added.every(isAllowed) ? undefined : added.join("\n");
 }
 

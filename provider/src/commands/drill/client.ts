@@ -54,10 +54,7 @@ export interface DrillClient {
 /**
  * Starts the client, which runs until `stop` is called. `drillId` makes the Message-IDs of the test messages unique.
  */
-export function startDrillClient(
-  options: DrillClientOptions,
-  drillId: string,
-): DrillClient {
+export function startDrillClient(options: DrillClientOptions, drillId: string): DrillClient {
   const probes: ClientProbe[] = [];
   const mails: SentMail[] = [];
   let resets = 0;
@@ -132,14 +129,12 @@ export function startDrillClient(
   };
   const probeTimer = setInterval(probe, probeIntervalMs);
   if (options.greets) holdSession();
-  const sending =
-    options.mail && sendTestMessages(options, drillId, mails, () => isStopped);
+  const sending = options.mail && sendTestMessages(options, drillId, mails, () => isStopped);
   return {
     probes,
     mails,
     resets: () => resets,
-    served: (since) =>
-      probes.filter(({ ok, began }) => ok && began >= since).length,
+    served: (since) => probes.filter(({ ok, began }) => ok && began >= since).length,
     async stop() {
       isStopped = true;
       clearInterval(probeTimer);
@@ -164,10 +159,7 @@ async function sendTestMessages(
 }
 
 /** Sends one test message in its own SMTP session, without retrying, and returns the outcome. */
-function sendTestMessage(
-  options: DrillClientOptions,
-  messageId: string,
-): Promise<SentMail> {
+function sendTestMessage(options: DrillClientOptions, messageId: string): Promise<SentMail> {
   const mail = options.mail!;
   const steps = [
     "EHLO drill.invalid",
@@ -188,9 +180,7 @@ function sendTestMessage(
     socket.setEncoding("utf8");
     socket.setTimeout(10_000, () => socket.destroy());
     socket.on("error", () => socket.destroy());
-    socket.on("close", () =>
-      resolve(outcome ?? { messageId, outcome: "unanswered" }),
-    );
+    socket.on("close", () => resolve(outcome ?? { messageId, outcome: "unanswered" }));
     socket.on("data", (text: string) => {
       const lines = (partialLine + text).split("\r\n");
       partialLine = lines.pop() ?? "";
@@ -202,10 +192,7 @@ function sendTestMessage(
         if (/^[45]/.test(line) || step >= steps.length) {
           const [, queueId] = /queued as (\w+)/.exec(line) ?? [];
           if (/^2/.test(line))
-            outcome = {
-              ...{ messageId, outcome: "accepted" },
-              ...(queueId === undefined ? {} : { queueId }),
-            };
+            outcome = { ...{ messageId, outcome: "accepted" }, ...(queueId === undefined ? {} : { queueId }) };
           socket.end("QUIT\r\n");
           return;
         }

@@ -1,19 +1,9 @@
 /** `pulumi-pacemaker drill`: injects a fault and measures how long the failover takes. */
 import { performDrill, type DrillOptions } from "./run";
 import type { Connection } from "../../common/connection";
-import {
-  drillReportToJson,
-  formatDrillReport,
-  drillKinds,
-  type DrillKind,
-} from "./report";
+import { drillReportToJson, formatDrillReport, drillKinds, type DrillKind } from "./report";
 import { formatDrillSvg } from "./svg";
-import {
-  defineCommand,
-  parseIntegerOption,
-  type Output,
-  type Cli,
-} from "../command";
+import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { writeText } from "../files";
 import { withInterruptSignal } from "../interrupt";
@@ -65,14 +55,10 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
   run: ({ values, output, cli }) => {
     const { kind = "standby", json = false, group, svg } = values;
     if (!(drillKinds as readonly string[]).includes(kind))
-      throw new UsageError(
-        `--kind ${kind}: must be one of ${drillKinds.join(", ")}`,
-      );
+      throw new UsageError(`--kind ${kind}: must be one of ${drillKinds.join(", ")}`);
     const greets = values["no-greeting"] !== true;
     if (kind === "hang" && !greets)
-      throw new UsageError(
-        "--kind hang does not work with --no-greeting: a hung service still accepts connections",
-      );
+      throw new UsageError("--kind hang does not work with --no-greeting: a hung service still accepts connections");
     const to = values["mail-to"];
     const from = values["mail-from"] ?? to;
     for (const address of [to, from])
@@ -81,22 +67,9 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
     const mail =
       to === undefined || from === undefined
         ? undefined
-        : {
-            ...{ to, from, every: 250 },
-            count: parseIntegerOption("mails", values.mails ?? "20", 1, 1000),
-          };
-    const port = parseIntegerOption(
-      "client-port",
-      values["client-port"] ?? "25",
-      1,
-      65_535,
-    );
-    const seconds = parseIntegerOption(
-      "seconds",
-      values.seconds ?? "120",
-      10,
-      3600,
-    );
+        : { ...{ to, from, every: 250 }, count: parseIntegerOption("mails", values.mails ?? "20", 1, 1000) };
+    const port = parseIntegerOption("client-port", values["client-port"] ?? "25", 1, 65_535);
+    const seconds = parseIntegerOption("seconds", values.seconds ?? "120", 10, 3600);
     return withConnection(cli, values, (connection) =>
       runDrill(
         cli,
@@ -120,17 +93,9 @@ async function runDrill(
   { out, err }: Output,
 ): Promise<number> {
   const { report, probes } = await withInterruptSignal(err, (signal) =>
-    performDrill(cli.deployment.session(connection), {
-      ...options,
-      tell: (text) => err(`${text}\n`),
-      signal,
-    }),
+    performDrill(cli.deployment.session(connection), { ...options, tell: (text) => err(`${text}\n`), signal }),
   );
-  out(
-    json
-      ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n`
-      : formatDrillReport(report),
-  );
+  out(json ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n` : formatDrillReport(report));
   // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
   if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
   return report.noFailoverWithinMs === undefined ? 0 : 1;

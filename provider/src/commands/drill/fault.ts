@@ -1,9 +1,5 @@
 /** The shell scripts that inject and revert the faults of a drill on a node. */
-import {
-  instanceShellFunctions,
-  emptyMynetworksOption,
-  defaultPostfixInstance,
-} from "../../postfix/instance";
+import { instanceShellFunctions, emptyMynetworksOption, defaultPostfixInstance } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
 import { isServiceFault, type DrillKind } from "./report";
 
@@ -49,10 +45,7 @@ interface FaultTarget {
 }
 
 /** Returns the shell command that reverts a fault on the affected node. It is harmless if the fault is not present. */
-export function revertFaultCommand(
-  kind: DrillKind,
-  target: FaultTarget,
-): string {
+export function revertFaultCommand(kind: DrillKind, target: FaultTarget): string {
   const { node, unit, healthCheck } = target;
   switch (kind) {
     case "standby":
@@ -87,11 +80,7 @@ export function revertFaultCommand(
  * Returns the command that cleans up the service's failure on the node. The failure could otherwise keep the service
  * stopped or off that node.
  */
-function cleanupFailureCommand({
-  node,
-  service = "",
-  isMember,
-}: FaultTarget): string {
+function cleanupFailureCommand({ node, service = "", isMember }: FaultTarget): string {
   return quoteArgv([
     ...["crm_resource", "--cleanup", "--resource", service],
     ...["--node", node],
@@ -101,18 +90,12 @@ function cleanupFailureCommand({
 
 /** Returns the command that deletes the node attribute with which a health check bans a node. */
 function liftBanCommand(checkId: string, node: string): string {
-  return quoteArgv([
-    ...["attrd_updater", "--name", checkId, "--delete"],
-    ...["--node", node],
-  ]);
+  return quoteArgv([...["attrd_updater", "--name", checkId, "--delete"], ...["--node", node]]);
 }
 
 /** Returns the command that sends a signal to all processes of a systemd unit. */
 function signalUnitCommand(signal: string, unit: string | undefined): string {
-  return quoteArgv([
-    ...["systemctl", "kill", `--signal=${signal}`],
-    `${unit}.service`,
-  ]);
+  return quoteArgv([...["systemctl", "kill", `--signal=${signal}`], `${unit}.service`]);
 }
 
 /**
@@ -153,10 +136,7 @@ function prerequisiteCheck(kind: DrillKind): string {
 }
 
 /** Returns the shell code that causes the fault itself. */
-function faultCommand(
-  kind: DrillKind,
-  { node, unit, instance }: FaultTarget,
-): string {
+function faultCommand(kind: DrillKind, { node, unit, instance }: FaultTarget): string {
   switch (kind) {
     case "standby":
       return quoteArgv([
@@ -194,11 +174,7 @@ systemctl reset-failed ${drillName}.service 2>/dev/null || :`;
  * Returns the script that marks the drill as ended and reverts the fault. It cancels the node's timer only if the
  * revert succeeds.
  */
-export function endFaultScript(
-  kind: DrillKind,
-  target: FaultTarget,
-  drillId: string,
-): string {
+export function endFaultScript(kind: DrillKind, target: FaultTarget, drillId: string): string {
   return withDrillLock(`echo ${drillId} >&9
 ${kind === "stop-node" ? `systemctl stop ${drillName}-stop.service 2>/dev/null || :` : ""}
 ${revertFaultCommand(kind, target)} || exit
@@ -210,10 +186,7 @@ ${cancelRevertTimer}`);
  *
  * @param since The time of the earliest entry, in seconds since the epoch.
  */
-export function readFailoverLogScript(
-  since: number,
-  instance = defaultPostfixInstance,
-): string {
+export function readFailoverLogScript(since: number, instance = defaultPostfixInstance): string {
   return `${prelude}
 ${instanceShellFunctions}
 name=$(postconf -c "$(configOf ${instance})" ${emptyMynetworksOption} -hx syslog_name 2>/dev/null || echo postfix)

@@ -18,16 +18,8 @@ import type { ClusterSession } from "../../session/clusterSession";
  *
  * @param action What the script does, worded to follow "the drill could not".
  */
-export async function runDrillScript(
-  node: ClusterNode,
-  action: string,
-  script: string,
-): Promise<{ stdout: string }> {
-  const result = await node.host.exec(["/bin/sh", "-s"], {
-    stdin: script,
-    rights: "root",
-    timeoutSeconds: 90,
-  });
+export async function runDrillScript(node: ClusterNode, action: string, script: string): Promise<{ stdout: string }> {
+  const result = await node.host.exec(["/bin/sh", "-s"], { stdin: script, rights: "root", timeoutSeconds: 90 });
   if (result.code === 0) return result;
   throw new PacemakerError(
     "cluster",
@@ -51,10 +43,7 @@ export async function assertUnitIsNotWrapper(
   const { stdout } = await runDrillScript(
     node,
     "query systemd for the unit",
-    quoteArgv([
-      ...["systemctl", "show", `--property=${unitProperties.join(",")}`],
-      `${unit}.service`,
-    ]),
+    quoteArgv([...["systemctl", "show", `--property=${unitProperties.join(",")}`], `${unit}.service`]),
   );
   const unitInfo = parseUnit(unit, stdout);
   if (!unitInfo.isWrapper) return;
@@ -76,35 +65,23 @@ export async function assertUnitIsNotWrapper(
 /**
  * Returns whether systemd knows the main process of the target's unit, or undefined if the target has no systemd unit.
  */
-export async function hasMainProcess(
-  node: ClusterNode,
-  { unit }: DrillTarget,
-): Promise<boolean | undefined> {
+export async function hasMainProcess(node: ClusterNode, { unit }: DrillTarget): Promise<boolean | undefined> {
   if (unit === undefined) return undefined;
   const { stdout } = await runDrillScript(
     node,
     "query systemd for the main process",
-    quoteArgv([
-      ...["systemctl", "show", "--property=MainPID", "--value"],
-      `${unit}.service`,
-    ]),
+    quoteArgv([...["systemctl", "show", "--property=MainPID", "--value"], `${unit}.service`]),
   );
   return stdout.trim() !== "0";
 }
 
 /** Whether systemd on the active node has loaded the drop-in of `reportCrashes`, which `healthCheck` turns on. */
-export async function hasCrashReport(
-  session: ClusterSession,
-  { node, service, unit }: DrillTarget,
-): Promise<boolean> {
+export async function hasCrashReport(session: ClusterSession, { node, service, unit }: DrillTarget): Promise<boolean> {
   if (service === undefined || unit === undefined) return false;
   const { stdout } = await runDrillScript(
     await findNode(session, node),
     "query systemd for the unit's drop-ins",
-    quoteArgv([
-      ...["systemctl", "show", "--property=DropInPaths", "--value"],
-      `${unit}.service`,
-    ]),
+    quoteArgv([...["systemctl", "show", "--property=DropInPaths", "--value"], `${unit}.service`]),
   );
   return stdout.includes(dropInPath(service, unit));
 }
@@ -128,9 +105,7 @@ export async function readFailoverLog(
     const clockOffset = clocksAgree ? 0 : nodeTime - queriedAt;
     const logScript = readFailoverLogScript(since + clockOffset, instance);
     const { stdout } = await runDrillScript(node, "read the log", logScript);
-    return stdout.replace(/^\d+\.\d+/gm, (timestamp) =>
-      (Number(timestamp) - clockOffset).toFixed(6),
-    );
+    return stdout.replace(/^\d+\.\d+/gm, (timestamp) => (Number(timestamp) - clockOffset).toFixed(6));
   } catch {
     return "";
   }
@@ -154,23 +129,18 @@ export async function collectMailReport(
           "list the queue",
           `${instanceShellFunctions}\ncd "$(queueOf ${instance})" && find incoming maildrop active deferred hold -type f -printf '%f\\n' || :`,
         );
-        const queuedCount = stdout
-          .split("\n")
-          .filter((id) => ids.has(id)).length;
+        const queuedCount = stdout.split("\n").filter((id) => ids.has(id)).length;
         if (queuedCount > 0) queued[node.node] = queuedCount;
       } catch {
         // The drill has already caused its outage, so report the unreadable queue instead of losing the measurements.
         unread.push(address);
       }
-  const count = (outcome: string): number =>
-    mails.filter((mail) => mail.outcome === outcome).length;
+  const count = (outcome: string): number => mails.filter((mail) => mail.outcome === outcome).length;
   const accepted = count("accepted");
   return {
     ...{ sent: mails.length, accepted, queued, unread },
     refused: count("refused"),
     unanswered: count("unanswered"),
-    delivered:
-      accepted -
-      Object.values(queued).reduce((sum, nodeCount) => sum + nodeCount, 0),
+    delivered: accepted - Object.values(queued).reduce((sum, nodeCount) => sum + nodeCount, 0),
   };
 }

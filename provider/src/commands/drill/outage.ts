@@ -20,10 +20,7 @@ export interface Outage {
  * Returns the longest gap between two consecutive answers, among the gaps that end at or after `since`. Returns
  * undefined if there is no such gap.
  */
-export function findLongestOutage(
-  probes: readonly ClientProbe[],
-  since: number,
-): Outage | undefined {
+export function findLongestOutage(probes: readonly ClientProbe[], since: number): Outage | undefined {
   const answerTimes = probes
     .filter(({ ok }) => ok)
     .map(({ ended }) => ended)
@@ -34,8 +31,7 @@ export function findLongestOutage(
   let longest: Outage | undefined;
   for (let index = 1; index < times.length; index++) {
     const gap = { from: times[index - 1]!, to: times[index]! };
-    if (!longest || gap.to - gap.from > longest.to - longest.from)
-      longest = gap;
+    if (!longest || gap.to - gap.from > longest.to - longest.from) longest = gap;
   }
   return longest;
 }
@@ -44,10 +40,7 @@ export function findLongestOutage(
  * Returns the intervals in which the client was served, for the timeline. Answers at most `maxGapMs` apart form one
  * interval.
  */
-export function findServedIntervals(
-  probes: readonly ClientProbe[],
-  maxGapMs: number,
-): Outage[] {
+export function findServedIntervals(probes: readonly ClientProbe[], maxGapMs: number): Outage[] {
   const answerTimes = probes
     .filter(({ ok }) => ok)
     .map(({ ended }) => ended)
@@ -55,8 +48,7 @@ export function findServedIntervals(
   const intervals: Outage[] = [];
   for (const time of answerTimes) {
     const last = intervals.at(-1);
-    if (last && time - last.to <= maxGapMs)
-      intervals[intervals.length - 1] = { from: last.from, to: time };
+    if (last && time - last.to <= maxGapMs) intervals[intervals.length - 1] = { from: last.from, to: time };
     else intervals.push({ from: time, to: time });
   }
   return intervals;

@@ -27,15 +27,11 @@ export function parseFailoverLog(text: string): FailoverLog {
   const operations: LoggedOperation[] = [];
   const daemons: { at: number; node: string }[] = [];
   for (const line of text.split("\n")) {
-    const [, time = "", node = "", message = ""] =
-      /^(\d+\.\d+) (\S+) (.*)$/.exec(line) ?? [];
+    const [, time = "", node = "", message = ""] = /^(\d+\.\d+) (\S+) (.*)$/.exec(line) ?? [];
     const at = Number(time);
-    if (/ daemon started /.test(message) && !/-drain(-\S+)?$/.test(message))
-      daemons.push({ at, node });
+    if (/ daemon started /.test(message) && !/-drain(-\S+)?$/.test(message)) daemons.push({ at, node });
     const [, entryType, task = "", resource = "", operationNode = ""] =
-      /(Requesting local execution|Result) of (\w+) operation for (\S+) on ([^\s:]+)/.exec(
-        message,
-      ) ?? [];
+      /(Requesting local execution|Result) of (\w+) operation for (\S+) on ([^\s:]+)/.exec(message) ?? [];
     if (entryType)
       operations.push({
         ...{ at, node: operationNode, resource, task },
@@ -43,19 +39,10 @@ export function parseFailoverLog(text: string): FailoverLog {
       });
   }
   const byTime = (a: { at: number }, b: { at: number }): number => a.at - b.at;
-  return {
-    operations: operations.sort(byTime),
-    daemons: daemons.sort(byTime),
-  };
+  return { operations: operations.sort(byTime), daemons: daemons.sort(byTime) };
 }
 
-export const phaseNames = [
-  "detect",
-  "stop",
-  "address",
-  "start",
-  "banner",
-] as const;
+export const phaseNames = ["detect", "stop", "address", "start", "banner"] as const;
 
 export interface Phase {
   readonly name: (typeof phaseNames)[number];
@@ -97,22 +84,13 @@ export function computeFailoverPhases(failover: Failover): Phase[] {
       [address, service, ...members].includes(resource) &&
       (task === "start" || task === "stop"),
   );
-  const lastCompletedAt = (
-    task: string,
-    resource?: string,
-  ): number | undefined =>
+  const lastCompletedAt = (task: string, resource?: string): number | undefined =>
     operations
-      .filter(
-        (operation) => operation.stage === "done" && operation.task === task,
-      )
-      .filter(
-        (operation) =>
-          resource === undefined || operation.resource === resource,
-      )
+      .filter((operation) => operation.stage === "done" && operation.task === task)
+      .filter((operation) => resource === undefined || operation.resource === resource)
       .at(-1)?.at;
   const serviceStartedAt =
-    history.daemons.filter(({ at }) => at >= fault && at <= served).at(-1)
-      ?.at ?? lastCompletedAt("start", service);
+    history.daemons.filter(({ at }) => at >= fault && at <= served).at(-1)?.at ?? lastCompletedAt("start", service);
   const phaseEnds: [Phase["name"], number | undefined][] = [
     ["detect", operations.find(({ stage }) => stage === "asked")?.at],
     ["stop", lastCompletedAt("stop")],

@@ -8,10 +8,7 @@ import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import type { ClusterStatus } from "../../model/status";
 import { explainQuorumLoss, type Votes } from "../../model/votes";
 import { child, children } from "../../model/xml";
-import {
-  parseToolOutput,
-  runClusterCommand,
-} from "../../cluster/nodes/nodeSet";
+import { parseToolOutput, runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { readVotes } from "../../cluster/nodes/votes";
 import { findOperatorHold } from "../../diagnosis/explain";
 import type { Observation } from "../../cluster/cibReader";
@@ -34,10 +31,7 @@ interface DrillRequest {
 const minStopTimeoutMs = 10_000;
 
 /** Returns the reason to refuse a `kill` drill if Pacemaker would not notice the killed service in time. */
-function findKillRefusal(
-  target: DrillTarget,
-  { seconds, reportsCrashes }: DrillRequest,
-): string | undefined {
+function findKillRefusal(target: DrillTarget, { seconds, reportsCrashes }: DrillRequest): string | undefined {
   const { service, monitorIntervalMs: intervalMs } = target;
   if (reportsCrashes) return undefined;
   if (intervalMs === undefined)
@@ -51,18 +45,12 @@ function findKillRefusal(
  * Returns the reason to refuse a `hang` drill if the hang would not be detected in time, or the stop of the service
  * would time out.
  */
-function findHangRefusal(
-  target: DrillTarget,
-  request: DrillRequest,
-): string | undefined {
+function findHangRefusal(target: DrillTarget, request: DrillRequest): string | undefined {
   const { service, node, healthCheck, stopTimeoutMs = Infinity } = target;
   if (!healthCheck?.isRunning) {
     if (request.allowsUncheckedHang) return undefined;
     const [cause, advice] = healthCheck
-      ? [
-          `the health check ${healthCheck.id} is not running on ${node}`,
-          `See "pcs status" for the reason`,
-        ]
+      ? [`the health check ${healthCheck.id} is not running on ${node}`, `See "pcs status" for the reason`]
       : [`${service} has no health check`, "Set healthCheck on the SmtpStack"];
     return (
       `${cause}, so nothing would fail over, and clients would get no answer for ${request.seconds} s. ${advice}. ` +
@@ -94,17 +82,12 @@ export async function assertDrillIsSafe(
   const { kind } = request;
   const { status, cib, member } = observation;
   const refuse = (reason: string): never => {
-    throw new PacemakerError(
-      "conflict",
-      `${target.id}: cannot run the drill "${kind}": ${reason}. Nothing was done.`,
-    );
+    throw new PacemakerError("conflict", `${target.id}: cannot run the drill "${kind}": ${reason}. Nothing was done.`);
   };
   const operatorHold = findOperatorHold(status, cib, target.members);
-  if (operatorHold)
-    refuse(`${operatorHold.why} (run "${operatorHold.remedy}" to clear this)`);
+  if (operatorHold) refuse(`${operatorHold.why} (run "${operatorHold.remedy}" to clear this)`);
   const unavailableNodes = status.nodes.filter(
-    ({ online, pending, standby, maintenance }) =>
-      !online || pending || standby || maintenance,
+    ({ online, pending, standby, maintenance }) => !online || pending || standby || maintenance,
   );
   if (unavailableNodes.length > 0)
     refuse(
@@ -113,30 +96,20 @@ export async function assertDrillIsSafe(
   if (isServiceFault(kind) && target.service === undefined)
     refuse(`there is no systemd service among ${target.members.join(", ")}`);
   if (isServiceFault(kind)) {
-    const reason = (kind === "kill" ? findKillRefusal : findHangRefusal)(
-      target,
-      request,
-    );
+    const reason = (kind === "kill" ? findKillRefusal : findHangRefusal)(target, request);
     if (reason !== undefined) refuse(reason);
   }
   const operations = cib.primitives.get(target.service ?? "")?.operations ?? [];
   const fencesOnFailure = operations.some(
-    ({ name, attributes }) =>
-      name === "monitor" &&
-      (attributes["on-fail"] ?? defaultOnFail(cib)) === "fence",
+    ({ name, attributes }) => name === "monitor" && (attributes["on-fail"] ?? defaultOnFail(cib)) === "fence",
   );
   if (isServiceFault(kind) && status.fencing && fencesOnFailure)
     refuse(
       `fencing is on, and the monitor of ${target.service} has on-fail=fence: that would power ${target.node} off`,
     );
   if (kind === "cut" && status.fencing)
-    refuse(
-      `fencing is on, and would power ${target.node} off; to test fencing, unplug the node's network cable`,
-    );
-  if (
-    kind === "stop-node" &&
-    isTrue(parsePlacement(cib.text).properties["shutdown-lock"])
-  )
+    refuse(`fencing is on, and would power ${target.node} off; to test fencing, unplug the node's network cable`);
+  if (kind === "stop-node" && isTrue(parsePlacement(cib.text).properties["shutdown-lock"]))
     refuse(
       `shutdown-lock is true: the resources on ${target.node} would wait for that node to return instead of failing over`,
     );
@@ -156,19 +129,11 @@ export async function assertDrillIsSafe(
 CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --update on &&
 ${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
   const simulated = await runClusterCommand(member, ["/bin/sh", "-c", script]);
-  const outcome = parseToolOutput(
-    member,
-    "crm_simulate",
-    simulated,
-    parseSimulatedOutcome,
-  );
+  const outcome = parseToolOutput(member, "crm_simulate", simulated, parseSimulatedOutcome);
   const unplacedMembers = target.members.filter(
     (id) =>
       !(outcome.get(id) ?? []).some(
-        ({ role, nodes }) =>
-          role === "Started" &&
-          nodes.length > 0 &&
-          !nodes.includes(target.node),
+        ({ role, nodes }) => role === "Started" && nodes.length > 0 && !nodes.includes(target.node),
       ),
   );
   if (unplacedMembers.length > 0)
@@ -198,10 +163,9 @@ ${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
  * Returns "fence" if any set of op_defaults has on-fail=fence. Sets with a rule count too, because the rule may apply.
  */
 function defaultOnFail(cib: Cib): string | undefined {
-  const onFailValues = children(
-    child(configurationOf(cib), "op_defaults"),
-    "meta_attributes",
-  ).map((set) => parseSettingSet(set).values["on-fail"]);
+  const onFailValues = children(child(configurationOf(cib), "op_defaults"), "meta_attributes").map(
+    (set) => parseSettingSet(set).values["on-fail"],
+  );
   return onFailValues.includes("fence") ? "fence" : undefined;
 }
 

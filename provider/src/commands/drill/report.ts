@@ -4,13 +4,7 @@ import type { Outage } from "./outage";
 import type { Phase } from "./phases";
 
 /** The faults that a drill can inject: the values of `--kind`. */
-export const drillKinds = [
-  "standby",
-  "kill",
-  "hang",
-  "stop-node",
-  "cut",
-] as const;
+export const drillKinds = ["standby", "kill", "hang", "stop-node", "cut"] as const;
 export type DrillKind = (typeof drillKinds)[number];
 
 /** Whether the fault affects only the service. The other faults take the whole node out of service. */
@@ -33,9 +27,7 @@ export interface HangDetectionSettings {
 export function hangDetectionMs(check: HangDetectionSettings): number {
   const { intervalMs, timeoutMs, failures, isHot } = check;
   const laterAttemptsMs = (failures - 1) * timeoutMs;
-  return (
-    intervalMs + timeoutMs + Math.max(laterAttemptsMs, isHot ? intervalMs : 0)
-  );
+  return intervalMs + timeoutMs + Math.max(laterAttemptsMs, isHot ? intervalMs : 0);
 }
 
 /** The outcome of the test messages that were sent during a drill. */
@@ -104,17 +96,11 @@ export function drillReportToJson(report: DrillReport): object {
     outageMs: outageDurationMs(outage),
     ...(outage && { outageBeganMs: Math.round(outage.from - fault) }),
     onReturnMs: outageDurationMs(onReturn),
-    phases: Object.fromEntries(
-      phases.map(({ name, from, to }) => [
-        name,
-        Math.round((to - from) * 1000),
-      ]),
-    ),
+    phases: Object.fromEntries(phases.map(({ name, from, to }) => [name, Math.round((to - from) * 1000)])),
   };
 }
 
-const formatSeconds = (durationMs: number): string =>
-  `${(durationMs / 1000).toFixed(2)} s`;
+const formatSeconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(2)} s`;
 
 /** Describes between which nodes the stack moved, or that it did not fail over, for the title of a report. */
 export function describeFailover(report: DrillReport): string {
@@ -128,18 +114,9 @@ export function describeFailover(report: DrillReport): string {
 export function formatDrillReport(report: DrillReport): string {
   const { kind, target, address, port, mail } = report;
   const rows = [
-    [
-      "outage seen by the client",
-      formatSeconds(outageDurationMs(report.outage)),
-    ],
-    ...report.phases.map(({ name, from: begin, to: end }) => [
-      `  ${name}`,
-      formatSeconds((end - begin) * 1000),
-    ]),
-    [
-      "outage after reverting the fault",
-      formatSeconds(outageDurationMs(report.onReturn)),
-    ],
+    ["outage seen by the client", formatSeconds(outageDurationMs(report.outage))],
+    ...report.phases.map(({ name, from: begin, to: end }) => [`  ${name}`, formatSeconds((end - begin) * 1000)]),
+    ["outage after reverting the fault", formatSeconds(outageDurationMs(report.onReturn))],
     ["sessions reset", String(report.sessionsReset)],
     ...(mail ? mailRows(mail) : []),
     ...detectionRows(report),
@@ -162,10 +139,7 @@ function mailRows(mail: MailReport): string[][] {
         ? String(mail.delivered)
         : `${mail.delivered}, or in the queue of ${mail.unread.join(", ")}, which could not be read`,
     ],
-    ...Object.entries(mail.queued).map(([node, count]) => [
-      `  in the queue of ${node}`,
-      String(count),
-    ]),
+    ...Object.entries(mail.queued).map(([node, count]) => [`  in the queue of ${node}`, String(count)]),
   ];
 }
 
@@ -178,10 +152,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
     return bounds.monitorIntervalMs === undefined
       ? []
       : [
-          [
-            "detected within",
-            `${formatSeconds(bounds.monitorIntervalMs)}: the monitor's interval (monitorInterval)`,
-          ],
+          ["detected within", `${formatSeconds(bounds.monitorIntervalMs)}: the monitor's interval (monitorInterval)`],
           ...(bounds.hasMainProcess === false
             ? [
                 [

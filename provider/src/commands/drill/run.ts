@@ -1,11 +1,7 @@
 /** Runs a failover drill from the preflight checks to the report. */
 import { randomBytes } from "node:crypto";
 import { findLongestOutage, type ClientProbe } from "./outage";
-import {
-  parseFailoverLog,
-  computeFailoverPhases,
-  type FailoverLog,
-} from "./phases";
+import { parseFailoverLog, computeFailoverPhases, type FailoverLog } from "./phases";
 import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { deprioritizeNode } from "../../cluster/nodes/nodeSet";
@@ -22,17 +18,8 @@ import {
   collectMailReport,
 } from "./nodes";
 import { assertDrillIsSafe } from "./preflight";
-import {
-  findDrillTarget,
-  parseCorosyncTimeouts,
-  type DrillTarget,
-} from "./target";
-import {
-  waitForDrillRecovery,
-  requiredAnswerCount,
-  waitForFailover,
-  pollDrillCondition,
-} from "./wait";
+import { findDrillTarget, parseCorosyncTimeouts, type DrillTarget } from "./target";
+import { waitForDrillRecovery, requiredAnswerCount, waitForFailover, pollDrillCondition } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 
 export interface DrillOptions {
@@ -71,48 +58,25 @@ export async function performDrill(
 ): Promise<{ report: DrillReport; probes: readonly ClientProbe[] }> {
   const { kind, port, greets, seconds, tell, signal } = options;
   const { target, observation } = await findDrillTarget(session, options.group);
-  const reportsCrashes =
-    kind === "kill" ? await hasCrashReport(session, target) : undefined;
+  const reportsCrashes = kind === "kill" ? await hasCrashReport(session, target) : undefined;
   await assertDrillIsSafe(target, observation, { ...options, reportsCrashes });
   const faultNode = await findNode(session, target.node);
-  if (isServiceFault(kind))
-    await assertUnitIsNotWrapper(kind, faultNode, target);
+  if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
   const bounds = {
     monitorIntervalMs: target.monitorIntervalMs,
-    ...parseCorosyncTimeouts(
-      (
-        await runDrillScript(
-          faultNode,
-          "read corosync's settings",
-          "corosync-cmapctl",
-        )
-      ).stdout,
-    ),
+    ...parseCorosyncTimeouts((await runDrillScript(faultNode, "read corosync's settings", "corosync-cmapctl")).stdout),
     hasMainProcess: await hasMainProcess(faultNode, target),
     reportsCrashes,
-    healthCheck: target.healthCheck?.isRunning
-      ? target.healthCheck.settings
-      : undefined,
+    healthCheck: target.healthCheck?.isRunning ? target.healthCheck.settings : undefined,
   };
   const drillId = `drill-${randomBytes(6).toString("hex")}`;
   const startedAt = Date.now();
   const client = startDrillClient(
-    {
-      ip: target.ip,
-      port,
-      greets,
-      ...(options.mail && { mail: options.mail }),
-    },
+    { ip: target.ip, port, greets, ...(options.mail && { mail: options.mail }) },
     drillId,
   );
   try {
-    if (
-      !(await pollDrillCondition(
-        10,
-        signal,
-        () => client.served(startedAt) >= requiredAnswerCount,
-      ))
-    )
+    if (!(await pollDrillCondition(10, signal, () => client.served(startedAt) >= requiredAnswerCount)))
       throw new PacemakerError(
         "connect",
         `${target.ip}:${port} does not answer from this machine: ${client.probes.length} attempts, ${client.served(0)} answers. Run the ` +
@@ -120,8 +84,7 @@ export async function performDrill(
       );
     if (signal.aborted) throw interruptedError(target);
     tell(`${kind} on ${target.node}, where ${target.id} runs`);
-    const { group } =
-      observation.cib.primitives.get(target.service ?? "") ?? {};
+    const { group } = observation.cib.primitives.get(target.service ?? "") ?? {};
     const faultTarget = { ...target, isMember: group !== undefined };
     let faultAt = Date.now();
     let drillError: unknown;
@@ -133,45 +96,27 @@ export async function performDrill(
         injectFaultScript(kind, faultTarget, drillId, 2 * seconds + 30),
       );
       // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
-      const reportedFaultAt =
-        Number(injection.stdout.trim().split("\n")[0]) * 1000;
-      if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now())
-        faultAt = reportedFaultAt;
+      const reportedFaultAt = Number(injection.stdout.trim().split("\n")[0]) * 1000;
+      if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now()) faultAt = reportedFaultAt;
       // The faulty node may be leaving the cluster, so send further queries to another node.
-      if (session.nodes.member?.node === target.node)
-        deprioritizeNode(session, session.nodes.member);
-      servingNode = await waitForFailover(
-        session,
-        target,
-        client,
-        faultAt,
-        options,
-      );
+      if (session.nodes.member?.node === target.node) deprioritizeNode(session, session.nodes.member);
+      servingNode = await waitForFailover(session, target, client, faultAt, options);
     } catch (error) {
       drillError = error;
     }
     const revertedAt = Date.now();
     tell("reverting the fault");
-    const revertFault = () =>
-      runDrillScript(
-        faultNode,
-        "revert the fault",
-        endFaultScript(kind, faultTarget, drillId),
-      );
+    const revertFault = () => runDrillScript(faultNode, "revert the fault", endFaultScript(kind, faultTarget, drillId));
     const killedService = kind === "kill" ? target.service : undefined;
     // Reverting a kill only means cleaning up the failure. Any node can do that, even if the target node is
     // unreachable.
     if (killedService === undefined) await revertFault();
-    else
-      await cleanUpResource(session, killedService, target.node).catch(
-        () => undefined,
-      );
+    else await cleanUpResource(session, killedService, target.node).catch(() => undefined);
     try {
       await waitForDrillRecovery(session, target, client, seconds);
     } finally {
       // If the wait for the failover ended early, Pacemaker or the health check may only now have recorded the failure.
-      if (killedService !== undefined)
-        await cleanUpResource(session, killedService, target.node);
+      if (killedService !== undefined) await cleanUpResource(session, killedService, target.node);
       if (isServiceFault(kind)) await revertFault();
     }
     if (drillError) throw drillError;
@@ -185,27 +130,16 @@ export async function performDrill(
     );
     const recoveryFrom = Math.max(revertedAt, (outage?.to ?? 0) + 1);
     const logs = await Promise.all(
-      session.connection.hosts.map((address) =>
-        readFailoverLog(session, address, faultAt / 1000 - 1, target.instance),
-      ),
+      session.connection.hosts.map((address) => readFailoverLog(session, address, faultAt / 1000 - 1, target.instance)),
     );
     const loggedHistory = parseFailoverLog(logs.join("\n"));
     // If the target is not Postfix, ignore Postfix starts in the log: they belong to another stack that moved too.
-    const history: FailoverLog =
-      target.instance === undefined
-        ? { ...loggedHistory, daemons: [] }
-        : loggedHistory;
+    const history: FailoverLog = target.instance === undefined ? { ...loggedHistory, daemons: [] } : loggedHistory;
     return {
       probes: client.probes,
       report: {
         ...{ kind, target: target.id, address: target.ip, port },
-        ...{
-          from: target.node,
-          to: servingNode ?? target.node,
-          fault: faultAt,
-          outage,
-          bounds,
-        },
+        ...{ from: target.node, to: servingNode ?? target.node, fault: faultAt, outage, bounds },
         ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
         onReturn: findLongestOutage(client.probes, recoveryFrom),
         phases:
@@ -219,9 +153,7 @@ export async function performDrill(
         probes: client.probes.length,
         failedProbes: client.probes.filter(({ ok }) => !ok).length,
         sessionsReset: client.resets(),
-        ...(options.mail && {
-          mail: await collectMailReport(session, target, client),
-        }),
+        ...(options.mail && { mail: await collectMailReport(session, target, client) }),
       },
     };
   } finally {
@@ -230,8 +162,5 @@ export async function performDrill(
 }
 
 function interruptedError({ id }: DrillTarget): PacemakerError {
-  return new PacemakerError(
-    "timeout",
-    `${id}: the drill was interrupted. Its changes were reverted.`,
-  );
+  return new PacemakerError("timeout", `${id}: the drill was interrupted. Its changes were reverted.`);
 }

@@ -17,39 +17,15 @@ const phaseColours: Readonly<Record<string, string>> = {
  *
  * @param probes All connection attempts of the client during the drill.
  */
-export function formatDrillSvg(
-  report: DrillReport,
-  probes: readonly ClientProbe[],
-): string {
+export function formatDrillSvg(report: DrillReport, probes: readonly ClientProbe[]): string {
   const { fault, outage, phases, kind, target } = report;
   const begin = Math.min(fault, outage?.from ?? fault) - 1000;
-  const end =
-    Math.max(
-      fault,
-      outage?.to ?? fault,
-      ...phases.map((phase) => phase.to * 1000),
-    ) + 1000;
+  const end = Math.max(fault, outage?.to ?? fault, ...phases.map((phase) => phase.to * 1000)) + 1000;
   const timeToX = (timeMs: number): number =>
     leftMargin +
-    ((Math.min(Math.max(timeMs, begin), end) - begin) / (end - begin)) *
-      (width - leftMargin - rightMargin);
-  const bar = (
-    fromMs: number,
-    toMs: number,
-    y: number,
-    fill: string,
-    title: string,
-  ) =>
-    svgRect(
-      {
-        x: timeToX(fromMs),
-        y,
-        width: Math.max(1, timeToX(toMs) - timeToX(fromMs)),
-        height: 24,
-      },
-      fill,
-      title,
-    );
+    ((Math.min(Math.max(timeMs, begin), end) - begin) / (end - begin)) * (width - leftMargin - rightMargin);
+  const bar = (fromMs: number, toMs: number, y: number, fill: string, title: string) =>
+    svgRect({ x: timeToX(fromMs), y, width: Math.max(1, timeToX(toMs) - timeToX(fromMs)), height: 24 }, fill, title);
   const tickSeconds = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 60, 120, 300, 600].find(
     (candidate) => (end - begin) / 1000 / candidate <= 12,
   )!;
@@ -67,13 +43,8 @@ export function formatDrillSvg(
   }
   // Gaps up to this length are drawn as served. Keep it below the reported outage, so that a short outage stays
   // visible.
-  const maxGapMs = Math.min(
-    250,
-    Math.max(50, (outageDurationMs(outage) || 250) - 1),
-  );
-  const served = findServedIntervals(probes, maxGapMs).filter(
-    (interval) => interval.to > begin && interval.from < end,
-  );
+  const maxGapMs = Math.min(250, Math.max(50, (outageDurationMs(outage) || 250) - 1));
+  const served = findServedIntervals(probes, maxGapMs).filter((interval) => interval.to > begin && interval.from < end);
   return svgDocument(width, 160, [
     svgText(
       leftMargin,
@@ -85,27 +56,15 @@ export function formatDrillSvg(
     ...ticks,
     svgText(leftMargin - 10, 69, "client", "end"),
     bar(begin, end, 52, "#e9b4ab", "not served"),
-    ...served.map((interval) =>
-      bar(interval.from, interval.to, 52, "#9cc48a", "served"),
-    ),
+    ...served.map((interval) => bar(interval.from, interval.to, 52, "#9cc48a", "served")),
     svgText(leftMargin - 10, 109, "cluster", "end"),
     ...phases.flatMap(({ name, from: fromSeconds, to: toSeconds }) => {
       const title = `${name}: ${(toSeconds - fromSeconds).toFixed(2)} s`;
-      const middle =
-        (timeToX(fromSeconds * 1000) + timeToX(toSeconds * 1000)) / 2;
-      const fitsLabel =
-        timeToX(toSeconds * 1000) - timeToX(fromSeconds * 1000) > 45;
+      const middle = (timeToX(fromSeconds * 1000) + timeToX(toSeconds * 1000)) / 2;
+      const fitsLabel = timeToX(toSeconds * 1000) - timeToX(fromSeconds * 1000) > 45;
       return [
-        bar(
-          fromSeconds * 1000,
-          toSeconds * 1000,
-          92,
-          phaseColours[name] ?? "#888",
-          title,
-        ),
-        ...(fitsLabel
-          ? [svgText(middle, 108, name, "middle", { fill: "white" })]
-          : []),
+        bar(fromSeconds * 1000, toSeconds * 1000, 92, phaseColours[name] ?? "#888", title),
+        ...(fitsLabel ? [svgText(middle, 108, name, "middle", { fill: "white" })] : []),
       ];
     }),
     `<line x1="${timeToX(fault).toFixed(1)}" y1="36" x2="${timeToX(fault).toFixed(1)}" y2="132" stroke="#a6402f" stroke-width="2"/>`,

@@ -40,8 +40,7 @@ interface HealthCheck {
 }
 
 const isAddressResource = (primitive: Primitive | undefined): boolean =>
-  primitive?.agent === "ocf:heartbeat:IPaddr2" &&
-  primitive.options.ip !== undefined;
+  primitive?.agent === "ocf:heartbeat:IPaddr2" && primitive.options.ip !== undefined;
 
 /**
  * Finds the group or address resource with the given id. Without an id, it selects the cluster's only candidate: a
@@ -61,10 +60,7 @@ export async function findDrillTarget(
   const candidates = [
     ...groups.map((group) => group.id),
     ...[...cib.primitives.values()]
-      .filter(
-        (primitive) =>
-          primitive.group === undefined && isAddressResource(primitive),
-      )
+      .filter((primitive) => primitive.group === undefined && isAddressResource(primitive))
       .map((primitive) => primitive.id),
   ];
   const targetId = id ?? (candidates.length === 1 ? candidates[0] : undefined);
@@ -72,12 +68,8 @@ export async function findDrillTarget(
     targetId === undefined
       ? undefined
       : (cib.groups.get(targetId)?.members ??
-        (isAddressResource(cib.primitives.get(targetId))
-          ? [targetId]
-          : undefined));
-  const addressId = members?.find((memberId) =>
-    isAddressResource(cib.primitives.get(memberId)),
-  );
+        (isAddressResource(cib.primitives.get(targetId)) ? [targetId] : undefined));
+  const addressId = members?.find((memberId) => isAddressResource(cib.primitives.get(memberId)));
   if (targetId === undefined || !members || addressId === undefined)
     throw new PacemakerError(
       "conflict",
@@ -87,9 +79,7 @@ export async function findDrillTarget(
   const nodes = new Set(
     members.map((memberId) => {
       const resource = status.resources.get(memberId);
-      return resource?.role === "Started"
-        ? resource.nodes.join(" and ")
-        : "nowhere";
+      return resource?.role === "Started" ? resource.nodes.join(" and ") : "nowhere";
     }),
   );
   const [node = ""] = nodes;
@@ -99,16 +89,10 @@ export async function findDrillTarget(
       `${targetId}: ${members.join(", ")} must run on the same node, but their locations are ${[...nodes].join(", ")}. Fix that first ("pcs ` +
         `status" shows what is wrong). Nothing was done.`,
     );
-  const services = members.filter(
-    (memberId) => findSystemdUnitName(cib, memberId) !== undefined,
-  );
+  const services = members.filter((memberId) => findSystemdUnitName(cib, memberId) !== undefined);
   const service =
     // Prefer Postfix to the group's last service, which may be a milter.
-    services.find(
-      (serviceId) =>
-        postfixInstanceOfUnit(findSystemdUnitName(cib, serviceId)!) !==
-        undefined,
-    ) ??
+    services.find((serviceId) => postfixInstanceOfUnit(findSystemdUnitName(cib, serviceId)!) !== undefined) ??
     services.at(-1) ??
     findHotStandbyService(observation, members, node);
   return {
@@ -116,9 +100,7 @@ export async function findDrillTarget(
     target: {
       ...{ id: targetId, members, addressId, node },
       ip: cib.primitives.get(addressId)!.options.ip!,
-      ...(service === undefined
-        ? {}
-        : readServiceDetails(observation, service, node)),
+      ...(service === undefined ? {} : readServiceDetails(observation, service, node)),
     },
   };
 }
@@ -140,18 +122,12 @@ function findHotStandbyService(
       (status.resources.get(id)?.nodes ?? []).includes(node),
   );
   // The node may also run another instance for another address, so prefer the one that this address follows.
-  const followedId = postfixIds.find((id) =>
-    findHotStandby(cib, id)?.addresses.includes(address),
-  );
+  const followedId = postfixIds.find((id) => findHotStandby(cib, id)?.addresses.includes(address));
   return followedId ?? (postfixIds.length === 1 ? postfixIds[0] : undefined);
 }
 
 /** Returns the fields of a drill's target that describe its systemd service. */
-function readServiceDetails(
-  observation: Observation,
-  service: string,
-  node: string,
-): Partial<DrillTarget> {
+function readServiceDetails(observation: Observation, service: string, node: string): Partial<DrillTarget> {
   const { cib } = observation;
   const unit = findSystemdUnitName(cib, service)!;
   const instance = postfixInstanceOfUnit(unit);
@@ -170,19 +146,13 @@ function readServiceDetails(
 /** Returns the monitor interval in milliseconds, or undefined if the primitive has no enabled monitor. */
 function monitorIntervalOf(primitive: Primitive): number | undefined {
   const monitor = findMonitor(primitive);
-  return monitor && !isFalse(monitor.attributes.enabled)
-    ? parseDuration(monitor.interval)
-    : undefined;
+  return monitor && !isFalse(monitor.attributes.enabled) ? parseDuration(monitor.interval) : undefined;
 }
 
 /**
  * Returns the settings of a service's health check and whether it runs on `node`, or undefined if the service has none.
  */
-function readHealthCheck(
-  { cib, status }: Observation,
-  service: string,
-  node: string,
-): HealthCheck | undefined {
+function readHealthCheck({ cib, status }: Observation, service: string, node: string): HealthCheck | undefined {
   const check = healthCheckOf(cib, service);
   if (!check) return undefined;
   const intervalMs = monitorIntervalOf(check);
@@ -204,23 +174,11 @@ function readHealthCheck(
  * Parses corosync's token and consensus timeouts from the output of `corosync-cmapctl`. Together they limit how long a
  * silent node still counts as part of the cluster.
  */
-export function parseCorosyncTimeouts(text: string): {
-  tokenMs?: number;
-  consensusMs?: number;
-} {
+export function parseCorosyncTimeouts(text: string): { tokenMs?: number; consensusMs?: number } {
   const readTimeout = (name: string): number | undefined => {
-    const digits = new RegExp(
-      `^runtime\\.config\\.totem\\.${name} \\(u32\\) = (\\d+)`,
-      "m",
-    ).exec(text)?.[1];
+    const digits = new RegExp(`^runtime\\.config\\.totem\\.${name} \\(u32\\) = (\\d+)`, "m").exec(text)?.[1];
     return digits === undefined ? undefined : Number(digits);
   };
-  const [tokenMs, consensusMs] = [
-    readTimeout("token"),
-    readTimeout("consensus"),
-  ];
-  return {
-    ...(tokenMs === undefined ? {} : { tokenMs }),
-    ...(consensusMs === undefined ? {} : { consensusMs }),
-  };
+  const [tokenMs, consensusMs] = [readTimeout("token"), readTimeout("consensus")];
+  return { ...(tokenMs === undefined ? {} : { tokenMs }), ...(consensusMs === undefined ? {} : { consensusMs }) };
 }

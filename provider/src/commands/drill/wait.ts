@@ -32,9 +32,7 @@ export async function pollDrillCondition(
 }
 
 /** Returns the cluster status, or undefined if the query fails, as it can on a node that is leaving or joining. */
-async function tryReadStatus(
-  session: ClusterSession,
-): Promise<ClusterStatus | undefined> {
+async function tryReadStatus(session: ClusterSession): Promise<ClusterStatus | undefined> {
   try {
     return (await observe(session)).status;
   } catch {
@@ -56,11 +54,8 @@ export async function waitForFailover(
   { kind, seconds, signal }: WaitOptions,
 ): Promise<string | undefined> {
   const failureTimes = (): number[] =>
-    client.probes
-      .filter(({ ok, began }) => !ok && began >= faultAt)
-      .map(({ ended }) => ended);
-  const isServed = (): boolean =>
-    client.served(failureTimes().at(-1) ?? faultAt) >= requiredAnswerCount;
+    client.probes.filter(({ ok, began }) => !ok && began >= faultAt).map(({ ended }) => ended);
+  const isServed = (): boolean => client.served(failureTimes().at(-1) ?? faultAt) >= requiredAnswerCount;
   let servingNode = target.node;
   const isInTime = await pollDrillCondition(seconds, signal, async () => {
     // Pacemaker reports a killed or hung service as Started until it detects the fault, so wait for a client failure
@@ -90,10 +85,7 @@ export async function waitForFailover(
 }
 
 /** Returns the node on which all of the target's members are started, or undefined if there is no such node. */
-function findActiveNode(
-  { members }: DrillTarget,
-  status: ClusterStatus | undefined,
-): string | undefined {
+function findActiveNode({ members }: DrillTarget, status: ClusterStatus | undefined): string | undefined {
   const nodes = new Set(
     members.map((id) => {
       const resource = status?.resources.get(id);
@@ -117,27 +109,19 @@ export async function waitForDrillRecovery(
 ): Promise<void> {
   // In hot standby the service is not among `members`. Wait for it and its health check too, because the next failover
   // needs both on the old node.
-  const watchedIds = [
-    ...target.members,
-    target.service,
-    target.healthCheck?.id,
-  ];
+  const watchedIds = [...target.members, target.service, target.healthCheck?.id];
   const isInTime = await pollDrillCondition(seconds, undefined, async () => {
     const since = Date.now();
     const status = await tryReadStatus(session);
     if (!status) return false;
-    const areNodesOnline = status.nodes.every(
-      ({ online, pending, standby }) => online && !pending && !standby,
-    );
+    const areNodesOnline = status.nodes.every(({ online, pending, standby }) => online && !pending && !standby);
     const areMembersStarted = target.members.every((id) => {
       const resource = status.resources.get(id);
       return resource?.role === "Started" && resource.pending === undefined;
     });
     if (!areNodesOnline || !areMembersStarted) return false;
     // The scheduler may be about to move the target back to its original node.
-    const transition = await observeScheduledActions(session, status).catch(
-      () => undefined,
-    );
+    const transition = await observeScheduledActions(session, status).catch(() => undefined);
     const hasScheduledActions = transition?.actions.some(
       ({ resource, blocked }) => watchedIds.includes(resource) && !blocked,
     );

@@ -10,17 +10,11 @@ import {
   usableNodes,
 } from "../../diagnosis/causes/evidence";
 import { findPreferences } from "../../diagnosis/causes/location";
-import {
-  diagnoseIdleNode,
-  diagnoseOtherNodes,
-} from "../../diagnosis/causes/otherNodes";
+import { diagnoseIdleNode, diagnoseOtherNodes } from "../../diagnosis/causes/otherNodes";
 import { lacksPromotion } from "../../diagnosis/causes/promotion";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { isCloneOrBundle } from "../../model/inherited";
-import {
-  resourceAndAncestors,
-  resolveResourceIds,
-} from "../../model/placement";
+import { resourceAndAncestors, resolveResourceIds } from "../../model/placement";
 import { hasOperationInProgress } from "../../model/status";
 import {
   commandRemedy,
@@ -33,16 +27,9 @@ import {
   type DiagnosticJson,
 } from "../../diagnosis/diagnostic";
 import { rankCauses, rankPromotionCauses } from "../../diagnosis/rootCauses";
-import {
-  listedFailuresOf,
-  pastOperationsOf,
-} from "../../diagnosis/operationHistory";
+import { listedFailuresOf, pastOperationsOf } from "../../diagnosis/operationHistory";
 import { diagnoseNotInstalled } from "../../diagnosis/missingAgent";
-import {
-  isRunningCorrectly,
-  diagnoseOnOfflineNode,
-  onlineLocationsOf,
-} from "../../diagnosis/locations";
+import { isRunningCorrectly, diagnoseOnOfflineNode, onlineLocationsOf } from "../../diagnosis/locations";
 import {
   diagnoseHealthChecks,
   readHealthVerdicts,
@@ -58,8 +45,7 @@ export interface Answer<Cause = Diagnostic> {
   /** "primitive", "group", "clone", ... */
   readonly kind: string;
   /** "runs" means fully working: a group with all its members, or a promotable clone with a promoted instance. */
-  readonly state:
-    "runs" | "stopped" | "partly stopped" | "failed" | "not promoted";
+  readonly state: "runs" | "stopped" | "partly stopped" | "failed" | "not promoted";
   /** Whether Pacemaker is starting, stopping or moving the resource. */
   readonly isUnderWay: boolean;
   /** The online nodes on which the resource is active. */
@@ -73,10 +59,7 @@ export interface Answer<Cause = Diagnostic> {
   /**
    * The nodes on which a running resource does not run, with the reasons. Filled only if the user named the resource.
    */
-  readonly elsewhere: readonly {
-    readonly node: string;
-    readonly why: readonly Cause[];
-  }[];
+  readonly elsewhere: readonly { readonly node: string; readonly why: readonly Cause[] }[];
 }
 
 /** The result of `explain`. By default the type describes the output of `explain --json`. */
@@ -100,10 +83,7 @@ function answersToJson(result: Answers<Diagnostic>): Answers {
     answers: result.answers.map((answer) => ({
       ...answer,
       causes: answer.causes.map(diagnosticToJson),
-      elsewhere: answer.elsewhere.map(({ node, why }) => ({
-        node,
-        why: why.map(diagnosticToJson),
-      })),
+      elsewhere: answer.elsewhere.map(({ node, why }) => ({ node, why: why.map(diagnosticToJson) })),
     })),
     remarks: result.remarks.map(diagnosticToJson),
   };
@@ -118,27 +98,15 @@ export function listExplainableIds({ evidence }: ClusterInspection): string[] {
 /**
  * Resolves the requested IDs, which may be tags, to resource IDs. Returns all top-level resources if none is requested.
  */
-function resolveRequestedIds(
-  { evidence: { placement } }: ClusterInspection,
-  requested: readonly string[],
-): string[] {
+function resolveRequestedIds({ evidence: { placement } }: ClusterInspection, requested: readonly string[]): string[] {
   return requested.length > 0
     ? [...new Set(requested.flatMap((id) => resolveResourceIds(placement, id)))]
-    : [...placement.objects.values()]
-        .filter(({ parent }) => parent === undefined)
-        .map(({ id }) => id);
+    : [...placement.objects.values()].filter(({ parent }) => parent === undefined).map(({ id }) => id);
 }
 
 /** Returns the primitives in the requested resources, or in all resources if none is requested. */
-export function requestedPrimitives(
-  inspection: ClusterInspection,
-  requested: readonly string[],
-): Set<string> {
-  return new Set(
-    resolveRequestedIds(inspection, requested).flatMap((id) =>
-      runnablePartsOf(inspection.evidence, id),
-    ),
-  );
+export function requestedPrimitives(inspection: ClusterInspection, requested: readonly string[]): Set<string> {
+  return new Set(resolveRequestedIds(inspection, requested).flatMap((id) => runnablePartsOf(inspection.evidence, id)));
 }
 
 /**
@@ -156,17 +124,10 @@ export function explainResources(
     explainResource(inspection, id, requested.length > 0),
   );
   const primitives = requestedPrimitives(inspection, requested);
-  const healthChecks = readHealthVerdicts(inspection).filter(
-    ({ check, service }) =>
-      [
-        check,
-        service,
-        inspection.cib.primitives.get(check)?.options.address ?? "",
-      ].some((id) => primitives.has(id)),
+  const healthChecks = readHealthVerdicts(inspection).filter(({ check, service }) =>
+    [check, service, inspection.cib.primitives.get(check)?.options.address ?? ""].some((id) => primitives.has(id)),
   );
-  const causeKeys = new Set(
-    answers.flatMap(({ causes }) => causes.map(findingKey)),
-  );
+  const causeKeys = new Set(answers.flatMap(({ causes }) => causes.map(findingKey)));
   const running = answers
     .filter(({ state }) => state === "runs")
     .flatMap(({ id }) => runnablePartsOf(inspection.evidence, id));
@@ -176,18 +137,12 @@ export function explainResources(
     ...smtp.flatMap(collectSmtpRemarks),
     ...(requested.length > 0
       ? []
-      : [
-          ...idleNodeRemarks(inspection),
-          ...orphanRemarks(inspection),
-          ...leftoverBanRemarks(inspection, answers),
-        ]),
+      : [...idleNodeRemarks(inspection), ...orphanRemarks(inspection), ...leftoverBanRemarks(inspection, answers)]),
     ...pastFailureRemarks(inspection, running),
   ];
   const result = {
     answers: answers.map((answer) => withSmtpFaults(inspection, answer, smtp)),
-    remarks: uniqueDiagnostics(remarks, findingKey).filter(
-      (remark) => !causeKeys.has(findingKey(remark)),
-    ),
+    remarks: uniqueDiagnostics(remarks, findingKey).filter((remark) => !causeKeys.has(findingKey(remark))),
     smtp,
     healthChecks,
   };
@@ -198,16 +153,10 @@ export function explainResources(
  * Adds SMTP faults to an answer. A Postfix that does not answer, and its address, count as failed even if Pacemaker
  * reports them as running.
  */
-export function withSmtpFaults(
-  inspection: ClusterInspection,
-  answer: Answer,
-  smtp: readonly SmtpProbe[],
-): Answer {
+export function withSmtpFaults(inspection: ClusterInspection, answer: Answer, smtp: readonly SmtpProbe[]): Answer {
   const parts = runnablePartsOf(inspection.evidence, answer.id);
   const faults = smtp.flatMap((probe) => {
-    const ids = [probe.addressId, probe.service].filter((id) =>
-      parts.includes(id),
-    );
+    const ids = [probe.addressId, probe.service].filter((id) => parts.includes(id));
     const cause = ids.length > 0 && diagnoseSmtpFault(inspection, probe);
     return cause ? [{ ids, cause }] : [];
   });
@@ -222,41 +171,27 @@ export function withSmtpFaults(
 }
 
 /** Returns the remarks that affect the running resources as a whole, such as maintenance mode or missing fencing. */
-function clusterRemarks(
-  { status, cib, evidence }: ClusterInspection,
-  running: readonly string[],
-): Diagnostic[] {
+function clusterRemarks({ status, cib, evidence }: ClusterInspection, running: readonly string[]): Diagnostic[] {
   const { holds, cluster } = collectFindings(status, cib, running, evidence);
   return [...holds, ...cluster];
 }
 
 function idleNodeRemarks({ evidence }: ClusterInspection): Diagnostic[] {
-  return evidence.simulated.nodes.flatMap(({ name }) =>
-    diagnoseIdleNode(evidence, name),
-  );
+  return evidence.simulated.nodes.flatMap(({ name }) => diagnoseIdleNode(evidence, name));
 }
 
 /**
  * Reports the bans that "pcs resource ban" or "pcs resource move" has left on running resources. Such a ban costs a
  * clone an instance, and any other resource a failover target.
  */
-function leftoverBanRemarks(
-  { evidence }: ClusterInspection,
-  answers: readonly Answer[],
-): Diagnostic[] {
-  const isCloned = (id: string): boolean =>
-    isCloneOrBundle(evidence.placement.objects.get(id)!);
+function leftoverBanRemarks({ evidence }: ClusterInspection, answers: readonly Answer[]): Diagnostic[] {
+  const isCloned = (id: string): boolean => isCloneOrBundle(evidence.placement.objects.get(id)!);
   return answers
     .filter(({ state }) => state === "runs")
     .flatMap(({ id }) =>
       diagnoseOtherNodes(evidence, id).flatMap(({ node, why }) => {
-        const subjects = placementSubjectsOf(
-          evidence,
-          runnablePartsOf(evidence, id).at(-1) ?? id,
-        );
-        const [preference] = isCloned(id)
-          ? []
-          : findPreferences(evidence, subjects, node);
+        const subjects = placementSubjectsOf(evidence, runnablePartsOf(evidence, id).at(-1) ?? id);
+        const [preference] = isCloned(id) ? [] : findPreferences(evidence, subjects, node);
         return why
           .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
           .map((ban) => {
@@ -301,18 +236,14 @@ function orphanRemarks({ status, evidence }: ClusterInspection): Diagnostic[] {
 /**
  * Reports the recorded failures of resources that run again. Until a cleanup, a failure may keep a resource off a node.
  */
-function pastFailureRemarks(
-  inspection: ClusterInspection,
-  running: readonly string[],
-): Diagnostic[] {
+function pastFailureRemarks(inspection: ClusterInspection, running: readonly string[]): Diagnostic[] {
   const { status, cib, evidence } = inspection;
   return listedFailuresOf(inspection, running).map((failure) => {
     const { resource, node } = failure;
     // On another node, a clone does not replace the instance that failed.
     const runsAgain = (node: string): boolean =>
-      !resourceAndAncestors(evidence.placement, resource).some(
-        isCloneOrBundle,
-      ) || status.resources.get(resource)!.nodes.includes(node);
+      !resourceAndAncestors(evidence.placement, resource).some(isCloneOrBundle) ||
+      status.resources.get(resource)!.nodes.includes(node);
     const operation = pastOperationsOf(inspection, [resource]).findLast(
       (candidate) => candidate.isFailure && candidate.node === node,
     );
@@ -320,32 +251,19 @@ function pastFailureRemarks(
     const isKeptOff =
       usableNodes(evidence).includes(node) &&
       !status.resources.get(resource)!.nodes.includes(node) &&
-      failCountCauses(evidence, [resource]).some(({ nodes }) =>
-        nodes.includes(node),
-      );
+      failCountCauses(evidence, [resource]).some(({ nodes }) => nodes.includes(node));
     const [preference] =
-      isKeptOff && runsAgain(node)
-        ? findPreferences(
-            evidence,
-            placementSubjectsOf(evidence, resource),
-            node,
-          )
-        : [];
+      isKeptOff && runsAgain(node) ? findPreferences(evidence, placementSubjectsOf(evidence, resource), node) : [];
     const failbackWarning = preference
       ? `, and may move back to ${node} immediately when the failure is cleaned up (${preference.id} prefers it)`
       : "";
-    const time = operation
-      ? `at ${formatTimestamp(operation.began, evidence.now)} `
-      : "";
+    const time = operation ? `at ${formatTimestamp(operation.began, evidence.now)} ` : "";
     const diagnostic = failureDiagnostic(failure, cib);
     return {
       ...diagnostic,
       code: "past-failure",
       text: `${time}${formatDiagnostic(diagnostic)}; ${runsAgain(node) ? `it is running again${failbackWarning}` : "it is not running there now"}`,
-      remedy: commandRemedy(
-        `${pcsCommandFor(evidence.placement, resource)} cleanup ${resource}`,
-        "",
-      ),
+      remedy: commandRemedy(`${pcsCommandFor(evidence.placement, resource)} cleanup ${resource}`, ""),
     };
   });
 }
@@ -355,30 +273,16 @@ function pastFailureRemarks(
  *
  * @param isRequested Whether the user named the resource. If so, the answer also covers the other nodes.
  */
-export function explainResource(
-  inspection: ClusterInspection,
-  id: string,
-  isRequested: boolean,
-): Answer {
+export function explainResource(inspection: ClusterInspection, id: string, isRequested: boolean): Answer {
   const { evidence, status } = inspection;
   const { placement } = evidence;
   const primitives = runnablePartsOf(evidence, id);
-  const wrong = primitives.filter(
-    (primitive) => !isRunningCorrectly(inspection, primitive),
-  );
+  const wrong = primitives.filter((primitive) => !isRunningCorrectly(inspection, primitive));
   const state = classifyState(inspection, id, wrong);
   const common = {
     ...{ id, kind: placement.objects.get(id)!.kind, state, wrong },
-    nodes: [
-      ...new Set(
-        primitives.flatMap((primitive) =>
-          onlineLocationsOf(inspection, primitive),
-        ),
-      ),
-    ].sort(),
-    isUnderWay: primitives.some((primitive) =>
-      hasOperationInProgress(status.resources.get(primitive)),
-    ),
+    nodes: [...new Set(primitives.flatMap((primitive) => onlineLocationsOf(inspection, primitive)))].sort(),
+    isUnderWay: primitives.some((primitive) => hasOperationInProgress(status.resources.get(primitive))),
   };
   if (state === "runs")
     return {
@@ -391,9 +295,7 @@ export function explainResource(
             why: why.map((cause) =>
               cause.code === "unknown-reason"
                 ? (primitives
-                    .map((primitive) =>
-                      diagnoseNotInstalled(inspection, primitive, [node]),
-                    )
+                    .map((primitive) => diagnoseNotInstalled(inspection, primitive, [node]))
                     .find((missing) => missing !== undefined) ?? cause)
                 : cause,
             ),
@@ -408,29 +310,18 @@ export function explainResource(
   return {
     ...common,
     causes,
-    evidence: [
-      ...observations.map(formatDiagnostic),
-      ...describeRecentEvents(inspection, wrong),
-    ],
+    evidence: [...observations.map(formatDiagnostic), ...describeRecentEvents(inspection, wrong)],
     elsewhere: [],
   };
 }
 
-function classifyState(
-  inspection: ClusterInspection,
-  id: string,
-  unhealthy: readonly string[],
-): Answer["state"] {
+function classifyState(inspection: ClusterInspection, id: string, unhealthy: readonly string[]): Answer["state"] {
   const { evidence, status } = inspection;
   const stopped = unhealthy.filter(
     (primitive) =>
-      !status.resources.get(primitive)?.active ||
-      diagnoseOnOfflineNode(inspection, primitive) !== undefined,
+      !status.resources.get(primitive)?.active || diagnoseOnOfflineNode(inspection, primitive) !== undefined,
   );
-  if (stopped.length > 0)
-    return stopped.length < runnablePartsOf(evidence, id).length
-      ? "partly stopped"
-      : "stopped";
+  if (stopped.length > 0) return stopped.length < runnablePartsOf(evidence, id).length ? "partly stopped" : "stopped";
   if (unhealthy.length > 0) return "failed";
   return lacksPromotion(evidence, id) ? "not promoted" : "runs";
 }
@@ -441,24 +332,17 @@ const maxEventsShown = 3;
 /**
  * Describes the latest failures of each resource from the operation history, or its latest stops if it has no failures.
  */
-function describeRecentEvents(
-  inspection: ClusterInspection,
-  resources: readonly string[],
-): string[] {
+function describeRecentEvents(inspection: ClusterInspection, resources: readonly string[]): string[] {
   const { evidence } = inspection;
   return resources.flatMap((id) => {
     const operations = pastOperationsOf(inspection, [id]);
     const failures = operations.filter(({ isFailure }) => isFailure);
     const events = failures.length
       ? failures
-      : operations.filter(
-          ({ task, exitCode }) => task === "stop" && exitCode === 0,
-        );
-    return events
-      .slice(-maxEventsShown)
-      .map(({ isFailure, task, node, began }) => {
-        const verb = isFailure ? `failed to ${task}` : "was stopped";
-        return `${id} ${verb} on ${node} at ${formatTimestamp(began, evidence.now)}`;
-      });
+      : operations.filter(({ task, exitCode }) => task === "stop" && exitCode === 0);
+    return events.slice(-maxEventsShown).map(({ isFailure, task, node, began }) => {
+      const verb = isFailure ? `failed to ${task}` : "was stopped";
+      return `${id} ${verb} on ${node} at ${formatTimestamp(began, evidence.now)}`;
+    });
   });
 }

@@ -2,11 +2,7 @@
 import { probeSmtp, findSmtpTargets } from "../../postfix/remote/greetings";
 import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
-import {
-  explainResources,
-  listExplainableIds,
-  requestedPrimitives,
-} from "./answer";
+import { explainResources, listExplainableIds, requestedPrimitives } from "./answer";
 import { formatExplanation } from "./text";
 import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
@@ -25,9 +21,7 @@ connects from a node to the address of each Postfix stack.
   options: { ...connectionOptions, json: { type: "boolean" } },
   takesWords: true,
   run: ({ values, output, words: ids, cli }) =>
-    withConnection(cli, values, (connection) =>
-      explain(cli, connection, { ids, json: values.json === true }, output),
-    ),
+    withConnection(cli, values, (connection) => explain(cli, connection, { ids, json: values.json === true }, output)),
 });
 
 /** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
@@ -42,27 +36,14 @@ async function explain(
   const known = listExplainableIds(inspection);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
-    throw new UsageError(
-      `the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`,
-    );
+    throw new UsageError(`the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`);
   const requested = requestedPrimitives(inspection, ids);
   const targets = findSmtpTargets(inspection).filter(
-    ({ service, addressId }) =>
-      requested.has(service) || requested.has(addressId),
+    ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const explanation = explainResources(
-    inspection,
-    ids,
-    await probeSmtp(session, inspection, targets),
-  );
+  const explanation = explainResources(inspection, ids, await probeSmtp(session, inspection, targets));
   if (ids.length > 0 && explanation.answers.length === 0)
-    throw new UsageError(
-      `${ids.join(", ")} does not contain any resources: there is nothing to explain`,
-    );
-  out(
-    json
-      ? `${JSON.stringify(explanation, undefined, 2)}\n`
-      : formatExplanation(explanation, ids.length > 0),
-  );
+    throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
+  out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));
   return explanation.answers.some(({ state }) => state !== "runs") ? 1 : 0;
 }

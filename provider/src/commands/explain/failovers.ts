@@ -7,10 +7,7 @@ import type { PastOperation } from "../../model/history";
 import { isCloneOrBundle } from "../../model/inherited";
 import { resourceAndAncestors, primitivesIn } from "../../model/placement";
 import { formatSummary } from "../../diagnosis/diagnostic";
-import {
-  listedFailuresOf,
-  pastOperationsOf,
-} from "../../diagnosis/operationHistory";
+import { listedFailuresOf, pastOperationsOf } from "../../diagnosis/operationHistory";
 import { findLostNode, reactionWindowMs } from "../../diagnosis/lostNodes";
 import { readHealthVerdicts } from "../../diagnosis/smtp";
 
@@ -42,9 +39,7 @@ export function findFailovers(inspection: ClusterInspection): Failover[] {
   return [...placement.objects.values()]
     .filter(
       ({ id, parent, kind }) =>
-        parent === undefined &&
-        kind !== "clone" &&
-        !resourceAndAncestors(placement, id).some(isCloneOrBundle),
+        parent === undefined && kind !== "clone" && !resourceAndAncestors(placement, id).some(isCloneOrBundle),
     )
     .flatMap(({ id }) => failoversOf(inspection, id))
     .sort((a, b) => b.at - a.at);
@@ -55,38 +50,22 @@ function failoversOf(inspection: ClusterInspection, id: string): Failover[] {
   const { evidence } = inspection;
   const members = primitivesIn(evidence.placement, id);
   const operations = pastOperationsOf(inspection, members);
-  const succeeded = operations.filter(
-    ({ exitCode, isFailure }) => exitCode === 0 && !isFailure,
-  );
+  const succeeded = operations.filter(({ exitCode, isFailure }) => exitCode === 0 && !isFailure);
   // A stop after a failed start is not a move: the resource never ran on that node.
   const hasRun = ({ node, resource }: PastOperation): boolean =>
     !operations.some(
       (operation) =>
-        operation.isFailure &&
-        operation.task === "start" &&
-        operation.node === node &&
-        operation.resource === resource,
+        operation.isFailure && operation.task === "start" && operation.node === node && operation.resource === resource,
     );
-  const stops = succeeded.filter(
-    (operation) => operation.task === "stop" && hasRun(operation),
-  );
+  const stops = succeeded.filter((operation) => operation.task === "stop" && hasRun(operation));
   // Use the first active member, because a group has moved even if one of its members is stopped.
-  const [currentNode] = members.flatMap((member) =>
-    activeNodesOf(evidence, member),
-  );
-  const startsAndStops = succeeded.filter(
-    (operation) => operation.task === "start" || stops.includes(operation),
-  );
+  const [currentNode] = members.flatMap((member) => activeNodesOf(evidence, member));
+  const startsAndStops = succeeded.filter((operation) => operation.task === "start" || stops.includes(operation));
   const lost =
-    currentNode === undefined
-      ? undefined
-      : findLostNode(inspection, operations, startsAndStops, currentNode);
+    currentNode === undefined ? undefined : findLostNode(inspection, operations, startsAndStops, currentNode);
   // The members stop one after another, so the first stop on each node marks the departure from that node.
   const departures = [
-    ...stops.filter(
-      ({ node }, index) =>
-        stops.findIndex((stop) => stop.node === node) === index,
-    ),
+    ...stops.filter(({ node }, index) => stops.findIndex((stop) => stop.node === node) === index),
     ...(lost ? [lost] : []),
   ].sort((a, b) => a.began - b.began);
   return departures.flatMap((departure, index): Failover[] => {
@@ -105,9 +84,7 @@ function failoversOf(inspection: ClusterInspection, id: string): Failover[] {
         operation.began >= departure.began - reactionWindowMs,
     );
     const began = Math.min(departure.began, failure?.began ?? departure.began);
-    const starts = succeeded.filter(
-      (operation) => operation.task === "start" && operation.node === to,
-    );
+    const starts = succeeded.filter((operation) => operation.task === "start" && operation.node === to);
     const took = next
       ? undefined
       : moveDurationMs(
@@ -154,43 +131,24 @@ function describeFailedOperation(
   inspection: ClusterInspection,
   { resource, node, task, exitCode, exitReason }: PastOperation,
 ): string {
-  const listedFailure = listedFailuresOf(inspection, [resource]).find(
-    (failure) => failure.node === node,
-  );
-  const reason =
-    exitReason ||
-    listedFailure?.exitStatus.toLowerCase() ||
-    `exit code ${exitCode}`;
-  return task === "monitor"
-    ? `${resource}: ${reason}`
-    : `${resource} failed to ${task}: ${reason}`;
+  const listedFailure = listedFailuresOf(inspection, [resource]).find((failure) => failure.node === node);
+  const reason = exitReason || listedFailure?.exitStatus.toLowerCase() || `exit code ${exitCode}`;
+  return task === "monitor" ? `${resource}: ${reason}` : `${resource} failed to ${task}: ${reason}`;
 }
 
 /**
  * Infers the cause of a move from the current state: the old node is unavailable or banned by a health check, or a
  * constraint prefers the new node.
  */
-function inferCauseFromState(
-  inspection: ClusterInspection,
-  id: string,
-  from: string,
-  to: string,
-): string | undefined {
+function inferCauseFromState(inspection: ClusterInspection, id: string, from: string, to: string): string | undefined {
   const { evidence } = inspection;
   const oldNode = evidence.simulated.nodes.find(({ name }) => name === from);
-  const isIdle =
-    oldNode && (!oldNode.online || oldNode.standby || oldNode.maintenance);
-  if (isIdle)
-    return diagnoseIdleNode(evidence, from).map((diagnostic) =>
-      formatSummary(diagnostic),
-    )[0];
+  const isIdle = oldNode && (!oldNode.online || oldNode.standby || oldNode.maintenance);
+  if (isIdle) return diagnoseIdleNode(evidence, from).map((diagnostic) => formatSummary(diagnostic))[0];
   const members = primitivesIn(evidence.placement, id);
   const ban = inspection.cib
     .memo(readHealthVerdicts, inspection)
-    .find(
-      ({ service, node, result }) =>
-        result === "banned" && node === from && members.includes(service),
-    );
+    .find(({ service, node, result }) => result === "banned" && node === from && members.includes(service));
   if (ban) return `${ban.check}: no answer`;
   const [preference] = findPreferences(evidence, [id], to);
   return preference && `${preference.id} prefers ${to}`;

@@ -1,11 +1,7 @@
 /** Formats the result of `explain` for a terminal. */
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
 import type { Answer, Explanation } from "./answer";
-import {
-  diagnosticKey,
-  uniqueDiagnostics,
-  type Diagnostic,
-} from "../../diagnosis/diagnostic";
+import { diagnosticKey, uniqueDiagnostics, type Diagnostic } from "../../diagnosis/diagnostic";
 import { wrapDiagnostic, wrapText } from "../format/wrap";
 
 /**
@@ -21,56 +17,31 @@ export function formatExplanation(
 ): string {
   const notRunning = answers.filter(({ state }) => state !== "runs");
   const running = answers.filter(({ state }) => state === "runs");
-  const locations = running.map(
-    ({ id, nodes }) => `${id} on ${joinWithAnd(nodes)}`,
-  );
+  const locations = running.map(({ id, nodes }) => `${id} on ${joinWithAnd(nodes)}`);
   const summary =
-    notRunning.length > 0
-      ? "All other resources run"
-      : remarks.length > 0
-        ? "All resources run"
-        : "All is well";
+    notRunning.length > 0 ? "All other resources run" : remarks.length > 0 ? "All resources run" : "All is well";
   const common = groupSharedCauses(notRunning);
-  const commonKeys = new Set(
-    common.flatMap(({ causes }) => causes.map(diagnosticKey)),
-  );
-  const isCommon = (cause: Diagnostic): boolean =>
-    commonKeys.has(diagnosticKey(cause));
+  const commonKeys = new Set(common.flatMap(({ causes }) => causes.map(diagnosticKey)));
+  const isCommon = (cause: Diagnostic): boolean => commonKeys.has(diagnosticKey(cause));
   return [
     ...common.flatMap(({ ids, causes, areStopped }) => [
-      ...wrapText(
-        `${joinWithAnd(ids)} do not run${areStopped ? "" : " as they should"}:`,
-        "",
-        "  ",
-      ),
+      ...wrapText(`${joinWithAnd(ids)} do not run${areStopped ? "" : " as they should"}:`, "", "  "),
       ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
       "",
     ]),
     ...notRunning
-      .map((answer) => ({
-        ...answer,
-        causes: answer.causes.filter((cause) => !isCommon(cause)),
-      }))
+      .map((answer) => ({ ...answer, causes: answer.causes.filter((cause) => !isCommon(cause)) }))
       .filter(({ causes, evidence }) => causes.length + evidence.length > 0)
       .flatMap((answer) => [...formatProblem(answer), ""]),
     ...formatUnexplained(notRunning),
     ...(isRequested
-      ? running.flatMap((answer) => [
-          ...formatPlacement(answer, notRunning.length + remarks.length === 0),
-          "",
-        ])
+      ? running.flatMap((answer) => [...formatPlacement(answer, notRunning.length + remarks.length === 0), ""])
       : locations.length > 0
         ? [...wrapText(`${summary}: ${locations.join("; ")}.`, "", "  "), ""]
         : notRunning.length > 0
           ? []
           : ["The cluster has no resources.", ""]),
-    ...(remarks.length > 0
-      ? [
-          "Notes:",
-          ...remarks.flatMap((remark) => wrapDiagnostic(remark, "  - ")),
-          "",
-        ]
-      : []),
+    ...(remarks.length > 0 ? ["Notes:", ...remarks.flatMap((remark) => wrapDiagnostic(remark, "  - ")), ""] : []),
   ]
     .slice(0, -1)
     .map((line) => `${line}\n`)
@@ -79,9 +50,7 @@ export function formatExplanation(
 
 /** Formats the resources that are not running for no known cause. Usually Pacemaker is about to start them. */
 function formatUnexplained(notRunning: readonly Answer[]): string[] {
-  const ids = notRunning
-    .filter(({ causes, evidence }) => causes.length + evidence.length === 0)
-    .map(({ id }) => id);
+  const ids = notRunning.filter(({ causes, evidence }) => causes.length + evidence.length === 0).map(({ id }) => id);
   return ids.length > 0
     ? [
         ...wrapText(
@@ -106,17 +75,10 @@ interface SharedCauses {
 /** Groups the causes that affect several resources, such as lost quorum, so that each is printed only once. */
 function groupSharedCauses(notRunning: readonly Answer[]): SharedCauses[] {
   const groups = new Map<string, SharedCauses>();
-  const keyed = notRunning.map((answer) => ({
-    answer,
-    keys: new Set(answer.causes.map(diagnosticKey)),
-  }));
-  for (const cause of uniqueDiagnostics(
-    notRunning.flatMap(({ causes }) => causes),
-  )) {
+  const keyed = notRunning.map((answer) => ({ answer, keys: new Set(answer.causes.map(diagnosticKey)) }));
+  for (const cause of uniqueDiagnostics(notRunning.flatMap(({ causes }) => causes))) {
     const key = diagnosticKey(cause);
-    const answers = keyed
-      .filter(({ keys }) => keys.has(key))
-      .map(({ answer }) => answer);
+    const answers = keyed.filter(({ keys }) => keys.has(key)).map(({ answer }) => answer);
     if (answers.length < 2) continue;
     const ids = answers.map(({ id }) => id);
     const group = groups.get(ids.join(" "));
@@ -133,26 +95,14 @@ function groupSharedCauses(notRunning: readonly Answer[]): SharedCauses[] {
 function formatProblem(answer: Answer): string[] {
   const { causes, evidence } = answer;
   return [
-    ...wrapText(
-      `${formatHeadline(answer)}${causes.length > 0 ? ":" : "."}`,
-      "",
-      "  ",
-    ),
+    ...wrapText(`${formatHeadline(answer)}${causes.length > 0 ? ":" : "."}`, "", "  "),
     ...causes.flatMap((cause) => wrapDiagnostic(cause, "  - ")),
-    ...(evidence.length > 0
-      ? wrapText(`${evidence.join("; ")}.`, "  Seen: ", "        ")
-      : []),
+    ...(evidence.length > 0 ? wrapText(`${evidence.join("; ")}.`, "  Seen: ", "        ") : []),
   ];
 }
 
 /** Summarizes in a few words what is wrong with a resource. */
-function formatHeadline({
-  id,
-  state,
-  wrong,
-  nodes,
-  isUnderWay,
-}: Answer): string {
+function formatHeadline({ id, state, wrong, nodes, isUnderWay }: Answer): string {
   const progress = isUnderWay ? "; the cluster is working on it" : "";
   switch (state) {
     case "not promoted":
@@ -167,17 +117,12 @@ function formatHeadline({
 }
 
 /** Formats where a running resource runs, and why it does not run on each other node. */
-function formatPlacement(
-  { id, nodes, elsewhere }: Answer,
-  isAllWell: boolean,
-): string[] {
+function formatPlacement({ id, nodes, elsewhere }: Answer, isAllWell: boolean): string[] {
   const suffix = isAllWell && elsewhere.length === 0 ? ": all is well" : "";
   return [
     `${id} runs on ${joinWithAnd(nodes)}${suffix}.`,
     ...elsewhere.flatMap(({ node, why }) =>
-      why.flatMap((cause) =>
-        wrapDiagnostic(cause, `  Not on ${node}: `, "    "),
-      ),
+      why.flatMap((cause) => wrapDiagnostic(cause, `  Not on ${node}: `, "    ")),
     ),
   ];
 }

@@ -18,13 +18,7 @@ export function svgText(
 }
 
 /** Returns a `<text>` element with a name that is truncated to `maxWidth` pixels. Its tooltip shows the full name. */
-export function svgLabel(
-  x: number,
-  y: number,
-  name: string,
-  maxWidth: number,
-  anchor: Anchor = "middle",
-): string {
+export function svgLabel(x: number, y: number, name: string, maxWidth: number, anchor: Anchor = "middle"): string {
   return (
     `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}"><title>${escapeXml(name)}</title>` +
     `${escapeXml(truncateToWidth(name, maxWidth))}</text>`
@@ -36,20 +30,13 @@ const characterWidths = { 12: 7.2, 10: 5.7 } as const;
 type FontSize = keyof typeof characterWidths;
 
 /** Estimates the rendered width of a text in pixels. Capitals and other wide characters count a quarter more. */
-export function estimateTextWidth(
-  content: string,
-  size: FontSize = 12,
-): number {
+export function estimateTextWidth(content: string, size: FontSize = 12): number {
   const wideCount = content.match(/[A-Zmw@%]/g)?.length ?? 0;
   return (content.length + wideCount / 4) * characterWidths[size];
 }
 
 /** Truncates a text with an ellipsis, so that it fits into `maxWidth` pixels. */
-export function truncateToWidth(
-  content: string,
-  maxWidth: number,
-  size: FontSize = 12,
-): string {
+export function truncateToWidth(content: string, maxWidth: number, size: FontSize = 12): string {
   const width = estimateTextWidth(content, size);
   if (width <= maxWidth) return content;
   const fitting = Math.floor((content.length * maxWidth) / width);
@@ -77,11 +64,7 @@ export function svgRect(
 }
 
 /** Returns a complete SVG document with a white background. */
-export function svgDocument(
-  width: number,
-  height: number,
-  elements: readonly string[],
-): string {
+export function svgDocument(width: number, height: number, elements: readonly string[]): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="sans-serif" font-size="12">`,
     `<rect width="${width}" height="${height}" fill="white"/>`,

@@ -6,9 +6,7 @@
 export function formatTimestamp(timestamp: number, now: number): string {
   const date = new Date(timestamp);
   const twoDigits = (value: number): string => String(value).padStart(2, "0");
-  const clock = [date.getHours(), date.getMinutes(), date.getSeconds()]
-    .map(twoDigits)
-    .join(":");
+  const clock = [date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(":");
   const isRecent = Math.abs(now - timestamp) < 24 * 3600 * 1000;
   return isRecent
     ? clock

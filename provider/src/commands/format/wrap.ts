@@ -9,11 +9,7 @@ export const terminalColumns = 80;
  * @param prefix The beginning of the first line.
  * @param indent The beginning of every other line.
  */
-export function wrapText(
-  text: string,
-  prefix: string,
-  indent = " ".repeat(prefix.length),
-): string[] {
+export function wrapText(text: string, prefix: string, indent = " ".repeat(prefix.length)): string[] {
   const lines: string[] = [];
   let line = prefix;
   let isEmpty = true;
@@ -32,11 +28,7 @@ export function wrapText(
 /**
  * Wraps a diagnostic, and lists its commands below it. Each command is one unwrapped line, so that it can be copied.
  */
-export function wrapDiagnostic(
-  diagnostic: Diagnostic,
-  prefix: string,
-  indent = " ".repeat(prefix.length),
-): string[] {
+export function wrapDiagnostic(diagnostic: Diagnostic, prefix: string, indent = " ".repeat(prefix.length)): string[] {
   const { remedy } = diagnostic;
   const commands = remedy && !remedy.isInline ? remedy.commands : [];
   return [

@@ -15,9 +15,7 @@ arrows for the order and colocation constraints.
 `,
   options: { ...connectionOptions, svg: { type: "string" } },
   run: ({ values, output, cli }) =>
-    withConnection(cli, values, (connection) =>
-      writeGraph(cli, connection, values.svg, output),
-    ),
+    withConnection(cli, values, (connection) => writeGraph(cli, connection, values.svg, output)),
 });
 
 async function writeGraph(
@@ -26,9 +24,7 @@ async function writeGraph(
   svgFile: string | undefined,
   { out }: Output,
 ): Promise<number> {
-  const image = renderClusterGraph(
-    await inspectCluster(cli.deployment.session(connection)),
-  );
+  const image = renderClusterGraph(await inspectCluster(cli.deployment.session(connection)));
   if (svgFile === undefined) out(image);
   else writeText(svgFile, image);
   return 0;

@@ -1,10 +1,6 @@
 /** Computes the positions of the columns and boxes in the SVG of `graph`. All lengths are in pixels. */
 import { estimateTextWidth, type Box } from "../format/svg";
-import {
-  activeNodesOf,
-  runnablePartsOf,
-  usableNodes,
-} from "../../diagnosis/causes/evidence";
+import { activeNodesOf, runnablePartsOf, usableNodes } from "../../diagnosis/causes/evidence";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { isCloneOrBundle } from "../../model/inherited";
 import { explainResources, type Answer } from "../explain/answer";
@@ -60,9 +56,7 @@ export const stoppedMark = "  ✗";
 /** Lays out one column for each node, and stacks the boxes of the node's resources in it. */
 export function computeLayout(inspection: ClusterInspection): GraphLayout {
   const { answers } = explainResources(inspection);
-  const contents = answers.flatMap((answer) =>
-    boxContentsOf(inspection, answer),
-  );
+  const contents = answers.flatMap((answer) => boxContentsOf(inspection, answer));
   const usable = usableNodes(inspection.evidence);
   const nodes = inspection.evidence.simulated.nodes.map(({ name }) => ({
     ...{ node: name, isReady: usable.includes(name) },
@@ -77,22 +71,13 @@ export function computeLayout(inspection: ClusterInspection): GraphLayout {
       ...lines.map(({ label, runs }) => label + (runs ? "" : stoppedMark)),
     ]),
   ];
-  const widest = labels.reduce(
-    (max, label) => Math.max(max, estimateTextWidth(label)),
-    0,
-  );
+  const widest = labels.reduce((max, label) => Math.max(max, estimateTextWidth(label)), 0);
   const width = Math.min(340, Math.max(190, widest + padding));
   const hasStoppedColumn = contents.some(({ node }) => node === undefined);
   const columns = [
     ...nodes,
-    ...(hasStoppedColumn
-      ? [{ node: undefined, label: "not running", isReady: false }]
-      : []),
-  ].map((column, index) => ({
-    ...column,
-    x: margin + index * (width + columnGap),
-    width,
-  }));
+    ...(hasStoppedColumn ? [{ node: undefined, label: "not running", isReady: false }] : []),
+  ].map((column, index) => ({ ...column, x: margin + index * (width + columnGap), width }));
   const nextY = columns.map(() => firstBoxY);
   const units = contents.map(({ node, title, lines, ...rest }): ResourceBox => {
     const column = columns.findIndex((candidate) => candidate.node === node);
@@ -101,8 +86,7 @@ export function computeLayout(inspection: ClusterInspection): GraphLayout {
     const titleHeight = title === undefined ? 0 : rowHeight;
     const inset = title === undefined ? 0 : 6;
     const footerHeight = rest.why === undefined ? 0 : rowHeight - 6;
-    const height =
-      titleHeight + lines.length * rowHeight + inset + footerHeight;
+    const height = titleHeight + lines.length * rowHeight + inset + footerHeight;
     nextY[column] = y + height + boxGap;
     return {
       ...rest,
@@ -119,8 +103,7 @@ export function computeLayout(inspection: ClusterInspection): GraphLayout {
   });
   return {
     width: 2 * margin + columns.length * (width + columnGap) - columnGap / 2,
-    height:
-      nextY.reduce((max, y) => Math.max(max, y), firstBoxY + rowHeight) + 30,
+    height: nextY.reduce((max, y) => Math.max(max, y), firstBoxY + rowHeight) + 30,
     columns,
     boxes: units,
   };
@@ -133,10 +116,7 @@ type BoxContent = Omit<ResourceBox, keyof Box | "column" | "lines"> & {
 };
 
 /** Returns one box for each node that runs a part of the resource, or one box without a node if it runs nowhere. */
-function boxContentsOf(
-  inspection: ClusterInspection,
-  { id, kind, state, nodes, causes }: Answer,
-): BoxContent[] {
+function boxContentsOf(inspection: ClusterInspection, { id, kind, state, nodes, causes }: Answer): BoxContent[] {
   const { evidence, status, cib } = inspection;
   const parts = runnablePartsOf(evidence, id);
   // A bundle's container is drawn only on its own node. A stopped container is drawn on the bundle's first node.
@@ -146,9 +126,7 @@ function boxContentsOf(
     return places.length > 0 ? places.includes(node) : node === nodes[0];
   };
   const resource = evidence.placement.objects.get(id)!;
-  const promoted = isCloneOrBundle(resource)
-    ? activeNodesOf(evidence, id, "Promoted")
-    : [];
+  const promoted = isCloneOrBundle(resource) ? activeNodesOf(evidence, id, "Promoted") : [];
   const contentOn = (node: string | undefined): BoxContent => ({
     ...{ id, node, state },
     ...(kind === "primitive" ? {} : { title: id }),
@@ -159,9 +137,7 @@ function boxContentsOf(
         const { options = {} } = cib.primitives.get(part) ?? {};
         const notes = [
           ...(options.ip === undefined ? [] : [options.ip]),
-          ...(node !== undefined && promoted.includes(node)
-            ? ["promoted"]
-            : []),
+          ...(node !== undefined && promoted.includes(node) ? ["promoted"] : []),
         ];
         return {
           id: part,

@@ -1,26 +1,11 @@
 /** Draws a cluster as SVG: nodes as columns, resources as boxes in them, and constraints as arrows. */
-import {
-  svgRect,
-  svgDocument,
-  truncateToWidth,
-  svgText,
-  type Box,
-} from "../format/svg";
-import {
-  listColocations,
-  listMandatoryOrders,
-} from "../../diagnosis/causes/dependencies";
+import { svgRect, svgDocument, truncateToWidth, svgText, type Box } from "../format/svg";
+import { listColocations, listMandatoryOrders } from "../../diagnosis/causes/dependencies";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { indexById, type Lookup } from "../../model/lookup";
 import { resolveResourceIds } from "../../model/placement";
 import { escapeXml } from "../../model/xml";
-import {
-  columnGap,
-  computeLayout,
-  stoppedMark,
-  type GraphLayout,
-  type ResourceBox,
-} from "./layout";
+import { columnGap, computeLayout, stoppedMark, type GraphLayout, type ResourceBox } from "./layout";
 import { formatTimestamp } from "../format/time";
 
 const colours = {
@@ -53,49 +38,27 @@ export function renderClusterGraph(inspection: ClusterInspection): string {
   const arrows = constraintArrows(inspection);
   const boxes = indexBoxes(layout);
   const kinds = Object.keys(arrowStyles) as (keyof typeof arrowStyles)[];
-  const usedKinds = kinds.filter((kind) =>
-    arrows.some((arrow) => arrow.kind === kind),
-  );
+  const usedKinds = kinds.filter((kind) => arrows.some((arrow) => arrow.kind === kind));
   const width = Math.max(layout.width, 20 + usedKinds.length * legendWidth);
   return svgDocument(width, layout.height, [
     `<defs>${kinds.map(arrowheadMarker).join("")}</defs>`,
-    svgText(
-      20,
-      20,
-      `${formatTimestamp(evidence.now, evidence.now)}${status.quorate ? "" : "  NO QUORUM"}`,
-      "start",
-    ),
+    svgText(20, 20, `${formatTimestamp(evidence.now, evidence.now)}${status.quorate ? "" : "  NO QUORUM"}`, "start"),
     ...layout.columns.flatMap(({ x, width, label, isReady, node }) => [
-      svgRect(
-        { x: x - 8, y: 30, width: width + 16, height: layout.height - 60 },
-        "none",
-        node ?? label,
-        {
-          stroke: isReady ? "#bbb" : colours.stoppedEdge,
-          ...(isReady ? {} : { "stroke-dasharray": "5 4" }),
-          rx: 6,
-        },
-      ),
-      svgText(x + width / 2, 47, truncateToWidth(label, width), "middle", {
-        "font-weight": "bold",
+      svgRect({ x: x - 8, y: 30, width: width + 16, height: layout.height - 60 }, "none", node ?? label, {
+        stroke: isReady ? "#bbb" : colours.stoppedEdge,
+        ...(isReady ? {} : { "stroke-dasharray": "5 4" }),
+        rx: 6,
       }),
+      svgText(x + width / 2, 47, truncateToWidth(label, width), "middle", { "font-weight": "bold" }),
     ]),
     ...layout.boxes.flatMap(drawResourceBox),
     ...arrows.flatMap((arrow, index) => drawArrow(boxes, arrow, index)),
-    ...usedKinds.flatMap((kind, index) =>
-      drawLegendEntry(kind, 20 + index * legendWidth, layout.height - 12),
-    ),
+    ...usedKinds.flatMap((kind, index) => drawLegendEntry(kind, 20 + index * legendWidth, layout.height - 12)),
   ]);
 }
 
 /** Draws the box of a resource: its frame and title, a row for each primitive, and the cause if it is not running. */
-function drawResourceBox({
-  title,
-  lines,
-  state,
-  why,
-  ...frame
-}: ResourceBox): string[] {
+function drawResourceBox({ title, lines, state, why, ...frame }: ResourceBox): string[] {
   const isUp = state === "runs";
   const tooltip = `${frame.id}: ${why ?? state}`;
   return [
@@ -106,26 +69,15 @@ function drawResourceBox({
             stroke: isUp ? colours.edge : colours.stoppedEdge,
             rx: 4,
           }),
-          svgText(
-            frame.x + 8,
-            frame.y + 15,
-            truncateToWidth(title, frame.width - 16),
-            "start",
-            { "font-style": "italic" },
-          ),
+          svgText(frame.x + 8, frame.y + 15, truncateToWidth(title, frame.width - 16), "start", {
+            "font-style": "italic",
+          }),
         ]),
     ...lines.flatMap((row) => [
-      svgRect(
-        row,
-        row.runs ? colours.runs : colours.stopped,
-        row.runs ? `${row.id} runs` : tooltip,
-        {
-          rx: 3,
-          ...(row.runs
-            ? {}
-            : { stroke: colours.stoppedEdge, "stroke-dasharray": "3 3" }),
-        },
-      ),
+      svgRect(row, row.runs ? colours.runs : colours.stopped, row.runs ? `${row.id} runs` : tooltip, {
+        rx: 3,
+        ...(row.runs ? {} : { stroke: colours.stoppedEdge, "stroke-dasharray": "3 3" }),
+      }),
       svgText(
         row.x + 8,
         row.y + 14,
@@ -138,13 +90,10 @@ function drawResourceBox({
     ...(why === undefined
       ? []
       : [
-          svgText(
-            frame.x + 8,
-            frame.y + frame.height - 5,
-            truncateToWidth(why, frame.width - 12, 10),
-            "start",
-            { "font-size": 10, fill: colours.stoppedEdge },
-          ),
+          svgText(frame.x + 8, frame.y + frame.height - 5, truncateToWidth(why, frame.width - 12, 10), "start", {
+            "font-size": 10,
+            fill: colours.stoppedEdge,
+          }),
         ]),
   ];
 }
@@ -152,24 +101,13 @@ function drawResourceBox({
 /**
  * Returns an arrow for each pair of resources in a mandatory order or a colocation, with tags and templates resolved.
  */
-function constraintArrows({
-  evidence: { placement },
-}: ClusterInspection): Arrow[] {
-  const expandPairs = (
-    kind: Arrow["kind"],
-    constraint: string,
-    from: string,
-    to: string,
-  ): Arrow[] =>
+function constraintArrows({ evidence: { placement } }: ClusterInspection): Arrow[] {
+  const expandPairs = (kind: Arrow["kind"], constraint: string, from: string, to: string): Arrow[] =>
     resolveResourceIds(placement, from).flatMap((fromId) =>
-      resolveResourceIds(placement, to).map((toId) => ({
-        ...{ kind, constraint, from: fromId, to: toId },
-      })),
+      resolveResourceIds(placement, to).map((toId) => ({ ...{ kind, constraint, from: fromId, to: toId } })),
     );
   return [
-    ...listMandatoryOrders(placement).flatMap(({ id, first, then }) =>
-      expandPairs("order", id, first, then),
-    ),
+    ...listMandatoryOrders(placement).flatMap(({ id, first, then }) => expandPairs("order", id, first, then)),
     ...listColocations(placement).flatMap(({ id, dependent, primary, score }) =>
       expandPairs(score < 0 ? "apart" : "with", id, dependent, primary),
     ),
@@ -196,31 +134,22 @@ function indexBoxes({ boxes: units }: GraphLayout): Lookup<PlacedBox> {
  *
  * @param index The position among all arrows. It varies the offset and the curve, so that arrows do not overlap.
  */
-function drawArrow(
-  boxes: Lookup<PlacedBox>,
-  arrow: Arrow,
-  index: number,
-): string[] {
+function drawArrow(boxes: Lookup<PlacedBox>, arrow: Arrow, index: number): string[] {
   const starts = boxes([arrow.from]);
   const ends = boxes([arrow.to]);
   const pairs = starts.flatMap((start) => ends.map((end) => ({ start, end })));
-  const [nearest] = pairs.sort(
-    (a, b) => columnDistance(a.start, a.end) - columnDistance(b.start, b.end),
-  );
+  const [nearest] = pairs.sort((a, b) => columnDistance(a.start, a.end) - columnDistance(b.start, b.end));
   if (!nearest) return [];
   const { start, end } = nearest;
   const shift = (index % 4) * 5 - 7;
-  const anchorY = (target: Box): number =>
-    target.y + Math.min(target.height / 2, 11) + shift;
+  const anchorY = (target: Box): number => target.y + Math.min(target.height / 2, 11) + shift;
   const isLeft = end.column < start.column;
-  const sideX = (target: Box, left: boolean): number =>
-    left ? target.x : target.x + target.width;
+  const sideX = (target: Box, left: boolean): number => (left ? target.x : target.x + target.width);
   const from = sideX(start, isLeft);
   const to = sideX(end, !isLeft && end.column !== start.column);
   const bend = columnGap * (0.5 + (index % 4) * 0.12);
   const startControlX = from + (isLeft ? -bend : bend);
-  const endControlX =
-    end.column === start.column ? to + bend : to + (isLeft ? bend : -bend);
+  const endControlX = end.column === start.column ? to + bend : to + (isLeft ? bend : -bend);
   const { colour, caption } = arrowStyles[arrow.kind];
   const dashes = arrow.kind === "order" ? "" : ` stroke-dasharray="5 3"`;
   return [
@@ -230,8 +159,7 @@ function drawArrow(
   ];
 }
 
-const columnDistance = (a: { column: number }, b: { column: number }): number =>
-  Math.abs(a.column - b.column);
+const columnDistance = (a: { column: number }, b: { column: number }): number => Math.abs(a.column - b.column);
 
 /** Returns the SVG marker for the head of an arrow. */
 function arrowheadMarker(kind: keyof typeof arrowStyles): string {
@@ -244,11 +172,7 @@ function arrowheadMarker(kind: keyof typeof arrowStyles): string {
 /** The width of one legend entry, in pixels. */
 const legendWidth = 190;
 
-function drawLegendEntry(
-  kind: keyof typeof arrowStyles,
-  x: number,
-  y: number,
-): string[] {
+function drawLegendEntry(kind: keyof typeof arrowStyles, x: number, y: number): string[] {
   const { colour, caption } = arrowStyles[kind];
   const dashes = kind === "order" ? "" : ` stroke-dasharray="5 3"`;
   return [

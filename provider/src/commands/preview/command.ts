@@ -1,30 +1,14 @@
 /** `pulumi-pacemaker preview`: shows the combined effect on the cluster of all changes that Pulumi plans. */
 import type { Connection } from "../../common/connection";
-import {
-  disruptions,
-  exceedsLimit,
-  formatEffectVerb,
-  type Disruption,
-} from "../../preview/effects";
-import {
-  shadowEffects,
-  dryRunEffects,
-  effectsForDisplay,
-  dryRun,
-  type OperationResult,
-} from "../../preview/dryRun";
+import { disruptions, exceedsLimit, formatEffectVerb, type Disruption } from "../../preview/effects";
+import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type OperationResult } from "../../preview/dryRun";
 import { disruptionError } from "../../preview/disruption/error";
 import { findViolations } from "../../preview/disruption/violations";
 import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
 import { formatPreviewTable } from "./table";
 import { formatPreviewSvg } from "./svg";
 import { harmfulLosses, buildPreviewReport } from "./report";
-import {
-  defineCommand,
-  parseIntegerOption,
-  type Output,
-  type Cli,
-} from "../command";
+import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
 import { connectionOptions, withConnection } from "../connection";
 import { readText, writeText } from "../files";
 import { parsePulumiPreview, type ResourceState } from "./steps";
@@ -32,10 +16,7 @@ import { runPulumiCli, type StackChoice } from "../pulumiCli";
 import { exportResourceStates } from "../stackState";
 import { UsageError } from "../usage";
 import { cliPreviewVariable } from "../../pulumi/host";
-import {
-  maxDeclaredNodeLosses,
-  simulateSurvival,
-} from "../../preview/stoppedResources";
+import { maxDeclaredNodeLosses, simulateSurvival } from "../../preview/stoppedResources";
 import { belongsToOtherCluster } from "../../preview/otherClusters";
 
 interface PreviewOptions extends StackChoice {
@@ -82,15 +63,9 @@ simulation on that copy. The cluster is not changed.
   },
   run: ({ values, output, cli }) => {
     const { json, markdown, plan, svg, stack, cwd } = values;
-    if (json && markdown)
-      throw new UsageError("--json and --markdown cannot be used together");
+    if (json && markdown) throw new UsageError("--json and --markdown cannot be used together");
     const maxDisruption = parseDisruption(values["max-disruption"] ?? "stop");
-    const survives = parseIntegerOption(
-      "survives",
-      values.survives ?? "0",
-      0,
-      2,
-    );
+    const survives = parseIntegerOption("survives", values.survives ?? "0", 0, 2);
     const format = json ? "json" : markdown ? "markdown" : "table";
     let isPrinted = false;
     const out = (text: string): void => {
@@ -115,11 +90,7 @@ simulation on that copy. The cluster is not changed.
  * Prints errors to the standard output in the JSON and Markdown formats, so that a script that parses or posts the
  * output does not find it empty. In the table format, the standard error is enough.
  */
-function printFailure(
-  format: PreviewOptions["format"],
-  errors: readonly string[],
-  { out }: Output,
-): void {
+function printFailure(format: PreviewOptions["format"], errors: readonly string[], { out }: Output): void {
   if (format === "markdown") out(formatFailureMarkdown(errors));
   if (format === "json") out(`${JSON.stringify({ errors }, undefined, 2)}\n`);
 }
@@ -128,12 +99,7 @@ function printFailure(
 const limitExceededExitCode = 3;
 
 /** Applies Pulumi's plan in a dry run, prints the report, checks it against the limits, and returns the exit code. */
-async function runPreview(
-  cli: Cli,
-  connection: Connection,
-  options: PreviewOptions,
-  output: Output,
-): Promise<number> {
+async function runPreview(cli: Cli, connection: Connection, options: PreviewOptions, output: Output): Promise<number> {
   const text = await readPlanText(options);
   const preview = parsePlan(text, options.plan);
   if (preview.errors.length > 0) {
@@ -149,34 +115,22 @@ async function runPreview(
     ? parsePlan(text, options.plan, await readStackStates(options, output))
     : preview;
   cli.pool.readInSessions();
-  const simulation = await dryRun(
-    cli.deployment.session(connection),
-    operations,
-  );
-  const maxLostNodes = Math.max(
-    options.survives,
-    maxDeclaredNodeLosses(connection, operations),
-  );
+  const simulation = await dryRun(cli.deployment.session(connection), operations);
+  const maxLostNodes = Math.max(options.survives, maxDeclaredNodeLosses(connection, operations));
   const report = buildPreviewReport(
     connection.hosts,
     simulation,
     await effectsForDisplay(simulation.shadow),
     maxLostNodes > 0
-      ? await simulateSurvival(simulation, maxLostNodes).catch(
-          (error: unknown) => {
-            // A failed simulation is an error only with `--survives`. Otherwise continue, as `pulumi preview` does.
-            if (options.survives > 0) throw error;
-            output.err(
-              `the effects of losing a node cannot be predicted: ${(error as Error).message}\n`,
-            );
-            return undefined;
-          },
-        )
+      ? await simulateSurvival(simulation, maxLostNodes).catch((error: unknown) => {
+          // A failed simulation is an error only with `--survives`. Otherwise continue, as `pulumi preview` does.
+          if (options.survives > 0) throw error;
+          output.err(`the effects of losing a node cannot be predicted: ${(error as Error).message}\n`);
+          return undefined;
+        })
       : undefined,
   );
-  const excessiveEffects = report.effects.filter((effect) =>
-    exceedsLimit(effect, options.maxDisruption),
-  );
+  const excessiveEffects = report.effects.filter((effect) => exceedsLimit(effect, options.maxDisruption));
   output.out(
     options.format === "json"
       ? `${JSON.stringify({ ...report, maxDisruption: options.maxDisruption, beyond: excessiveEffects }, undefined, 2)}\n`
@@ -184,19 +138,15 @@ async function runPreview(
         ? formatPreviewMarkdown(report)
         : formatPreviewTable(report),
   );
-  if (options.svg !== undefined)
-    writeText(options.svg, formatPreviewSvg(report));
+  if (options.svg !== undefined) writeText(options.svg, formatPreviewSvg(report));
   warnAboutOtherClusters(simulation.results, output);
   const unchecked = simulation.results.filter(
-    ({ unseen = "none" }) =>
-      disruptions.indexOf(unseen) > disruptions.indexOf(options.maxDisruption),
+    ({ unseen = "none" }) => disruptions.indexOf(unseen) > disruptions.indexOf(options.maxDisruption),
   );
   if (unchecked.length > 0)
     output.err(
       `not simulated, and may exceed --max-disruption ${options.maxDisruption}:\n` +
-        unchecked
-          .map(({ operation, why }) => `    ${operation.name}: ${why}\n`)
-          .join(""),
+        unchecked.map(({ operation, why }) => `    ${operation.name}: ${why}\n`).join(""),
     );
   if (excessiveEffects.length > 0) {
     output.err(
@@ -206,9 +156,7 @@ async function runPreview(
   }
   if (unchecked.length > 0) return limitExceededExitCode;
   const violations = await findViolations(
-    operations.filter(
-      ({ inputs }) => !belongsToOtherCluster(connection, inputs),
-    ),
+    operations.filter(({ inputs }) => !belongsToOtherCluster(connection, inputs)),
     shadowEffects(simulation.shadow),
     (subset) => dryRunEffects(cli.deployment.session(connection), subset),
   );
@@ -218,9 +166,7 @@ async function runPreview(
   }
   // Ignore resources that were not running before, for example because an operator disabled them. The plan did not stop
   // them.
-  const newlyStopped = Object.keys(report.stopped).filter(
-    (id) => report.before[id]?.length !== 0,
-  );
+  const newlyStopped = Object.keys(report.stopped).filter((id) => report.before[id]?.length !== 0);
   if (options.survives > 0 && newlyStopped.length > 0) {
     output.err(
       `the plan fails --survives ${options.survives}: ${newlyStopped.join(", ")} would not run even if no node is lost\n`,
@@ -228,9 +174,7 @@ async function runPreview(
     return limitExceededExitCode;
   }
   // Only `--survives` affects the exit code. The program's own `survives` is a warning, as in `pulumi preview`.
-  const losses = (report.losses ?? []).filter(
-    ({ lost }) => lost.length <= options.survives,
-  );
+  const losses = (report.losses ?? []).filter(({ lost }) => lost.length <= options.survives);
   const fatal = harmfulLosses({ ...report, losses });
   if (fatal.length > 0) {
     output.err(
@@ -244,13 +188,8 @@ async function runPreview(
 /**
  * Warns about each other cluster that the program changes, because one run of the command previews only one cluster.
  */
-function warnAboutOtherClusters(
-  results: readonly OperationResult[],
-  output: Output,
-): void {
-  const hosts = new Set(
-    results.flatMap(({ elsewhere }) => elsewhere?.join(", ") ?? []),
-  );
+function warnAboutOtherClusters(results: readonly OperationResult[], output: Output): void {
+  const hosts = new Set(results.flatMap(({ elsewhere }) => elsewhere?.join(", ") ?? []));
   for (const clusterHosts of hosts)
     output.err(
       `This preview does not cover the cluster of ${clusterHosts}, which the program also changes. Run the command again with --host for that cluster.\n`,
@@ -260,28 +199,18 @@ function warnAboutOtherClusters(
 function parseDisruption(value: string): Disruption {
   const disruption = disruptions.find((candidate) => candidate === value);
   if (disruption) return disruption;
-  throw new UsageError(
-    `--max-disruption ${value}: must be one of ${disruptions.join(", ")}`,
-  );
+  throw new UsageError(`--max-disruption ${value}: must be one of ${disruptions.join(", ")}`);
 }
 
 /** Returns the resources in the stack's state. If the export fails, it prints the error and returns an empty list. */
-async function readStackStates(
-  choice: StackChoice,
-  output: Output,
-): Promise<ResourceState[]> {
+async function readStackStates(choice: StackChoice, output: Output): Promise<ResourceState[]> {
   const { found: states, problem } = await exportResourceStates(choice);
-  if (problem !== undefined)
-    output.err(`"pulumi stack export" failed:\n${problem}\n`);
+  if (problem !== undefined) output.err(`"pulumi stack export" failed:\n${problem}\n`);
   return states;
 }
 
 /** Parses Pulumi's preview, and reports invalid input as a UsageError that names its source. */
-function parsePlan(
-  text: string,
-  source: string | undefined,
-  known?: readonly ResourceState[],
-) {
+function parsePlan(text: string, source: string | undefined, known?: readonly ResourceState[]) {
   try {
     return parsePulumiPreview(text, known);
   } catch (error) {

@@ -1,11 +1,5 @@
 /** Turns the result of a dry run into the report of the `preview` command. Every output format is built from it. */
-import {
-  formatEffectCounts,
-  disruptionOf,
-  formatEffect,
-  type Disruption,
-  type Effect,
-} from "../../preview/effects";
+import { formatEffectCounts, disruptionOf, formatEffect, type Disruption, type Effect } from "../../preview/effects";
 import { formatSkippedCommands } from "../../preview/shadow/systemd";
 import type { Operation, Outcome, DryRunResult } from "../../preview/dryRun";
 import { describeTransitionDiff } from "../../preview/transitionDiff";
@@ -72,15 +66,9 @@ export function buildPreviewReport(
   clusterEffects: readonly Effect[],
   survival?: readonly SurvivalResult[],
 ): DryRunReport {
-  const {
-    initial: initialState,
-    pending,
-    transitions,
-    skippedCommands,
-  } = shadow;
+  const { initial: initialState, pending, transitions, skippedCommands } = shadow;
   const finalState = shadow.now();
-  const isInOtherCluster = ({ inputs }: Operation): boolean =>
-    belongsToOtherCluster(shadow.session.connection, inputs);
+  const isInOtherCluster = ({ inputs }: Operation): boolean => belongsToOtherCluster(shadow.session.connection, inputs);
   const declaredIds = new Set(
     results
       .filter(({ operation }) => !isInOtherCluster(operation))
@@ -97,22 +85,16 @@ export function buildPreviewReport(
   return {
     hosts,
     nodes: finalState.status.nodes.map(({ name }) => name),
-    results: results.map(
-      ({
-        operation,
-        outcome,
-        why = creationAssumption(operation, outcome),
-      }) => ({
-        urn: operation.urn,
-        name: operation.name,
-        resourceId: String(operation.inputs.resourceId),
-        kind: operation.type.name,
-        verb: operation.verb,
-        outcome,
-        ...(why === undefined ? {} : { why }),
-        ...(isInOtherCluster(operation) ? { isElsewhere: true as const } : {}),
-      }),
-    ),
+    results: results.map(({ operation, outcome, why = creationAssumption(operation, outcome) }) => ({
+      urn: operation.urn,
+      name: operation.name,
+      resourceId: String(operation.inputs.resourceId),
+      kind: operation.type.name,
+      verb: operation.verb,
+      outcome,
+      ...(why === undefined ? {} : { why }),
+      ...(isInOtherCluster(operation) ? { isElsewhere: true as const } : {}),
+    })),
     effects,
     ...(pendingText === undefined ? {} : { pending: pendingText }),
     units: formatSkippedCommands(skippedCommands),
@@ -120,14 +102,7 @@ export function buildPreviewReport(
     before: nodesByResource(initialState),
     after,
     stopped: Object.fromEntries(stopped),
-    ...(survival
-      ? {
-          losses: survival.map((loss) => ({
-            ...loss,
-            stopped: Object.fromEntries(loss.stopped),
-          })),
-        }
-      : {}),
+    ...(survival ? { losses: survival.map((loss) => ({ ...loss, stopped: Object.fromEntries(loss.stopped) })) } : {}),
   };
 }
 
@@ -138,38 +113,22 @@ export function formatOutcome(outcome: Outcome): string {
 }
 
 /** Returns the descriptions of the effects on one resource. */
-export function describeEffectsOn(
-  { effects }: DryRunReport,
-  result: ResourceResult,
-): string[] {
+export function describeEffectsOn({ effects }: DryRunReport, result: ResourceResult): string[] {
   return result.isElsewhere
     ? []
-    : effects
-        .filter(({ resource }) => resource === result.resourceId)
-        .map(({ words }) => words);
+    : effects.filter(({ resource }) => resource === result.resourceId).map(({ words }) => words);
 }
 
 /** Returns the results worth listing: all except unchanged resources that nothing happens to. */
 export const notableResults = (report: DryRunReport): ResourceResult[] =>
-  report.results.filter(
-    (result) =>
-      result.outcome !== "unchanged" ||
-      describeEffectsOn(report, result).length > 0,
-  );
+  report.results.filter((result) => result.outcome !== "unchanged" || describeEffectsOn(report, result).length > 0);
 
 /** Returns the assumption under which a resource would be created as previewed, if there is one. */
-const creationAssumption = (
-  operation: Operation,
-  outcome: Outcome,
-): string | undefined =>
-  outcome === "created"
-    ? operation.type.previewProviso?.(operation.inputs)
-    : undefined;
+const creationAssumption = (operation: Operation, outcome: Outcome): string | undefined =>
+  outcome === "created" ? operation.type.previewProviso?.(operation.inputs) : undefined;
 
 /** Returns a heading and the stopped resources for each simulated node loss that would stop something. */
-export function harmfulLosses({
-  losses = [],
-}: DryRunReport): { title: string; stopped: DryRunReport["stopped"] }[] {
+export function harmfulLosses({ losses = [] }: DryRunReport): { title: string; stopped: DryRunReport["stopped"] }[] {
   return losses
     .filter(({ stopped }) => Object.keys(stopped).length > 0)
     .map(({ lost, noQuorum, stopped }) => ({
@@ -181,14 +140,10 @@ export function harmfulLosses({
 /**
  * Returns the sentence that says that no node loss stops anything, or undefined if that is false or was not simulated.
  */
-export function survivalMessage({
-  losses,
-  stopped,
-}: DryRunReport): string | undefined {
+export function survivalMessage({ losses, stopped }: DryRunReport): string | undefined {
   // Do not claim survival if a declared resource would be stopped even without a node loss.
   if (!losses || Object.keys(stopped).length > 0) return undefined;
-  if (losses.some(({ stopped }) => Object.keys(stopped).length > 0))
-    return undefined;
+  if (losses.some(({ stopped }) => Object.keys(stopped).length > 0)) return undefined;
   const maxNodesLost = Math.max(0, ...losses.map(({ lost }) => lost.length));
   return maxNodesLost === 1
     ? "The declared resources survive the loss of any one node."
@@ -220,9 +175,7 @@ export function summarizeReport({ effects, results }: DryRunReport): string {
   const refused = results.filter(({ outcome }) => outcome === "refused").length;
   return [
     counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts",
-    ...[...unitsByNodes].map(
-      ([nodes, names]) => `systemd stops ${names.join(" and ")} on ${nodes}`,
-    ),
+    ...[...unitsByNodes].map(([nodes, names]) => `systemd stops ${names.join(" and ")} on ${nodes}`),
     ...(refused > 0 ? [`${refused} refused`] : []),
   ].join("; ");
 }

@@ -1,10 +1,6 @@
 /** Converts the output of `pulumi preview --json` into the operations on this package's resources. */
 import { z } from "zod";
-import {
-  parseChangedInputs,
-  hasSecretInputs,
-  markChangedSecrets,
-} from "../../preview/secrets";
+import { parseChangedInputs, hasSecretInputs, markChangedSecrets } from "../../preview/secrets";
 import type { Operation } from "../../preview/dryRun";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
@@ -19,9 +15,7 @@ export const resourceStateSchema = z.object({
   inputs: propertiesSchema,
   outputs: propertiesSchema,
   dependencies: z.array(z.string()).optional(),
-  propertyDependencies: z
-    .record(z.string(), z.array(z.string()).nullable())
-    .optional(),
+  propertyDependencies: z.record(z.string(), z.array(z.string()).nullable()).optional(),
   retainOnDelete: z.boolean().optional(),
   /** Whether the resource has been replaced and is waiting to be deleted. */
   delete: z.boolean().optional(),
@@ -42,13 +36,7 @@ const previewSchema = z.object({
     .default([]),
   changeSummary: z.record(z.string(), z.number()).nullish(),
   diagnostics: z
-    .array(
-      z.object({
-        urn: z.string().optional(),
-        message: z.string().optional(),
-        severity: z.string().optional(),
-      }),
-    )
+    .array(z.object({ urn: z.string().optional(), message: z.string().optional(), severity: z.string().optional() }))
     .nullish(),
 });
 
@@ -83,25 +71,19 @@ const verbByStepOp: Readonly<Record<string, Operation["verb"]>> = {
  * @param stackStates the resources in the stack's state, which supply the unchanged resources if the preview omits them
  * @throws Error if the text is not such a preview, or if the state belongs to another stack.
  */
-export function parsePulumiPreview(
-  text: string,
-  stackStates?: readonly ResourceState[],
-): PulumiPreview {
+export function parsePulumiPreview(text: string, stackStates?: readonly ResourceState[]): PulumiPreview {
   if (isEventStream(text))
     throw new Error(
       `it is a stream of engine events, which lack the dependencies between resources. Run "pulumi preview --json" without PULUMI_ENABLE_STREAMING_JSON_PREVIEW`,
     );
   const parsed = previewSchema.safeParse(JSON.parse(text));
-  if (!parsed.success)
-    throw new Error(`it is not in the format of "pulumi preview --json"`);
+  if (!parsed.success) throw new Error(`it is not in the format of "pulumi preview --json"`);
   const { steps: listedSteps, diagnostics, changeSummary } = parsed.data;
   const sameCount = listedSteps.filter(({ op }) => op === "same").length;
   const lacksSames = (changeSummary?.same ?? 0) > sameCount;
   // The stack itself always has a step.
   const stack = stackOf(listedSteps[0]?.urn ?? "");
-  const states = (stackStates ?? []).filter(
-    ({ urn }) => stackOf(urn) === stack,
-  );
+  const states = (stackStates ?? []).filter(({ urn }) => stackOf(urn) === stack);
   if (lacksSames && stackStates && states.length === 0)
     throw new Error(
       `it does not list the unchanged resources: run this command in the plan's Pulumi project (--cwd, --stack), or create the plan with "pulumi preview --json --show-sames"`,
@@ -109,99 +91,48 @@ export function parsePulumiPreview(
   const steps = [...listedSteps, ...inferSameSteps(states, listedSteps)];
   // A single "replace" step stands for a delete and a create. If the preview also lists those steps separately, use
   // them instead.
-  const splitReplacements = new Set(
-    steps.flatMap(({ op, urn }) => (op === "create-replacement" ? [urn] : [])),
-  );
+  const splitReplacements = new Set(steps.flatMap(({ op, urn }) => (op === "create-replacement" ? [urn] : [])));
   const ownSteps = steps.flatMap(({ op, urn, oldState, newState }) => {
     const kind = typeNameFromToken((newState ?? oldState)?.type ?? "");
     if (kind === undefined) return [];
-    const ops =
-      op !== "replace"
-        ? [op]
-        : splitReplacements.has(urn)
-          ? []
-          : ["delete-replaced", "create-replacement"];
+    const ops = op !== "replace" ? [op] : splitReplacements.has(urn) ? [] : ["delete-replaced", "create-replacement"];
     return ops.flatMap((stepOp) => {
       const verb = verbByStepOp[stepOp];
       // With `retainOnDelete`, Pulumi only drops the resource from its state, and the cluster is not changed.
       const isRetained = verb === "delete" && oldState?.retainOnDelete === true;
       return verb === undefined || isRetained
         ? []
-        : [
-            {
-              op: stepOp,
-              urn,
-              verb,
-              kind,
-              oldState: toHandlerState(oldState),
-              newState: toHandlerState(newState),
-            },
-          ];
+        : [{ op: stepOp, urn, verb, kind, oldState: toHandlerState(oldState), newState: toHandlerState(newState) }];
     });
   });
   const dependents = new Map<string, string[]>();
   for (const { urn, verb, oldState } of ownSteps)
     if (verb === "delete")
       for (const dependency of dependenciesOf(oldState))
-        dependents.set(dependency, [
-          ...(dependents.get(dependency) ?? []),
-          urn,
-        ]);
-  const changedSecrets = new Map<
-    string | undefined,
-    ReturnType<typeof parseChangedInputs>
-  >();
+        dependents.set(dependency, [...(dependents.get(dependency) ?? []), urn]);
+  const changedSecrets = new Map<string | undefined, ReturnType<typeof parseChangedInputs>>();
   for (const { urn, message = "" } of diagnostics ?? [])
-    changedSecrets.set(
-      urn,
-      parseChangedInputs(message) ?? changedSecrets.get(urn),
-    );
-  const inputsOf = ({
-    urn,
-    verb,
-    oldState,
-    newState,
-  }: (typeof ownSteps)[number]) =>
+    changedSecrets.set(urn, parseChangedInputs(message) ?? changedSecrets.get(urn));
+  const inputsOf = ({ urn, verb, oldState, newState }: (typeof ownSteps)[number]) =>
     verb === "update"
-      ? markChangedSecrets(
-          newState?.inputs ?? {},
-          oldState?.inputs ?? {},
-          changedSecrets.get(urn),
-        )
+      ? markChangedSecrets(newState?.inputs ?? {}, oldState?.inputs ?? {}, changedSecrets.get(urn))
       : ((verb === "delete" ? withOutputs(oldState) : newState?.inputs) ?? {});
-  const stepsWithInputs = ownSteps.map((step) => ({
-    ...step,
-    inputs: inputsOf(step),
-  }));
+  const stepsWithInputs = ownSteps.map((step) => ({ ...step, inputs: inputsOf(step) }));
   return {
     hiding: stepsWithInputs
       .filter(
         ({ urn, verb, inputs }) =>
-          (verb === "update"
-            ? !changedSecrets.get(urn)
-            : verb === "create" && inputs.adopt === "update") &&
+          (verb === "update" ? !changedSecrets.get(urn) : verb === "create" && inputs.adopt === "update") &&
           hasSecretInputs(inputs),
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
-    operations: stepsWithInputs.map(
-      ({ op, urn, verb, kind, inputs, oldState, newState }) => ({
-        ...{
-          urn,
-          verb,
-          type: resourceTypes.get(kind) ?? unknownResourceType(kind, urn),
-          inputs,
-        },
-        name: urn.split("::").at(-1)!,
-        ...(oldState && verb !== "delete" && op !== "create-replacement"
-          ? { previous: withOutputs(oldState)! }
-          : {}),
-        isReplacement: op === "create-replacement" || op === "delete-replaced",
-        after:
-          verb === "delete"
-            ? (dependents.get(urn) ?? [])
-            : dependenciesOf(newState),
-      }),
-    ),
+    operations: stepsWithInputs.map(({ op, urn, verb, kind, inputs, oldState, newState }) => ({
+      ...{ urn, verb, type: resourceTypes.get(kind) ?? unknownResourceType(kind, urn), inputs },
+      name: urn.split("::").at(-1)!,
+      ...(oldState && verb !== "delete" && op !== "create-replacement" ? { previous: withOutputs(oldState)! } : {}),
+      isReplacement: op === "create-replacement" || op === "delete-replaced",
+      after: verb === "delete" ? (dependents.get(urn) ?? []) : dependenciesOf(newState),
+    })),
     errors: (diagnostics ?? []).flatMap(({ severity, message }) =>
       severity === "error" && message !== undefined ? [message.trim()] : [],
     ),
@@ -209,16 +140,12 @@ export function parsePulumiPreview(
   };
 }
 
-const engineEventSchema = z.object({
-  sequence: z.number(),
-  timestamp: z.number(),
-});
+const engineEventSchema = z.object({ sequence: z.number(), timestamp: z.number() });
 
 /** Whether the first line is an engine event. */
 function isEventStream(text: string): boolean {
   try {
-    return engineEventSchema.safeParse(JSON.parse(text.split("\n", 1)[0]!))
-      .success;
+    return engineEventSchema.safeParse(JSON.parse(text.split("\n", 1)[0]!)).success;
   } catch {
     return false;
   }
@@ -227,10 +154,7 @@ function isEventStream(text: string): boolean {
 type Step = z.output<typeof previewSchema>["steps"][number];
 
 /** Returns a "same" step for each resource in the state that has no step in the preview. */
-function inferSameSteps(
-  states: readonly ResourceState[],
-  steps: readonly Step[],
-): Step[] {
+function inferSameSteps(states: readonly ResourceState[], steps: readonly Step[]): Step[] {
   // "refresh" and "delete-replaced" do not determine the outcome for a resource. It either has another step or is
   // unchanged.
   const planned = new Set(
@@ -243,12 +167,7 @@ function inferSameSteps(
   );
   return states
     .filter((state) => state.delete !== true && !planned.has(state.urn))
-    .map((state) => ({
-      op: "same",
-      urn: state.urn,
-      oldState: state,
-      newState: state,
-    }));
+    .map((state) => ({ op: "same", urn: state.urn, oldState: state, newState: state }));
 }
 
 /** Returns the prefix of a URN that names the stack and the project. */
@@ -260,8 +179,7 @@ function stackOf(urn: string): string {
  * Matches this package's type tokens: those of the TypeScript dynamic providers, and those of the plugin for other
  * languages.
  */
-const typeTokenPattern =
-  /^(?:pulumi-nodejs:dynamic\/pacemaker|pacemaker:index):(\w+)$/;
+const typeTokenPattern = /^(?:pulumi-nodejs:dynamic\/pacemaker|pacemaker:index):(\w+)$/;
 
 /**
  * Returns the name of the resource type for a type token. Returns undefined for other packages, and for the SmtpStack
@@ -274,9 +192,7 @@ export function typeNameFromToken(type: string): string | undefined {
 }
 
 /** Converts what the plugin has stored to the form that the handlers take. */
-function toHandlerState(
-  state: ResourceState | undefined,
-): ResourceState | undefined {
+function toHandlerState(state: ResourceState | undefined): ResourceState | undefined {
   return (
     state && {
       ...state,
@@ -287,9 +203,7 @@ function toHandlerState(
 }
 
 /** Returns a resource's inputs merged with its outputs, as the handlers receive its state. */
-function withOutputs(
-  state: ResourceState | undefined,
-): Record<string, unknown> | undefined {
+function withOutputs(state: ResourceState | undefined): Record<string, unknown> | undefined {
   return state && { ...state.inputs, ...state.outputs };
 }
 
@@ -298,9 +212,7 @@ function dependenciesOf(state: ResourceState | undefined): string[] {
   return [
     ...new Set([
       ...(state?.dependencies ?? []),
-      ...Object.values(state?.propertyDependencies ?? {}).flatMap(
-        (urns) => urns ?? [],
-      ),
+      ...Object.values(state?.propertyDependencies ?? {}).flatMap((urns) => urns ?? []),
     ]),
   ];
 }

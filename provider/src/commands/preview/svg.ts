@@ -1,11 +1,5 @@
 /** Draws the preview report as an SVG grid of resources (rows) and nodes (columns), before and after the changes. */
-import {
-  svgRect,
-  svgLabel,
-  svgDocument,
-  svgText,
-  estimateTextWidth,
-} from "../format/svg";
+import { svgRect, svgLabel, svgDocument, svgText, estimateTextWidth } from "../format/svg";
 import { summarizeReport, type DryRunReport } from "./report";
 
 const rowHeight = 22;
@@ -14,12 +8,7 @@ const panelGap = 40;
 /** The horizontal space around a name in its column, in pixels. */
 const padding = 20;
 
-const colours = {
-  stays: "#c9d6c2",
-  restarts: "#d9a441",
-  gone: "#e9b4ab",
-  come: "#9cc48a",
-} as const;
+const colours = { stays: "#c9d6c2", restarts: "#d9a441", gone: "#e9b4ab", come: "#9cc48a" } as const;
 
 /** Returns the width of a column that fits these names, up to 340 pixels. Longer names are shortened when drawn. */
 function columnWidth(names: readonly string[], minWidth: number): number {
@@ -42,15 +31,13 @@ export function formatPreviewSvg(report: DryRunReport): string {
   const rows = ids.flatMap((id, row) => {
     const y = headerHeight + row * rowHeight;
     const resourceEffects = effects.filter(({ resource }) => resource === id);
-    const title =
-      resourceEffects.map(({ words }) => words).join("; ") || "not affected";
+    const title = resourceEffects.map(({ words }) => words).join("; ") || "not affected";
     const restarts = resourceEffects.some(({ what }) => what === "restarts");
     return [
       svgLabel(labelWidth - 10, y + 15, id, labelWidth - padding, "end"),
       ...panels.flatMap(({ left, places }, panelIndex) =>
         (places[id] ?? []).map((node) => {
-          const nodesInOtherPanel =
-            (panelIndex === 0 ? after : before)[id] ?? [];
+          const nodesInOtherPanel = (panelIndex === 0 ? after : before)[id] ?? [];
           const colour = nodesInOtherPanel.includes(node)
             ? restarts
               ? colours.restarts
@@ -59,12 +46,9 @@ export function formatPreviewSvg(report: DryRunReport): string {
               ? colours.gone
               : colours.come;
           const x = left + nodes.indexOf(node) * nodeWidth + 4;
-          return svgRect(
-            { x, y: y + 2, width: nodeWidth - 8, height: rowHeight - 4 },
-            colour,
-            `${id}: ${title}`,
-            { rx: 3 },
-          );
+          return svgRect({ x, y: y + 2, width: nodeWidth - 8, height: rowHeight - 4 }, colour, `${id}: ${title}`, {
+            rx: 3,
+          });
         }),
       ),
     ];
@@ -74,12 +58,7 @@ export function formatPreviewSvg(report: DryRunReport): string {
     ...panels.flatMap(({ left, title }) => [
       svgText(left + panelWidth / 2, 40, title),
       ...nodes.map((node, nodeIndex) =>
-        svgLabel(
-          left + nodeIndex * nodeWidth + nodeWidth / 2,
-          56,
-          node,
-          nodeWidth - padding,
-        ),
+        svgLabel(left + nodeIndex * nodeWidth + nodeWidth / 2, 56, node, nodeWidth - padding),
       ),
     ]),
     ...rows,

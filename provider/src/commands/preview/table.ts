@@ -23,16 +23,10 @@ const outcomeSymbols: Readonly<Record<string, string>> = {
 export function formatPreviewTable(report: DryRunReport): string {
   const { hosts, results, effects, pending, units, stopped } = report;
   const shown = notableResults(report);
-  const idWidth = Math.max(
-    0,
-    ...shown.map(({ resourceId }) => resourceId.length),
-  );
+  const idWidth = Math.max(0, ...shown.map(({ resourceId }) => resourceId.length));
   const lines = shown.map((result) => {
     const { resourceId, outcome, why } = result;
-    const description = [
-      formatOutcome(outcome),
-      ...describeEffectsOn(report, result),
-    ].join("; ");
+    const description = [formatOutcome(outcome), ...describeEffectsOn(report, result)].join("; ");
     return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why)}`}`;
   });
   const undeclaredEffects = effects
@@ -44,25 +38,15 @@ export function formatPreviewTable(report: DryRunReport): string {
     `Cluster of ${hosts.join(", ")}:`,
     ...lines,
     ...(unchangedCount > 0 ? [`    ${unchangedCount} unchanged`] : []),
-    ...formatSection(
-      "Also affected, but not in this program:",
-      undeclaredEffects,
-    ),
+    ...formatSection("Also affected, but not in this program:", undeclaredEffects),
     ...formatSection(
       "On the nodes:",
       units.map((unit) => `    ${unit}`),
     ),
-    ...formatSection(
-      "Declared resources that would not run afterwards:",
-      formatStopReasons(stopped),
-    ),
-    ...harmfulLosses(report).flatMap((loss) =>
-      formatSection(loss.title, formatStopReasons(loss.stopped)),
-    ),
+    ...formatSection("Declared resources that would not run afterwards:", formatStopReasons(stopped)),
+    ...harmfulLosses(report).flatMap((loss) => formatSection(loss.title, formatStopReasons(loss.stopped))),
     ...(survives === undefined ? [] : [survives]),
-    ...(pending === undefined
-      ? []
-      : [`Regardless of this program, the cluster is about to ${pending}.`]),
+    ...(pending === undefined ? [] : [`Regardless of this program, the cluster is about to ${pending}.`]),
     `In total: ${summarizeReport(report)}.`,
     "",
   ].join("\n");
@@ -70,8 +54,7 @@ export function formatPreviewTable(report: DryRunReport): string {
 
 function formatStopReasons(stopped: DryRunReport["stopped"]): string[] {
   return Object.entries(stopped).map(
-    ([id, reasons]) =>
-      `    ${id}\n${reasons.map((line) => `      ${line}`).join("\n")}`,
+    ([id, reasons]) => `    ${id}\n${reasons.map((line) => `      ${line}`).join("\n")}`,
   );
 }
 

@@ -4,12 +4,7 @@ import type { Connection } from "../../common/connection";
 import { connectionSchema } from "../../common/connectionSchema";
 import { endpointOf } from "../../ssh/endpoint";
 import { UsageError } from "../usage";
-import {
-  chooseLogin,
-  findLoginCandidates,
-  describeUnsupportedFiles,
-  type LoginCandidate,
-} from "./identity";
+import { chooseLogin, findLoginCandidates, describeUnsupportedFiles, type LoginCandidate } from "./identity";
 import { buildKnownHosts } from "./knownHosts";
 import type { ResolvedHost } from "./resolve";
 import type { Cli } from "../command";
@@ -48,32 +43,20 @@ export async function buildSshConfigConnection(
 /**
  * Builds a connection that has the addresses, the port and the jump host, but no credentials for the hosts themselves.
  */
-export async function buildSshConfigRoute(
-  cli: Cli,
-  hosts: readonly ResolvedHost[],
-): Promise<Connection> {
+export async function buildSshConfigRoute(cli: Cli, hosts: readonly ResolvedHost[]): Promise<Connection> {
   const addresses = buildAddresses(hosts);
   const jump = hosts[0]!.jump;
-  return jump
-    ? {
-        ...addresses,
-        proxy: (await buildSshConfigConnection(cli, [jump], {})).connection,
-      }
-    : addresses;
+  return jump ? { ...addresses, proxy: (await buildSshConfigConnection(cli, [jump], {})).connection } : addresses;
 }
 
 /** Collects the settings and the candidate keys for the hosts and their jump hosts. No host is contacted. */
-async function planHop(
-  hosts: readonly ResolvedHost[],
-  overrides: Overrides,
-): Promise<Hop> {
+async function planHop(hosts: readonly ResolvedHost[], overrides: Overrides): Promise<Hop> {
   const addresses = buildAddresses(hosts);
   requireSame(hosts, "user", ({ user }) => user, "Give --user");
   requireSame(hosts, "ssh agent", ({ agentSocket }) => agentSocket ?? "none");
   const { user, agentSocket, jump } = hosts[0]!;
   const knownHosts = buildKnownHosts(hosts, overrides.knownHosts);
-  const hasOwnAgent =
-    agentSocket !== undefined && agentSocket !== process.env.SSH_AUTH_SOCK;
+  const hasOwnAgent = agentSocket !== undefined && agentSocket !== process.env.SSH_AUTH_SOCK;
   const { privateKey } = overrides;
   return {
     connection: {
@@ -81,12 +64,8 @@ async function planHop(
       ...(knownHosts !== undefined && { knownHosts }),
       ...(hasOwnAgent && { agentSocketPath: agentSocket }),
     },
-    logins:
-      privateKey === undefined
-        ? await findLoginCandidates(hosts, agentSocket)
-        : [{ privateKey }],
-    skipReasons:
-      privateKey === undefined ? await describeUnsupportedFiles(hosts) : [],
+    logins: privateKey === undefined ? await findLoginCandidates(hosts, agentSocket) : [{ privateKey }],
+    skipReasons: privateKey === undefined ? await describeUnsupportedFiles(hosts) : [],
     // As with ssh, the options of the command line do not apply to jump hosts.
     jump: jump && (await planHop([jump], {})),
   };
@@ -99,12 +78,7 @@ async function planHop(
 async function chooseKeys(cli: Cli, hop: Hop): Promise<ResolvedConnection> {
   const jump = hop.jump && (await chooseKeys(cli, hop.jump));
   const route = { ...hop.connection, ...(jump && { proxy: jump.connection }) };
-  const { privateKey, source } = await chooseLogin(
-    cli,
-    route,
-    hop.logins,
-    hop.skipReasons,
-  );
+  const { privateKey, source } = await chooseLogin(cli, route, hop.logins, hop.skipReasons);
   return {
     connection: { ...route, ...(privateKey !== undefined && { privateKey }) },
     keySources: [source, ...(jump?.keySources ?? [])],
@@ -115,10 +89,7 @@ async function chooseKeys(cli: Cli, hop: Hop): Promise<ResolvedConnection> {
 function buildAddresses(hosts: readonly ResolvedHost[]): Connection {
   requireSame(hosts, "port", ({ port }) => String(port));
   requireSame(hosts, "jump host", ({ jump }) => describeJump(jump));
-  return validateConnection(hosts, {
-    hosts: hosts.map(({ host }) => host),
-    port: hosts[0]!.port,
-  });
+  return validateConnection(hosts, { hosts: hosts.map(({ host }) => host), port: hosts[0]!.port });
 }
 
 function describeJump(jump: ResolvedHost | undefined): string {
@@ -144,10 +115,7 @@ function requireSame(
 /**
  * Returns the connection if it passes the schema. Otherwise throws WrongUsage with the ssh alias of each invalid host.
  */
-function validateConnection(
-  hosts: readonly ResolvedHost[],
-  connection: Connection,
-): Connection {
+function validateConnection(hosts: readonly ResolvedHost[], connection: Connection): Connection {
   const { error } = connectionSchema.safeParse(connection);
   if (!error) return connection;
   throw new UsageError(

@@ -38,9 +38,7 @@ export async function findLoginCandidates(
   hosts: readonly ResolvedHost[],
   agentSocket: string | undefined,
 ): Promise<LoginCandidate[]> {
-  const hostWithCertificate = hosts.find(
-    ({ hasCertificate }) => hasCertificate,
-  );
+  const hostWithCertificate = hosts.find(({ hasCertificate }) => hasCertificate);
   if (hostWithCertificate)
     throw new UsageError(
       `--ssh-config: ${hostWithCertificate.alias} has CertificateFile, which a connection does not support. Log in with a plain key`,
@@ -48,26 +46,17 @@ export async function findLoginCandidates(
   const agentKeys = await loadAgentKeys(agentSocket);
   const keysByHost = await Promise.all(
     hosts.map(async ({ identityFiles }) =>
-      (
-        await Promise.all(identityFiles.map((file) => loadKey(file, agentKeys)))
-      ).filter((key) => key !== undefined),
+      (await Promise.all(identityFiles.map((file) => loadKey(file, agentKeys)))).filter((key) => key !== undefined),
     ),
   );
-  const mayUseAnyAgentKey =
-    agentKeys.size > 0 && !hosts.some(({ identitiesOnly }) => identitiesOnly);
+  const mayUseAnyAgentKey = agentKeys.size > 0 && !hosts.some(({ identitiesOnly }) => identitiesOnly);
   const sharedKeys = keysByHost[0]!.filter(({ privateKey }) =>
-    keysByHost.every((keys) =>
-      keys.some((key) => key.privateKey === privateKey),
-    ),
+    keysByHost.every((keys) => keys.some((key) => key.privateKey === privateKey)),
   );
-  if (sharedKeys.length > 0)
-    return mayUseAnyAgentKey ? [...sharedKeys, {}] : sharedKeys;
+  if (sharedKeys.length > 0) return mayUseAnyAgentKey ? [...sharedKeys, {}] : sharedKeys;
 
-  const hostWithoutKey = hosts.find(
-    (_, index) => keysByHost[index]!.length === 0,
-  );
-  if (hostWithoutKey && !mayUseAnyAgentKey)
-    throw await noKeyError(hostWithoutKey, agentSocket);
+  const hostWithoutKey = hosts.find((_, index) => keysByHost[index]!.length === 0);
+  if (hostWithoutKey && !mayUseAnyAgentKey) throw await noKeyError(hostWithoutKey, agentSocket);
   const needsFile = (keys: readonly IdentityFileKey[]): boolean =>
     keys.length > 0 && !keys.some(({ isInAgent }) => isInAgent);
   if (keysByHost.some(needsFile))
@@ -92,19 +81,10 @@ export async function chooseLogin(
   logins: readonly LoginCandidate[],
   skipReasons: readonly string[],
 ): Promise<LoginCandidate> {
-  for (const login of logins.slice(0, -1))
-    if (!(await isRefused(cli, connection, login))) return login;
+  for (const login of logins.slice(0, -1)) if (!(await isRefused(cli, connection, login))) return login;
   const last = logins.at(-1)!;
-  const refusal =
-    skipReasons.length > 0
-      ? await findRefusalByAllHosts(cli, connection, last)
-      : undefined;
-  if (refusal)
-    throw new PacemakerError(
-      "auth",
-      [refusal.message, ...skipReasons].join(" "),
-      refusal.host,
-    );
+  const refusal = skipReasons.length > 0 ? await findRefusalByAllHosts(cli, connection, last) : undefined;
+  if (refusal) throw new PacemakerError("auth", [refusal.message, ...skipReasons].join(" "), refusal.host);
   return last;
 }
 
@@ -132,9 +112,7 @@ async function findRefusalByAllHosts(
 }
 
 /** Returns one sentence for each identity file of the hosts that contains an unsupported type of key. */
-export async function describeUnsupportedFiles(
-  hosts: readonly ResolvedHost[],
-): Promise<string[]> {
+export async function describeUnsupportedFiles(hosts: readonly ResolvedHost[]): Promise<string[]> {
   const files = new Set(hosts.flatMap(({ identityFiles }) => identityFiles));
   const sentences = await Promise.all([...files].map(describeUnsupportedFile));
   return sentences.filter((sentence) => sentence !== undefined);
@@ -144,45 +122,32 @@ export async function describeUnsupportedFiles(
  * Explains why the key in an identity file is not supported. Returns undefined if the file is missing or has another
  * key.
  */
-async function describeUnsupportedFile(
-  file: string,
-): Promise<string | undefined> {
+async function describeUnsupportedFile(file: string): Promise<string | undefined> {
   const text = await readFile(file, "utf8")
     .catch(() => readFile(`${file}.pub`, "utf8"))
     .catch(() => "");
   const key = detectUnsupportedKey(text);
-  if (!key || typeof parseLoginKey(text, undefined) === "object")
-    return undefined;
+  if (!key || typeof parseLoginKey(text, undefined) === "object") return undefined;
   return key.kind === "PuTTY"
     ? `${file} is a PuTTY key (.ppk), which is not supported: convert it with "puttygen FILE -O private-openssh -o NEW_FILE".`
     : `${file} is a FIDO security key (${key.type}), which is not supported.`;
 }
 
 /** Whether a host refuses the login before any host accepts it. Unreachable hosts do not count as a refusal. */
-async function isRefused(
-  cli: Cli,
-  connection: Connection,
-  { privateKey, source }: LoginCandidate,
-): Promise<boolean> {
+async function isRefused(cli: Cli, connection: Connection, { privateKey, source }: LoginCandidate): Promise<boolean> {
   // Disable the agent while testing a key file. Otherwise a wrong key could seem to work, and `adopt` would store it in
   // the stack.
-  const agentOverride =
-    source && "file" in source ? { agentSocketPath: "" } : {};
+  const agentOverride = source && "file" in source ? { agentSocketPath: "" } : {};
   try {
     await firstSuccessful(
       connection.hosts,
       DEFAULT_SSH_TIMEOUTS.headStart,
-      (host) =>
-        cli.pool.openHost(
-          { ...connection, privateKey, ...agentOverride },
-          host,
-        ),
+      (host) => cli.pool.openHost({ ...connection, privateKey, ...agentOverride }, host),
       isAuthError,
     );
     return false;
   } catch (error) {
-    if (error instanceof PacemakerError || error instanceof AllFailedError)
-      return isAuthError(error);
+    if (error instanceof PacemakerError || error instanceof AllFailedError) return isAuthError(error);
     throw error;
   }
 }
@@ -191,10 +156,7 @@ async function isRefused(
  * Loads the key of an identity file. If the file cannot be used directly, for example because it is encrypted, looks
  * for the same key in the ssh agent. Returns undefined if the file is missing or neither works.
  */
-async function loadKey(
-  file: string,
-  agentKeys: AgentKeys,
-): Promise<IdentityFileKey | undefined> {
+async function loadKey(file: string, agentKeys: AgentKeys): Promise<IdentityFileKey | undefined> {
   const text = await readFile(file, "utf8").catch(() => undefined);
   const key = text === undefined ? undefined : parseLoginKey(text, undefined);
   if (text !== undefined && typeof key === "object" && key.isPrivateKey())
@@ -208,19 +170,13 @@ async function loadKey(
   // ssh-keygen needs no passphrase to print a fingerprint.
   const { stdout } = await runOpenSsh("ssh-keygen", ["-l", "-f", path]);
   const publicKey = agentKeys.get(stdout.split(" ")[1] ?? "");
-  return publicKey === undefined
-    ? undefined
-    : { privateKey: publicKey, source: { publicKey }, isInAgent: true };
+  return publicKey === undefined ? undefined : { privateKey: publicKey, source: { publicKey }, isInAgent: true };
 }
 
 /** Returns the output lines of `ssh-add -L`. As in ssh, an agent that does not respond is treated as having no keys. */
-async function listAgentKeyLines(
-  socket: string | undefined,
-): Promise<string[]> {
+async function listAgentKeyLines(socket: string | undefined): Promise<string[]> {
   if (socket === undefined) return [];
-  const { stdout } = await runOpenSsh("ssh-add", ["-L"], {
-    SSH_AUTH_SOCK: socket,
-  });
+  const { stdout } = await runOpenSsh("ssh-add", ["-L"], { SSH_AUTH_SOCK: socket });
   return stdout.split("\n");
 }
 
@@ -229,9 +185,7 @@ async function loadAgentKeys(socket: string | undefined): Promise<AgentKeys> {
     (await listAgentKeyLines(socket)).flatMap((line) => {
       const publicKey = line.split(" ", 2).join(" ");
       const key = parseLoginKey(publicKey, undefined);
-      return typeof key === "object"
-        ? [[keyFingerprint(key.getPublicSSH()), publicKey] as const]
-        : [];
+      return typeof key === "object" ? [[keyFingerprint(key.getPublicSSH()), publicKey] as const] : [];
     }),
   );
 }
@@ -244,23 +198,13 @@ async function noKeyError(
   const reasons = await Promise.all(identityFiles.map(describeUnsupportedFile));
   const unsupported = reasons.filter((reason) => reason !== undefined);
   if ((await listAgentKeyLines(agentSocket)).some(detectUnsupportedKey))
-    unsupported.push(
-      "The ssh agent's FIDO security keys (sk-) are not supported.",
-    );
-  const unreadable = identityFiles.filter(
-    (file, index) => reasons[index] === undefined && existsSync(file),
-  );
+    unsupported.push("The ssh agent's FIDO security keys (sk-) are not supported.");
+  const unreadable = identityFiles.filter((file, index) => reasons[index] === undefined && existsSync(file));
   const advice =
     unreadable.length > 0
       ? `The key in ${unreadable.join(", ")} has a passphrase or cannot be read, and the ssh agent does not hold it. Load it with ssh-add`
       : unsupported.length > 0
         ? "Set IdentityFile to an Ed25519, EC or RSA key in OpenSSH's format"
         : `None of its identity files exists (${identityFiles.join(", ") || "none"}). Set IdentityFile, or load a key with ssh-add`;
-  return new UsageError(
-    [
-      `--ssh-config: there is no key for ${alias}.`,
-      ...unsupported,
-      advice,
-    ].join(" "),
-  );
+  return new UsageError([`--ssh-config: there is no key for ${alias}.`, ...unsupported, advice].join(" "));
 }

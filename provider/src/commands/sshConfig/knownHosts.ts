@@ -1,10 +1,6 @@
 /** Expresses UserKnownHostsFile, GlobalKnownHostsFile and HostKeyAlias as the `knownHosts` of a connection. */
 import { formatPublicKeyLine } from "../../ssh/hostKey";
-import {
-  knownHostMatches,
-  knownHostsName,
-  parseKnownHosts,
-} from "../../ssh/knownHosts";
+import { knownHostMatches, knownHostsName, parseKnownHosts } from "../../ssh/knownHosts";
 import { readKnownHosts, defaultKnownHostsFiles } from "../../ssh/trust";
 import { UsageError } from "../usage";
 import type { ResolvedHost } from "./resolve";
@@ -16,24 +12,15 @@ import type { ResolvedHost } from "./resolve";
  * @returns undefined if the connection would find the same keys in the default files. Its errors can then name the file
  *   and the line.
  */
-export function buildKnownHosts(
-  hosts: readonly ResolvedHost[],
-  override?: string,
-): string | undefined {
+export function buildKnownHosts(hosts: readonly ResolvedHost[], override?: string): string | undefined {
   const hasAlias = hosts.some(({ hostKeyAlias }) => hostKeyAlias !== undefined);
-  if (!hasAlias && (override !== undefined || hosts.every(usesDefaultFiles)))
-    return override;
+  if (!hasAlias && (override !== undefined || hosts.every(usesDefaultFiles))) return override;
   return hosts
     .flatMap((host) => {
       const name = knownHostsName(host.host, host.port);
       return parseKnownHosts(override ?? readKnownHostsFiles(host))
-        .filter((entry) =>
-          knownHostMatches(entry.hosts, host.hostKeyAlias ?? name),
-        )
-        .map(
-          ({ marker, key }) =>
-            `${marker === "none" ? "" : `@${marker} `}${name} ${formatPublicKeyLine(key)}\n`,
-        );
+        .filter((entry) => knownHostMatches(entry.hosts, host.hostKeyAlias ?? name))
+        .map(({ marker, key }) => `${marker === "none" ? "" : `@${marker} `}${name} ${formatPublicKeyLine(key)}\n`);
     })
     .join("");
 }

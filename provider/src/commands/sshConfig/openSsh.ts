@@ -20,18 +20,13 @@ export function runOpenSsh(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<OpenSshResult> {
-  const options = {
-    env: { ...process.env, ...env },
-    timeout: timeoutSeconds * 1000,
-  };
+  const options = { env: { ...process.env, ...env }, timeout: timeoutSeconds * 1000 };
   return new Promise((resolve, reject) =>
     execFile(program, args, options, (error, stdout, stderr) => {
       if (!error) return resolve({ stdout });
       if (error.code === "ENOENT")
         return reject(
-          new UsageError(
-            `--ssh-config needs the OpenSSH client, but there is no "${program}" on the PATH`,
-          ),
+          new UsageError(`--ssh-config needs the OpenSSH client, but there is no "${program}" on the PATH`),
         );
       const problem = error.killed
         ? `it did not finish within ${timeoutSeconds} s`

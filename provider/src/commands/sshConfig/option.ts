@@ -15,10 +15,7 @@ const noFilePlaceholder = "\0";
 /**
  * Adds a placeholder value to each `--ssh-config` that is not followed by a FILE. The arguments keep their positions.
  */
-export function addSshConfigPlaceholder(
-  args: readonly string[],
-  isFile: (nextArg: string) => boolean,
-): string[] {
+export function addSshConfigPlaceholder(args: readonly string[], isFile: (nextArg: string) => boolean): string[] {
   const endOfOptions = args.includes("--") ? args.indexOf("--") : args.length;
   return args.map((arg, index) => {
     if (arg !== "--ssh-config" || index > endOfOptions) return arg;
@@ -32,8 +29,7 @@ export function addSshConfigPlaceholder(
  * Whether an argument is a FILE rather than a resource id or a host name, which are never empty and never contain a
  * slash.
  */
-export const looksLikeFile = (arg: string): boolean =>
-  arg === "" || arg.includes("/") || isRegularFile(arg);
+export const looksLikeFile = (arg: string): boolean => arg === "" || arg.includes("/") || isRegularFile(arg);
 
 /**
  * Returns the absolute path of the option's FILE, or undefined if ssh should read its default configuration files.
@@ -43,8 +39,7 @@ export const looksLikeFile = (arg: string): boolean =>
 export function sshConfigFile(value: string): string | undefined {
   if (value === noFilePlaceholder) return undefined;
   // ssh would read a directory as an empty configuration, and a pipe could be read only for the first host.
-  if (value !== devNull && !isRegularFile(value))
-    throw new UsageError(`--ssh-config: there is no file "${value}"`);
+  if (value !== devNull && !isRegularFile(value)) throw new UsageError(`--ssh-config: there is no file "${value}"`);
   return resolve(value);
 }
 

@@ -58,17 +58,13 @@ export async function resolveHost(
   options: SshOptions,
   hostsBehind: readonly string[] = [],
 ): Promise<ResolvedHost> {
-  if (alias === "" || alias.startsWith("-"))
-    throw new UsageError(`--ssh-config: "${alias}" is not a host name`);
+  if (alias === "" || alias.startsWith("-")) throw new UsageError(`--ssh-config: "${alias}" is not a host name`);
   if (hostsBehind.length > maxJumpHosts) throw jumpChainError(hostsBehind);
   const settings = await querySsh(alias, options);
-  const getSetting = (keyword: string): string | undefined =>
-    settings.get(keyword)?.find((value) => value !== "none");
+  const getSetting = (keyword: string): string | undefined => settings.get(keyword)?.find((value) => value !== "none");
   for (const [keyword, advice] of Object.entries(unsupportedKeywords))
     if (getSetting(keyword.toLowerCase()) !== undefined)
-      throw new UsageError(
-        `--ssh-config: ${alias} has ${keyword}, which a connection does not support. ${advice}`,
-      );
+      throw new UsageError(`--ssh-config: ${alias} has ${keyword}, which a connection does not support. ${advice}`);
   const [host, port, user] = ["hostname", "port", "user"].map(getSetting);
   if (host === undefined || port === undefined || user === undefined)
     throw new UsageError(
@@ -85,18 +81,15 @@ export async function resolveHost(
     ),
     identitiesOnly: getSetting("identitiesonly") === "yes",
     agentSocket: resolveAgentSocket(settings.get("identityagent")?.[0]),
-    knownHostsFiles: ["userknownhostsfile", "globalknownhostsfile"].flatMap(
-      (keyword) => splitPaths(getSetting(keyword)),
+    knownHostsFiles: ["userknownhostsfile", "globalknownhostsfile"].flatMap((keyword) =>
+      splitPaths(getSetting(keyword)),
     ),
     hostKeyAlias: getSetting("hostkeyalias"),
     hasCertificate: getSetting("certificatefile") !== undefined,
     jump:
       jumps === undefined
         ? undefined
-        : await resolveJump(expandTokens(jumps, tokens), options.file, [
-            ...hostsBehind,
-            alias,
-          ]),
+        : await resolveJump(expandTokens(jumps, tokens), options.file, [...hostsBehind, alias]),
   };
 }
 
@@ -115,11 +108,7 @@ function jumpChainError(chain: readonly string[]): UsageError {
 }
 
 /** Resolves a ProxyJump list. As in ssh, the last hop is resolved with the earlier hops as its own ProxyJump. */
-function resolveJump(
-  jumps: string,
-  file: string | undefined,
-  hostsBehind: readonly string[],
-): Promise<ResolvedHost> {
+function resolveJump(jumps: string, file: string | undefined, hostsBehind: readonly string[]): Promise<ResolvedHost> {
   const hops = jumps.split(",");
   const last = hops.pop()!;
   const [, user, bracketedHost, plainHost, port] =
@@ -132,34 +121,17 @@ function resolveJump(
 }
 
 /** Converts the options to arguments for the ssh command. */
-export function sshArguments({
-  file,
-  user,
-  port,
-  jumps,
-}: SshOptions): string[] {
-  return Object.entries({ F: file, l: user, p: port, J: jumps }).flatMap(
-    ([letter, value]) => (value === undefined ? [] : [`-${letter}`, value]),
+export function sshArguments({ file, user, port, jumps }: SshOptions): string[] {
+  return Object.entries({ F: file, l: user, p: port, J: jumps }).flatMap(([letter, value]) =>
+    value === undefined ? [] : [`-${letter}`, value],
   );
 }
 
 /** Runs `ssh -G` for a host name, and parses its output. */
-async function querySsh(
-  alias: string,
-  options: SshOptions,
-  extraArgs: readonly string[] = [],
-): Promise<SshSettings> {
-  const args = [
-    "-G",
-    "-T",
-    ...sshArguments(options),
-    ...extraArgs,
-    "--",
-    alias,
-  ];
+async function querySsh(alias: string, options: SshOptions, extraArgs: readonly string[] = []): Promise<SshSettings> {
+  const args = ["-G", "-T", ...sshArguments(options), ...extraArgs, "--", alias];
   const { stdout, problem } = await runOpenSsh("ssh", args);
-  if (problem !== undefined)
-    throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${problem}`);
+  if (problem !== undefined) throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${problem}`);
   const settings = new Map<string, string[]>();
   for (const [, keyword = "", value = ""] of stdout.matchAll(/^(\S+) (.*)$/gm))
     settings.set(keyword, [...(settings.get(keyword) ?? []), value]);
@@ -170,11 +142,7 @@ async function querySsh(
  * Expands `~`, tokens and variables in an IdentityFile path. `ssh -G` prints IdentityFile unexpanded, so the path is
  * passed as ControlPath, which supports the same tokens and variables and which ssh does expand.
  */
-async function expandPath(
-  path: string,
-  alias: string,
-  options: SshOptions,
-): Promise<string> {
+async function expandPath(path: string, alias: string, options: SshOptions): Promise<string> {
   if (!/[%$]|^~[^/]/.test(path)) return expandHome(path);
   const option = `ControlPath="${path.replace(/["\\]/g, "\\$&")}"`;
   const settings = await querySsh(alias, options, ["-o", option]);
@@ -182,16 +150,10 @@ async function expandPath(
 }
 
 /** Expands a leading `~/`. Like ssh, this takes the home directory from the user database, not from HOME. */
-const expandHome = (path: string): string =>
-  path.startsWith("~/") ? userInfo().homedir + path.slice(1) : path;
+const expandHome = (path: string): string => (path.startsWith("~/") ? userInfo().homedir + path.slice(1) : path);
 
-const expandTokens = (
-  text: string,
-  tokens: Readonly<Record<string, string>>,
-): string =>
-  text.replace(/%(.)/g, (token, letter: string) =>
-    letter === "%" ? "%" : (tokens[letter] ?? token),
-  );
+const expandTokens = (text: string, tokens: Readonly<Record<string, string>>): string =>
+  text.replace(/%(.)/g, (token, letter: string) => (letter === "%" ? "%" : (tokens[letter] ?? token)));
 
 /**
  * Splits a list of paths from `ssh -G`, which separates paths with spaces and does not quote a path that contains a
@@ -204,12 +166,8 @@ function splitPaths(list: string | undefined): string[] {
 }
 
 /** Returns the agent's socket path for an IdentityAgent value, which is a path, an environment variable or "none". */
-function resolveAgentSocket(
-  identityAgent = "SSH_AUTH_SOCK",
-): string | undefined {
+function resolveAgentSocket(identityAgent = "SSH_AUTH_SOCK"): string | undefined {
   if (identityAgent === "none") return undefined;
   const isVariable = /^(SSH_AUTH_SOCK$|\$)/.test(identityAgent);
-  return isVariable
-    ? process.env[identityAgent.replace(/^\$/, "")] || undefined
-    : identityAgent;
+  return isVariable ? process.env[identityAgent.replace(/^\$/, "")] || undefined : identityAgent;
 }

@@ -2,24 +2,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isSameHost, readQueues } from "../../postfix/remote/queues";
 import { findSystemdUnitName } from "../../postfix/remote/strandedMail";
-import {
-  probeSmtp,
-  findSmtpTargets,
-  type SmtpProbe,
-} from "../../postfix/remote/greetings";
-import {
-  inspectCluster,
-  type ClusterInspection,
-} from "../../diagnosis/inspectCluster";
+import { probeSmtp, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/greetings";
+import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { renderScreen } from "./screen";
 import { buildStatusReport, type StatusReport } from "./status";
 import { formatStatusReport } from "./text";
-import {
-  postfixInstanceOfUnit,
-  defaultPostfixInstance,
-} from "../../postfix/instance";
+import { postfixInstanceOfUnit, defaultPostfixInstance } from "../../postfix/instance";
 import { toQueueCounts } from "../../postfix/queues";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
@@ -40,22 +30,13 @@ a node to the address of each Postfix stack.
   --watch              refresh every 2 s, until Ctrl-C
   --json               print the result as JSON
 `,
-  options: {
-    ...connectionOptions,
-    json: { type: "boolean" },
-    watch: { type: "boolean" },
-  },
+  options: { ...connectionOptions, json: { type: "boolean" }, watch: { type: "boolean" } },
   run: ({ values, output, cli }) => {
     const { json = false, watch = false, host, stack, cwd } = values;
     // Compare with a stack's state only if the connection comes from that stack.
     const usesStack = !host && values.connection === undefined;
     return withConnection(cli, values, (connection) =>
-      printStatus(
-        cli,
-        connection,
-        { json, watch, stack: usesStack ? { stack, cwd } : undefined },
-        output,
-      ),
+      printStatus(cli, connection, { json, watch, stack: usesStack ? { stack, cwd } : undefined }, output),
     );
   },
 });
@@ -89,17 +70,10 @@ async function printStatus(
   { out }: Output,
 ): Promise<number> {
   if (watch && json) throw new UsageError("--watch cannot be used with --json");
-  const readReport = createStatusReader(
-    cli.deployment.session(connection),
-    stack,
-  );
+  const readReport = createStatusReader(cli.deployment.session(connection), stack);
   if (watch) return watchStatus(readReport, out);
   const report = await readReport();
-  out(
-    json
-      ? `${JSON.stringify(report, undefined, 2)}\n`
-      : formatStatusReport(report),
-  );
+  out(json ? `${JSON.stringify(report, undefined, 2)}\n` : formatStatusReport(report));
   return 0;
 }
 
@@ -111,50 +85,27 @@ export function createStatusReader(
   session: ClusterSession,
   stack: StackChoice | undefined,
 ): () => Promise<StatusReport> {
-  const exportStack = () =>
-    stack && exportClusterResources(stack, session.connection);
+  const exportStack = () => stack && exportClusterResources(stack, session.connection);
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
-  let drift:
-    { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
+  let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
   let queues: { at: number; found: StatusReport["queues"] } | undefined;
-  let probes:
-    { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
+  let probes: { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
     const targets = findSmtpTargets(inspection);
     const targetsKey = JSON.stringify(targets);
     // The probes are awaited last, so that they run while the state and the queues are read.
     if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
-      probes = {
-        at: Date.now(),
-        of: targetsKey,
-        found: probeSmtp(session, inspection, targets),
-      };
+      probes = { at: Date.now(), of: targetsKey, found: probeSmtp(session, inspection, targets) };
     const { epoch } = inspection.cib.version;
-    const isDriftStale =
-      drift?.epoch !== epoch ||
-      (drift.found?.length && Date.now() - drift.at > driftCacheMs);
-    const declared = isDriftStale
-      ? await (firstExport ?? exportStack())
-      : undefined;
+    const isDriftStale = drift?.epoch !== epoch || (drift.found?.length && Date.now() - drift.at > driftCacheMs);
+    const declared = isDriftStale ? await (firstExport ?? exportStack()) : undefined;
     firstExport = undefined;
-    if (declared)
-      drift = {
-        epoch,
-        at: Date.now(),
-        found: await findStackDrift(session.deployment, declared),
-      };
+    if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
     if (!queues || Date.now() - queues.at > queueCacheMs)
-      queues = {
-        at: Date.now(),
-        found: await readQueueCounts(session, inspection),
-      };
-    return buildStatusReport(inspection, {
-      drift: drift?.found,
-      queues: queues.found,
-      smtp: await probes.found,
-    });
+      queues = { at: Date.now(), found: await readQueueCounts(session, inspection) };
+    return buildStatusReport(inspection, { drift: drift?.found, queues: queues.found, smtp: await probes.found });
   };
 }
 
@@ -163,8 +114,7 @@ async function findStackDrift(
   deployment: Deployment,
   { found, problem }: Awaited<ReturnType<typeof exportClusterResources>>,
 ): Promise<StatusReport["drift"]> {
-  if (problem !== undefined)
-    return [{ name: "", resourceId: "the stack's state", problem, inputs: [] }];
+  if (problem !== undefined) return [{ name: "", resourceId: "the stack's state", problem, inputs: [] }];
   return found.length > 0 ? detectDrift(deployment, found) : undefined;
 }
 
@@ -187,9 +137,7 @@ async function readQueueCounts(
   return Object.fromEntries(
     nodes.map(({ name }) => {
       // If Pacemaker is down on a node, its queue is listed under its host name instead of its node name.
-      const queue =
-        found.get(name) ??
-        [...found].find(([host]) => isSameHost(host, name))?.[1];
+      const queue = found.get(name) ?? [...found].find(([host]) => isSameHost(host, name))?.[1];
       return [name, queue && toQueueCounts(queue)];
     }),
   );
@@ -199,10 +147,7 @@ async function readQueueCounts(
  * Redraws the status until the user ends the process, which needs no cleanup. If the output is not a terminal, each
  * report is appended instead.
  */
-async function watchStatus(
-  readReport: () => Promise<StatusReport>,
-  out: Output["out"],
-): Promise<never> {
+async function watchStatus(readReport: () => Promise<StatusReport>, out: Output["out"]): Promise<never> {
   let lastReport = "";
   const isTerminal = process.stdout.isTTY;
   if (isTerminal) out("\x1b[2J");

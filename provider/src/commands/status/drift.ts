@@ -41,19 +41,10 @@ export interface Drift {
  * Returns the drift of each resource that differs from the cluster. All are compared concurrently, so they share one
  * CIB read.
  */
-export async function detectDrift(
-  { transport }: Deployment,
-  declared: readonly StackResource[],
-): Promise<Drift[]> {
+export async function detectDrift({ transport }: Deployment, declared: readonly StackResource[]): Promise<Drift[]> {
   // Discard the messages that the `read` handlers log during a refresh. They do not belong in the report.
-  const muted = new Deployment({
-    transport,
-    resourceTypes,
-    sink: async () => undefined,
-  });
-  const compared = await Promise.all(
-    declared.map((resource) => compareResource(muted, resource)),
-  );
+  const muted = new Deployment({ transport, resourceTypes, sink: async () => undefined });
+  const compared = await Promise.all(declared.map((resource) => compareResource(muted, resource)));
   return compared.flat();
 }
 
@@ -73,22 +64,15 @@ async function compareResource(
   if (resourceType.traits.managesFiles || resourceType.traits.formsCluster)
     return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
-    const read = await resourceType.read({
-      session: deployment.session(stored.connection),
-      state: stored,
-    });
+    const read = await resourceType.read({ session: deployment.session(stored.connection), state: stored });
     if (!read) return [{ ...summary, isGone: true, inputs: [] }];
     const current = toJson(read);
     const inputs = resourceType.inputNames
       .filter((input) => !isDeepStrictEqual(stored[input], current[input]))
       .map((input) =>
-        secrets.includes(input)
-          ? { input }
-          : { input, declared: stored[input], found: current[input] },
+        secrets.includes(input) ? { input } : { input, declared: stored[input], found: current[input] },
       );
-    return inputs.length > 0 || hasUnfinishedWork
-      ? [{ ...summary, inputs }]
-      : [];
+    return inputs.length > 0 || hasUnfinishedWork ? [{ ...summary, inputs }] : [];
   } catch (error) {
     const [problem = ""] = (error as Error).message.split("\n");
     return [{ ...summary, problem, inputs: [] }];
@@ -97,9 +81,6 @@ async function compareResource(
 
 /** Returns the nodes for which the state records pending work or changed files. */
 function unfinishedNodes({ pendingNodes, drift }: Properties): string[] {
-  const nodes = [
-    ...((pendingNodes ?? []) as string[]),
-    ...Object.keys((drift ?? {}) as object),
-  ];
+  const nodes = [...((pendingNodes ?? []) as string[]), ...Object.keys((drift ?? {}) as object)];
   return [...new Set(nodes)];
 }

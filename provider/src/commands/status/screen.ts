@@ -10,10 +10,7 @@ export interface TerminalSize {
  * Returns the text and escape sequences that redraw the terminal from its first line. The screen is not cleared first,
  * which would flicker. Long lines are truncated, because wrapped lines would scroll the first lines out of view.
  */
-export function renderScreen(
-  text: string,
-  { rows, columns }: TerminalSize,
-): string {
+export function renderScreen(text: string, { rows, columns }: TerminalSize): string {
   const lines = text.trimEnd().split("\n");
   const maxLines = (rows || 24) - 1;
   const width = columns || 80;

@@ -4,18 +4,8 @@ import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Queue } from "../../postfix/queues";
 import type { Drift } from "./drift";
-import {
-  diagnosticToJson,
-  findingKey,
-  formatSummary,
-  type Diagnostic,
-} from "../../diagnosis/diagnostic";
-import {
-  explainResources,
-  explainResource,
-  withSmtpFaults,
-  type Answer,
-} from "../explain/answer";
+import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
+import { explainResources, explainResource, withSmtpFaults, type Answer } from "../explain/answer";
 import { findFailovers, type Failover } from "../explain/failovers";
 import type { HealthVerdict } from "../../diagnosis/smtp";
 
@@ -65,22 +55,12 @@ export interface ResourceRow {
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function buildStatusReport(
   inspection: ClusterInspection,
-  {
-    smtp = [],
-    ...extras
-  }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
+  { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = explainResources(
-    inspection,
-    [],
-    smtp,
-  );
-  const nodes = simulated.nodes.map(({ name }) => ({
-    name,
-    idle: diagnoseIdleNode(evidence, name),
-  }));
+  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp);
+  const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
     ...{ at: now, from, controller: status.dc, quorate: status.quorate },
@@ -99,13 +79,8 @@ export function buildStatusReport(
 function reportToJson(report: StatusReport): object {
   return {
     ...report,
-    nodes: report.nodes.map(({ name, idle }) => ({
-      name,
-      idle: idle.map((cause) => formatSummary(cause)),
-    })),
-    resources: report.resources.map((row) =>
-      row.why ? { ...row, why: formatSummary(row.why) } : row,
-    ),
+    nodes: report.nodes.map(({ name, idle }) => ({ name, idle: idle.map((cause) => formatSummary(cause)) })),
+    resources: report.resources.map((row) => (row.why ? { ...row, why: formatSummary(row.why) } : row)),
     remarks: report.remarks.map(diagnosticToJson),
   };
 }
@@ -118,11 +93,7 @@ function buildRows(
   depth: number,
 ): ResourceRow[] {
   const resource = inspection.evidence.placement.objects.get(id)!;
-  const { state, nodes, kind, causes } = withSmtpFaults(
-    inspection,
-    explainResource(inspection, id, false),
-    smtp,
-  );
+  const { state, nodes, kind, causes } = withSmtpFaults(inspection, explainResource(inspection, id, false), smtp);
   const primitive = inspection.cib.primitives.get(id);
   const address = primitive?.options.ip ?? primitive?.options.ipv6addr;
   return [
@@ -132,8 +103,6 @@ function buildRows(
       ...(primitive ? { agent: primitive.agent } : {}),
       ...(causes[0] ? { why: causes[0] } : {}),
     },
-    ...resource.children.flatMap((child) =>
-      buildRows(inspection, smtp, child, depth + 1),
-    ),
+    ...resource.children.flatMap((child) => buildRows(inspection, smtp, child, depth + 1)),
   ];
 }

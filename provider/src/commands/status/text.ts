@@ -12,9 +12,7 @@ const maxFailoversShown = 5;
 
 export function formatStatusReport(report: StatusReport): string {
   const { nodes, resources, remarks, queues, drift } = report;
-  const ready = nodes
-    .filter(({ idle }) => idle.length === 0)
-    .map(({ name }) => name);
+  const ready = nodes.filter(({ idle }) => idle.length === 0).map(({ name }) => name);
   return [
     ...formatHeading(report),
     "",
@@ -22,9 +20,7 @@ export function formatStatusReport(report: StatusReport): string {
       nodes.map(({ name, idle }) => [
         idle.length > 0 ? "!" : " ",
         name,
-        idle.length > 0
-          ? idle.map((cause) => formatSummary(cause, name)).join("; ")
-          : "online",
+        idle.length > 0 ? idle.map((cause) => formatSummary(cause, name)).join("; ") : "online",
       ]),
     ),
     "",
@@ -37,9 +33,7 @@ export function formatStatusReport(report: StatusReport): string {
       remarks.map((remark) => truncateLine(`  - ${formatSummary(remark)}`)),
     ),
     ...formatSection("Differs from the stack", formatDrift(drift)),
-    ...(drift?.length === 0
-      ? ["", "The cluster matches the stack's state."]
-      : []),
+    ...(drift?.length === 0 ? ["", "The cluster matches the stack's state."] : []),
     ...(queues ? ["", ...wrapText(formatQueues(queues), "Mail queues: ")] : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
       ? ["", "For the cause and the fix: npx pulumi-pacemaker explain"]
@@ -50,12 +44,7 @@ export function formatStatusReport(report: StatusReport): string {
 }
 
 /** Formats the summary of the cluster, with the time aligned to the right. */
-function formatHeading({
-  at,
-  quorate,
-  controller,
-  nodes,
-}: StatusReport): string[] {
+function formatHeading({ at, quorate, controller, nodes }: StatusReport): string[] {
   const readyCount = nodes.filter(({ idle }) => idle.length === 0).length;
   const summary = [
     `${readyCount} of ${nodes.length} nodes ready`,
@@ -78,17 +67,12 @@ function formatFailovers({ failovers, at: now }: StatusReport): string[] {
     route: `${from} > ${to}`,
     outcome: [took === undefined ? "" : `${Math.round(took / 1000)} s`, cause],
   }));
-  const lines = alignRows(
-    rows.map(({ timeAndId, route, outcome }) => [
-      ...timeAndId,
-      route,
-      ...outcome,
-    ]),
-  );
+  const lines = alignRows(rows.map(({ timeAndId, route, outcome }) => [...timeAndId, route, ...outcome]));
   if (lines.every((line) => line.length <= terminalColumns)) return lines;
-  return formatRows(
-    rows.map(({ timeAndId, outcome }) => [...timeAndId, ...outcome]),
-  ).flatMap((line, index) => [line, ...wrapText(rows[index]!.route, "     ")]);
+  return formatRows(rows.map(({ timeAndId, outcome }) => [...timeAndId, ...outcome])).flatMap((line, index) => [
+    line,
+    ...wrapText(rows[index]!.route, "     "),
+  ]);
 }
 
 /**
@@ -100,17 +84,12 @@ function resourceCells(
   ready: readonly string[],
 ): string[] {
   const description = address ?? agent?.replace(/^ocf:\w+:/, "") ?? "";
-  const isEverywhere =
-    nodes.length > 1 &&
-    nodes.length === ready.length &&
-    ready.every((node) => nodes.includes(node));
+  const isEverywhere = nodes.length > 1 && nodes.length === ready.length && ready.every((node) => nodes.includes(node));
   return [
     state === "runs" ? " " : "!",
     "  ".repeat(depth) + truncateMiddle(id, 32),
     isEverywhere ? "all ready nodes" : formatNodes(nodes),
-    state === "runs"
-      ? description
-      : `${state}${why === undefined ? "" : `: ${formatSummary(why, id)}`}`,
+    state === "runs" ? description : `${state}${why === undefined ? "" : `: ${formatSummary(why, id)}`}`,
   ];
 }
 
@@ -120,17 +99,14 @@ const maxNodesWidth = 24;
 /** Lists the nodes, or only counts them if the list would be too long. */
 function formatNodes(nodes: readonly string[]): string {
   const all = nodes.join(", ");
-  if (nodes.length > 1 && all.length > maxNodesWidth)
-    return `${nodes.length} nodes`;
+  if (nodes.length > 1 && all.length > maxNodesWidth) return `${nodes.length} nodes`;
   return truncateMiddle(all, maxNodesWidth) || "-";
 }
 
 /** Shortens a name in the middle, because names usually differ at their beginning or at their end. */
 function truncateMiddle(name: string, maxLength: number): string {
   const half = Math.floor((maxLength - 1) / 2);
-  return name.length > maxLength
-    ? `${name.slice(0, maxLength - 1 - half)}…${name.slice(-half)}`
-    : name;
+  return name.length > maxLength ? `${name.slice(0, maxLength - 1 - half)}…${name.slice(-half)}` : name;
 }
 
 /** Aligns rows in columns, and truncates each line to the width of the terminal. */
@@ -157,48 +133,33 @@ function formatDrift(drift: readonly Drift[] = []): string[] {
   return drift.flatMap(describeDrift).flatMap((line) => wrapText(line, "  - "));
 }
 
-function describeDrift({
-  resourceId,
-  problem,
-  isGone,
-  unfinishedOn,
-  inputs,
-}: Drift): string[] {
+function describeDrift({ resourceId, problem, isGone, unfinishedOn, inputs }: Drift): string[] {
   const nodes = unfinishedOn?.length ? ` on ${unfinishedOn.join(", ")}` : "";
   return [
-    ...(problem === undefined
-      ? []
-      : [`${resourceId} could not be compared: ${problem}`]),
+    ...(problem === undefined ? [] : [`${resourceId} could not be compared: ${problem}`]),
     ...(isGone ? [`${resourceId} is not in the cluster`] : []),
     ...inputs.map((difference) =>
       "found" in difference || "declared" in difference
         ? `${resourceId}: ${difference.input} is ${formatValue(difference.found)}, but the program declares ${difference.declared === undefined ? "none" : formatValue(difference.declared)}`
         : `${resourceId}: ${difference.input} differs from the declared value (a secret)`,
     ),
-    ...(unfinishedOn
-      ? [`${resourceId}: changes are still pending${nodes}: run "pulumi up"`]
-      : []),
+    ...(unfinishedOn ? [`${resourceId}: changes are still pending${nodes}: run "pulumi up"`] : []),
   ];
 }
 
-const formatValue = (value: unknown): string =>
-  value === undefined ? "not set" : JSON.stringify(value);
+const formatValue = (value: unknown): string => (value === undefined ? "not set" : JSON.stringify(value));
 
 function formatQueues(queues: NonNullable<StatusReport["queues"]>): string {
   return Object.entries(queues)
     .map(([node, queue]) => {
       if (!queue) return `${node} unknown`;
       const size = countQueuedMessages(queue);
-      return size === 0
-        ? `${node} empty`
-        : `${node} ${size} (oldest ${describeAge(queue.oldestSeconds)})`;
+      return size === 0 ? `${node} empty` : `${node} ${size} (oldest ${describeAge(queue.oldestSeconds)})`;
     })
     .join(", ");
 }
 
 /** Truncates a line to the width of the terminal. `explain` shows the full text. */
 function truncateLine(line: string): string {
-  return line.length > terminalColumns
-    ? `${line.slice(0, terminalColumns - 1)}…`
-    : line;
+  return line.length > terminalColumns ? `${line.slice(0, terminalColumns - 1)}…` : line;
 }

@@ -3,17 +3,8 @@ import { isFencingDevice, type Cib } from "../../model/cib";
 import { isTrue, parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import type { ClusterStatus } from "../../model/status";
-import {
-  commandRemedy,
-  inlineRemedy,
-  parenthesizedRemedy,
-  type Diagnostic,
-} from "../diagnostic";
-import {
-  isInTransientStandby,
-  unstandbyCommand,
-  type Evidence,
-} from "./evidence";
+import { commandRemedy, inlineRemedy, parenthesizedRemedy, type Diagnostic } from "../diagnostic";
+import { isInTransientStandby, unstandbyCommand, type Evidence } from "./evidence";
 
 /** Describes the effect of each `no-quorum-policy` that does not stop all resources. */
 const noQuorumEffects: Readonly<Record<string, string>> = {
@@ -25,21 +16,13 @@ const noQuorumEffects: Readonly<Record<string, string>> = {
  * Returns the offline node of a two-node cluster without quorum. With `wait_for_all`, a single node lacks quorum only
  * until it has seen its peer once since it started.
  */
-function findAwaitedPeer({
-  quorate,
-  nodes,
-}: ClusterStatus): string | undefined {
+function findAwaitedPeer({ quorate, nodes }: ClusterStatus): string | undefined {
   const clusterNodes = nodes.filter(({ isRemote }) => !isRemote);
   const offline = clusterNodes.filter(({ online }) => !online);
-  return !quorate && clusterNodes.length === 2 && offline.length === 1
-    ? offline[0]!.name
-    : undefined;
+  return !quorate && clusterNodes.length === 2 && offline.length === 1 ? offline[0]!.name : undefined;
 }
 
-function readFencingSetup(cib: Cib): {
-  properties: Readonly<Record<string, string>>;
-  hasDevice: boolean;
-} {
+function readFencingSetup(cib: Cib): { properties: Readonly<Record<string, string>>; hasDevice: boolean } {
   return {
     properties: parsePlacement(cib.text).properties,
     hasDevice: [...cib.primitives.values()].some(isFencingDevice),
@@ -50,8 +33,7 @@ function readFencingSetup(cib: Cib): {
 export function diagnoseCluster(status: ClusterStatus, cib: Cib): Diagnostic[] {
   const { properties, hasDevice } = cib.memo(readFencingSetup, cib);
   const diagnostics: Diagnostic[] = [];
-  if (!status.quorate && status.quorumPolicy !== "ignore")
-    diagnostics.push(noQuorumDiagnostic(status));
+  if (!status.quorate && status.quorumPolicy !== "ignore") diagnostics.push(noQuorumDiagnostic(status));
   if (status.fencing && !hasDevice && !isTrue(properties["have-watchdog"]))
     diagnostics.push({
       code: "no-fencing-device",
@@ -90,27 +72,16 @@ function noQuorumDiagnostic(status: ClusterStatus): Diagnostic {
 }
 
 /** Lists the nodes that are offline or in standby, grouped by the command that brings them back. */
-export function diagnoseAbsentNodes(
-  status: ClusterStatus,
-  evidence: Evidence | undefined,
-): Diagnostic[] {
-  const offline = status.nodes
-    .filter((node) => !node.online)
-    .map(({ name }) => name);
+export function diagnoseAbsentNodes(status: ClusterStatus, evidence: Evidence | undefined): Diagnostic[] {
+  const offline = status.nodes.filter((node) => !node.online).map(({ name }) => name);
   const allStandby = status.nodes.filter(
     // Pacemaker also reports a node that has not joined yet as in standby.
     (node) => node.online && node.standby && !node.pending,
   );
-  const byOperator = allStandby
-    .filter((node) => !node.isStandbyOnFail)
-    .map(({ name }) => name);
-  const transient = byOperator.filter(
-    (name) => evidence !== undefined && isInTransientStandby(evidence, name),
-  );
+  const byOperator = allStandby.filter((node) => !node.isStandbyOnFail).map(({ name }) => name);
+  const transient = byOperator.filter((name) => evidence !== undefined && isInTransientStandby(evidence, name));
   const permanent = byOperator.filter((name) => !transient.includes(name));
-  const byFailure = allStandby
-    .filter((node) => node.isStandbyOnFail)
-    .map(({ name }) => name);
+  const byFailure = allStandby.filter((node) => node.isStandbyOnFail).map(({ name }) => name);
   const listNodes = (
     code: Diagnostic["code"],
     label: string,
@@ -119,25 +90,14 @@ export function diagnoseAbsentNodes(
   ): Diagnostic[] => {
     if (nodes.length === 0) return [];
     const subject = nodes.join(", ");
-    const remedy =
-      command === undefined ? {} : { remedy: parenthesizedRemedy(command) };
+    const remedy = command === undefined ? {} : { remedy: parenthesizedRemedy(command) };
     return [{ code, subject, text: `${label}: ${subject}`, ...remedy }];
   };
   return [
     ...listNodes("nodes-offline", "offline", offline),
-    ...listNodes(
-      "nodes-standby",
-      "in standby",
-      permanent,
-      `pcs node unstandby ${permanent.join(" ")}`,
-    ),
+    ...listNodes("nodes-standby", "in standby", permanent, `pcs node unstandby ${permanent.join(" ")}`),
     ...transient.flatMap((name) =>
-      listNodes(
-        "nodes-standby",
-        "in standby until its next start",
-        [name],
-        unstandbyCommand(evidence!, name),
-      ),
+      listNodes("nodes-standby", "in standby until its next start", [name], unstandbyCommand(evidence!, name)),
     ),
     // With evidence, `diagnoseUnusableNodes` reports these nodes.
     ...(evidence

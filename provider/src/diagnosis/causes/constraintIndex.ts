@@ -9,10 +9,7 @@ export interface SetMember {
 }
 
 /** Returns the resource sets of a constraint, with `id-ref` resolved. */
-export function resourceSetsOf(
-  { byId }: Placement,
-  constraint: XmlElement,
-): XmlElement[] {
+export function resourceSetsOf({ byId }: Placement, constraint: XmlElement): XmlElement[] {
   return children(constraint, "resource_set").flatMap((set) => {
     const reference = set.attributes["id-ref"];
     return reference === undefined ? [set] : (byId.get(reference) ?? []);
@@ -58,14 +55,10 @@ export function findConstraintsOn(
 function indexConstraints(placement: Placement): Lookup<IndexedConstraint> {
   const membersIn = (constraint: XmlElement): SetMember[] =>
     resourceSetsOf(placement, constraint).flatMap(setMembersOf);
-  const resourcesOf = ({ id }: SetMember): string[] =>
-    resolveResourceIds(placement, id);
+  const resourcesOf = ({ id }: SetMember): string[] => resolveResourceIds(placement, id);
   const indexed = placement.constraints
     .filter(({ name }) => name === "rsc_location" || name === "rsc_ticket")
-    .map((constraint) => ({
-      constraint,
-      members: indexBy(membersIn(constraint), resourcesOf),
-    }));
+    .map((constraint) => ({ constraint, members: indexBy(membersIn(constraint), resourcesOf) }));
   return indexBy(indexed, ({ constraint }) => {
     const { rsc, "rsc-pattern": pattern } = constraint.attributes;
     return [

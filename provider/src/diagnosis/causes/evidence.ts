@@ -54,22 +54,12 @@ export function usableNodes({ simulated }: Evidence): string[] {
  * Whether a node's standby attribute is transient, as a drill sets it. It lasts until the node restarts, and "pcs node
  * unstandby" does not remove it.
  */
-export function isInTransientStandby(
-  { placement }: Pick<ConfigurationEvidence, "placement">,
-  name: string,
-): boolean {
-  return placement.nodes.some(
-    (node) =>
-      node.name === name &&
-      node.attributes.get("standby")?.isTransient === true,
-  );
+export function isInTransientStandby({ placement }: Pick<ConfigurationEvidence, "placement">, name: string): boolean {
+  return placement.nodes.some((node) => node.name === name && node.attributes.get("standby")?.isTransient === true);
 }
 
 /** Returns the command that takes a node out of standby. */
-export const unstandbyCommand = (
-  evidence: Pick<ConfigurationEvidence, "placement">,
-  name: string,
-): string =>
+export const unstandbyCommand = (evidence: Pick<ConfigurationEvidence, "placement">, name: string): string =>
   isInTransientStandby(evidence, name)
     ? `crm_attribute --node ${name} --name standby --lifetime reboot --delete`
     : `pcs node unstandby ${name}`;
@@ -78,33 +68,19 @@ export const unstandbyCommand = (
  * Returns the "subjects" of a resource: its earlier group members, itself and its ancestors. A constraint that excludes
  * any of them from a node also excludes the resource.
  */
-export function placementSubjectsOf(
-  { placement }: Evidence,
-  id: string,
-): string[] {
+export function placementSubjectsOf({ placement }: Evidence, id: string): string[] {
   const chain = resourceAndAncestors(placement, id);
-  return [
-    ...earlierGroupMembers(placement, id),
-    ...chain.map((resource) => resource.id),
-  ];
+  return [...earlierGroupMembers(placement, id), ...chain.map((resource) => resource.id)];
 }
 
 /** Returns the members that precede the resource in its group. Empty if it is not in a group. */
-export function earlierGroupMembers(
-  placement: Placement,
-  id: string,
-): string[] {
+export function earlierGroupMembers(placement: Placement, id: string): string[] {
   const parent = placement.objects.get(placement.objects.get(id)?.parent ?? "");
-  return parent?.kind === "group"
-    ? parent.children.slice(0, parent.children.indexOf(id))
-    : [];
+  return parent?.kind === "group" ? parent.children.slice(0, parent.children.indexOf(id)) : [];
 }
 
 /** Returns the ID of the outermost group, clone or bundle around a resource, or its own ID if it has no parent. */
-export function outermostResourceOf(
-  { placement }: Evidence,
-  id: string,
-): string {
+export function outermostResourceOf({ placement }: Evidence, id: string): string {
   return resourceAndAncestors(placement, id).at(-1)?.id ?? id;
 }
 
@@ -120,13 +96,10 @@ export function referencedSubjects(
 }
 
 /** Returns a resolver that caches its results, because a tag or a template may cover most resources of the cluster. */
-function createCachedResolver(
-  placement: Placement,
-): (reference: string) => ReadonlySet<string> {
+function createCachedResolver(placement: Placement): (reference: string) => ReadonlySet<string> {
   const cache = new Map<string, ReadonlySet<string>>();
   return (reference) => {
-    const resolved =
-      cache.get(reference) ?? new Set(resolveResourceIds(placement, reference));
+    const resolved = cache.get(reference) ?? new Set(resolveResourceIds(placement, reference));
     cache.set(reference, resolved);
     return resolved;
   };
@@ -136,10 +109,7 @@ function createCachedResolver(
  * Maps a node name from the status to cluster nodes. A bundle's container appears in the status as a node; it maps to
  * the node that runs the connection resource of the same name.
  */
-export function hostNodesOf(
-  { simulated }: Pick<Evidence, "simulated">,
-  name: string,
-): readonly string[] {
+export function hostNodesOf({ simulated }: Pick<Evidence, "simulated">, name: string): readonly string[] {
   if (simulated.nodes.some((node) => node.name === name)) return [name];
   const connection = simulated.instances.get(name);
   return connection ? connection.flatMap(({ nodes }) => nodes) : [name];
@@ -151,11 +121,8 @@ export function runnablePartsOf(
   id: string,
 ): string[] {
   const primitives = primitivesIn(placement, id);
-  if (primitives.length > 0 || placement.objects.get(id)?.kind !== "bundle")
-    return primitives;
-  return implicitResourcesOf({ placement, simulated }, id).filter((resource) =>
-    isContainer(id, resource),
-  );
+  if (primitives.length > 0 || placement.objects.get(id)?.kind !== "bundle") return primitives;
+  return implicitResourcesOf({ placement, simulated }, id).filter((resource) => isContainer(id, resource));
 }
 
 /** Returns the resources that Pacemaker creates implicitly for a bundle. */
@@ -171,9 +138,7 @@ export function implicitResourcesOf(
     .filter((id) => isImplicitResourceOf(bundle, id));
 }
 
-function indexByPrefix(
-  instances: SimulatedStatus["instances"],
-): Lookup<string> {
+function indexByPrefix(instances: SimulatedStatus["instances"]): Lookup<string> {
   return indexBy([...instances.keys()], prefixesOf);
 }
 
@@ -183,10 +148,7 @@ function prefixesOf(id: string): string[] {
 }
 
 function isContainer(bundle: string, id: string): boolean {
-  return (
-    id.startsWith(`${bundle}-`) &&
-    /^(docker|podman|rkt)-\d+$/.test(id.slice(bundle.length + 1))
-  );
+  return id.startsWith(`${bundle}-`) && /^(docker|podman|rkt)-\d+$/.test(id.slice(bundle.length + 1));
 }
 
 /**
@@ -195,18 +157,14 @@ function isContainer(bundle: string, id: string): boolean {
 export function isImplicitResourceOf(bundle: string, id: string): boolean {
   return (
     isContainer(bundle, id) ||
-    (id.startsWith(`${bundle}-`) &&
-      /^(ip-[\da-f.]+|\d+)$/i.test(id.slice(bundle.length + 1)))
+    (id.startsWith(`${bundle}-`) && /^(ip-[\da-f.]+|\d+)$/i.test(id.slice(bundle.length + 1)))
   );
 }
 
 /** Maps an ID from the status to the configured resource. A container maps to its bundle, any other ID to itself. */
 export function configuredIdOf({ objects }: Placement, id: string): string {
   if (objects.has(id)) return id;
-  const bundle = prefixesOf(id).find(
-    (prefix) =>
-      objects.get(prefix)?.kind === "bundle" && isContainer(prefix, id),
-  );
+  const bundle = prefixesOf(id).find((prefix) => objects.get(prefix)?.kind === "bundle" && isContainer(prefix, id));
   return bundle ?? id;
 }
 
@@ -216,21 +174,14 @@ export function configuredIdOf({ objects }: Placement, id: string): string {
  *
  * @param role If it is the promoted role, only promoted instances count.
  */
-export function activeNodesOf(
-  evidence: Evidence,
-  id: string,
-  role?: string,
-): string[] {
+export function activeNodesOf(evidence: Evidence, id: string, role?: string): string[] {
   const { placement, simulated } = evidence;
   const resource = placement.objects.get(id);
-  const isPromoted = (roleName: string) =>
-    /^(promoted|master)$/i.test(roleName);
+  const isPromoted = (roleName: string) => /^(promoted|master)$/i.test(roleName);
   const nodesByPart = runnablePartsOf(evidence, id).map((primitive) =>
     (simulated.instances.get(primitive) ?? [])
       .filter((instance) =>
-        role !== undefined && isPromoted(role)
-          ? isPromoted(instance.role)
-          : instance.role !== "Stopped",
+        role !== undefined && isPromoted(role) ? isPromoted(instance.role) : instance.role !== "Stopped",
       )
       .flatMap(({ nodes }) => nodes)
       .flatMap((node) => hostNodesOf(evidence, node)),
@@ -238,9 +189,7 @@ export function activeNodesOf(
   const [first = [], ...others] = nodesByPart;
   return resource && isBundle(resource)
     ? [...new Set(nodesByPart.flat())]
-    : [...new Set(first)].filter((node) =>
-        others.every((nodes) => nodes.includes(node)),
-      );
+    : [...new Set(first)].filter((node) => others.every((nodes) => nodes.includes(node)));
 }
 
 function isBundle(resource: PlacedObject): boolean {
@@ -263,9 +212,7 @@ export function findStoppedPart(
     ...(containers.length > 0 ? [{ one: id, names: containers }] : []),
   ];
   for (const { one: partId, names } of parts) {
-    const instances = names.flatMap(
-      (name) => simulated.instances.get(name) ?? [],
-    );
+    const instances = names.flatMap((name) => simulated.instances.get(name) ?? []);
     if (instances.every(({ nodes }) => nodes.length === 0))
       return { id: partId, role: instances[0]?.role ?? "Stopped" };
   }
@@ -273,17 +220,12 @@ export function findStoppedPart(
 }
 
 /** Returns the pcs command group for a resource. Since pcs 0.12, "pcs resource" rejects fencing devices. */
-export function pcsCommandFor(
-  { objects }: Pick<Placement, "objects">,
-  id: string,
-): string {
+export function pcsCommandFor({ objects }: Pick<Placement, "objects">, id: string): string {
   const { class: standard } = objects.get(id)?.element.attributes ?? {};
   return standard === "stonith" ? "pcs stonith" : "pcs resource";
 }
 
 /** Joins names as in "a", "a and b", and "a, b and c". */
 export function joinWithAnd(names: readonly string[]): string {
-  return names.length < 2
-    ? (names[0] ?? "")
-    : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+  return names.length < 2 ? (names[0] ?? "") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }

@@ -6,36 +6,13 @@ import { formatRule } from "../../model/ruleText";
 import { infinityScore, formatScore, parseScore } from "../../model/score";
 import { isFalse, type Placement } from "../../model/placement";
 import { child, children, type XmlElement } from "../../model/xml";
-import {
-  findConstraintsOn,
-  isCliConstraint,
-  type IndexedConstraint,
-} from "./constraintIndex";
-import {
-  joinWithAnd,
-  referencedSubjects,
-  type ConfigurationEvidence,
-  type Evidence,
-  type NodeCause,
-} from "./evidence";
-import {
-  commandRemedy,
-  operatorRemedy,
-  subjectIs,
-  type Diagnostic,
-  type Remedy,
-} from "../diagnostic";
+import { findConstraintsOn, isCliConstraint, type IndexedConstraint } from "./constraintIndex";
+import { joinWithAnd, referencedSubjects, type ConfigurationEvidence, type Evidence, type NodeCause } from "./evidence";
+import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
 
 /** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
-export function locationCauses(
-  evidence: Evidence,
-  subjects: readonly string[],
-): NodeCause[] {
-  return findConstraintsOn(
-    evidence.placement,
-    "rsc_location",
-    subjects,
-  ).flatMap((indexed) =>
+export function locationCauses(evidence: Evidence, subjects: readonly string[]): NodeCause[] {
+  return findConstraintsOn(evidence.placement, "rsc_location", subjects).flatMap((indexed) =>
     affectedSubjects(evidence, indexed, subjects).flatMap((subject) => [
       ...banCauses(evidence, indexed.constraint, subject),
       ...exclusiveDiscoveryCauses(evidence, indexed.constraint, subject),
@@ -44,17 +21,10 @@ export function locationCauses(
 }
 
 /** Returns the nodes on which a location constraint gives any of the subjects a score of -INFINITY. */
-export function bannedNodes(
-  evidence: ConfigurationEvidence,
-  subjects: readonly string[],
-): Set<string> {
+export function bannedNodes(evidence: ConfigurationEvidence, subjects: readonly string[]): Set<string> {
   const constraints = findLocationConstraints(evidence, subjects);
   const isBanned = (node: string): boolean =>
-    constraints.some((constraint) =>
-      scoresOn(evidence, constraint, node).some(
-        ({ score }) => score <= -infinityScore,
-      ),
-    );
+    constraints.some((constraint) => scoresOn(evidence, constraint, node).some(({ score }) => score <= -infinityScore));
   const nodes = evidence.placement.nodes.map(({ name }) => name);
   return new Set(nodes.filter(isBanned));
 }
@@ -74,10 +44,7 @@ export function findPreferences(
 ): NodePreference[] {
   return findLocationConstraints(evidence, subjects)
     .flatMap((constraint) =>
-      scoresOn(evidence, constraint, node).map(({ score }) => ({
-        id: constraint.attributes.id ?? "",
-        score,
-      })),
+      scoresOn(evidence, constraint, node).map(({ score }) => ({ id: constraint.attributes.id ?? "", score })),
     )
     .filter(({ score }) => score > 0);
 }
@@ -88,22 +55,14 @@ export function diagnosePromotionBans(
   clone: string,
   nodes: readonly string[],
 ): Diagnostic[] {
-  const constraints = findConstraintsOn(evidence.placement, "rsc_location", [
-    clone,
-  ]);
+  const constraints = findConstraintsOn(evidence.placement, "rsc_location", [clone]);
   return constraints.flatMap(({ constraint }): Diagnostic | [] => {
     const { id = "", rsc, role, node: namedNode } = constraint.attributes;
     if (referencedSubjects(evidence, rsc, [clone]).length === 0) return [];
     if (namedNode !== undefined && !isPromoted(role)) return [];
-    const banned = nodes.filter((node) =>
-      scoresOn(evidence, constraint, node, true).some(({ score }) => score < 0),
-    );
+    const banned = nodes.filter((node) => scoresOn(evidence, constraint, node, true).some(({ score }) => score < 0));
     if (banned.length === 0) return [];
-    const ban = {
-      code: "promotion-ban",
-      nodes: banned,
-      constraint: id,
-    } as const;
+    const ban = { code: "promotion-ban", nodes: banned, constraint: id } as const;
     if (isDrbdFenceConstraint(id))
       return {
         ...ban,
@@ -115,29 +74,19 @@ export function diagnosePromotionBans(
       };
     return {
       ...ban,
-      ...subjectIs(
-        clone,
-        `not promoted on ${joinWithAnd(banned)} because of the constraint ${id}`,
-      ),
+      ...subjectIs(clone, `not promoted on ${joinWithAnd(banned)} because of the constraint ${id}`),
       remedy: commandRemedy(`pcs constraint delete ${id}`),
     };
   });
 }
 
 /** Returns the nodes that no location constraint allows, if the cluster is opt-in (`symmetric-cluster=false`). */
-export function optInCauses(
-  evidence: Evidence,
-  subjects: readonly string[],
-  topLevelId: string,
-): NodeCause[] {
+export function optInCauses(evidence: Evidence, subjects: readonly string[], topLevelId: string): NodeCause[] {
   const { placement } = evidence;
   if (!isFalse(placement.properties["symmetric-cluster"])) return [];
   const constraints = findLocationConstraints(evidence, subjects);
   const nodes = placement.nodes.filter(
-    ({ name }) =>
-      !constraints.some(
-        (constraint) => scoresOn(evidence, constraint, name).length > 0,
-      ),
+    ({ name }) => !constraints.some((constraint) => scoresOn(evidence, constraint, name).length > 0),
   );
   return [
     {
@@ -163,10 +112,7 @@ export function optInCauses(
  */
 export function optInRemedy(target: string): Remedy {
   return {
-    ...commandRemedy(
-      `pcs constraint location ${target} prefers NODE=0`,
-      "to allow it",
-    ),
+    ...commandRemedy(`pcs constraint location ${target} prefers NODE=0`, "to allow it"),
     overridesPlacement: true,
   };
 }
@@ -180,14 +126,9 @@ export function deleteLocationsRemedy(ids: readonly string[]): Remedy {
 }
 
 /** Returns the location constraints that apply to the start of any of the subjects. */
-function findLocationConstraints(
-  evidence: ConfigurationEvidence,
-  subjects: readonly string[],
-): XmlElement[] {
+function findLocationConstraints(evidence: ConfigurationEvidence, subjects: readonly string[]): XmlElement[] {
   return findConstraintsOn(evidence.placement, "rsc_location", subjects)
-    .filter(
-      (indexed) => affectedSubjects(evidence, indexed, subjects).length > 0,
-    )
+    .filter((indexed) => affectedSubjects(evidence, indexed, subjects).length > 0)
     .map(({ constraint }) => constraint);
 }
 
@@ -207,11 +148,7 @@ function affectedSubjects(
     .flatMap(({ id }) => referencedSubjects(evidence, id, subjects));
   return [
     ...referencedSubjects(evidence, rsc, subjects),
-    ...(pattern === undefined
-      ? []
-      : subjects.filter((id) =>
-          matchesPattern(evidence.placement, pattern, id),
-        )),
+    ...(pattern === undefined ? [] : subjects.filter((id) => matchesPattern(evidence.placement, pattern, id))),
     ...new Set(referenced),
   ];
 }
@@ -221,18 +158,11 @@ function isPromoted(role: string | undefined): boolean {
 }
 
 /** Whether an `rsc-pattern` matches a resource. Pacemaker matches only top-level resources, not their children. */
-function matchesPattern(
-  { objects }: Placement,
-  pattern: string,
-  id: string,
-): boolean {
+function matchesPattern({ objects }: Placement, pattern: string, id: string): boolean {
   if (objects.get(id)?.parent !== undefined) return false;
   const isInverted = pattern.startsWith("!");
   try {
-    return (
-      new RegExp(isInverted ? pattern.slice(1) : pattern).test(id) !==
-      isInverted
-    );
+    return new RegExp(isInverted ? pattern.slice(1) : pattern).test(id) !== isInverted;
   } catch {
     return false;
   }
@@ -261,35 +191,23 @@ function scoresOn(
   // A constraint applies only while its lifetime rules hold.
   const lifetime = children(child(constraint, "lifetime"), "rule");
   if (lifetime.some((rule) => evaluateRule(rule, context) === false)) return [];
-  if (node !== undefined)
-    return node.toLowerCase() === name.toLowerCase()
-      ? [{ score: parseScore(score) }]
-      : [];
+  if (node !== undefined) return node.toLowerCase() === name.toLowerCase() ? [{ score: parseScore(score) }] : [];
   return children(constraint, "rule")
     .flatMap((rule) => {
       const reference = rule.attributes["id-ref"];
-      return reference === undefined
-        ? [rule]
-        : (placement.byId.get(reference) ?? []);
+      return reference === undefined ? [rule] : (placement.byId.get(reference) ?? []);
     })
     .filter((rule) => isPromoted(rule.attributes.role ?? role) === forPromotion)
     .filter((rule) => evaluateRule(rule, context) !== false)
     .map((rule) => {
       const attribute = rule.attributes["score-attribute"];
-      const scoreText =
-        attribute === undefined
-          ? rule.attributes.score
-          : facts?.attributes.get(attribute)?.value;
+      const scoreText = attribute === undefined ? rule.attributes.score : facts?.attributes.get(attribute)?.value;
       return { score: parseScore(scoreText), rule };
     });
 }
 
 /** Returns a cause for each node to which the constraint gives a negative score. */
-function banCauses(
-  evidence: Evidence,
-  constraint: XmlElement,
-  subject: string,
-): NodeCause[] {
+function banCauses(evidence: Evidence, constraint: XmlElement, subject: string): NodeCause[] {
   const { id = "", "rsc-pattern": pattern } = constraint.attributes;
   return evidence.placement.nodes.flatMap(({ name }) =>
     scoresOn(evidence, constraint, name)
@@ -300,12 +218,7 @@ function banCauses(
           return {
             key: `${subject} ${id} ${name}`,
             nodes: [name],
-            diagnose: () =>
-              healthBanDiagnostic(
-                constraint.attributes.rsc ?? subject,
-                check,
-                name,
-              ),
+            diagnose: () => healthBanDiagnostic(constraint.attributes.rsc ?? subject, check, name),
           };
         const qualifiers = [
           ...(pattern === undefined ? [] : [`rsc-pattern ${pattern}`]),
@@ -314,8 +227,7 @@ function banCauses(
         ];
         const verb = score > -infinityScore ? "excluded" : "banned";
         const source = rule ? "the rule of the constraint" : "the constraint";
-        const suffix =
-          qualifiers.length > 0 ? ` (${qualifiers.join("; ")})` : "";
+        const suffix = qualifiers.length > 0 ? ` (${qualifiers.join("; ")})` : "";
         return {
           key: `${subject} ${id} ${rule?.attributes.id ?? ""} ${score}`,
           nodes: [name],
@@ -323,14 +235,8 @@ function banCauses(
             code: "location-ban",
             nodes,
             constraint: id,
-            details: [
-              Math.max(score, -infinityScore),
-              rule ? formatRule(rule) : "",
-            ],
-            ...subjectIs(
-              subject,
-              `${verb} from ${joinWithAnd(nodes)} by ${source} ${id}${suffix}`,
-            ),
+            details: [Math.max(score, -infinityScore), rule ? formatRule(rule) : ""],
+            ...subjectIs(subject, `${verb} from ${joinWithAnd(nodes)} by ${source} ${id}${suffix}`),
             remedy: deleteLocationsRemedy([id]),
           }),
         };
@@ -339,61 +245,36 @@ function banCauses(
 }
 
 /** Returns the ID of the health check whose bans the rule enforces, or undefined for any other rule. */
-function findBanningHealthCheck(
-  { placement }: Evidence,
-  constraint: string,
-  rule: XmlElement,
-): string | undefined {
+function findBanningHealthCheck({ placement }: Evidence, constraint: string, rule: XmlElement): string | undefined {
   const check = child(rule, "expression")?.attributes.attribute ?? "";
-  return healthCheckBanConstraint(check).id === constraint &&
-    placement.objects.has(check)
-    ? check
-    : undefined;
+  return healthCheckBanConstraint(check).id === constraint && placement.objects.has(check) ? check : undefined;
 }
 
 /**
  * Builds the diagnostic for a ban by a health check. The remedy deletes the node attribute and keeps the constraint.
  */
-export function healthBanDiagnostic(
-  address: string,
-  check: string,
-  node: string,
-): Diagnostic {
+export function healthBanDiagnostic(address: string, check: string, node: string): Diagnostic {
   return {
     code: "health-check-ban",
     subject: address,
     nodes: [node],
     details: [check],
     text: `the health check ${check} has banned ${address} from ${node} for ten minutes at most, because Postfix did not answer there`,
-    remedy: commandRemedy(
-      `attrd_updater --name ${check} --delete --node ${node}`,
-    ),
+    remedy: commandRemedy(`attrd_updater --name ${check} --delete --node ${node}`),
   };
 }
 
 /** Returns the nodes that `resource-discovery=exclusive` excludes: all that none of the exclusive constraints names. */
-function exclusiveDiscoveryCauses(
-  evidence: Evidence,
-  constraint: XmlElement,
-  subject: string,
-): NodeCause[] {
-  const isExclusive = (location: XmlElement) =>
-    location.attributes["resource-discovery"] === "exclusive";
+function exclusiveDiscoveryCauses(evidence: Evidence, constraint: XmlElement, subject: string): NodeCause[] {
+  const isExclusive = (location: XmlElement) => location.attributes["resource-discovery"] === "exclusive";
   if (!isExclusive(constraint)) return [];
-  const exclusive = findLocationConstraints(evidence, [subject]).filter(
-    isExclusive,
-  );
+  const exclusive = findLocationConstraints(evidence, [subject]).filter(isExclusive);
   // The exclusive constraints act together, so report them once, for the first of them.
   if (exclusive[0] !== constraint) return [];
   const ids = exclusive.map(({ attributes }) => attributes.id ?? "");
   const nodes = evidence.placement.nodes
     .map(({ name }) => name)
-    .filter(
-      (name) =>
-        !exclusive.some(
-          (location) => scoresOn(evidence, location, name).length > 0,
-        ),
-    );
+    .filter((name) => !exclusive.some((location) => scoresOn(evidence, location, name).length > 0));
   return [
     {
       key: `${subject} exclusive`,

@@ -2,12 +2,7 @@
 import { findProperty } from "../../model/propertyNames";
 import { resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isFalse, isTrue, primitivesIn } from "../../model/placement";
-import {
-  failCountCauses,
-  nodeHealthCauses,
-  diagnoseMisconfiguration,
-  utilizationCauses,
-} from "./capacity";
+import { failCountCauses, nodeHealthCauses, diagnoseMisconfiguration, utilizationCauses } from "./capacity";
 import {
   colocationCauses,
   findUnmetDependencies,
@@ -49,22 +44,12 @@ import {
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
  * node remains.
  */
-export function findReasonsNotStarted(
-  evidence: Evidence,
-  resources: readonly string[],
-): Diagnostic[] {
-  const visited = new Set(
-    resources.map((id) => configuredIdOf(evidence.placement, id)),
-  );
+export function findReasonsNotStarted(evidence: Evidence, resources: readonly string[]): Diagnostic[] {
+  const visited = new Set(resources.map((id) => configuredIdOf(evidence.placement, id)));
   const diagnostics = [...visited].flatMap((id) =>
-    findStoppedPart(evidence, id) !== undefined
-      ? diagnoseStopped(evidence, id, visited)
-      : diagnoseFrozen(evidence, id),
+    findStoppedPart(evidence, id) !== undefined ? diagnoseStopped(evidence, id, visited) : diagnoseFrozen(evidence, id),
   );
-  return uniqueDiagnostics([
-    ...diagnoseUnusableNodes(evidence),
-    ...diagnostics,
-  ]);
+  return uniqueDiagnostics([...diagnoseUnusableNodes(evidence), ...diagnostics]);
 }
 
 /** Diagnoses why Pacemaker does not act on an active resource, apart from maintenance mode and `is-managed=false`. */
@@ -80,21 +65,13 @@ function diagnoseFrozen(evidence: Evidence, id: string): Diagnostic[] {
  *
  * @param visited The resources that are already being diagnosed. Dependencies are added, so each is reported once.
  */
-function diagnoseStopped(
-  evidence: Evidence,
-  id: string,
-  visited: Set<string>,
-): Diagnostic[] {
+function diagnoseStopped(evidence: Evidence, id: string, visited: Set<string>): Diagnostic[] {
   const subjects = placementSubjectsOf(evidence, id);
   const settings = diagnoseStoppingSettings(evidence, id);
   const tickets = diagnoseMissingTickets(evidence, subjects);
-  const unmet = [
-    ...findStoppedPredecessor(evidence, id, visited),
-    ...findUnmetDependencies(evidence, subjects),
-  ];
+  const unmet = [...findStoppedPredecessor(evidence, id, visited), ...findUnmetDependencies(evidence, subjects)];
   const hasOtherCause =
-    settings.length + tickets.length + unmet.length > 0 ||
-    isTrue(evidence.placement.properties["stop-all-resources"]);
+    settings.length + tickets.length + unmet.length > 0 || isTrue(evidence.placement.properties["stop-all-resources"]);
   return [
     ...settings,
     ...tickets,
@@ -108,35 +85,21 @@ function diagnoseStopped(
  *
  * @param visited The resources that are already being diagnosed.
  */
-export function findReasonsNotPromoted(
-  evidence: Evidence,
-  id: string,
-  visited = new Set([id]),
-): Diagnostic[] {
+export function findReasonsNotPromoted(evidence: Evidence, id: string, visited = new Set([id])): Diagnostic[] {
   const [primitive = id] = primitivesIn(evidence.placement, id);
   const subjects = placementSubjectsOf(evidence, primitive);
   const unmet = findUnmetDependencies(evidence, subjects, "promote");
-  return [
-    ...diagnoseNotPromoted(evidence, id),
-    ...diagnoseDependencies(evidence, unmet, visited),
-  ];
+  return [...diagnoseNotPromoted(evidence, id), ...diagnoseDependencies(evidence, unmet, visited)];
 }
 
 /** Reports each unmet dependency, followed by the diagnosis of the required resource unless that is in `visited`. */
-function diagnoseDependencies(
-  evidence: Evidence,
-  unmet: readonly Dependency[],
-  visited: Set<string>,
-): Diagnostic[] {
+function diagnoseDependencies(evidence: Evidence, unmet: readonly Dependency[], visited: Set<string>): Diagnostic[] {
   return unmet.flatMap(({ diagnostic, requiredId }) => {
     const dependency = diagnostic ? [diagnostic] : [];
     const part = findStoppedPart(evidence, requiredId)?.id ?? requiredId;
     if (visited.has(part)) return dependency;
     visited.add(part);
-    const causes = [
-      ...diagnoseUnmanaged(evidence, part),
-      ...diagnoseStopped(evidence, part, visited),
-    ];
+    const causes = [...diagnoseUnmanaged(evidence, part), ...diagnoseStopped(evidence, part, visited)];
     return [
       ...dependency,
       ...(causes.length === 0 && lacksPromotion(evidence, part)
@@ -150,11 +113,7 @@ function diagnoseDependencies(
  * Returns the first stopped member that precedes the resource in its group, as a dependency. The dependency has no
  * diagnostic if that member is in `visited`, because it is then reported on its own.
  */
-function findStoppedPredecessor(
-  evidence: Evidence,
-  id: string,
-  visited: ReadonlySet<string>,
-): Dependency[] {
+function findStoppedPredecessor(evidence: Evidence, id: string, visited: ReadonlySet<string>): Dependency[] {
   const requiredId = earlierGroupMembers(evidence.placement, id).find(
     (member) => findStoppedPart(evidence, member) !== undefined,
   );
@@ -206,9 +165,7 @@ function diagnoseNoNodeLeft(
     return (
       score === undefined ||
       score < 0 ||
-      causes.some(
-        ({ lacksCapacity, nodes }) => lacksCapacity && nodes.includes(node),
-      )
+      causes.some(({ lacksCapacity, nodes }) => lacksCapacity && nodes.includes(node))
     );
   };
   const unexplained = usable.filter((node) => !explained.has(node));
@@ -223,13 +180,8 @@ function diagnoseNoNodeLeft(
     ({ name }) => !usable.includes(name) && !explained.has(name),
   );
   if (usable.length === 0 && hasUnavailableCandidate) return [];
-  return [
-    ...mergeNodeCauses(causes),
-    ...diagnoseUnexplainedNodes(evidence, id, unexplained),
-  ].map((diagnostic) =>
-    hasUnavailableCandidate && diagnostic.remedy?.overridesPlacement
-      ? withoutRemedy(diagnostic)
-      : diagnostic,
+  return [...mergeNodeCauses(causes), ...diagnoseUnexplainedNodes(evidence, id, unexplained)].map((diagnostic) =>
+    hasUnavailableCandidate && diagnostic.remedy?.overridesPlacement ? withoutRemedy(diagnostic) : diagnostic,
   );
 }
 
@@ -237,30 +189,18 @@ function diagnoseNoNodeLeft(
  * Diagnoses excluded nodes for which no cause was found. Either the group runs on another node, or the cause is
  * unknown.
  */
-function diagnoseUnexplainedNodes(
-  evidence: Evidence,
-  id: string,
-  nodes: readonly string[],
-): Diagnostic[] {
+function diagnoseUnexplainedNodes(evidence: Evidence, id: string, nodes: readonly string[]): Diagnostic[] {
   if (nodes.length === 0) return [];
   const { placement, now } = evidence;
-  const [groupNode] = earlierGroupMembers(placement, id).flatMap((member) =>
-    activeNodesOf(evidence, member),
-  );
+  const [groupNode] = earlierGroupMembers(placement, id).flatMap((member) => activeNodesOf(evidence, member));
   if (groupNode === undefined || nodes.includes(groupNode))
     return [
       {
         code: "unknown-reason",
         nodes,
-        ...subjectIs(
-          id,
-          `excluded from ${joinWithAnd(nodes)} for an unknown reason`,
-        ),
+        ...subjectIs(id, `excluded from ${joinWithAnd(nodes)} for an unknown reason`),
         remedy: inlineRemedy(
-          [
-            `crm_resource --why --resource ${id}`,
-            "crm_simulate --live-check --show-scores",
-          ],
+          [`crm_resource --why --resource ${id}`, "crm_simulate --live-check --show-scores"],
           (why, scores) => `: run ${why} and ${scores} on a node for details`,
         ),
       },
@@ -275,19 +215,11 @@ function diagnoseUnexplainedNodes(
       ...subjectIs(
         id,
         `excluded from ${joinWithAnd(nodes)}, because the group ${parent} runs on ${groupNode}` +
-          (isNonCritical
-            ? " and does not move for a member that is not critical (critical=false)"
-            : ""),
+          (isNonCritical ? " and does not move for a member that is not critical (critical=false)" : ""),
       ),
       remedy: isNonCritical
-        ? commandRemedy(
-            commandToRemoveMeta(critical, "critical"),
-            "to let the group move",
-          )
-        : commandRemedy(
-            `pcs resource move ${parent} NODE`,
-            "to move the group",
-          ),
+        ? commandRemedy(commandToRemoveMeta(critical, "critical"), "to let the group move")
+        : commandRemedy(`pcs resource move ${parent} NODE`, "to move the group"),
     },
   ];
 }
@@ -295,8 +227,7 @@ function diagnoseUnexplainedNodes(
 /** Merges the causes with the same key into one diagnostic that lists all their nodes. */
 function mergeNodeCauses(causes: readonly NodeCause[]): Diagnostic[] {
   const byKey = new Map<string, NodeCause[]>();
-  for (const cause of causes)
-    byKey.set(cause.key, [...(byKey.get(cause.key) ?? []), cause]);
+  for (const cause of causes) byKey.set(cause.key, [...(byKey.get(cause.key) ?? []), cause]);
   return [...byKey.values()].flatMap((sameKey) => {
     const nodes = [...new Set(sameKey.flatMap((cause) => cause.nodes))].sort();
     return nodes.length > 0 ? [sameKey[0]!.diagnose(nodes)] : [];
@@ -304,13 +235,8 @@ function mergeNodeCauses(causes: readonly NodeCause[]): Diagnostic[] {
 }
 
 /** Diagnoses the nodes that cannot run resources, except cleanly offline and standby nodes, which callers report. */
-export function diagnoseUnusableNodes({
-  placement,
-  simulated,
-}: Evidence): Diagnostic[] {
-  const isFencingEnabled = !isFalse(
-    findProperty(placement.properties, "stonith-enabled").value,
-  );
+export function diagnoseUnusableNodes({ placement, simulated }: Evidence): Diagnostic[] {
+  const isFencingEnabled = !isFalse(findProperty(placement.properties, "stonith-enabled").value);
   return simulated.nodes.flatMap((node): Diagnostic | [] => {
     const { name } = node;
     if (node.unclean && isFencingEnabled)
@@ -334,8 +260,7 @@ export function diagnoseUnusableNodes({
         ...subjectIs(name, "in standby after a failure (on-fail=standby)"),
         remedy: commandRemedy("pcs resource cleanup"),
       };
-    if (node.shutdown)
-      return { code: "node-shutdown", ...subjectIs(name, "being shut down") };
+    if (node.shutdown) return { code: "node-shutdown", ...subjectIs(name, "being shut down") };
     if (!node.pending) return [];
     return {
       code: "node-pending",

@@ -3,22 +3,11 @@ import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
 import { resourceAndAncestors, primitivesIn } from "../../model/placement";
 import { formatScore, infinityScore, parseScore } from "../../model/score";
 import { nodeHealthCauses } from "./capacity";
-import {
-  activeNodesOf,
-  placementSubjectsOf,
-  unstandbyCommand,
-  usableNodes,
-  type Evidence,
-} from "./evidence";
+import { activeNodesOf, placementSubjectsOf, unstandbyCommand, usableNodes, type Evidence } from "./evidence";
 import { findPreferences } from "./location";
 import { diagnoseCloneLimits } from "./settings";
 import { findNodeCauses, diagnoseUnusableNodes } from "./notStarted";
-import {
-  commandRemedy,
-  subjectIs,
-  uniqueDiagnostics,
-  type Diagnostic,
-} from "../diagnostic";
+import { commandRemedy, subjectIs, uniqueDiagnostics, type Diagnostic } from "../diagnostic";
 
 /** A node on which a resource does not run, and the reasons. */
 export interface OtherNode {
@@ -27,10 +16,7 @@ export interface OtherNode {
 }
 
 /** Diagnoses each node on which a running resource, group or clone is not active. */
-export function diagnoseOtherNodes(
-  evidence: Evidence,
-  id: string,
-): OtherNode[] {
+export function diagnoseOtherNodes(evidence: Evidence, id: string): OtherNode[] {
   const activeNodes = activeNodesOf(evidence, id);
   const usable = usableNodes(evidence);
   return evidence.simulated.nodes
@@ -44,10 +30,7 @@ export function diagnoseOtherNodes(
 }
 
 /** Diagnoses why a node cannot run any resource. Returns an empty list if it can. */
-export function diagnoseIdleNode(
-  evidence: Evidence,
-  name: string,
-): Diagnostic[] {
+export function diagnoseIdleNode(evidence: Evidence, name: string): Diagnostic[] {
   const { simulated } = evidence;
   // Pacemaker reports an unhealthy node as online, but keeps resources off it.
   if (usableNodes(evidence).includes(name))
@@ -56,19 +39,11 @@ export function diagnoseIdleNode(
       .map(({ diagnose }) => diagnose([name]));
   const nodes = simulated.nodes.filter((node) => node.name === name);
   const [node] = nodes;
-  const diagnostics = diagnoseUnusableNodes({
-    ...evidence,
-    simulated: { ...simulated, nodes },
-  });
+  const diagnostics = diagnoseUnusableNodes({ ...evidence, simulated: { ...simulated, nodes } });
   if (diagnostics.length > 0 || !node) return diagnostics;
-  if (!node.online)
-    return [{ code: "node-offline", ...subjectIs(name, "offline") }];
+  if (!node.online) return [{ code: "node-offline", ...subjectIs(name, "offline") }];
   return [
-    {
-      code: "node-standby",
-      ...subjectIs(name, "in standby"),
-      remedy: commandRemedy(unstandbyCommand(evidence, name)),
-    },
+    { code: "node-standby", ...subjectIs(name, "in standby"), remedy: commandRemedy(unstandbyCommand(evidence, name)) },
   ];
 }
 
@@ -83,8 +58,7 @@ function diagnoseAvoidedNode(
   const causes = (primitives.length > 0 ? primitives : [id])
     .flatMap((primitive) => findNodeCauses(evidence, primitive))
     .filter(({ nodes }) => nodes.includes(node));
-  if (causes.length > 0)
-    return uniqueDiagnostics(causes.map(({ diagnose }) => diagnose([node])));
+  if (causes.length > 0) return uniqueDiagnostics(causes.map(({ diagnose }) => diagnose([node])));
   // A group member is placed with its group.
   const { parent = "" } = evidence.placement.objects.get(id) ?? {};
   if (evidence.placement.objects.get(parent)?.kind === "group")
@@ -98,16 +72,11 @@ function diagnoseAvoidedNode(
         code: "unknown-reason",
         nodes: [node],
         ...subjectIs(id, `excluded from ${node} for an unknown reason`),
-        remedy: commandRemedy(
-          "crm_simulate --live-check --show-scores",
-          "on a node for details",
-        ),
+        remedy: commandRemedy("crm_simulate --live-check --show-scores", "on a node for details"),
       },
     ];
   const [first = id] = primitives;
-  const isCloned = resourceAndAncestors(evidence.placement, first).some(
-    isCloneOrBundle,
-  );
+  const isCloned = resourceAndAncestors(evidence.placement, first).some(isCloneOrBundle);
   const limits = isCloned ? diagnoseCloneLimits(evidence, first) : [];
   if (limits.length > 0) return limits;
   const text = isCloned
@@ -117,28 +86,20 @@ function diagnoseAvoidedNode(
 }
 
 /** Explains why a resource stays on its nodes although `node` may run it too: a location preference, or stickiness. */
-function describePreference(
-  evidence: Evidence,
-  id: string,
-  activeNodes: readonly string[],
-  node: string,
-): string {
+function describePreference(evidence: Evidence, id: string, activeNodes: readonly string[], node: string): string {
   const { placement, now } = evidence;
   const [first = id] = primitivesIn(placement, id);
   const subjects = placementSubjectsOf(evidence, first);
   const preferences = activeNodes.flatMap((name) =>
     findPreferences(evidence, subjects, name).map(
-      (preference) =>
-        `${preference.id} prefers ${name} with score ${formatScore(preference.score)}`,
+      (preference) => `${preference.id} prefers ${name} with score ${formatScore(preference.score)}`,
     ),
   );
   const stickiness = resolveMeta(placement, first, "resource-stickiness", now);
   const isSticky = parseScore(stickiness?.value ?? "0") > 0;
   const reasons = [
     ...preferences,
-    ...(isSticky
-      ? [`it stays where it is (resource-stickiness=${stickiness!.value})`]
-      : []),
+    ...(isSticky ? [`it stays where it is (resource-stickiness=${stickiness!.value})`] : []),
   ];
   return reasons.length > 0
     ? `${node} may run ${id} too, but ${reasons.join(", and ")}`

@@ -3,25 +3,14 @@ import { resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isTrue, primitivesIn, type NodeFacts } from "../../model/placement";
 import { parseScore } from "../../model/score";
 import { colocationCauses, diagnoseMissingTickets } from "./dependencies";
-import {
-  joinWithAnd,
-  activeNodesOf,
-  placementSubjectsOf,
-  type Evidence,
-} from "./evidence";
+import { joinWithAnd, activeNodesOf, placementSubjectsOf, type Evidence } from "./evidence";
 import { diagnosePromotionBans } from "./location";
 import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 
 /** Returns the online nodes that run an instance. The status still lists the instances of a lost node. */
-function onlineInstanceNodes(
-  evidence: Evidence,
-  id: string,
-  role?: string,
-): string[] {
+function onlineInstanceNodes(evidence: Evidence, id: string, role?: string): string[] {
   const { nodes } = evidence.simulated;
-  return activeNodesOf(evidence, id, role).filter((name) =>
-    nodes.some((node) => node.name === name && node.online),
-  );
+  return activeNodesOf(evidence, id, role).filter((name) => nodes.some((node) => node.name === name && node.online));
 }
 
 /** Whether the resource is a promotable clone that runs on an online node but is promoted on none. */
@@ -30,8 +19,7 @@ export function lacksPromotion(evidence: Evidence, id: string): boolean {
   const resource = placement.objects.get(id);
   const isPromotable =
     resource?.kind === "master" ||
-    (resource?.kind === "clone" &&
-      isTrue(resolveMeta(placement, id, "promotable", now)?.value));
+    (resource?.kind === "clone" && isTrue(resolveMeta(placement, id, "promotable", now)?.value));
   return (
     isPromotable &&
     onlineInstanceNodes(evidence, id).length > 0 &&
@@ -49,10 +37,7 @@ function promotionCandidates({ attributes }: NodeFacts): Set<string> {
 }
 
 /** Diagnoses why no instance of a clone is promoted. The caller adds the dependencies that are not running. */
-export function diagnoseNotPromoted(
-  evidence: Evidence,
-  id: string,
-): Diagnostic[] {
+export function diagnoseNotPromoted(evidence: Evidence, id: string): Diagnostic[] {
   const { placement } = evidence;
   const nodes = onlineInstanceNodes(evidence, id).sort();
   const [primitive = id] = primitivesIn(placement, id);
@@ -63,9 +48,7 @@ export function diagnoseNotPromoted(
     .map(({ name }) => name)
     .filter((name) => nodes.includes(name));
   const colocations = colocationCauses(evidence, subjects, "promote");
-  const areAllExcluded = candidates.every((name) =>
-    colocations.some((cause) => cause.nodes.includes(name)),
-  );
+  const areAllExcluded = candidates.every((name) => colocations.some((cause) => cause.nodes.includes(name)));
   const diagnostics = [
     ...diagnosePromotionSettings(evidence, id, primitive),
     ...diagnosePromotionBans(evidence, id, nodes),
@@ -86,11 +69,7 @@ export function diagnoseNotPromoted(
 }
 
 /** Diagnoses the meta attributes that forbid promotion: `target-role=Unpromoted` and `promoted-max=0`. */
-function diagnosePromotionSettings(
-  { placement, now }: Evidence,
-  clone: string,
-  primitive: string,
-): Diagnostic[] {
+function diagnosePromotionSettings({ placement, now }: Evidence, clone: string, primitive: string): Diagnostic[] {
   const diagnostics: Diagnostic[] = [];
   const role = resolveMeta(placement, primitive, "target-role", now);
   if (role && /^(unpromoted|slave)$/i.test(role.value))

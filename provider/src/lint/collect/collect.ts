@@ -1,11 +1,6 @@
 /** Collects the evidence for the lint rules from a running cluster. */
 import { PacemakerError } from "../../common/errors";
-import {
-  createLintEvidence,
-  votingNodeNames,
-  type LintEvidence,
-  type NodeSnapshot,
-} from "../evidence";
+import { createLintEvidence, votingNodeNames, type LintEvidence, type NodeSnapshot } from "../evidence";
 import type { ClusterStatus } from "../../model/status";
 import { parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
@@ -57,8 +52,7 @@ export async function collectLintEvidence(
     votingNodeNames(clusterEvidence).map(async (node) => {
       try {
         const nodeStatus = status.nodes.find(({ name }) => name === node);
-        if (!nodeStatus?.online)
-          throw new PacemakerError("connect", `${node} is offline.`);
+        if (!nodeStatus?.online) throw new PacemakerError("connect", `${node} is offline.`);
         nodes.set(node, await inspectNode(session, node, targets));
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
@@ -66,51 +60,29 @@ export async function collectLintEvidence(
     }),
   );
   const statusAfter = await readStatus(member);
-  return {
-    evidence: {
-      ...clusterEvidence,
-      nodes,
-      status: withoutChangedResources(status, statusAfter),
-    },
-    unseen,
-  };
+  return { evidence: { ...clusterEvidence, nodes, status: withoutChangedResources(status, statusAfter) }, unseen };
 }
 
 /**
  * Returns `before` without the resources whose role or nodes changed while the nodes were inspected. The nodes' reports
  * about those resources may be inconsistent.
  */
-function withoutChangedResources(
-  before: ClusterStatus,
-  after: ClusterStatus,
-): ClusterStatus {
+function withoutChangedResources(before: ClusterStatus, after: ClusterStatus): ClusterStatus {
   const resources = [...before.resources].filter(([id, { nodes, role }]) => {
     const resourceAfter = after.resources.get(id);
-    return (
-      resourceAfter?.role === role &&
-      resourceAfter.nodes.join() === nodes.join()
-    );
+    return resourceAfter?.role === role && resourceAfter.nodes.join() === nodes.join();
   });
   return { ...before, resources: new Map(resources) };
 }
 
 /** Returns the quorum flags that corosync-quorumtool prints, or undefined if the login user may not run it. */
-async function readQuorumFlags({
-  host,
-}: ClusterNode): Promise<string[] | undefined> {
-  const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], {
-    rights: "cluster",
-    reads: true,
-  });
+async function readQuorumFlags({ host }: ClusterNode): Promise<string[] | undefined> {
+  const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], { rights: "cluster", reads: true });
   return parseQuorumFlags(stdout);
 }
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
-async function inspectNode(
-  session: ClusterSession,
-  node: string,
-  targets: InspectionTargets,
-) {
+async function inspectNode(session: ClusterSession, node: string, targets: InspectionTargets) {
   const member = await findNodeByName(session, node);
   if (!member)
     throw new PacemakerError(

@@ -4,26 +4,14 @@
  */
 import { createHash } from "node:crypto";
 import { isIPv6 } from "node:net";
-import {
-  servicePrimitives,
-  type LintEvidence,
-  type NodeSnapshot,
-  type UnitSnapshot,
-} from "../evidence";
+import { servicePrimitives, type LintEvidence, type NodeSnapshot, type UnitSnapshot } from "../evidence";
 import { managedIpAddress } from "../../model/addresses";
 import { isFencingDevice } from "../../model/cib";
 import { listUnitManagers } from "../../model/managers";
 import { parseAddresses, showAddressesCommand } from "../../model/network";
 import { parseUnit, startProperties, unitProperties } from "../../model/unit";
-import {
-  greetingParameters,
-  parsePostconfOutput,
-} from "../../postfix/hotStandby";
-import {
-  findConfigFolderCommand,
-  postfixInstanceOfUnit,
-  emptyMynetworksOption,
-} from "../../postfix/instance";
+import { greetingParameters, parsePostconfOutput } from "../../postfix/hotStandby";
+import { findConfigFolderCommand, postfixInstanceOfUnit, emptyMynetworksOption } from "../../postfix/instance";
 import { postfixSetupScript, type PostfixSetup } from "../../postfix/sync";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
@@ -60,9 +48,7 @@ export interface InspectionTargets {
 }
 
 /** Determines from the CIB and the cluster status what to inspect on the nodes. */
-export function findInspectionTargets(
-  evidence: LintEvidence,
-): InspectionTargets {
+export function findInspectionTargets(evidence: LintEvidence): InspectionTargets {
   const { cib, status } = evidence;
   const services = servicePrimitives(evidence);
   const addressResources = services.flatMap((primitive) => {
@@ -71,10 +57,7 @@ export function findInspectionTargets(
   });
   const devices = [...cib.primitives.values()].filter(isFencingDevice);
   const instances = services.flatMap(
-    ({ agent }) =>
-      postfixInstanceOfUnit(
-        agent.startsWith("systemd:") ? agent.slice(8) : "",
-      ) ?? [],
+    ({ agent }) => postfixInstanceOfUnit(agent.startsWith("systemd:") ? agent.slice(8) : "") ?? [],
   );
   return {
     units: sortedUnique(
@@ -84,9 +67,7 @@ export function findInspectionTargets(
     ),
     addresses: sortedUnique(addressResources.map(({ ip }) => ip)),
     stoppedAddresses: sortedUnique(
-      addressResources
-        .filter(({ id }) => status.resources.get(id)?.nodes.length === 0)
-        .map(({ ip }) => ip),
+      addressResources.filter(({ id }) => status.resources.get(id)?.nodes.length === 0).map(({ ip }) => ip),
     ),
     agents: new Map(
       [...services, ...devices].flatMap(({ agent }) => {
@@ -98,8 +79,7 @@ export function findInspectionTargets(
   };
 }
 
-const sortedUnique = (items: readonly string[]): string[] =>
-  [...new Set(items)].sort();
+const sortedUnique = (items: readonly string[]): string[] => [...new Set(items)].sort();
 
 /** Returns the path of the executable of an OCF agent or fence agent, or undefined for other agent classes. */
 function agentPath(agent: string): string | undefined {
@@ -132,52 +112,21 @@ const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" 
 
 /** Returns the Python script that runs all inspection commands on a node. */
 export function buildInspectionScript(targets: InspectionTargets): string {
-  const {
-    units,
-    addresses,
-    stoppedAddresses: silent,
-    agents,
-    postfix,
-  } = targets;
+  const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
   const jobs: Record<string, Job> = {
     addresses: { argv: showAddressesCommand },
     pacemaker: { argv: ["pacemakerd", "--version"] },
     agents: { argv: ["sha256sum", "--", ...new Set(agents.values())] },
-    ...(units.length > 0 && {
-      units: { argv: ["/bin/sh", "-c", showUnitsScript, "units", ...units] },
-    }),
-    ...jobsFor(units, "unit", (unit) => ({
-      argv: ["systemctl", "cat", "--", unit],
-    })),
+    ...(units.length > 0 && { units: { argv: ["/bin/sh", "-c", showUnitsScript, "units", ...units] } }),
+    ...jobsFor(units, "unit", (unit) => ({ argv: ["systemctl", "cat", "--", unit] })),
     ...jobsFor(addresses, "route", (ip) => ({
-      argv: [
-        "ip",
-        addressFamilyFlag(ip),
-        "-json",
-        "route",
-        "show",
-        "match",
-        ip,
-      ],
+      argv: ["ip", addressFamilyFlag(ip), "-json", "route", "show", "match", ip],
     })),
-    ...jobsFor(silent, "ping", (ip) => ({
-      argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip],
-    })),
-    ...jobsFor(postfix, "folder", (instance) => ({
-      argv: findConfigFolderCommand(instance),
-    })),
-    ...jobsFor(postfix, "setup", (instance) => ({
-      argv: pythonCommand("-"),
-      stdin: postfixSetupScript(instance),
-    })),
+    ...jobsFor(silent, "ping", (ip) => ({ argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip] })),
+    ...jobsFor(postfix, "folder", (instance) => ({ argv: findConfigFolderCommand(instance) })),
+    ...jobsFor(postfix, "setup", (instance) => ({ argv: pythonCommand("-"), stdin: postfixSetupScript(instance) })),
     ...jobsFor(postfix, "settings", (instance) => ({
-      argv: [
-        "/bin/sh",
-        "-c",
-        showPostfixSettingsScript,
-        "postconf",
-        ...findConfigFolderCommand(instance),
-      ],
+      argv: ["/bin/sh", "-c", showPostfixSettingsScript, "postconf", ...findConfigFolderCommand(instance)],
     })),
   };
   // Encoding the jobs as JSON twice yields a string literal that is also valid in Python.
@@ -187,28 +136,13 @@ export function buildInspectionScript(targets: InspectionTargets): string {
 const addressFamilyFlag = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");
 
 /** Creates one job for each item, named "PREFIX ITEM". */
-function jobsFor(
-  items: readonly string[],
-  prefix: string,
-  createJob: (item: string) => Job,
-): Record<string, Job> {
-  return Object.fromEntries(
-    items.map((item) => [`${prefix} ${item}`, createJob(item)]),
-  );
+function jobsFor(items: readonly string[], prefix: string, createJob: (item: string) => Job): Record<string, Job> {
+  return Object.fromEntries(items.map((item) => [`${prefix} ${item}`, createJob(item)]));
 }
 
 /** Parses the results of a node's inspection commands. The data of commands that failed is omitted. */
-export function parseNodeSnapshot(
-  targets: InspectionTargets,
-  results: JobResults,
-): NodeSnapshot {
-  const {
-    units,
-    addresses,
-    stoppedAddresses: silent,
-    agents,
-    postfix,
-  } = targets;
+export function parseNodeSnapshot(targets: InspectionTargets, results: JobResults): NodeSnapshot {
+  const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
   const stdoutOf = (name: string): string | undefined => {
     const result = results[name];
     return result?.code === 0 ? result.stdout : undefined;
@@ -216,12 +150,8 @@ export function parseNodeSnapshot(
   return {
     units: parseUnits(stdoutOf("units") ?? ""),
     addresses: parseAddresses(stdoutOf("addresses") ?? "[]"),
-    routed: new Set(
-      addresses.filter((ip) => hasDirectRoute(stdoutOf(`route ${ip}`) ?? "[]")),
-    ),
-    answering: new Set(
-      silent.filter((ip) => stdoutOf(`ping ${ip}`) !== undefined),
-    ),
+    routed: new Set(addresses.filter((ip) => hasDirectRoute(stdoutOf(`route ${ip}`) ?? "[]"))),
+    answering: new Set(silent.filter((ip) => stdoutOf(`ping ${ip}`) !== undefined)),
     versions: new Map([
       ...parsePacemakerVersion(stdoutOf("pacemaker")),
       ...parseAgentHashes(agents, results.agents),
@@ -229,18 +159,15 @@ export function parseNodeSnapshot(
     ]),
     postfix: new Map(
       postfix.flatMap((instance) => {
-        const [folder, setup, settings] = [
-          ...["folder", "setup", "settings"],
-        ].map((prefix) => stdoutOf(`${prefix} ${instance}`));
+        const [folder, setup, settings] = [...["folder", "setup", "settings"]].map((prefix) =>
+          stdoutOf(`${prefix} ${instance}`),
+        );
         if (!folder || !setup || !settings) return [];
         const parsedSetup = JSON.parse(setup) as PostfixSetup;
         const snapshot = {
           folder: folder.trim().split("\n").at(-1)!,
           setup: parsedSetup,
-          settings: {
-            parameters: parsePostconfOutput(settings),
-            services: Object.values(parsedSetup.master),
-          },
+          settings: { parameters: parsePostconfOutput(settings), services: Object.values(parsedSetup.master) },
         };
         return [[instance, snapshot] as const];
       }),
@@ -252,9 +179,7 @@ function parseUnits(text: string): UnitSnapshot[] {
   const blocks = text.split(/\n\s*\n/).filter((block) => block.includes("Id="));
   return blocks.map((block) => ({
     ...parseUnit("", block),
-    stopTimeoutMs: parseSystemdTimeSpan(
-      /^TimeoutStopUSec=(.*)$/m.exec(block)?.[1] ?? "",
-    ),
+    stopTimeoutMs: parseSystemdTimeSpan(/^TimeoutStopUSec=(.*)$/m.exec(block)?.[1] ?? ""),
   }));
 }
 
@@ -271,11 +196,7 @@ export function parseSystemdTimeSpan(text: string): number {
   const parts = [...text.matchAll(/([\d.]+)([a-z]+)/g)];
   return parts.length === 0
     ? NaN
-    : parts.reduce(
-        (sum, [, number, unit]) =>
-          sum + Number(number) * (msPerTimeUnit[unit!] ?? 0),
-        0,
-      );
+    : parts.reduce((sum, [, number, unit]) => sum + Number(number) * (msPerTimeUnit[unit!] ?? 0), 0);
 }
 
 /** A route in the output of `ip -json route show`. */
@@ -299,8 +220,7 @@ function hasDirectRoute(text: string): boolean {
   const routes = JSON.parse(text.trim() || "[]") as Route[];
   return routes.some(
     ({ gateway, via, nexthops, protocol, expires }) =>
-      (gateway ?? via ?? nexthops) === undefined &&
-      (protocol !== "kernel" || expires !== undefined),
+      (gateway ?? via ?? nexthops) === undefined && (protocol !== "kernel" || expires !== undefined),
   );
 }
 
@@ -336,10 +256,7 @@ function parseAgentHashes(
  * not exist. File paths are ignored, because they differ on nodes where /lib is not a symlink to /usr/lib. Files in
  * /run are ignored, because Pacemaker creates a drop-in there while it runs the unit.
  */
-function hashUnitFiles(
-  unit: string,
-  result: JobResult | undefined,
-): [string, string | undefined][] {
+function hashUnitFiles(unit: string, result: JobResult | undefined): [string, string | undefined][] {
   if (result?.code === 0) {
     const files = result.stdout
       .split(/^(?=# \/)/m)

@@ -1,19 +1,10 @@
 /** Lint rules for cluster-wide settings and node states: fencing, quorum, maintenance and standby. */
 import { isFencingDevice } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
-import {
-  describeMetaSource,
-  resolveMeta,
-  commandToRemoveMeta,
-} from "../../model/inherited";
+import { describeMetaSource, resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isFalse, isTrue } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
-import {
-  votingNodeNames,
-  type LintEvidence,
-  type LintProblem,
-  type LintRule,
-} from "../evidence";
+import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
 
 export const clusterRules = {
   "no-fencing": (evidence) => {
@@ -27,16 +18,10 @@ export const clusterRules = {
           why:
             `A node that stops responding is not fenced (${name}=false): the other nodes start its resources ` +
             "while they may still run there, and both write to the same data.",
-          ...(devices.length > 0
-            ? { command: `pcs property set ${name}=true` }
-            : { otherwise: fencingRemedy(name) }),
+          ...(devices.length > 0 ? { command: `pcs property set ${name}=true` } : { otherwise: fencingRemedy(name) }),
         },
       ];
-    if (
-      enabledFencingDevices(evidence).length > 0 ||
-      isFencedByWatchdog(evidence)
-    )
-      return [];
+    if (enabledFencingDevices(evidence).length > 0 || isFencedByWatchdog(evidence)) return [];
     return devices.length > 0
       ? [
           {
@@ -58,8 +43,7 @@ export const clusterRules = {
     const { value: enabled } = fencingProperty(evidence);
     const hosts = enabledFencingDevices(evidence).map(fenceableNodes);
     // If a device determines its targets dynamically, the CIB does not show which nodes it can fence.
-    if (isFalse(enabled) || hosts.length === 0 || hosts.includes(undefined))
-      return [];
+    if (isFalse(enabled) || hosts.length === 0 || hosts.includes(undefined)) return [];
     if (isFencedByWatchdog(evidence)) return [];
     const fenced = hosts.flatMap((names) => names ?? []);
     return votingNodeNames(evidence)
@@ -72,8 +56,7 @@ export const clusterRules = {
   },
 
   "quorum-ignored": (evidence) =>
-    evidence.placement.properties["no-quorum-policy"] === "ignore" &&
-    votingNodeNames(evidence).length > 1
+    evidence.placement.properties["no-quorum-policy"] === "ignore" && votingNodeNames(evidence).length > 1
       ? [
           {
             object: "cluster",
@@ -145,15 +128,13 @@ export const clusterRules = {
       : [],
 } satisfies Record<string, LintRule>;
 
-const fencingProperty = ({ placement }: LintEvidence) =>
-  findProperty(placement.properties, "stonith-enabled");
+const fencingProperty = ({ placement }: LintEvidence) => findProperty(placement.properties, "stonith-enabled");
 
 const fencingRemedy = (name: string): string =>
   `Declare a StonithDevice, and "${name}": true in ClusterProperties; or run "pcs stonith create", then "pcs property set ` +
   `${name}=true".`;
 
-const allFencingDevices = ({ cib }: LintEvidence) =>
-  [...cib.primitives.values()].filter(isFencingDevice);
+const allFencingDevices = ({ cib }: LintEvidence) => [...cib.primitives.values()].filter(isFencingDevice);
 
 /** Returns the fencing devices that are not disabled. No node can use a disabled device. */
 const enabledFencingDevices = (evidence: LintEvidence) =>
@@ -175,19 +156,12 @@ function isFencedByWatchdog({ placement }: LintEvidence): boolean {
  * Returns the lower-case names of the nodes that a fencing device can fence. Returns undefined if the device determines
  * them dynamically or accepts any node.
  */
-function fenceableNodes({
-  options,
-}: ReturnType<typeof enabledFencingDevices>[number]): string[] | undefined {
+function fenceableNodes({ options }: ReturnType<typeof enabledFencingDevices>[number]): string[] | undefined {
   const { pcmk_host_list: list, pcmk_host_map: map } = options;
   const check = options.pcmk_host_check ?? "static-list";
-  if (check !== "static-list" || (list === undefined && map === undefined))
-    return undefined;
-  const mapped = (map ?? "")
-    .split(/[;\s]+/)
-    .map((entry) => entry.split(/[:=]/)[0]);
-  return [...(list ?? "").split(/[,;\s]+/), ...mapped].map((name) =>
-    (name ?? "").toLowerCase(),
-  );
+  if (check !== "static-list" || (list === undefined && map === undefined)) return undefined;
+  const mapped = (map ?? "").split(/[;\s]+/).map((entry) => entry.split(/[:=]/)[0]);
+  return [...(list ?? "").split(/[,;\s]+/), ...mapped].map((name) => (name ?? "").toLowerCase());
 }
 
 const noRecoveryPhrase = "Pacemaker neither restarts nor moves";
@@ -218,10 +192,7 @@ function findNodesInMaintenance({ placement }: LintEvidence): LintProblem[] {
  * Reports the resources that `is-managed=false` or `maintenance=true` applies to, once for each object that sets the
  * attribute.
  */
-function findUnmanagedResources({
-  placement,
-  now,
-}: LintEvidence): LintProblem[] {
+function findUnmanagedResources({ placement, now }: LintEvidence): LintProblem[] {
   const problems = new Map<string, LintProblem>();
   for (const id of placement.objects.keys())
     for (const [name, disablesManagement] of [

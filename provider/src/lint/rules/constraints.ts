@@ -3,34 +3,15 @@
  */
 import { managedIpAddress } from "../../model/addresses";
 import { isFencingDevice } from "../../model/cib";
-import {
-  asTemporaryConstraint,
-  type Constraint,
-} from "../../model/constraints";
+import { asTemporaryConstraint, type Constraint } from "../../model/constraints";
 import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
 import { listUnitManagers } from "../../model/managers";
-import {
-  isFalse,
-  isTrue,
-  primitivesIn,
-  resolveResourceIds,
-} from "../../model/placement";
+import { isFalse, isTrue, primitivesIn, resolveResourceIds } from "../../model/placement";
 import { evaluateRule } from "../../model/rule";
 import { infinityScore, parseScore } from "../../model/score";
 import { descendants } from "../../model/xml";
-import {
-  memoizePerEvidence,
-  type LintEvidence,
-  type LintProblem,
-  type LintRule,
-} from "../evidence";
-import {
-  isOrderedBefore,
-  areLinkedByConstraint,
-  colocatedSets,
-  isColocated,
-  topLevelIdOf,
-} from "../links";
+import { memoizePerEvidence, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
+import { isOrderedBefore, areLinkedByConstraint, colocatedSets, isColocated, topLevelIdOf } from "../links";
 
 export const constraintRules = {
   "leftover-move": (evidence) =>
@@ -46,9 +27,7 @@ export const constraintRules = {
           command: end,
         };
       // In pcs 0.12, `pcs resource clear` does not accept a fencing device.
-      const command = isFencingDevice(evidence.cib.primitives.get(rsc))
-        ? `pcs constraint delete ${id}`
-        : end;
+      const command = isFencingDevice(evidence.cib.primitives.get(rsc)) ? `pcs constraint delete ${id}` : end;
       const isBan = parseScore(score) < 0 || /^cli-(ban|standby)-/.test(id);
       return {
         object: rsc,
@@ -76,22 +55,9 @@ export const constraintRules = {
   "no-interleave": ({ cib, placement, now }) =>
     cib.constraints.flatMap(({ kind, isPlain, attributes }) => {
       const { first = "", then = "", kind: orderKind } = attributes;
-      const [firstObject, thenObject] = [first, then].map((id) =>
-        placement.objects.get(id),
-      );
-      if (
-        kind !== "order" ||
-        !isPlain ||
-        /^(serialize|optional)$/i.test(orderKind ?? "")
-      )
-        return [];
-      if (
-        !firstObject ||
-        !thenObject ||
-        !isCloneKind(firstObject.kind) ||
-        !isCloneKind(thenObject.kind)
-      )
-        return [];
+      const [firstObject, thenObject] = [first, then].map((id) => placement.objects.get(id));
+      if (kind !== "order" || !isPlain || /^(serialize|optional)$/i.test(orderKind ?? "")) return [];
+      if (!firstObject || !thenObject || !isCloneKind(firstObject.kind) || !isCloneKind(thenObject.kind)) return [];
       return isTrue(resolveMeta(placement, then, "interleave", now)?.value)
         ? []
         : {
@@ -106,20 +72,10 @@ export const constraintRules = {
   "no-order": (evidence) =>
     evidence.cib.constraints.flatMap((constraint) => {
       const pair = findAddressAndService(evidence, constraint, "colocation");
-      if (
-        !pair ||
-        areLinkedByConstraint(evidence, "order", pair.address, pair.service)
-      )
-        return [];
+      if (!pair || areLinkedByConstraint(evidence, "order", pair.address, pair.service)) return [];
       const { address, service } = pair;
-      if (
-        isOrderedBefore(evidence, address, service) ||
-        isOrderedBefore(evidence, service, address)
-      )
-        return [];
-      const isCloned = isCloneOrBundle(
-        evidence.placement.objects.get(service)!,
-      );
+      if (isOrderedBefore(evidence, address, service) || isOrderedBefore(evidence, service, address)) return [];
+      const isCloned = isCloneOrBundle(evidence.placement.objects.get(service)!);
       const [first, then] = isCloned ? [service, address] : [address, service];
       return {
         object: constraint.id,
@@ -137,19 +93,14 @@ export const constraintRules = {
     evidence.cib.constraints.flatMap((constraint) => {
       const pair = findAddressAndService(evidence, constraint, "order");
       // A cloned service also runs on the node that has the address, so it needs no colocation.
-      if (
-        !pair ||
-        isCloneOrBundle(evidence.placement.objects.get(pair.service)!)
-      )
-        return [];
+      if (!pair || isCloneOrBundle(evidence.placement.objects.get(pair.service)!)) return [];
       const { address, service } = pair;
       // If the address already has a service of its own, this service may only be a client of it.
-      if (evidence.cib.memo(findResourcesWithService, evidence).has(address))
-        return [];
+      if (evidence.cib.memo(findResourcesWithService, evidence).has(address)) return [];
       // Any other resource with the address, such as a clone or an unknown agent, may be the service that the address
       // is for.
-      const hasOnlyAddresses = primitivesIn(evidence.placement, address).every(
-        (id) => managedIpAddress(evidence.cib.primitives.get(id)!),
+      const hasOnlyAddresses = primitivesIn(evidence.placement, address).every((id) =>
+        managedIpAddress(evidence.cib.primitives.get(id)!),
       );
       if (!hasOnlyAddresses || isColocated(evidence, address)) return [];
       return {
@@ -161,50 +112,35 @@ export const constraintRules = {
     }),
 
   "no-stop-order": (evidence) =>
-    evidence.cib.constraints.flatMap(
-      ({ kind, id, isPlain, attributes }): LintProblem[] => {
-        const { first = "", then = "", symmetrical } = attributes;
-        const isStart =
-          (attributes["first-action"] ?? "start") === "start" &&
-          (attributes["then-action"] ?? "start") === "start";
-        if (kind !== "order" || !isPlain || !isStart || !isFalse(symmetrical))
-          return [];
-        const [firstTopLevelId, thenTopLevelId] = [first, then].map((name) =>
-          topLevelIdOf(evidence, name),
-        );
-        const providesAddressOrStorage = resolveResourceIds(
-          evidence.placement,
-          first,
-        )
-          .flatMap((name) => primitivesIn(evidence.placement, name))
-          .some((name) => isAddressOrStorage(evidence, name));
-        return providesAddressOrStorage &&
-          firstTopLevelId !== undefined &&
-          thenTopLevelId !== undefined &&
-          areLinkedByConstraint(
-            evidence,
-            "colocation",
-            firstTopLevelId,
-            thenTopLevelId,
-          )
-          ? [
-              {
-                object: id,
-                why: `${first} may be stopped while ${then} still uses it: with symmetrical=false, the order applies only to starts.`,
-                command: `cibadmin --modify --xml-text '<rsc_order id="${id}" symmetrical="true"/>'`,
-                otherwise: `Or remove "symmetrical" from the OrderConstraint.`,
-              },
-            ]
-          : [];
-      },
-    ),
+    evidence.cib.constraints.flatMap(({ kind, id, isPlain, attributes }): LintProblem[] => {
+      const { first = "", then = "", symmetrical } = attributes;
+      const isStart =
+        (attributes["first-action"] ?? "start") === "start" && (attributes["then-action"] ?? "start") === "start";
+      if (kind !== "order" || !isPlain || !isStart || !isFalse(symmetrical)) return [];
+      const [firstTopLevelId, thenTopLevelId] = [first, then].map((name) => topLevelIdOf(evidence, name));
+      const providesAddressOrStorage = resolveResourceIds(evidence.placement, first)
+        .flatMap((name) => primitivesIn(evidence.placement, name))
+        .some((name) => isAddressOrStorage(evidence, name));
+      return providesAddressOrStorage &&
+        firstTopLevelId !== undefined &&
+        thenTopLevelId !== undefined &&
+        areLinkedByConstraint(evidence, "colocation", firstTopLevelId, thenTopLevelId)
+        ? [
+            {
+              object: id,
+              why: `${first} may be stopped while ${then} still uses it: with symmetrical=false, the order applies only to starts.`,
+              command: `cibadmin --modify --xml-text '<rsc_order id="${id}" symmetrical="true"/>'`,
+              otherwise: `Or remove "symmetrical" from the OrderConstraint.`,
+            },
+          ]
+        : [];
+    }),
 } satisfies Record<string, LintRule>;
 
 /** Whether the lifetime of a constraint has expired. An expired constraint stays in the CIB but has no effect. */
 function isExpired({ now }: LintEvidence, { element }: Constraint): boolean {
   return [...descendants(element)].some(
-    (descendant) =>
-      descendant.name === "rule" && evaluateRule(descendant, { now }) === false,
+    (descendant) => descendant.name === "rule" && evaluateRule(descendant, { now }) === false,
   );
 }
 
@@ -215,10 +151,7 @@ function isExpired({ now }: LintEvidence, { element }: Constraint): boolean {
 function isPossibleNode(evidence: LintEvidence, name: string): boolean {
   const { nodes, bundles } = evidence.cib.memo(possibleNodes, evidence);
   return (
-    nodes.has(name.toLowerCase()) ||
-    [...name.matchAll(/-/g)].some(({ index }) =>
-      bundles.has(name.slice(0, index)),
-    )
+    nodes.has(name.toLowerCase()) || [...name.matchAll(/-/g)].some(({ index }) => bundles.has(name.slice(0, index)))
   );
 }
 
@@ -226,10 +159,7 @@ function isPossibleNode(evidence: LintEvidence, name: string): boolean {
  * Returns the names of all nodes in lower case, and the ids of all bundles. The name of a bundle node starts with the
  * bundle's id.
  */
-function possibleNodes({
-  cib,
-  placement,
-}: LintEvidence): Record<"nodes" | "bundles", ReadonlySet<string>> {
+function possibleNodes({ cib, placement }: LintEvidence): Record<"nodes" | "bundles", ReadonlySet<string>> {
   const names = [
     ...placement.nodes.map(({ name }) => name),
     ...[...cib.primitives.values()].flatMap(({ id, agent, meta }) => [
@@ -237,47 +167,30 @@ function possibleNodes({
       ...(agent === "ocf:pacemaker:remote" ? [id] : []),
     ]),
   ];
-  const bundles = [...placement.objects.values()].filter(
-    ({ kind }) => kind === "bundle",
-  );
-  return {
-    nodes: new Set(names.map((name) => name.toLowerCase())),
-    bundles: new Set(bundles.map(({ id }) => id)),
-  };
+  const bundles = [...placement.objects.values()].filter(({ kind }) => kind === "bundle");
+  return { nodes: new Set(names.map((name) => name.toLowerCase())), bundles: new Set(bundles.map(({ id }) => id)) };
 }
 
-const isCloneKind = (kind: string): boolean =>
-  kind === "clone" || kind === "master";
+const isCloneKind = (kind: string): boolean => kind === "clone" || kind === "master";
 
-function containsAddress(
-  { cib, placement }: LintEvidence,
-  topLevelId: string,
-): boolean {
-  return primitivesIn(placement, topLevelId).some((id) =>
-    managedIpAddress(cib.primitives.get(id)!),
-  );
+function containsAddress({ cib, placement }: LintEvidence, topLevelId: string): boolean {
+  return primitivesIn(placement, topLevelId).some((id) => managedIpAddress(cib.primitives.get(id)!));
 }
 
 /**
  * Returns the ids of the primitives that run a service, either through a systemd unit or by starting a daemon directly.
  */
-const serviceResourceIds = memoizePerEvidence(
-  ({ cib }) => new Set(listUnitManagers(cib, "").map(({ id }) => id)),
-);
+const serviceResourceIds = memoizePerEvidence(({ cib }) => new Set(listUnitManagers(cib, "").map(({ id }) => id)));
 
 function runsService(evidence: LintEvidence, topLevelId: string): boolean {
-  return primitivesIn(evidence.placement, topLevelId).some((id) =>
-    serviceResourceIds(evidence).has(id),
-  );
+  return primitivesIn(evidence.placement, topLevelId).some((id) => serviceResourceIds(evidence).has(id));
 }
 
 /** Returns the top-level resources that run a service, and those that are colocated with them. */
 function findResourcesWithService(evidence: LintEvidence): Set<string> {
   return new Set(
     colocatedSets(evidence)
-      .filter((topLevelIds) =>
-        topLevelIds.some((topLevelId) => runsService(evidence, topLevelId)),
-      )
+      .filter((topLevelIds) => topLevelIds.some((topLevelId) => runsService(evidence, topLevelId)))
       .flat(),
   );
 }
@@ -287,8 +200,7 @@ function isAddressOrStorage({ cib }: LintEvidence, id: string): boolean {
   const primitive = cib.primitives.get(id);
   return (
     primitive !== undefined &&
-    (managedIpAddress(primitive) !== undefined ||
-      /:(Filesystem|LVM(-activate)?|ZFS)$/.test(primitive.agent))
+    (managedIpAddress(primitive) !== undefined || /:(Filesystem|LVM(-activate)?|ZFS)$/.test(primitive.agent))
   );
 }
 
@@ -310,26 +222,14 @@ function findAddressAndService(
       : (orderKind === undefined || /^mandatory$/i.test(orderKind)) &&
         (attributes["first-action"] ?? "start") === "start" &&
         (attributes["then-action"] ?? "start") === "start";
-  const ends =
-    kind === "colocation"
-      ? [attributes.rsc, attributes["with-rsc"]]
-      : [attributes.first, attributes.then];
+  const ends = kind === "colocation" ? [attributes.rsc, attributes["with-rsc"]] : [attributes.first, attributes.then];
   const [left, right] = ends.map((id) => topLevelIdOf(evidence, id ?? ""));
-  if (
-    !isMandatory ||
-    left === undefined ||
-    right === undefined ||
-    left === right
-  )
-    return undefined;
+  if (!isMandatory || left === undefined || right === undefined || left === right) return undefined;
   const isAddress = (topLevelId: string): boolean =>
     containsAddress(evidence, topLevelId) && !runsService(evidence, topLevelId);
-  if (isAddress(left) && runsService(evidence, right))
-    return { address: left, service: right };
+  if (isAddress(left) && runsService(evidence, right)) return { address: left, service: right };
   // For an order, the address must come first: a service that starts before an address does not need it.
-  return kind === "colocation" &&
-    isAddress(right) &&
-    runsService(evidence, left)
+  return kind === "colocation" && isAddress(right) && runsService(evidence, left)
     ? { address: right, service: left }
     : undefined;
 }

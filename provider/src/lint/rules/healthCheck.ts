@@ -23,10 +23,7 @@ export const healthCheckRules = {
  * Whether a Postfix service has the structure of an SmtpStack, the only class with a `healthCheck` input: the service
  * is a systemd unit, and its group, if any, begins with the IPaddr2 address.
  */
-function fitsSmtpStack(
-  { cib }: LintEvidence,
-  { service, addresses: [address] }: PostfixStack,
-): boolean {
+function fitsSmtpStack({ cib }: LintEvidence, { service, addresses: [address] }: PostfixStack): boolean {
   const group = cib.groups.get(service.group ?? "");
   return (
     service.agent.startsWith("systemd:") &&
@@ -39,22 +36,13 @@ function fitsSmtpStack(
  * Returns the longest time that the health check of a service takes to detect a failure, in milliseconds. Returns
  * undefined if the service has no enabled health check.
  */
-export function healthCheckDetectionMs(
-  { cib }: LintEvidence,
-  service: Primitive,
-): number | undefined {
+export function healthCheckDetectionMs({ cib }: LintEvidence, service: Primitive): number | undefined {
   const check = healthCheckOf(cib, service.id);
   const monitor = check && findMonitor(check);
   if (!check || !monitor) return undefined;
   const clone = cib.clones.get(check.parent?.id ?? "");
   if (isDisabled(check) || (clone && isDisabled(clone))) return undefined;
-  const {
-    timeout = healthCheckDefaults.timeout,
-    failures = healthCheckDefaults.failures,
-  } = check.options;
+  const { timeout = healthCheckDefaults.timeout, failures = healthCheckDefaults.failures } = check.options;
   // All retries run within one monitor operation, so the interval counts only once.
-  return (
-    (parseDuration(monitor.interval) ?? 0) +
-    Number(failures) * (parseDuration(timeout) ?? 0)
-  );
+  return (parseDuration(monitor.interval) ?? 0) + Number(failures) * (parseDuration(timeout) ?? 0);
 }

@@ -11,22 +11,13 @@ import {
   findManagersOfUnits,
   unitIndexKeys,
 } from "../../model/managers";
-import {
-  canonicalAddress,
-  isLinkLocal,
-  networkKey,
-  type NodeAddress,
-} from "../../model/network";
+import { canonicalAddress, isLinkLocal, networkKey, type NodeAddress } from "../../model/network";
 import { findHotStandby } from "../../model/hotStandby";
 import { hasOperationInProgress } from "../../model/status";
 import { wrappedInstances, shortUnitName } from "../../model/unit";
 import { parsePrefix } from "../../model/values";
 import { findListeningProblems } from "../../postfix/hotStandby";
-import {
-  formatPostfixCommand,
-  postfixConfigFolder,
-  postfixInstanceOfUnit,
-} from "../../postfix/instance";
+import { formatPostfixCommand, postfixConfigFolder, postfixInstanceOfUnit } from "../../postfix/instance";
 import { describeSetupDifferences } from "../../postfix/sync";
 import {
   updateOperationCommand,
@@ -41,24 +32,16 @@ import {
 
 export const nodeRules = {
   "enabled-unit": (evidence) => {
-    const managers = listUnitManagers(evidence.cib, "").filter(
-      ({ kind }) => kind !== "perhaps",
-    );
+    const managers = listUnitManagers(evidence.cib, "").filter(({ kind }) => kind !== "perhaps");
     /**
      * Returns the command that disables a unit. A wrapper may also start instances that the cluster does not manage, so
      * these are enabled individually first, and still start at boot.
      */
     const disableCommand = (unit: UnitSnapshot): string => {
       const unmanagedInstances = wrappedInstances(unit).filter((instance) =>
-        findManagersOfUnits(
-          evidence.cib,
-          new Set([`${instance}.service`]),
-        ).every(({ kind }) => kind === "perhaps"),
+        findManagersOfUnits(evidence.cib, new Set([`${instance}.service`])).every(({ kind }) => kind === "perhaps"),
       );
-      const enableFirst =
-        unmanagedInstances.length > 0
-          ? `systemctl enable ${unmanagedInstances.join(" ")} && `
-          : "";
+      const enableFirst = unmanagedInstances.length > 0 ? `systemctl enable ${unmanagedInstances.join(" ")} && ` : "";
       return `${enableFirst}systemctl disable ${unit.name}`;
     };
     return managers.flatMap((manager) => {
@@ -69,9 +52,7 @@ export const nodeRules = {
             snapshot,
           )(unitIndexKeys(manager))
           .filter(({ isEnabled }) => isEnabled)
-          .filter((unit) =>
-            managesAnyUnit(manager, new Set(unitAndInstanceNames(unit))),
-          )
+          .filter((unit) => managesAnyUnit(manager, new Set(unitAndInstanceNames(unit))))
           .map((unit) => JSON.stringify([unit.name, disableCommand(unit)]));
       return groupNodesByValue(evidence, enabledUnits).map(([value, on]) => {
         const [name, command] = JSON.parse(value) as [string, string];
@@ -104,8 +85,7 @@ export const nodeRules = {
         ),
       );
       // If systemd never kills the unit, no Pacemaker timeout is long enough, so there is nothing to recommend.
-      if (!(systemdTimeoutMs > timeoutMs) || systemdTimeoutMs === Infinity)
-        return [];
+      if (!(systemdTimeoutMs > timeoutMs) || systemdTimeoutMs === Infinity) return [];
       const seconds = Math.ceil(systemdTimeoutMs / 1000);
       return [
         {
@@ -125,27 +105,19 @@ export const nodeRules = {
 
   "no-network": (evidence) => {
     const addressResources = findAddressResources(evidence);
-    const clusterAddresses = new Set(
-      addressResources.map(({ ip }) => canonicalAddress(ip)),
-    );
+    const clusterAddresses = new Set(addressResources.map(({ ip }) => canonicalAddress(ip)));
     const nodes = [...evidence.nodes].map(([node, snapshot]) => ({
       node,
       snapshot,
       isInNetwork: createNetworkMatcher(
-        snapshot.addresses.filter(
-          ({ ip }) => !clusterAddresses.has(canonicalAddress(ip)),
-        ),
+        snapshot.addresses.filter(({ ip }) => !clusterAddresses.has(canonicalAddress(ip))),
       ),
     }));
     return addressResources.flatMap(({ primitive, ip }): LintProblem[] => {
       // If `nic` is set, the address may intentionally be the only one of its network on that interface.
-      if (primitive.options.nic !== undefined || isHostRoute(primitive, ip))
-        return [];
+      if (primitive.options.nic !== undefined || isHostRoute(primitive, ip)) return [];
       const missing = nodes.filter(
-        ({ snapshot, isInNetwork }) =>
-          snapshot.addresses.length > 0 &&
-          !snapshot.routed.has(ip) &&
-          !isInNetwork(ip),
+        ({ snapshot, isInNetwork }) => snapshot.addresses.length > 0 && !snapshot.routed.has(ip) && !isInNetwork(ip),
       );
       if (missing.length === 0) return [];
       const names = missing.map(({ node }) => node).sort();
@@ -160,76 +132,55 @@ export const nodeRules = {
   },
 
   "address-elsewhere": (evidence) =>
-    findAddressResources(evidence).flatMap(
-      ({ primitive, ip }): LintProblem[] => {
-        const status = evidence.status.resources.get(primitive.id);
-        if (!status || hasOperationInProgress(status)) return [];
-        const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
-          evidence.cib
-            .memo(
-              indexAddresses,
-              snapshot,
-            )([canonicalAddress(ip)])
-            // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
-            .filter(
-              ({ nic }) =>
-                !/^(lo|dummy)/.test(nic) &&
-                (!isLinkLocal(ip) ||
-                  nic === primitive.options.nic?.split(":")[0]),
-            )
-            .map((address) => ({ node, address })),
-        );
-        const strays = holders.filter(
-          ({ node }) => !status.nodes.includes(node),
-        );
-        if (strays.length > 0)
-          return strays.map((holder) =>
-            strayAddressProblem(primitive.id, holder),
-          );
-        const isAnswered = [...evidence.nodes.values()].some(({ answering }) =>
-          answering.has(ip),
-        );
-        return holders.length === 0 && status.nodes.length === 0 && isAnswered
-          ? [addressInUseProblem(primitive.id, ip)]
-          : [];
-      },
-    ),
+    findAddressResources(evidence).flatMap(({ primitive, ip }): LintProblem[] => {
+      const status = evidence.status.resources.get(primitive.id);
+      if (!status || hasOperationInProgress(status)) return [];
+      const holders = [...evidence.nodes].flatMap(([node, snapshot]) =>
+        evidence.cib
+          .memo(
+            indexAddresses,
+            snapshot,
+          )([canonicalAddress(ip)])
+          // A server behind a load balancer has the address on a loopback or dummy interface, and does not announce it.
+          .filter(
+            ({ nic }) => !/^(lo|dummy)/.test(nic) && (!isLinkLocal(ip) || nic === primitive.options.nic?.split(":")[0]),
+          )
+          .map((address) => ({ node, address })),
+      );
+      const strays = holders.filter(({ node }) => !status.nodes.includes(node));
+      if (strays.length > 0) return strays.map((holder) => strayAddressProblem(primitive.id, holder));
+      const isAnswered = [...evidence.nodes.values()].some(({ answering }) => answering.has(ip));
+      return holders.length === 0 && status.nodes.length === 0 && isAnswered
+        ? [addressInUseProblem(primitive.id, ip)]
+        : [];
+    }),
 
   "address-twice": (evidence) => {
     const firstHolders = new Map<string, Primitive>();
-    return findAddressResources(evidence).flatMap(
-      ({ primitive, ip }): LintProblem[] => {
-        // A link-local address needs to be unique only on its own interface.
-        const nic = isLinkLocal(ip) ? primitive.options.nic : undefined;
-        const key = JSON.stringify([canonicalAddress(ip), nic]);
-        const firstHolder = firstHolders.get(key);
-        firstHolders.set(key, firstHolder ?? primitive);
-        // Servers behind a load balancer have the balancer's address on a loopback or dummy interface, which is not a
-        // conflict.
-        const isOnLoopback = [primitive, firstHolder].some((holder) =>
-          /^(lo|dummy)/.test(holder?.options.nic ?? ""),
-        );
-        if (firstHolder === undefined || isOnLoopback) return [];
-        const isRunning = ({ id }: Primitive): boolean =>
-          (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
-        const [kept, duplicate] =
-          isRunning(primitive) && !isRunning(firstHolder)
-            ? [primitive, firstHolder]
-            : [firstHolder, primitive];
-        return [
-          {
-            object: duplicate.id,
-            why: `${kept.id} also has the address ${ip}: if they run on different nodes, clients reach either node unpredictably.`,
-            // Do not suggest deleting a running resource: its stop would remove the address, even if the other resource
-            // uses it on the same node.
-            ...(isRunning(duplicate)
-              ? {}
-              : { command: `pcs resource delete ${duplicate.id}` }),
-            otherwise: `Or correct "ip" of one of them.`,
-          },
-        ];
-      },
-    );
+    return findAddressResources(evidence).flatMap(({ primitive, ip }): LintProblem[] => {
+      // A link-local address needs to be unique only on its own interface.
+      const nic = isLinkLocal(ip) ? primitive.options.nic : undefined;
+      const key = JSON.stringify([canonicalAddress(ip), nic]);
+      const firstHolder = firstHolders.get(key);
+      firstHolders.set(key, firstHolder ?? primitive);
+      // Servers behind a load balancer have the balancer's address on a loopback or dummy interface, which is not a
+      // conflict.
+      const isOnLoopback = [primitive, firstHolder].some((holder) => /^(lo|dummy)/.test(holder?.options.nic ?? ""));
+      if (firstHolder === undefined || isOnLoopback) return [];
+      const isRunning = ({ id }: Primitive): boolean => (evidence.status.resources.get(id)?.nodes ?? []).length > 0;
+      const [kept, duplicate] =
+        isRunning(primitive) && !isRunning(firstHolder) ? [primitive, firstHolder] : [firstHolder, primitive];
+      return [
+        {
+          object: duplicate.id,
+          why: `${kept.id} also has the address ${ip}: if they run on different nodes, clients reach either node unpredictably.`,
+          // Do not suggest deleting a running resource: its stop would remove the address, even if the other resource
+          // uses it on the same node.
+          ...(isRunning(duplicate) ? {} : { command: `pcs resource delete ${duplicate.id}` }),
+          otherwise: `Or correct "ip" of one of them.`,
+        },
+      ];
+    });
   },
 
   "inet-interfaces": (evidence) =>
@@ -242,37 +193,22 @@ export const nodeRules = {
         return instanceSnapshot === undefined
           ? []
           : serviceAddresses(evidence, primitive)
-              .flatMap((ip) =>
-                findListeningProblems(instanceSnapshot.settings, ip),
-              )
-              .map(({ text, parameter }) =>
-                JSON.stringify([text, parameter, instanceSnapshot.folder]),
-              );
+              .flatMap((ip) => findListeningProblems(instanceSnapshot.settings, ip))
+              .map(({ text, parameter }) => JSON.stringify([text, parameter, instanceSnapshot.folder]));
       };
       return groupNodesByValue(evidence, listenProblems).map(([value, on]) => {
-        const [reason, parameter, folder] = JSON.parse(value) as [
-          string,
-          string,
-          string,
-        ];
+        const [reason, parameter, folder] = JSON.parse(value) as [string, string, string];
         return {
           object: primitive.id,
           why: `On ${on.join(", ")}, Postfix does not answer at the address: ${reason}.`,
-          command: formatPostfixCommand(
-            instance,
-            folder,
-            `postconf -e ${parameter}=all`,
-          ),
+          command: formatPostfixCommand(instance, folder, `postconf -e ${parameter}=all`),
           on,
           otherwise: `The change takes effect when Postfix is restarted ("pcs resource restart ${primitive.id}"). Or declare the parameter in "postfix".`,
         };
       });
     }),
 
-  "nodes-differ": (evidence) => [
-    ...findVersionDifferences(evidence),
-    ...findPostfixDifferences(evidence),
-  ],
+  "nodes-differ": (evidence) => [...findVersionDifferences(evidence), ...findPostfixDifferences(evidence)],
 } satisfies Record<string, LintRule>;
 
 /**
@@ -286,26 +222,17 @@ function groupNodesByValue(
   const nodesByValue = new Map<string, string[]>();
   for (const [node, snapshot] of nodes)
     for (const value of new Set(valuesOf(snapshot)))
-      nodesByValue.set(
-        value,
-        [...(nodesByValue.get(value) ?? []), node].sort(),
-      );
+      nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node].sort());
   return [...nodesByValue];
 }
 
 /** Returns the names of a unit and, if it is a wrapper, the names of the instances that it starts. */
 function unitAndInstanceNames(unit: UnitSnapshot): string[] {
-  return [
-    ...unit.names,
-    ...wrappedInstances(unit).map((instance) => `${instance}.service`),
-  ];
+  return [...unit.names, ...wrappedInstances(unit).map((instance) => `${instance}.service`)];
 }
 
 function indexUnits({ units }: NodeSnapshot): Lookup<UnitSnapshot> {
-  return indexBy(units, (unit) => [
-    wildcardUnitKey,
-    ...unitAndInstanceNames(unit),
-  ]);
+  return indexBy(units, (unit) => [wildcardUnitKey, ...unitAndInstanceNames(unit)]);
 }
 
 function indexAddresses({ addresses }: NodeSnapshot): Lookup<NodeAddress> {
@@ -313,23 +240,17 @@ function indexAddresses({ addresses }: NodeSnapshot): Lookup<NodeAddress> {
 }
 
 /** Returns a function that tests whether an address is in the network of any of the given addresses. */
-function createNetworkMatcher(
-  addresses: readonly NodeAddress[],
-): (ip: string) => boolean {
-  const keyOf = (ip: string, prefix: number): string =>
-    `${prefix} ${networkKey(ip, prefix)}`;
+function createNetworkMatcher(addresses: readonly NodeAddress[]): (ip: string) => boolean {
+  const keyOf = (ip: string, prefix: number): string => `${prefix} ${networkKey(ip, prefix)}`;
   const prefixes = [...new Set(addresses.map(({ prefix }) => prefix))];
-  const networks = new Set(
-    addresses.map(({ ip, prefix }) => keyOf(ip, prefix)),
-  );
+  const networks = new Set(addresses.map(({ ip, prefix }) => keyOf(ip, prefix)));
   return (ip) => prefixes.some((prefix) => networks.has(keyOf(ip, prefix)));
 }
 
 /** Returns the timeout of a primitive's stop operation, or undefined if it cannot be determined with certainty. */
 function stopTimeout(evidence: LintEvidence, { operations }: Primitive) {
   const stopOperation = operations.find(({ name }) => name === "stop");
-  if (stopOperation?.attributes.timeout !== undefined)
-    return stopOperation.attributes.timeout;
+  if (stopOperation?.attributes.timeout !== undefined) return stopOperation.attributes.timeout;
   return stopOperation?.nested ? undefined : defaultOperationTimeout(evidence);
 }
 
@@ -367,10 +288,7 @@ export function addressInUseProblem(object: string, ip: string): LintProblem {
 }
 
 /** Returns the problem to report if a node has a cluster address although the resource does not run on that node. */
-function strayAddressProblem(
-  object: string,
-  { node, address }: { node: string; address: NodeAddress },
-): LintProblem {
+function strayAddressProblem(object: string, { node, address }: { node: string; address: NodeAddress }): LintProblem {
   return {
     object,
     why: `${node} has ${address.ip} on ${address.nic}, but the cluster does not run it there: clients may reach the wrong node.`,
@@ -385,21 +303,14 @@ function strayAddressProblem(
  * its clone.
  */
 function serviceAddresses({ cib }: LintEvidence, service: Primitive): string[] {
-  const members =
-    cib.groups.get(service.group ?? "")?.members ??
-    findHotStandby(cib, service.id)?.addresses ??
-    [];
-  return members.flatMap(
-    (id) => managedIpAddress(cib.primitives.get(id)!) ?? [],
-  );
+  const members = cib.groups.get(service.group ?? "")?.members ?? findHotStandby(cib, service.id)?.addresses ?? [];
+  return members.flatMap((id) => managedIpAddress(cib.primitives.get(id)!) ?? []);
 }
 
 /** Reports Pacemaker versions, resource agents and unit files that differ between the nodes. */
 function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
   const snapshots = [...evidence.nodes.values()];
-  const items = new Set(
-    snapshots.flatMap(({ versions }) => [...versions.keys()]),
-  );
+  const items = new Set(snapshots.flatMap(({ versions }) => [...versions.keys()]));
   return [...items].sort().flatMap((item) => {
     const values = groupNodesByValue(evidence, ({ versions }) =>
       versions.has(item) ? [versions.get(item) ?? "nothing"] : [],
@@ -419,18 +330,10 @@ function findVersionDifferences(evidence: LintEvidence): LintProblem[] {
 /**
  * Reports the Postfix instances whose configuration differs between the nodes, other than by declared `perNode` values.
  */
-function findPostfixDifferences({
-  cib,
-  nodes,
-  perNode,
-}: LintEvidence): LintProblem[] {
-  const instances = [...nodes.values()].flatMap(({ postfix }) => [
-    ...postfix.keys(),
-  ]);
+function findPostfixDifferences({ cib, nodes, perNode }: LintEvidence): LintProblem[] {
+  const instances = [...nodes.values()].flatMap(({ postfix }) => [...postfix.keys()]);
   const servicesOf = indexBy([...cib.primitives.values()], ({ agent }) => {
-    const instance = postfixInstanceOfUnit(
-      /^systemd:(.+)$/.exec(agent)?.[1] ?? "",
-    );
+    const instance = postfixInstanceOfUnit(/^systemd:(.+)$/.exec(agent)?.[1] ?? "");
     return instance === undefined ? [] : [instance];
   });
   return [...new Set(instances)].flatMap((instance) => {
@@ -438,10 +341,7 @@ function findPostfixDifferences({
       const instanceSnapshot = postfix.get(instance);
       return instanceSnapshot ? [[node, instanceSnapshot.setup] as const] : [];
     });
-    const lines = describeSetupDifferences(
-      new Map(setups),
-      perNode?.get(postfixConfigFolder(instance)),
-    );
+    const lines = describeSetupDifferences(new Map(setups), perNode?.get(postfixConfigFolder(instance)));
     const [service] = servicesOf([instance]);
     return lines.length === 0
       ? []

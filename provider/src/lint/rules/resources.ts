@@ -5,12 +5,7 @@ import { parseDuration } from "../../model/duration";
 import { failCount } from "../../model/failures";
 import { isHealthCheck } from "../../model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
-import {
-  resourceAndAncestors,
-  isFalse,
-  isTrue,
-  primitivesIn,
-} from "../../model/placement";
+import { resourceAndAncestors, isFalse, isTrue, primitivesIn } from "../../model/placement";
 import { evaluateRule, type RuleContext } from "../../model/rule";
 import { formatScore, infinityScore, parseScore } from "../../model/score";
 import { normalizeRole } from "../../model/values";
@@ -33,28 +28,18 @@ export const resourceRules = {
     const { cib, placement, now } = evidence;
     const isSticky = (topLevelId: string): boolean =>
       primitivesIn(placement, topLevelId).some((id) => {
-        const stickiness = resolveMeta(
-          placement,
-          id,
-          "resource-stickiness",
-          now,
-        );
+        const stickiness = resolveMeta(placement, id, "resource-stickiness", now);
         if (parseScore(stickiness?.value) !== 0) return true;
         const agent = cib.primitives.get(id)?.agent ?? "";
         return (
           (stickiness === undefined || stickiness.by === "defaults") &&
-          placement.defaults.some((set) =>
-            isConditionallySticky(set, { agent, now }),
-          )
+          placement.defaults.some((set) => isConditionallySticky(set, { agent, now }))
         );
       });
     return colocatedSets(evidence)
       .filter(
         (topLevelIds) =>
-          !topLevelIds.some(
-            (topLevelId) =>
-              isSticky(topLevelId) || hasPreferredNode(evidence, topLevelId),
-          ),
+          !topLevelIds.some((topLevelId) => isSticky(topLevelId) || hasPreferredNode(evidence, topLevelId)),
       )
       .map(([topLevelId = ""]) => ({
         object: topLevelId,
@@ -93,22 +78,13 @@ export const resourceRules = {
   "barred-node": (evidence) => {
     const { placement, now } = evidence;
     return servicePrimitives(evidence).flatMap(({ id }) => {
-      const value = resolveMeta(
-        placement,
-        id,
-        "migration-threshold",
-        now,
-      )?.value;
+      const value = resolveMeta(placement, id, "migration-threshold", now)?.value;
       const limit = value === undefined ? infinityScore : parseScore(value);
       if (limit <= 0 || hasFailureTimeout(evidence, id)) return [];
-      const barred = placement.nodes.filter(
-        (node) => failCount(placement, node, id) >= limit,
-      );
+      const barred = placement.nodes.filter((node) => failCount(placement, node, id) >= limit);
       if (barred.length === 0) return [];
       const names = barred.map(({ name }) => name).join(", ");
-      const counts = barred.map((node) =>
-        formatScore(failCount(placement, node, id)),
-      );
+      const counts = barred.map((node) => formatScore(failCount(placement, node, id)));
       return {
         object: id,
         why: `It cannot move to ${names}, because it has failed there before (fail-count ${counts.join(", ")}).`,
@@ -122,13 +98,9 @@ export const resourceRules = {
       if (healthCheckDetectionMs(evidence, primitive) !== undefined) return [];
       const { id, operations } = primitive;
       const monitors = operations.filter(isRecurringMonitor);
-      const active = monitors.filter(
-        ({ attributes }) => !isFalse(attributes.enabled),
-      );
+      const active = monitors.filter(({ attributes }) => !isFalse(attributes.enabled));
       // Returns the command that gives the resource a working monitor. `role` is "" or " role=Promoted".
-      const addMonitorCommand = (
-        role: string,
-      ): Pick<LintProblem, "command"> => {
+      const addMonitorCommand = (role: string): Pick<LintProblem, "command"> => {
         // pcs refuses to add a second monitor for a role, even if the first one is inactive. Update that monitor
         // instead.
         const inactiveMonitor = operations.find(
@@ -139,28 +111,21 @@ export const resourceRules = {
             monitorsRole(operation, role !== ""),
         );
         if (!inactiveMonitor)
-          return {
-            command: `pcs resource op add ${id} monitor interval=${unusedInterval(monitors)}${role}`,
-          };
+          return { command: `pcs resource op add ${id} monitor interval=${unusedInterval(monitors)}${role}` };
         const attributes = { ...inactiveMonitor.attributes };
-        for (const name of ["enabled", "role"] as const)
-          delete attributes[name];
+        for (const name of ["enabled", "role"] as const) delete attributes[name];
         const { timeout, role: existingRole } = inactiveMonitor.attributes;
-        const interval = unusedInterval(
-          monitors.filter((monitor) => monitor !== inactiveMonitor),
-        );
+        const interval = unusedInterval(monitors.filter((monitor) => monitor !== inactiveMonitor));
         return updateOperationCommand(
           primitive,
           { ...inactiveMonitor, attributes },
           `op monitor interval=${interval}` +
             (timeout === undefined ? "" : ` timeout=${timeout}`) +
-            (role ||
-              (existingRole === undefined ? "" : ` role=${existingRole}`)),
+            (role || (existingRole === undefined ? "" : ` role=${existingRole}`)),
         );
       };
       const promotable = isPromotable(evidence, id);
-      const checksPromoted =
-        promotable && active.some((monitor) => monitorsRole(monitor, true));
+      const checksPromoted = promotable && active.some((monitor) => monitorsRole(monitor, true));
       if (!active.some((monitor) => monitorsRole(monitor, false)))
         return [
           {
@@ -187,8 +152,7 @@ export const resourceRules = {
       // A health check resource is evaluated together with the service that it checks.
       if (isHealthCheck(service)) return [];
       const checkDetectionMs = healthCheckDetectionMs(evidence, service);
-      if (checkDetectionMs !== undefined)
-        return findSlowHealthCheck(evidence, service, checkDetectionMs);
+      if (checkDetectionMs !== undefined) return findSlowHealthCheck(evidence, service, checkDetectionMs);
       const timeout = defaultOperationTimeout(evidence) ?? "20s";
       const primitive = {
         ...service,
@@ -212,11 +176,7 @@ export const resourceRules = {
                   `Its monitor runs every ${monitor.interval}, but a monitor that hangs is noticed only after ${timeoutOf(monitor)}, ` +
                   `and no other monitor runs in the meantime.`,
                 ...(isQuick &&
-                  updateOperationCommand(
-                    primitive,
-                    monitor,
-                    `op monitor interval=${monitor.interval} timeout=60s`,
-                  )),
+                  updateOperationCommand(primitive, monitor, `op monitor interval=${monitor.interval} timeout=60s`)),
                 otherwise: isQuick
                   ? `Or declare the timeout in "timeouts" or "operations".`
                   : `Declare in "operations" a timeout that fits the interval, if the agent answers in time.`,
@@ -228,9 +188,7 @@ export const resourceRules = {
       const why =
         `A failure may stay unnoticed for ${formatSeconds(monitorDetectionMs(monitor))}: its monitor runs every ${interval}, and has a ` +
         `timeout of ${timeoutOf(monitor)}.` +
-        (longestOutage === undefined
-          ? ""
-          : ` The longest promised outage is ${formatSeconds(longestOutage)}.`);
+        (longestOutage === undefined ? "" : ` The longest promised outage is ${formatSeconds(longestOutage)}.`);
       // Only the user knows how long the monitor of any other agent needs, so no command is suggested.
       if (!isQuick)
         return [
@@ -244,11 +202,7 @@ export const resourceRules = {
         {
           object: primitive.id,
           why,
-          ...updateOperationCommand(
-            primitive,
-            monitor,
-            `op monitor ${suggestMonitorTimes(limitMs)}`,
-          ),
+          ...updateOperationCommand(primitive, monitor, `op monitor ${suggestMonitorTimes(limitMs)}`),
           otherwise: `Or declare "monitorInterval" (for a Primitive, "operations").`,
         },
       ];
@@ -266,11 +220,7 @@ const defaultDetectionLimitMs = 180_000;
  *
  * @param detectionMs the longest time that the service's health check takes to detect a failure
  */
-function findSlowHealthCheck(
-  { longestOutage }: LintEvidence,
-  { id }: Primitive,
-  detectionMs: number,
-): LintProblem[] {
+function findSlowHealthCheck({ longestOutage }: LintEvidence, { id }: Primitive, detectionMs: number): LintProblem[] {
   const limitMs = longestOutage ?? defaultDetectionLimitMs;
   if (detectionMs <= limitMs) return [];
   return [
@@ -278,9 +228,7 @@ function findSlowHealthCheck(
       object: id,
       why:
         `A hang may stay unnoticed for ${formatSeconds(detectionMs)}: its health check takes that long.` +
-        (longestOutage === undefined
-          ? ""
-          : ` The longest promised outage is ${formatSeconds(longestOutage)}.`),
+        (longestOutage === undefined ? "" : ` The longest promised outage is ${formatSeconds(longestOutage)}.`),
       otherwise: `Declare a "healthCheck" in which interval plus failures times timeout is at most ${formatSeconds(limitMs)}.`,
     },
   ];
@@ -291,14 +239,10 @@ function findSlowHealthCheck(
  * interval nor a long timeout.
  */
 function isQuickAgent(primitive: Primitive): boolean {
-  return (
-    primitive.agent.startsWith("systemd:") ||
-    managedIpAddress(primitive) !== undefined
-  );
+  return primitive.agent.startsWith("systemd:") || managedIpAddress(primitive) !== undefined;
 }
 
-const intervalMs = ({ interval }: ConfiguredOperation): number =>
-  parseDuration(interval) ?? 0;
+const intervalMs = ({ interval }: ConfiguredOperation): number => parseDuration(interval) ?? 0;
 
 const isRecurringMonitor = (operation: ConfiguredOperation): boolean =>
   operation.name === "monitor" && intervalMs(operation) > 0;
@@ -307,12 +251,8 @@ const isRecurringMonitor = (operation: ConfiguredOperation): boolean =>
  * Whether a monitor checks the promoted instance (if `promoted` is true) or the other running instances (if it is
  * false). A monitor for the role Stopped checks neither.
  */
-const monitorsRole = (
-  { attributes: { role = "" } }: ConfiguredOperation,
-  promoted: boolean,
-): boolean =>
-  normalizeRole(role) !== "stopped" &&
-  (normalizeRole(role) === "promoted") === promoted;
+const monitorsRole = ({ attributes: { role = "" } }: ConfiguredOperation, promoted: boolean): boolean =>
+  normalizeRole(role) !== "stopped" && (normalizeRole(role) === "promoted") === promoted;
 
 /** Explains why none of these monitors checks the running resource. `enabled` is the subset that is not disabled. */
 function explainMissingMonitor(
@@ -320,13 +260,11 @@ function explainMissingMonitor(
   enabled: readonly ConfiguredOperation[],
 ): string {
   const roles = enabled.flatMap(({ attributes }) => attributes.role ?? []);
-  if (roles.length > 0)
-    return `it has a monitor only for the role ${roles.join(" and ")}`;
+  if (roles.length > 0) return `it has a monitor only for the role ${roles.join(" and ")}`;
   return `it has no monitor${monitors.length > 0 ? " that is enabled" : ""}`;
 }
 
-const timeoutOf = ({ attributes }: ConfiguredOperation): string =>
-  attributes.timeout ?? "20s";
+const timeoutOf = ({ attributes }: ConfiguredOperation): string => attributes.timeout ?? "20s";
 
 /** Returns the longest time that a monitor takes to detect a failure: its interval plus its timeout. */
 const monitorDetectionMs = (monitor: ConfiguredOperation): number =>
@@ -336,10 +274,7 @@ const monitorDetectionMs = (monitor: ConfiguredOperation): number =>
  * Whether a monitor's timeout is over a minute and also far longer than its interval: more than twice as long for a
  * quick agent, and more than 20 times for others. Slow agents recommend timeouts of up to 12 times the interval.
  */
-function hasExcessiveTimeout(
-  monitor: ConfiguredOperation,
-  isQuick: boolean,
-): boolean {
+function hasExcessiveTimeout(monitor: ConfiguredOperation, isQuick: boolean): boolean {
   const timeoutMs = parseDuration(timeoutOf(monitor)) ?? 0;
   return timeoutMs > Math.max(60_000, (isQuick ? 2 : 20) * intervalMs(monitor));
 }
@@ -349,12 +284,9 @@ function hasExcessiveTimeout(
  * role each have their own monitors: the most frequent monitor of each role is taken, and the slower of those two is
  * returned.
  */
-function slowestMonitor({
-  operations,
-}: Primitive): ConfiguredOperation | undefined {
+function slowestMonitor({ operations }: Primitive): ConfiguredOperation | undefined {
   const active = operations.filter(
-    (operation) =>
-      isRecurringMonitor(operation) && !isFalse(operation.attributes.enabled),
+    (operation) => isRecurringMonitor(operation) && !isFalse(operation.attributes.enabled),
   );
   return [false, true]
     .flatMap((promoted) =>
@@ -366,8 +298,7 @@ function slowestMonitor({
     .sort((a, b) => monitorDetectionMs(b) - monitorDetectionMs(a))[0];
 }
 
-const formatSeconds = (milliseconds: number): string =>
-  `${Math.round(milliseconds / 1000)} s`;
+const formatSeconds = (milliseconds: number): string => `${Math.round(milliseconds / 1000)} s`;
 
 /** Returns a monitor interval and timeout in pcs syntax that add up to about half of the limit, and to at most 90 s. */
 function suggestMonitorTimes(limitMs: number): string {
@@ -384,10 +315,7 @@ function unusedInterval(monitors: readonly ConfiguredOperation[]): string {
 }
 
 /** Whether the resource has a `failure-timeout`, after which Pacemaker expires its failures. */
-function hasFailureTimeout(
-  { placement, now }: LintEvidence,
-  id: string,
-): boolean {
+function hasFailureTimeout({ placement, now }: LintEvidence, id: string): boolean {
   const failureTimeout = resolveMeta(placement, id, "failure-timeout", now);
   return (parseDuration(failureTimeout?.value ?? "0") ?? 0) > 0;
 }
@@ -395,11 +323,7 @@ function hasFailureTimeout(
 function isPromotable({ placement, now }: LintEvidence, id: string): boolean {
   return resourceAndAncestors(placement, id)
     .filter(isCloneOrBundle)
-    .some(
-      (clone) =>
-        clone.kind === "master" ||
-        isTrue(resolveMeta(placement, clone.id, "promotable", now)?.value),
-    );
+    .some((clone) => clone.kind === "master" || isTrue(resolveMeta(placement, clone.id, "promotable", now)?.value));
 }
 
 /**
@@ -412,8 +336,7 @@ function isConditionallySticky(set: XmlElement, context: RuleContext): boolean {
     rule !== undefined &&
     evaluateRule(rule, context) === undefined &&
     children(set, "nvpair").some(
-      ({ attributes: { name, value } }) =>
-        name === "resource-stickiness" && parseScore(value) !== 0,
+      ({ attributes: { name, value } }) => name === "resource-stickiness" && parseScore(value) !== 0,
     )
   );
 }

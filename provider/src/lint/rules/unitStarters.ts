@@ -23,11 +23,7 @@ export const unitStarterRules = {
   "started-by-unit": ({ cib, nodes }) => {
     const unitsByNode = [...nodes].map(([node, { units }]) => ({
       node,
-      units: new Map(
-        units.flatMap((unit) =>
-          unit.names.map((name) => [name, unit] as const),
-        ),
-      ),
+      units: new Map(units.flatMap((unit) => unit.names.map((name) => [name, unit] as const))),
     }));
     return listUnitManagers(cib, "")
       .filter(({ kind }) => kind !== "perhaps")
@@ -39,9 +35,7 @@ export const unitStarterRules = {
             const on = grouped.get(key)?.on ?? new Set();
             grouped.set(key, { ...unitStart, on: on.add(node) });
           }
-        return [...grouped.values()].map((unitStart) =>
-          formatProblem(manager.id, unitStart, [...unitStart.on].sort()),
-        );
+        return [...grouped.values()].map((unitStart) => formatProblem(manager.id, unitStart, [...unitStart.on].sort()));
       });
   },
 } satisfies Record<string, LintRule>;
@@ -57,9 +51,7 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
   return [...managedUnits, ...wrappers].flatMap((unit) => {
     // A target may uphold an enabled unit because of the unit's own [Install] section. The rule "enabled-unit" reports
     // that case.
-    const targets = unit.startLinks
-      .map(({ by }) => by)
-      .filter((name) => name.endsWith(".target"));
+    const targets = unit.startLinks.map(({ by }) => by).filter((name) => name.endsWith(".target"));
     return linksAfterDisable(unit, targets).flatMap((link) => {
       const starter = units.get(link.by);
       const start = starter && findOutsideStart(unit, link, starter);
@@ -68,11 +60,7 @@ function findUnitStarts(names: readonly string[], units: Units): UnitStart[] {
   });
 }
 
-function formatProblem(
-  object: string,
-  { start, unit }: UnitStart,
-  on: string[],
-): LintProblem {
+function formatProblem(object: string, { start, unit }: UnitStart, on: string[]): LintProblem {
   return {
     object,
     why: `systemd can start it outside the cluster's control on ${on.join(", ")}: ${describeStartLink(start, unit)}.`,

@@ -84,11 +84,9 @@ export class CorosyncConf {
   withNode(name: string, addresses: readonly string[]): CorosyncConf {
     return this.edited((root) => {
       const node =
-        sectionsAt(root, "nodelist", "node").find(
-          (section) => nameOf(section) === name,
-        ) ?? addSection(ensureSection(root, "nodelist"), "node");
-      for (const [link, key] of ringKeys.entries())
-        setValue(node, key, addresses[link]);
+        sectionsAt(root, "nodelist", "node").find((section) => nameOf(section) === name) ??
+        addSection(ensureSection(root, "nodelist"), "node");
+      for (const [link, key] of ringKeys.entries()) setValue(node, key, addresses[link]);
       setValue(node, "name", name);
       if (this.node(name)) return;
       let id = 1;
@@ -110,8 +108,7 @@ export class CorosyncConf {
   /** @param device undefined removes the device */
   withDevice(device: CorosyncDevice | undefined): CorosyncConf {
     return this.edited((root) => {
-      for (const quorum of sectionsAt(root, "quorum"))
-        removeSections(quorum, sectionsAt(quorum, "device"));
+      for (const quorum of sectionsAt(root, "quorum")) removeSections(quorum, sectionsAt(quorum, "device"));
       if (!device) return;
       const section = addSection(ensureSection(root, "quorum"), "device");
       setValue(section, "model", "net");
@@ -129,8 +126,7 @@ export class CorosyncConf {
       for (const option of allOptions.filter(({ path }) => values.has(path))) {
         const value = values.get(option.path);
         const sections = sectionsOf(root, option);
-        if (sections.length === 0 && value !== undefined)
-          sections.push(addSectionFor(root, option));
+        if (sections.length === 0 && value !== undefined) sections.push(addSectionFor(root, option));
         for (const section of sections) setValue(section, option.key, value);
       }
     });
@@ -142,35 +138,23 @@ export class CorosyncConf {
     change(root);
     const needsTwoNode = new CorosyncConf(printCorosyncConf(root)).needsTwoNode;
     if (needsTwoNode !== this.needsTwoNode)
-      setValue(
-        ensureSection(root, "quorum"),
-        "two_node",
-        needsTwoNode ? "1" : undefined,
-      );
+      setValue(ensureSection(root, "quorum"), "two_node", needsTwoNode ? "1" : undefined);
     return new CorosyncConf(printCorosyncConf(root));
   }
 
   private get needsTwoNode(): boolean {
-    return (
-      this.nodes.length === 2 &&
-      !this.device &&
-      this.options.get("quorum.auto_tie_breaker") !== "1"
-    );
+    return this.nodes.length === 2 && !this.device && this.options.get("quorum.auto_tie_breaker") !== "1";
   }
 }
 
 /** Returns the UDP port of a link. */
-export function linkPort(
-  options: ReadonlyMap<string, string>,
-  link: number,
-): number {
+export function linkPort(options: ReadonlyMap<string, string>, link: number): number {
   const port = options.get(`transport.links[${link}].mcastport`);
   return Number(port ?? firstLinkPort + link);
 }
 
 /** A node without a name is known by its first address. */
-const nameOf = (node: Section): string =>
-  valueIn([node], "name") ?? valueIn([node], "ring0_addr") ?? "";
+const nameOf = (node: Section): string => valueIn([node], "name") ?? valueIn([node], "ring0_addr") ?? "";
 
 function sectionsOf(root: Section, { section, link }: Option): Section[] {
   if (section !== "interface") return sectionsAt(root, section);

@@ -32,15 +32,9 @@ interface OptionGroup {
   readonly rules: Readonly<Record<string, OptionRule>>;
 }
 
-const reloaded = (values: OptionRule["values"]): OptionRule => ({
-  values,
-  isReloaded: true,
-});
+const reloaded = (values: OptionRule["values"]): OptionRule => ({ values, isReloaded: true });
 
-const fixed = (values: OptionRule["values"]): OptionRule => ({
-  values,
-  isReloaded: false,
-});
+const fixed = (values: OptionRule["values"]): OptionRule => ({ values, isReloaded: false });
 
 const reloadedNumbers = (...names: string[]): OptionGroup["rules"] =>
   Object.fromEntries(names.map((name) => [name, reloaded("number")]));
@@ -94,26 +88,14 @@ export const optionGroups = {
     prefix: "knet_compression_",
     rules: {
       ...reloadedNumbers("level", "threshold"),
-      model: reloaded([
-        "none",
-        "zlib",
-        "lz4",
-        "lz4hc",
-        "lzo2",
-        "lzma",
-        "bzip2",
-        "zstd",
-      ]),
+      model: reloaded(["none", "zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"]),
     },
   },
   links: {
     section: "interface",
     prefix: "knet_",
     rules: {
-      ...reloadedNumbers(
-        ...["link_priority", "ping_interval", "ping_precision"],
-        ...["ping_timeout", "pong_count"],
-      ),
+      ...reloadedNumbers(...["link_priority", "ping_interval", "ping_precision"], ...["ping_timeout", "pong_count"]),
       mcastport: { ...fixed("number"), key: "mcastport" },
     },
   },
@@ -135,20 +117,18 @@ export interface Option extends OptionRule {
 /** The number of links that knet supports. */
 export const maxLinks = 8;
 
-export const allOptions: readonly Option[] = (
-  Object.entries(optionGroups) as [OptionGroupName, OptionGroup][]
-).flatMap(([group, { section, prefix, rules }]) => {
-  const input = ["totem", "quorum"].includes(group)
-    ? group
-    : `transport.${group}`;
-  const links = group === "links" ? [...Array(maxLinks).keys()] : [undefined];
-  return links.flatMap((link) =>
-    Object.entries(rules).map(([name, rule]) => ({
-      ...{ key: `${prefix}${name}`, ...rule, group, name, section, link },
-      path: `${input}${link === undefined ? "" : `[${link}]`}.${name}`,
-    })),
-  );
-});
+export const allOptions: readonly Option[] = (Object.entries(optionGroups) as [OptionGroupName, OptionGroup][]).flatMap(
+  ([group, { section, prefix, rules }]) => {
+    const input = ["totem", "quorum"].includes(group) ? group : `transport.${group}`;
+    const links = group === "links" ? [...Array(maxLinks).keys()] : [undefined];
+    return links.flatMap((link) =>
+      Object.entries(rules).map(([name, rule]) => ({
+        ...{ key: `${prefix}${name}`, ...rule, group, name, section, link },
+        path: `${input}${link === undefined ? "" : `[${link}]`}.${name}`,
+      })),
+    );
+  },
+);
 
 /** By path: the values that `pcs cluster setup` writes for options that are not given. */
 export const setupDefaults: Readonly<Record<string, string>> = {
@@ -157,13 +137,8 @@ export const setupDefaults: Readonly<Record<string, string>> = {
 };
 
 /** Returns a value as corosync.conf spells it. For an option with two words, true is the first and false the second. */
-export function spellValue(
-  { values }: OptionRule,
-  value: OptionValues[string],
-): string {
-  return typeof value === "boolean" && values.length === 2
-    ? values[value ? 0 : 1]!
-    : String(value);
+export function spellValue({ values }: OptionRule, value: OptionValues[string]): string {
+  return typeof value === "boolean" && values.length === 2 ? values[value ? 0 : 1]! : String(value);
 }
 
 /** Returns the declared options, by path. */
@@ -177,17 +152,13 @@ export function declaredOptions(inputs: OptionInputs): Map<string, string> {
   return new Map(
     allOptions.flatMap((option) => {
       const value = valuesOf(option)?.[option.name];
-      return value === undefined
-        ? []
-        : [[option.path, spellValue(option, value)] as const];
+      return value === undefined ? [] : [[option.path, spellValue(option, value)] as const];
     }),
   );
 }
 
 /** The reverse of `declaredOptions`. Whole numbers become numbers. */
-export function toOptionInputs(
-  values: ReadonlyMap<string, string>,
-): OptionInputs {
+export function toOptionInputs(values: ReadonlyMap<string, string>): OptionInputs {
   const inputs: OptionInputs = {};
   const valuesOf = ({ group, link }: Option): OptionValues => {
     if (group === "totem" || group === "quorum") return (inputs[group] ??= {});
@@ -199,10 +170,7 @@ export function toOptionInputs(
   };
   for (const option of allOptions) {
     const value = values.get(option.path);
-    if (value !== undefined)
-      valuesOf(option)[option.name] = /^\d+$/.test(value)
-        ? Number(value)
-        : value;
+    if (value !== undefined) valuesOf(option)[option.name] = /^\d+$/.test(value) ? Number(value) : value;
   }
   return inputs;
 }

@@ -78,23 +78,14 @@ export function ensureSection(parent: Section, name: string): Section {
   return sectionsAt(parent, name).at(-1) ?? addSection(parent, name);
 }
 
-export function removeSections(
-  parent: Section,
-  removed: readonly Section[],
-): void {
-  parent.entries = parent.entries.filter(
-    (entry) => !removed.includes(entry as Section),
-  );
+export function removeSections(parent: Section, removed: readonly Section[]): void {
+  parent.entries = parent.entries.filter((entry) => !removed.includes(entry as Section));
 }
 
-const isSettingOf = (entry: Entry, key: string): entry is Setting =>
-  "key" in entry && entry.key === key;
+const isSettingOf = (entry: Entry, key: string): entry is Setting => "key" in entry && entry.key === key;
 
 /** Returns the value of a setting. If the sections have it several times, the last one counts, as in corosync. */
-export function valueIn(
-  sections: readonly Section[],
-  key: string,
-): string | undefined {
+export function valueIn(sections: readonly Section[], key: string): string | undefined {
   return sections
     .flatMap(({ entries }) => entries)
     .filter((entry) => isSettingOf(entry, key))
@@ -102,18 +93,10 @@ export function valueIn(
 }
 
 /** Sets a value in the section. Undefined removes the setting. */
-export function setValue(
-  section: Section,
-  key: string,
-  value: string | undefined,
-): void {
+export function setValue(section: Section, key: string, value: string | undefined): void {
   const settings = section.entries.filter((entry) => isSettingOf(entry, key));
-  if (value === undefined)
-    section.entries = section.entries.filter(
-      (entry) => !isSettingOf(entry, key),
-    );
-  else if (settings.length > 0)
-    for (const setting of settings) setting.value = value;
+  if (value === undefined) section.entries = section.entries.filter((entry) => !isSettingOf(entry, key));
+  else if (settings.length > 0) for (const setting of settings) setting.value = value;
   else {
     const index = section.entries.findIndex((entry) => "name" in entry);
     const position = index < 0 ? section.entries.length : index;

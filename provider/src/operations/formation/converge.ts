@@ -2,18 +2,9 @@
 import { installPackages } from "../../cluster/machines/packages";
 import { allFinished, runAction } from "../../cluster/machines/scripts";
 import type { CorosyncConf } from "../../model/corosync/conf";
-import type {
-  ClusterRecord,
-  Credentials,
-  PlannedNode,
-} from "../../plan/formation/spec";
+import type { ClusterRecord, Credentials, PlannedNode } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
-import {
-  authenticatePcs,
-  reloadConf,
-  runningMachines,
-  type LiveCluster,
-} from "./daemons";
+import { authenticatePcs, reloadConf, runningMachines, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
 import { formCluster, randomCredentials, randomPassword } from "./form";
 import { joinNode } from "./join";
@@ -21,12 +12,7 @@ import { cancelDrain, removeNode } from "./leave";
 import { prepareChange, type Preparation } from "./prepare";
 import { connectDevice, removeDevice } from "./quorumDevice";
 import { formerAndPlannedNodes, recordCluster } from "./record";
-import {
-  isHalfRestarted,
-  leaveMaintenance,
-  restartWithConf,
-  resumeRestart,
-} from "./restart";
+import { isHalfRestarted, leaveMaintenance, restartWithConf, resumeRestart } from "./restart";
 import {
   devicePackage,
   findBlockingFailure,
@@ -47,17 +33,14 @@ export class UnfinishedClusterError extends Error {
 }
 
 /** @throws UnfinishedClusterError, or a PacemakerError if nothing was changed. */
-export async function convergeCluster(
-  request: ClusterRequest,
-): Promise<ClusterRecord> {
+export async function convergeCluster(request: ClusterRequest): Promise<ClusterRecord> {
   let survey = await surveyForChange(request);
   if (survey.conf && isHalfRestarted(survey)) {
     await resumeRestart(toLiveCluster(survey, survey.conf));
     survey = await surveyForChange(request, survey);
   }
   let preparation = await prepareChange(survey);
-  const isCreated = (): boolean =>
-    !survey.conf || survey.isOwned || request.record?.isCreated === true;
+  const isCreated = (): boolean => !survey.conf || survey.isOwned || request.record?.isCreated === true;
   try {
     if (preparation.installs.size > 0) {
       await allFinished(
@@ -70,11 +53,7 @@ export async function convergeCluster(
       [survey, preparation] = [after, await prepareChange(after)];
     }
     const { cluster, credentials } = survey.conf
-      ? await changeCluster(
-          toLiveCluster(survey, survey.conf),
-          preparation,
-          isCreated(),
-        )
+      ? await changeCluster(toLiveCluster(survey, survey.conf), preparation, isCreated())
       : await createCluster(survey, preparation);
     await connectDevice(cluster);
     await setBootBehavior(cluster);
@@ -91,10 +70,7 @@ export async function convergeCluster(
 }
 
 /** @param earlier a survey of the same run, whose keys are enforced */
-async function surveyForChange(
-  request: ClusterRequest,
-  earlier?: Survey,
-): Promise<Survey> {
+async function surveyForChange(request: ClusterRequest, earlier?: Survey): Promise<Survey> {
   const survey = await surveyCluster(request, {
     isForChange: true,
     waitsForBoot: true,
@@ -107,9 +83,7 @@ async function surveyForChange(
 
 function toLiveCluster(survey: Survey, conf: CorosyncConf): LiveCluster {
   const members = memberMachines(survey);
-  const running = [...members]
-    .filter(([, { facts }]) => facts.activeUnits.has("pacemaker"))
-    .map(([name]) => name);
+  const running = [...members].filter(([, { facts }]) => facts.activeUnits.has("pacemaker")).map(([name]) => name);
   return { survey, conf, members, running: new Set(running) };
 }
 
@@ -118,15 +92,9 @@ interface Outcome {
   readonly credentials: Credentials | undefined;
 }
 
-async function createCluster(
-  survey: Survey,
-  { nodes }: Preparation,
-): Promise<Outcome> {
+async function createCluster(survey: Survey, { nodes }: Preparation): Promise<Outcome> {
   const credentials = randomCredentials();
-  return {
-    cluster: await formCluster(survey, nodes, credentials),
-    credentials,
-  };
+  return { cluster: await formCluster(survey, nodes, credentials), credentials };
 }
 
 async function changeCluster(
@@ -138,8 +106,7 @@ async function changeCluster(
   const [reference] = runningMachines(cluster);
   const keys = await runAction(reference!, ["keys"]);
   const [corosyncKey = "", pacemakerKey = ""] = keys.split("\n");
-  const haclusterPassword =
-    record?.credentials?.haclusterPassword ?? randomPassword();
+  const haclusterPassword = record?.credentials?.haclusterPassword ?? randomPassword();
   const credentials = { corosyncKey, pacemakerKey, haclusterPassword };
   // The run that formed the cluster was killed before it could store the password.
   if (isCreated && !record?.credentials) {
@@ -154,19 +121,14 @@ async function changeCluster(
 }
 
 /** Completes or undoes what a killed run has left, as far as the planned steps do not cover it. */
-async function finishInterruptedSteps(
-  cluster: LiveCluster,
-  nodes: readonly PlannedNode[],
-): Promise<void> {
+async function finishInterruptedSteps(cluster: LiveCluster, nodes: readonly PlannedNode[]): Promise<void> {
   await leaveMaintenance(cluster);
   for (const { name } of nodes) {
     const machine = cluster.members.get(name);
-    if (machine?.facts.pending === "leave")
-      await cancelDrain(cluster, name, machine);
+    if (machine?.facts.pending === "leave") await cancelDrain(cluster, name, machine);
   }
   const isOutOfStep = [...cluster.members.values()].some(
-    ({ facts: { conf, pending } }) =>
-      conf !== cluster.conf.text || pending === "form" || pending === "reload",
+    ({ facts: { conf, pending } }) => conf !== cluster.conf.text || pending === "form" || pending === "reload",
   );
   if (isOutOfStep) await reloadConf(cluster, cluster.conf);
   // A node may have been removed from corosync.conf only.
@@ -198,20 +160,10 @@ function runStep(
   }
 }
 
-async function setBootBehavior({
-  survey,
-  members,
-  conf,
-}: LiveCluster): Promise<void> {
+async function setBootBehavior({ survey, members, conf }: LiveCluster): Promise<void> {
   const { startOnBoot } = survey.spec;
-  const units = [
-    "corosync",
-    "pacemaker",
-    ...(conf.device ? [devicePackage] : []),
-  ];
+  const units = ["corosync", "pacemaker", ...(conf.device ? [devicePackage] : [])];
   await allFinished(
-    [...members.values()].map((machine) =>
-      runAction(machine, ["start-on-boot", String(startOnBoot), ...units]),
-    ),
+    [...members.values()].map((machine) => runAction(machine, ["start-on-boot", String(startOnBoot), ...units])),
   );
 }

@@ -1,10 +1,5 @@
 /** Starts the cluster stack on machines, gives them a new corosync.conf, and waits for the nodes. */
-import {
-  runAction,
-  runActionOnAll,
-  toBase64,
-  type Machine,
-} from "../../cluster/machines/scripts";
+import { runAction, runActionOnAll, toBase64, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
@@ -36,21 +31,15 @@ export const liveSession = (cluster: LiveCluster): ClusterSession =>
  * Gives the file to all members, and makes corosync reload it. A run that is killed in between leaves a mark on them. If
  * corosync refuses the file, the previous one is restored.
  */
-export async function reloadConf(
-  cluster: LiveCluster,
-  conf: CorosyncConf,
-): Promise<void> {
+export async function reloadConf(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
   const machines = [...cluster.members.values()];
   const write = ({ text }: CorosyncConf): Promise<void> =>
     runActionOnAll(machines, ["write", "reload"], [toBase64(text)]);
   await write(conf);
-  await runAction(runningMachines(cluster)[0]!, ["reload"]).catch(
-    async (error: unknown) => {
-      if (error instanceof PacemakerError && error.kind === "cluster")
-        await write(cluster.conf);
-      throw error;
-    },
-  );
+  await runAction(runningMachines(cluster)[0]!, ["reload"]).catch(async (error: unknown) => {
+    if (error instanceof PacemakerError && error.kind === "cluster") await write(cluster.conf);
+    throw error;
+  });
   cluster.conf = conf;
   await runActionOnAll(machines, ["finish", "reload"]);
 }
@@ -63,14 +52,9 @@ export async function waitUntilOnline(
   const [node = ""] = names;
   const awaited = `${names.join(", ")} to be online with quorum`;
   for await (const round of poll({ intervalMs: 200 })) {
-    const status = await readPartitionStatus({
-      host: members.get(node)!.host,
-      node,
-    }).catch((error: unknown) => {
+    const status = await readPartitionStatus({ host: members.get(node)!.host, node }).catch((error: unknown) => {
       // Pacemaker's tools fail in various ways while its daemons start.
-      const isStarting =
-        error instanceof PacemakerError &&
-        ["quorum", "cluster"].includes(error.kind);
+      const isStarting = error instanceof PacemakerError && ["quorum", "cluster"].includes(error.kind);
       if (!isStarting) throw error;
       return undefined;
     });
@@ -83,12 +67,7 @@ export async function waitUntilOnline(
           `See "corosync-cfgtool -s" and "journalctl -u corosync -u pacemaker" on them, and run this again.`,
       );
     if (round.isProgressDue())
-      survey.session.reporter.progress(
-        awaited,
-        round.elapsedMs() / 1000,
-        onlineTimeoutSeconds,
-        missing ?? "",
-      );
+      survey.session.reporter.progress(awaited, round.elapsedMs() / 1000, onlineTimeoutSeconds, missing ?? "");
   }
   return pollNeverEnds();
 }
@@ -101,10 +80,7 @@ function describeMissing(
   if (!status) return `Pacemaker does not answer on ${viewer}`;
   if (status.dc === undefined) return "no DC is elected";
   const offline = names.filter(
-    (name) =>
-      !status.nodes.some(
-        (node) => node.name === name && node.online && !node.pending,
-      ),
+    (name) => !status.nodes.some((node) => node.name === name && node.online && !node.pending),
   );
   if (offline.length > 0) return `${offline.join(", ")} has not joined`;
   return status.quorate ? undefined : "the partition has no quorum";
@@ -119,9 +95,6 @@ export async function authenticatePcs(
 ): Promise<void> {
   const machines = nodes.map(({ host }) => survey.machines.get(host)!);
   await runActionOnAll(machines, ["start-pcsd"], [password]);
-  const hosts = nodes.flatMap(({ name, addresses }) => [
-    name,
-    `addr=${addresses[0]}`,
-  ]);
+  const hosts = nodes.flatMap(({ name, addresses }) => [name, `addr=${addresses[0]}`]);
   await runAction(from, ["authenticate", ...hosts], [password]);
 }

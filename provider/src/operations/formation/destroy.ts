@@ -3,12 +3,7 @@ import { isDownError } from "../../cluster/machines/reach";
 import { runActionOnAll, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
-import {
-  findLostCluster,
-  surveyCluster,
-  type ClusterRequest,
-  type Survey,
-} from "./survey";
+import { findLostCluster, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 
 /** @throws PacemakerError (conflict) if the cluster still has resources, or nodes that the state does not know. */
 export async function destroyCluster(request: ClusterRequest): Promise<void> {
@@ -19,20 +14,12 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
       `the cluster keeps running, because this resource did not create it. "pcs cluster destroy --all" takes it down.`,
     );
   if (!record?.isCreated) return leave();
-  const survey = await surveyCluster({
-    ...request,
-    spec: { ...spec, quorumDevice: undefined },
-  });
+  const survey = await surveyCluster({ ...request, spec: { ...spec, quorumDevice: undefined } });
   const errors = [...survey.failures.values()];
-  const failure =
-    survey.machines.size === 0
-      ? findLostCluster(survey)
-      : errors.find((error) => !isDownError(error));
+  const failure = survey.machines.size === 0 ? findLostCluster(survey) : errors.find((error) => !isDownError(error));
   if (failure) throw failure;
 
-  const configured = [...survey.members.keys(), ...survey.leftovers].map(
-    (host) => survey.machines.get(host)!,
-  );
+  const configured = [...survey.members.keys(), ...survey.leftovers].map((host) => survey.machines.get(host)!);
   // The cluster may have been taken down and set up again by hand.
   if (survey.isOwned) {
     assertUnused(survey, configured);
@@ -46,17 +33,11 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
     );
 }
 
-const runsPacemaker = ({ facts }: Machine): boolean =>
-  facts.activeUnits.has("pacemaker");
+const runsPacemaker = ({ facts }: Machine): boolean => facts.activeUnits.has("pacemaker");
 
-function assertUnused(
-  { spec, record, conf }: Survey,
-  machines: readonly Machine[],
-): void {
+function assertUnused({ spec, record, conf }: Survey, machines: readonly Machine[]): void {
   // The CIB on the disk of a stopped node may be out of date.
-  const current = machines.some(runsPacemaker)
-    ? machines.filter(runsPacemaker)
-    : machines;
+  const current = machines.some(runsPacemaker) ? machines.filter(runsPacemaker) : machines;
   const resources = new Set(current.flatMap(({ facts }) => facts.resources));
   if (resources.size > 0)
     throw new PacemakerError(
@@ -64,9 +45,7 @@ function assertUnused(
       `${spec.clusterName}: the cluster cannot be taken down, because it still has the resources ${[...resources].join(", ")}. ` +
         `Delete them first, or set retainOnDelete to keep the cluster. Nothing was changed.`,
     );
-  const unknown = (conf?.nodes ?? []).filter(
-    ({ name }) => !record?.nodes.some((node) => node.name === name),
-  );
+  const unknown = (conf?.nodes ?? []).filter(({ name }) => !record?.nodes.some((node) => node.name === name));
   if (unknown.length > 0)
     throw new PacemakerError(
       "conflict",
@@ -76,23 +55,13 @@ function assertUnused(
 }
 
 /** Throws the ssh error of a silent host, unless a partition with quorum reports its node as offline. It may still run services. */
-async function assertSilentNodesOffline(
-  { record, failures }: Survey,
-  machines: readonly Machine[],
-): Promise<void> {
+async function assertSilentNodesOffline({ record, failures }: Survey, machines: readonly Machine[]): Promise<void> {
   if (failures.size === 0) return;
   const running = machines.find(runsPacemaker);
-  const status =
-    running &&
-    (await readPartitionStatus({
-      host: running.host,
-      node: running.host.address,
-    }));
+  const status = running && (await readPartitionStatus({ host: running.host, node: running.host.address }));
   for (const { host, name } of record?.nodes ?? []) {
     const failure = failures.get(host);
-    const mayRun =
-      !status?.quorate ||
-      status.nodes.some((node) => node.name === name && node.online);
+    const mayRun = !status?.quorate || status.nodes.some((node) => node.name === name && node.online);
     if (failure && mayRun) throw failure;
   }
 }

@@ -8,14 +8,8 @@ import type { ClusterSpec, PlannedNode } from "../../plan/formation/spec";
 import { declaredDevice, type Survey } from "./survey";
 
 /** Returns the differences by node name. Nodes without any, and nodes that are down, are left out. */
-export function findDrift(
-  survey: Survey,
-  conf: CorosyncConf,
-  nodes: readonly PlannedNode[],
-): Record<string, string[]> {
-  const entries = nodes.map(
-    (node) => [node.name, findNodeDrift(survey, conf, node, nodes)] as const,
-  );
+export function findDrift(survey: Survey, conf: CorosyncConf, nodes: readonly PlannedNode[]): Record<string, string[]> {
+  const entries = nodes.map((node) => [node.name, findNodeDrift(survey, conf, node, nodes)] as const);
   return Object.fromEntries(entries.filter(([, found]) => found.length > 0));
 }
 
@@ -41,25 +35,16 @@ function findNodeDrift(
   const differences = [
     ...[...declaredOptions(spec)]
       .filter(([path, value]) => present.get(path) !== value)
-      .map(
-        ([path, value]) =>
-          `${path} is ${present.get(path) ?? "not set"} instead of ${value}`,
-      ),
+      .map(([path, value]) => `${path} is ${present.get(path) ?? "not set"} instead of ${value}`),
     ...(isDeepStrictEqual(listed, addresses)
       ? []
-      : [
-          `its addresses are ${listed.join(", ")} instead of ${addresses.join(", ")}`,
-        ]),
+      : [`its addresses are ${listed.join(", ")} instead of ${addresses.join(", ")}`]),
     ...(isDeepStrictEqual(conf.device, device)
       ? []
-      : [
-          `the quorum device is ${formatDevice(conf.device)} instead of ${formatDevice(device)}`,
-        ]),
+      : [`the quorum device is ${formatDevice(conf.device)} instead of ${formatDevice(device)}`]),
     ...conf.nodes
       .filter((other) => !nodes.some((node) => node.name === other.name))
-      .map(
-        (other) => `its corosync.conf has the undeclared node ${other.name}`,
-      ),
+      .map((other) => `its corosync.conf has the undeclared node ${other.name}`),
   ];
   if (differences.length === 0 && conf.text !== clusterConf.text)
     differences.push("its corosync.conf differs from that of the other nodes");
@@ -68,37 +53,22 @@ function findNodeDrift(
 
 function findMachineDrift(spec: ClusterSpec, machine: Machine): string[] {
   return [
-    ...missingPackages(machine, spec.packages ?? []).map(
-      (name) => `the package ${name} is not installed`,
-    ),
+    ...missingPackages(machine, spec.packages ?? []).map((name) => `the package ${name} is not installed`),
     ...unitsWithOtherBootSetting(spec, machine).map(
-      (unit) =>
-        `${unit} ${spec.startOnBoot ? "does not start" : "starts"} at boot`,
+      (unit) => `${unit} ${spec.startOnBoot ? "does not start" : "starts"} at boot`,
     ),
     ...(machine.facts.pending ? ["a change was interrupted"] : []),
   ];
 }
 
-function unitsWithOtherBootSetting(
-  { startOnBoot }: ClusterSpec,
-  { facts }: Machine,
-): string[] {
-  return ["corosync", "pacemaker"].filter(
-    (unit) => facts.enabledUnits.has(unit) !== startOnBoot,
-  );
+function unitsWithOtherBootSetting({ startOnBoot }: ClusterSpec, { facts }: Machine): string[] {
+  return ["corosync", "pacemaker"].filter((unit) => facts.enabledUnits.has(unit) !== startOnBoot);
 }
 
 const formatDevice = (device: CorosyncDevice | undefined): string =>
   device ? `${device.address} (${device.algorithm})` : "none";
 
 /** Returns the options in corosync.conf that neither the program nor `pcs cluster setup` has set, by path. */
-export function findUndeclaredOptions(
-  declared: ReadonlyMap<string, string>,
-  conf: CorosyncConf,
-): Map<string, string> {
-  return new Map(
-    [...conf.options].filter(
-      ([path, value]) => !declared.has(path) && setupDefaults[path] !== value,
-    ),
-  );
+export function findUndeclaredOptions(declared: ReadonlyMap<string, string>, conf: CorosyncConf): Map<string, string> {
+  return new Map([...conf.options].filter(([path, value]) => !declared.has(path) && setupDefaults[path] !== value));
 }

@@ -1,9 +1,6 @@
 /** Removes a node that is no longer in corosync.conf from Pacemaker. */
 import { observe } from "../../cluster/cibReader";
-import {
-  runClusterCommand,
-  type ClusterNode,
-} from "../../cluster/nodes/nodeSet";
+import { runClusterCommand, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
@@ -20,24 +17,16 @@ const timeoutSeconds = 60;
  * Before Pacemaker 2.1.7, `crm_node --remove` does not wait for the controller, which can then miss the request. A controller
  * that still has the node takes the next node with that id for it, and never lets it join. So the result is checked.
  */
-export async function forgetNode(
-  cluster: LiveCluster,
-  node: string,
-): Promise<void> {
+export async function forgetNode(cluster: LiveCluster, node: string): Promise<void> {
   const session = liveSession(cluster);
   await transact(session, `remove ${node}`, ({ cib }) =>
     removeBans(joiningBans(cib).filter((ban) => ban.node === node)),
   );
-  const controllers = [...cluster.running].map((name) => ({
-    host: cluster.members.get(name)!.host,
-    node: name,
-  }));
+  const controllers = [...cluster.running].map((name) => ({ host: cluster.members.get(name)!.host, node: name }));
   for await (const round of poll({ intervalMs: 300 })) {
     const { member, status } = await observe(session);
     const listed = status.nodes.find(({ name }) => name === node);
-    const isCached = await Promise.all(
-      controllers.map((one) => hasCached(one, node)),
-    );
+    const isCached = await Promise.all(controllers.map((one) => hasCached(one, node)));
     const keeper = controllers[isCached.indexOf(true)] ?? (listed && member);
     if (!keeper) return;
     if (round.isPast(timeoutSeconds))
@@ -46,18 +35,12 @@ export async function forgetNode(
         `${cluster.survey.spec.clusterName}: Pacemaker still lists the removed node ${node} after ${timeoutSeconds} s. ` +
           `Run "crm_node --force --remove ${node}" on ${keeper.node}, and run this again.`,
       );
-    if (!listed?.online)
-      await runClusterCommand(keeper, [crmNode, "--force", "--remove", node], {
-        reads: false,
-      });
+    if (!listed?.online) await runClusterCommand(keeper, [crmNode, "--force", "--remove", node], { reads: false });
   }
 }
 
 /** Each line of the list has the id, the name and the state of a node. */
-async function hasCached(
-  controller: ClusterNode,
-  node: string,
-): Promise<boolean> {
+async function hasCached(controller: ClusterNode, node: string): Promise<boolean> {
   const list = await runClusterCommand(controller, [crmNode, "--list"]);
   return list.split("\n").some((line) => line.split(" ")[1] === node);
 }

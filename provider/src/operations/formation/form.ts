@@ -1,11 +1,6 @@
 /** Forms a new cluster from machines that have the packages. */
 import { randomBytes } from "node:crypto";
-import {
-  allFinished,
-  runAction,
-  runActionOnAll,
-  toBase64,
-} from "../../cluster/machines/scripts";
+import { allFinished, runAction, runActionOnAll, toBase64 } from "../../cluster/machines/scripts";
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
@@ -34,9 +29,7 @@ export async function formCluster(
   credentials: Credentials,
 ): Promise<LiveCluster> {
   const { spec, urn } = survey;
-  const members = new Map(
-    nodes.map(({ name, host }) => [name, survey.machines.get(host)!]),
-  );
+  const members = new Map(nodes.map(({ name, host }) => [name, survey.machines.get(host)!]));
   const machines = [...members.values()];
   const first = machines[0]!;
   const nodeArguments = nodes.flatMap(({ name, addresses }) => [
@@ -47,9 +40,7 @@ export async function formCluster(
     runAction(first, ["render", spec.clusterName, ...nodeArguments]),
     runAction(first, ["empty-cib"]),
   ]);
-  const conf = new CorosyncConf(text)
-    .withOptions(declaredOptions(spec))
-    .withDevice(declaredDevice(spec));
+  const conf = new CorosyncConf(text).withOptions(declaredOptions(spec)).withDevice(declaredDevice(spec));
   await runAction(first, ["check", "new"], [conf.text]);
 
   // These hosts were in an interrupted formation, and are no longer declared.
@@ -78,10 +69,7 @@ export async function formCluster(
       { reads: false },
     );
   };
-  await allFinished([
-    start(),
-    authenticatePcs(cluster, first, nodes, credentials.haclusterPassword),
-  ]);
+  await allFinished([start(), authenticatePcs(cluster, first, nodes, credentials.haclusterPassword)]);
   await runActionOnAll(machines, ["finish", "form"]);
   return cluster;
 }

@@ -1,10 +1,6 @@
 /** Adds a node to a running cluster. */
 import { observe } from "../../cluster/cibReader";
-import {
-  runAction,
-  toBase64,
-  type Machine,
-} from "../../cluster/machines/scripts";
+import { runAction, toBase64, type Machine } from "../../cluster/machines/scripts";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -43,37 +39,20 @@ export async function joinNode(
     await runAction(
       machine,
       ["configure", "join", owner === undefined ? "" : toBase64(owner)],
-      [
-        credentials.corosyncKey,
-        credentials.pacemakerKey,
-        "",
-        toBase64(conf.text),
-      ],
+      [credentials.corosyncKey, credentials.pacemakerKey, "", toBase64(conf.text)],
     );
     if (conf.device) await copyDeviceCertificate(cluster, reference, [machine]);
-    await transact(session, `add ${node.name}`, ({ cib }) =>
-      banUntilSetUp(cib, node.name),
-    );
+    await transact(session, `add ${node.name}`, ({ cib }) => banUntilSetUp(cib, node.name));
     await reloadConf(cluster, conf);
-    const units = [
-      "corosync",
-      ...(conf.device ? [devicePackage] : []),
-      "pacemaker",
-    ];
+    const units = ["corosync", ...(conf.device ? [devicePackage] : []), "pacemaker"];
     await runAction(machine, ["start", ...units]);
     cluster.members.set(node.name, machine);
     cluster.running.add(node.name);
   }
   await waitUntilOnline(cluster, [...cluster.running]);
   // pcs also needs its tokens for the other nodes, which an adopted cluster may not have.
-  await authenticatePcs(
-    cluster,
-    reference,
-    [node],
-    credentials.haclusterPassword,
-  ).catch((error: unknown) => {
-    if (!(error instanceof PacemakerError) || error.kind !== "cluster")
-      throw error;
+  await authenticatePcs(cluster, reference, [node], credentials.haclusterPassword).catch((error: unknown) => {
+    if (!(error instanceof PacemakerError) || error.kind !== "cluster") throw error;
     survey.session.reporter.warn(
       survey.spec.clusterName,
       `${node.name} has joined, but pcs could not be authenticated to it on every node. The cluster works; before you use ` +
@@ -87,19 +66,12 @@ export async function joinNode(
  * Stops and disables the systemd units of the cluster's resources on the machine. Debian starts a service when it is
  * installed. Pacemaker would find it active on two nodes, and restart it on the node that serves the clients.
  */
-async function releaseUnits(
-  machine: Machine,
-  reference: Machine,
-  cib: Cib,
-): Promise<void> {
+async function releaseUnits(machine: Machine, reference: Machine, cib: Cib): Promise<void> {
   const units = [...cib.primitives.values()].flatMap(
     ({ agent }) => /^(?:systemd|service|lsb):(.+)$/.exec(agent)?.[1] ?? [],
   );
   // A wrapper, such as postfix for postfix@-, starts its instances at boot. It is treated as on the other nodes.
   const wrappers = units.flatMap((unit) => /^(.+)@/.exec(unit)?.[1] ?? []);
   const disabled = await runAction(reference, ["not-enabled", ...wrappers]);
-  await runAction(machine, [
-    "release",
-    ...new Set([...disabled.split("\n").filter(Boolean), ...units]),
-  ]);
+  await runAction(machine, ["release", ...new Set([...disabled.split("\n").filter(Boolean), ...units])]);
 }

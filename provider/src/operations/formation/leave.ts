@@ -10,17 +10,11 @@ import { diagnoseNotStopped } from "../../diagnosis/explain";
 import { isFencingDevice, type Cib } from "../../model/cib";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { withNodesInStandby } from "../../model/hypotheticalCluster";
-import {
-  parseSimulatedOutcome,
-  parseSimulatedStatus,
-} from "../../model/simulatedStatus";
+import { parseSimulatedOutcome, parseSimulatedStatus } from "../../model/simulatedStatus";
 import type { ClusterStatus } from "../../model/status";
 import { setNodeAttribute } from "../../pcs/commands";
 import type { Step } from "../../plan/formation/steps";
-import {
-  assertNoMailStranded,
-  findSystemdUnitName,
-} from "../../postfix/remote/strandedMail";
+import { assertNoMailStranded, findSystemdUnitName } from "../../postfix/remote/strandedMail";
 import type { ClusterSession } from "../../session/clusterSession";
 import { stopTimeoutSeconds } from "../stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
@@ -38,18 +32,10 @@ export async function checkLeavingNodes(
   steps: readonly Step[],
 ): Promise<void> {
   const { clusterName } = survey.spec;
-  const leaving = steps.flatMap((step) =>
-    step.kind === "remove" ? step.node : [],
-  );
+  const leaving = steps.flatMap((step) => (step.kind === "remove" ? step.node : []));
   if (leaving.length === 0) return;
   const { member, cib, status, fullXml } = observation;
-  const simulation = await simulate(
-    member,
-    withNodesInStandby(fullXml, leaving),
-    {
-      execute: true,
-    },
-  );
+  const simulation = await simulate(member, withNodesInStandby(fullXml, leaving), { execute: true });
   const unclean = parseSimulatedStatus(simulation).nodes.find(
     ({ name, unclean, online }) => unclean && !online && leaving.includes(name),
   );
@@ -85,34 +71,22 @@ export async function checkLeavingNodes(
     );
 }
 
-const hasPromotedRole = ({ role }: { role: string }): boolean =>
-  ["Promoted", "Master"].includes(role);
+const hasPromotedRole = ({ role }: { role: string }): boolean => ["Promoted", "Master"].includes(role);
 
 function isPromoted({ resources }: ClusterStatus, id: string): boolean {
   const resource = resources.get(id);
-  return (
-    resource !== undefined &&
-    (resource.instances ?? [resource]).some(hasPromotedRole)
-  );
+  return resource !== undefined && (resource.instances ?? [resource]).some(hasPromotedRole);
 }
 
 /** Returns the resources that are active on the nodes, without fencing devices. */
-function servicesOn(
-  status: ClusterStatus,
-  cib: Cib,
-  nodes: readonly string[],
-): string[] {
+function servicesOn(status: ClusterStatus, cib: Cib, nodes: readonly string[]): string[] {
   return [...status.resources.values()]
     .filter((resource) => resource.nodes.some((node) => nodes.includes(node)))
     .map(({ id }) => id)
     .filter((id) => !isFencingDevice(cib.primitives.get(id)));
 }
 
-async function assertNoMailOn(
-  survey: Survey,
-  cib: Cib,
-  node: string,
-): Promise<void> {
+async function assertNoMailOn(survey: Survey, cib: Cib, node: string): Promise<void> {
   const machine = memberMachines(survey).get(node);
   if (!machine) return;
   const { clusterName, strandedMail } = survey.spec;
@@ -142,62 +116,38 @@ export async function removeNode(
 }
 
 /** Puts the node in standby, and waits until its resources run elsewhere. If that fails, the standby ends. */
-async function drain(
-  cluster: LiveCluster,
-  node: string,
-  machine: Machine,
-): Promise<void> {
+async function drain(cluster: LiveCluster, node: string, machine: Machine): Promise<void> {
   const session = liveSession(cluster);
   const { cib, status } = await observe(session);
   // A standby without our mark on the machine is an operator's.
   const isOurs =
-    machine.facts.pending === "leave" ||
-    !status.nodes.some(({ name, standby }) => name === node && standby);
+    machine.facts.pending === "leave" || !status.nodes.some(({ name, standby }) => name === node && standby);
   if (isOurs) await runAction(machine, ["begin", "leave"]);
-  await transact(session, `drain ${node}`, () => [
-    setNodeAttribute(node, "standby", "on"),
-  ]);
+  await transact(session, `drain ${node}`, () => [setNodeAttribute(node, "standby", "on")]);
   const moving = servicesOn(status, cib, [node]);
   const runsAgain = (now: ClusterStatus, id: string): boolean =>
-    isPromoted(status, id)
-      ? isPromoted(now, id)
-      : now.resources.get(id)?.active === true;
+    isPromoted(status, id) ? isPromoted(now, id) : now.resources.get(id)?.active === true;
   try {
     await waitFor(session, {
       description: `the resources of ${node} to move to other nodes`,
       resources: moving,
-      timeoutSeconds: waitTimeoutSeconds(cib, moving, stopTimeoutSeconds, [
-        "stop",
-        "start",
-      ]),
+      timeoutSeconds: waitTimeoutSeconds(cib, moving, stopTimeoutSeconds, ["stop", "start"]),
       reached: (now) =>
-        (servicesOn(now, cib, [node]).length === 0 &&
-          moving.every((id) => runsAgain(now, id))) ||
-        undefined,
+        (servicesOn(now, cib, [node]).length === 0 && moving.every((id) => runsAgain(now, id))) || undefined,
       untilSettled: true,
       explain: (now) => diagnoseNotStopped(now, cib, moving),
     });
     // Postfix may have accepted more mail until it stopped.
     await assertNoMailOn(cluster.survey, cib, node);
   } catch (error) {
-    if (isOurs)
-      await cancelDrain(cluster, node, machine).catch(() => undefined);
+    if (isOurs) await cancelDrain(cluster, node, machine).catch(() => undefined);
     throw error;
   }
 }
 
-export async function cancelDrain(
-  cluster: LiveCluster,
-  node: string,
-  machine: Machine,
-): Promise<void> {
-  await transact(
-    liveSession(cluster),
-    `end the standby of ${node}`,
-    ({ status }) =>
-      status.nodes.some(({ name, standby }) => name === node && standby)
-        ? [setNodeAttribute(node, "standby", "")]
-        : [],
+export async function cancelDrain(cluster: LiveCluster, node: string, machine: Machine): Promise<void> {
+  await transact(liveSession(cluster), `end the standby of ${node}`, ({ status }) =>
+    status.nodes.some(({ name, standby }) => name === node && standby) ? [setNodeAttribute(node, "standby", "")] : [],
   );
   await runAction(machine, ["finish", "leave"]);
 }

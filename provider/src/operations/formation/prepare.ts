@@ -7,11 +7,7 @@ import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
 import { stackPackages } from "../../model/machine";
-import {
-  checkClocks,
-  checkNodes,
-  checkVersions,
-} from "../../plan/formation/checks";
+import { checkClocks, checkNodes, checkVersions } from "../../plan/formation/checks";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, type Step } from "../../plan/formation/steps";
 import { findDrift, formatDrift } from "./drift";
@@ -66,23 +62,16 @@ function checkMachines(
 ): Promise<void> {
   const { spec, conf, machines, deviceMachine } = survey;
   const answering = nodes.filter(({ host }) => machines.has(host));
-  const factsOf = (some: readonly PlannedNode[]) =>
-    new Map(some.map(({ host }) => [host, machines.get(host)!.facts]));
+  const factsOf = (some: readonly PlannedNode[]) => new Map(some.map(({ host }) => [host, machines.get(host)!.facts]));
   const versionsOf = (some: readonly PlannedNode[]) =>
     new Map([...factsOf(some)].map(([host, facts]) => [host, facts.versions]));
   if (joining.length > 0) checkClocks(factsOf(answering));
   checkVersions(
     versionsOf(joining),
-    new Map(
-      [...memberMachines(survey).values()].map(({ host, facts }) => [
-        host.address,
-        facts.versions,
-      ]),
-    ),
+    new Map([...memberMachines(survey).values()].map(({ host, facts }) => [host.address, facts.versions])),
   );
   const restarts = steps.some(({ kind }) => kind === "restart");
-  const needsDevice =
-    joining.length > 0 || steps.some(({ kind }) => kind === "add device");
+  const needsDevice = joining.length > 0 || steps.some(({ kind }) => kind === "add device");
   return checkPorts({
     peers: answering.map((node) => ({
       ...node,
@@ -90,8 +79,7 @@ function checkMachines(
       isNew: restarts || joining.includes(node),
     })),
     options: (steps.at(-1)?.conf ?? conf)?.options ?? declaredOptions(spec),
-    deviceAddress:
-      needsDevice && deviceMachine ? declaredDevice(spec)?.address : undefined,
+    deviceAddress: needsDevice && deviceMachine ? declaredDevice(spec)?.address : undefined,
   });
 }
 
@@ -106,19 +94,11 @@ async function planExisting(
   assertIsDeclaredCluster(survey, conf, nodes);
   const session = sessionOn(survey, members.values());
   const observation = await observe(session);
-  const online = new Set(
-    observation.status.nodes
-      .filter((node) => node.online)
-      .map(({ name }) => name),
-  );
+  const online = new Set(observation.status.nodes.filter((node) => node.online).map(({ name }) => name));
   const steps = planSteps({
     ...{ clusterName: spec.clusterName, conf, online, nodes },
-    isDeviceVoting: [...members.values()].some(
-      ({ facts }) => facts.hasDeviceVote,
-    ),
-    isRestartPending: [...members.values()].some(
-      ({ facts }) => facts.pending === "restart",
-    ),
+    isDeviceVoting: [...members.values()].some(({ facts }) => facts.hasDeviceVote),
+    isRestartPending: [...members.values()].some(({ facts }) => facts.pending === "restart"),
     joining: new Set(joining.map(({ name }) => name)),
     device: declaredDevice(spec),
     options: declaredOptions(spec),
@@ -128,11 +108,8 @@ async function planExisting(
 
   const [deviceHost = ""] = spec.quorumDevice?.connection.hosts ?? [];
   const deviceFailure = survey.failures.get(deviceHost);
-  if (deviceFailure && steps.some(({ kind }) => kind === "add device"))
-    throw deviceFailure;
-  const silent = conf.nodes.find(
-    ({ name }) => online.has(name) && !members.has(name),
-  );
+  if (deviceFailure && steps.some(({ kind }) => kind === "add device")) throw deviceFailure;
+  const silent = conf.nodes.find(({ name }) => online.has(name) && !members.has(name));
   if (silent)
     throw new PacemakerError(
       "conflict",
@@ -146,10 +123,8 @@ async function planExisting(
       "conflict",
       `${spec.clusterName}: the cluster uses sbd, which a Cluster does not manage. Make this change with pcs, and then declare it.`,
     );
-  if (steps.some(({ kind }) => kind === "restart"))
-    assertRestartable(spec.clusterName, observation);
-  for (const step of steps.filter((one) => "changes" in one))
-    await runAction(reference!, ["check"], [step.conf.text]);
+  if (steps.some(({ kind }) => kind === "restart")) assertRestartable(spec.clusterName, observation);
+  for (const step of steps.filter((one) => "changes" in one)) await runAction(reference!, ["check"], [step.conf.text]);
   await checkLeavingNodes(survey, session, observation, steps);
   const mayRebalance =
     joining.length > 0 &&
@@ -165,11 +140,7 @@ async function planExisting(
 }
 
 /** Refuses a cluster that has nodes which the program has never declared, and an adoption that would change it. */
-function assertIsDeclaredCluster(
-  survey: Survey,
-  conf: CorosyncConf,
-  nodes: readonly PlannedNode[],
-): void {
+function assertIsDeclaredCluster(survey: Survey, conf: CorosyncConf, nodes: readonly PlannedNode[]): void {
   const { spec, record } = survey;
   const known = [...nodes, ...(record?.nodes ?? [])].map(({ name }) => name);
   const unknown = conf.nodes.filter(({ name }) => !known.includes(name));
@@ -206,10 +177,7 @@ function planInstalls(
   });
   if (deviceMachine) wanted.push([deviceMachine, [deviceServerPackage]]);
   const installs = wanted
-    .map(
-      ([machine, packages]) =>
-        [machine, missingPackages(machine, packages)] as const,
-    )
+    .map(([machine, packages]) => [machine, missingPackages(machine, packages)] as const)
     .filter(([, packages]) => packages.length > 0);
   for (const [{ host, facts }] of installs)
     if (!facts.packageManager)

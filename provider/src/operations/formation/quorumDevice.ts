@@ -14,10 +14,7 @@ import { devicePackage } from "./survey";
 
 const voteTimeoutSeconds = 90;
 
-export async function removeDevice(
-  cluster: LiveCluster,
-  conf: CorosyncConf,
-): Promise<void> {
+export async function removeDevice(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
   const machines = [...cluster.members.values()];
   await runActionOnAll(machines, ["disable", devicePackage]);
   await runActionOnAll(machines, ["stop", devicePackage]);
@@ -38,14 +35,12 @@ export async function connectDevice(cluster: LiveCluster): Promise<void> {
   if (unconnected.length === 0) return;
   const connected = running.find((machine) => !unconnected.includes(machine));
   const source = connected ?? unconnected[0]!;
-  if (!connected)
-    await issueCertificate(spec.clusterName, deviceMachine, source);
+  if (!connected) await issueCertificate(spec.clusterName, deviceMachine, source);
   await copyDeviceCertificate(
     cluster,
     source,
     [...cluster.members.values()].filter(
-      (machine) =>
-        machine !== source && (!connected || unconnected.includes(machine)),
+      (machine) => machine !== source && (!connected || unconnected.includes(machine)),
     ),
   );
   await runActionOnAll(unconnected, ["restart", devicePackage]);
@@ -53,11 +48,7 @@ export async function connectDevice(cluster: LiveCluster): Promise<void> {
 }
 
 /** All nodes of a cluster use the same certificate. Its private key never passes through the device's host. */
-async function issueCertificate(
-  clusterName: string,
-  server: Machine,
-  node: Machine,
-): Promise<void> {
+async function issueCertificate(clusterName: string, server: Machine, node: Machine): Promise<void> {
   const run = (machine: Machine, action: string, input?: string) =>
     runCertificateAction(machine, action, clusterName, input);
   const authority = await run(server, "start-server");
@@ -70,27 +61,14 @@ export async function copyDeviceCertificate(
   source: Machine,
   targets: readonly Machine[],
 ): Promise<void> {
-  const database = await runCertificateAction(
-    source,
-    "export-database",
-    spec.clusterName,
-  );
+  const database = await runCertificateAction(source, "export-database", spec.clusterName);
   await allFinished(
-    targets.map((target) =>
-      runCertificateAction(
-        target,
-        "import-database",
-        spec.clusterName,
-        database,
-      ),
-    ),
+    targets.map((target) => runCertificateAction(target, "import-database", spec.clusterName, database)),
   );
 }
 
 async function withoutVote(machines: readonly Machine[]): Promise<Machine[]> {
-  const now = await Promise.all(
-    machines.map(({ host }) => inspectMachine(host, [devicePackage])),
-  );
+  const now = await Promise.all(machines.map(({ host }) => inspectMachine(host, [devicePackage])));
   return machines.filter((_, index) => !now[index]!.facts.hasDeviceVote);
 }
 

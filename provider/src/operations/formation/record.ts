@@ -4,23 +4,15 @@ import { observe } from "../../cluster/cibReader";
 import { isFencingDevice } from "../../model/cib";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { joiningBans } from "../../model/nodeSetup";
-import type {
-  ClusterRecord,
-  PlannedNode,
-  RecordedNode,
-} from "../../plan/formation/spec";
+import type { ClusterRecord, PlannedNode, RecordedNode } from "../../plan/formation/spec";
 import { liveSession, type LiveCluster } from "./daemons";
 import type { Preparation } from "./prepare";
 import type { Survey } from "./survey";
 
 /** After a failure, any of these may be a node. */
-export function formerAndPlannedNodes(
-  survey: Survey,
-  nodes: readonly PlannedNode[],
-): RecordedNode[] {
+export function formerAndPlannedNodes(survey: Survey, nodes: readonly PlannedNode[]): RecordedNode[] {
   const former = (survey.record?.nodes ?? []).filter(
-    ({ host, name }) =>
-      !nodes.some((node) => node.host === host && node.name === name),
+    ({ host, name }) => !nodes.some((node) => node.host === host && node.name === name),
   );
   return [...recordNodes(survey, survey.conf, nodes), ...former];
 }
@@ -34,9 +26,7 @@ export function recordNodes(
     ...node,
     id: conf?.node(node.name)?.id,
     versions:
-      machines.get(node.host)?.facts.versions ??
-      record?.nodes.find(({ host }) => host === node.host)?.versions ??
-      {},
+      machines.get(node.host)?.facts.versions ?? record?.nodes.find(({ host }) => host === node.host)?.versions ?? {},
   }));
 }
 
@@ -56,9 +46,7 @@ export async function recordCluster(
         `the risk of a service running twice, ClusterProperties with "stonith-enabled": false.`,
     );
   // Even a run without steps may follow a killed one that has changed the other nodes.
-  const pendingNodes = nodes
-    .map(({ name }) => name)
-    .filter((name) => !cluster.members.has(name));
+  const pendingNodes = nodes.map(({ name }) => name).filter((name) => !cluster.members.has(name));
   if (pendingNodes.length > 0)
     session.reporter.warn(
       spec.clusterName,
@@ -66,20 +54,11 @@ export async function recordCluster(
     );
   // A new id makes Pulumi update the resources that use the connection, which then set the new nodes up.
   const hasNewNodes = joining.length > 0 || joiningBans(cib).length > 0;
-  const hosts = [
-    ...spec.connection.hosts,
-    ...(spec.quorumDevice?.connection.hosts ?? []),
-  ];
+  const hosts = [...spec.connection.hosts, ...(spec.quorumDevice?.connection.hosts ?? [])];
   return {
     nodes: recordNodes(survey, cluster.conf, nodes),
-    trustedKeys: Object.fromEntries(
-      Object.entries(survey.trustedKeys).filter(([host]) =>
-        hosts.includes(host),
-      ),
-    ),
-    membershipId:
-      (hasNewNodes ? undefined : record?.membershipId) ??
-      randomBytes(8).toString("hex"),
+    trustedKeys: Object.fromEntries(Object.entries(survey.trustedKeys).filter(([host]) => hosts.includes(host))),
+    membershipId: (hasNewNodes ? undefined : record?.membershipId) ?? randomBytes(8).toString("hex"),
     pendingNodes: pendingNodes.length > 0 ? pendingNodes : undefined,
   };
 }

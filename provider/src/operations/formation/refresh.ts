@@ -6,14 +6,7 @@ import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterRecord } from "../../plan/formation/spec";
 import { recordNodes } from "./record";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
-import {
-  findLostCluster,
-  memberMachines,
-  sessionOn,
-  surveyCluster,
-  type ClusterRequest,
-  type Survey,
-} from "./survey";
+import { findLostCluster, memberMachines, sessionOn, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 
 export interface Refreshed {
   readonly record: ClusterRecord;
@@ -22,27 +15,18 @@ export interface Refreshed {
 }
 
 /** Returns undefined if every machine answers and none is a node any more. */
-export async function refreshCluster(
-  request: ClusterRequest,
-): Promise<Refreshed | undefined> {
+export async function refreshCluster(request: ClusterRequest): Promise<Refreshed | undefined> {
   const { session, spec } = request;
   const record = request.record!;
   const survey = await surveyCluster(request);
   const { conf, failures, leftovers } = survey;
-  const nodeFailures = record.nodes.flatMap(
-    ({ host }) => failures.get(host) ?? [],
-  );
+  const nodeFailures = record.nodes.flatMap(({ host }) => failures.get(host) ?? []);
   // A changed key is reported as drift, because a refresh that fails would block the declaration of the rebuilt machine.
   const failure = conf
-    ? nodeFailures.find(
-        (error) => error.kind !== "trust" && !isDownError(error),
-      )
+    ? nodeFailures.find((error) => error.kind !== "trust" && !isDownError(error))
     : findLostCluster(survey);
   if (failure) throw failure;
-  if (!conf)
-    return leftovers.size === 0
-      ? undefined
-      : { record, drift: undefined, undeclaredOptions: undefined };
+  if (!conf) return leftovers.size === 0 ? undefined : { record, drift: undefined, undeclaredOptions: undefined };
 
   const drift = findDrift(survey, conf, record.nodes);
   const undeclared = findUndeclaredOptions(declaredOptions(spec), conf);
@@ -61,8 +45,7 @@ export async function refreshCluster(
   return {
     record: { ...record, nodes: recordNodes(survey, conf, record.nodes) },
     drift: hasDrift ? drift : undefined,
-    undeclaredOptions:
-      undeclared.size > 0 ? Object.fromEntries(undeclared) : undefined,
+    undeclaredOptions: undeclared.size > 0 ? Object.fromEntries(undeclared) : undefined,
   };
 }
 
@@ -70,9 +53,7 @@ async function warnOfWaitingNodes(survey: Survey): Promise<void> {
   const session = sessionOn(survey, memberMachines(survey).values());
   // A cluster that is stopped still exists.
   const observation = await observe(session).catch(() => undefined);
-  for (const { id, node, awaited } of observation
-    ? joiningBans(observation.cib)
-    : [])
+  for (const { id, node, awaited } of observation ? joiningBans(observation.cib) : [])
     session.reporter.warn(
       survey.spec.clusterName,
       `${node} runs nothing until ${awaited} has set it up. Run "pulumi up" in the stack that has this resource. If none has it ` +

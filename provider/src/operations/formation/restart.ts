@@ -6,10 +6,7 @@ import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
 import type { CorosyncConf } from "../../model/corosync/conf";
-import {
-  hasFinishedOperation,
-  parseOperationHistory,
-} from "../../model/history";
+import { hasFinishedOperation, parseOperationHistory } from "../../model/history";
 import { withoutMaintenanceMode } from "../../model/hypotheticalCluster";
 import { addClusterMark, removeClusterMark } from "../../model/nodeSetup";
 import { clusterMarks } from "../../model/settings";
@@ -24,13 +21,8 @@ const maintenanceMark = "pulumi-maintenance";
 const settleTimeoutSeconds = 180;
 
 /** Refuses a restart if DLM runs: it uses corosync itself, and fences a node on which corosync ends. */
-export function assertRestartable(
-  clusterName: string,
-  { status }: Observation,
-): void {
-  const lockManager = [...status.resources.values()].find(
-    ({ agent, active }) => active && agent.endsWith(":controld"),
-  );
+export function assertRestartable(clusterName: string, { status }: Observation): void {
+  const lockManager = [...status.resources.values()].find(({ agent, active }) => active && agent.endsWith(":controld"));
   if (lockManager)
     throw new PacemakerError(
       "conflict",
@@ -38,10 +30,7 @@ export function assertRestartable(
     );
 }
 
-export async function restartWithConf(
-  cluster: LiveCluster,
-  conf: CorosyncConf,
-): Promise<void> {
+export async function restartWithConf(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
   await enterMaintenance(cluster);
   await restartDaemons(cluster, conf);
   await leaveMaintenance(cluster);
@@ -53,39 +42,24 @@ export async function restartWithConf(
  */
 export function isHalfRestarted(survey: Survey): boolean {
   const facts = [...memberMachines(survey).values()].map(({ facts }) => facts);
-  return (
-    facts.some(({ pending }) => pending === "restart") &&
-    facts.every(({ isInMaintenance }) => isInMaintenance)
-  );
+  return facts.some(({ pending }) => pending === "restart") && facts.every(({ isInMaintenance }) => isInMaintenance);
 }
 
 /** Brings a half restarted cluster up. Without one of its nodes nothing is stopped, because the rest may not regain quorum. */
 export async function resumeRestart(cluster: LiveCluster): Promise<void> {
   const { conf, members } = cluster;
-  if (conf.nodes.every(({ name }) => members.has(name)))
-    return restartDaemons(cluster, conf);
+  if (conf.nodes.every(({ name }) => members.has(name))) return restartDaemons(cluster, conf);
   await startDaemons(cluster);
 }
 
 async function enterMaintenance(cluster: LiveCluster): Promise<void> {
-  await transact(
-    liveSession(cluster),
-    "enter maintenance mode",
-    ({ cib, status }) =>
-      status.maintenance
-        ? []
-        : [
-            setProperties({ "maintenance-mode": "true" }),
-            ...addClusterMark(cib, maintenanceMark),
-          ],
+  await transact(liveSession(cluster), "enter maintenance mode", ({ cib, status }) =>
+    status.maintenance ? [] : [setProperties({ "maintenance-mode": "true" }), ...addClusterMark(cib, maintenanceMark)],
   );
   await waitUntilSettled(cluster, () => Promise.resolve([]));
 }
 
-async function restartDaemons(
-  cluster: LiveCluster,
-  conf: CorosyncConf,
-): Promise<void> {
+async function restartDaemons(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
   const machines = [...cluster.members.values()];
   await runActionOnAll(machines, ["write", "restart"], [toBase64(conf.text)]);
   cluster.conf = conf;
@@ -96,8 +70,7 @@ async function restartDaemons(
   await runActionOnAll(machines, ["finish", "restart"]);
 }
 
-const corosyncUnits = ({ device }: CorosyncConf): string[] =>
-  device ? ["corosync", devicePackage] : ["corosync"];
+const corosyncUnits = ({ device }: CorosyncConf): string[] => (device ? ["corosync", devicePackage] : ["corosync"]);
 
 async function startDaemons(cluster: LiveCluster): Promise<void> {
   const machines = [...cluster.members.values()];
@@ -119,18 +92,11 @@ export async function leaveMaintenance(cluster: LiveCluster): Promise<void> {
 }
 
 /** A restart erases the operation history and the transient node attributes. Probes restore both. */
-async function findDisruptions({
-  member,
-  fullXml,
-  cib,
-  status,
-}: Observation): Promise<string[]> {
+async function findDisruptions({ member, fullXml, cib, status }: Observation): Promise<string[]> {
   const history = parseOperationHistory(fullXml);
   const isProbedAnywhere = (id: string): boolean =>
     status.nodes.some(({ name }) => hasFinishedOperation(history, id, name));
-  const actions = parseSimulatedActions(
-    await simulate(member, withoutMaintenanceMode(fullXml)),
-  );
+  const actions = parseSimulatedActions(await simulate(member, withoutMaintenanceMode(fullXml)));
   return actions
     .filter(({ action, resource }) =>
       action === "start"
@@ -147,9 +113,7 @@ async function waitUntilSettled(
   const session = liveSession(cluster);
   for await (const round of poll({ intervalMs: 250 })) {
     const isIdle = await isDcIdle(session, (await observe(session)).status);
-    const obstacles = isIdle
-      ? await findObstacles(await observe(session))
-      : ["the DC is busy"];
+    const obstacles = isIdle ? await findObstacles(await observe(session)) : ["the DC is busy"];
     if (obstacles.length === 0) return;
     if (round.isPast(settleTimeoutSeconds))
       throw new PacemakerError(

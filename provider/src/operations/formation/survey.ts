@@ -1,31 +1,14 @@
 /** Connects to the machines of a Cluster and finds out what they are. It changes nothing. */
 import { isIP } from "node:net";
-import {
-  isDownError,
-  reachHost,
-  withHosts,
-} from "../../cluster/machines/reach";
-import {
-  allFinished,
-  inspectMachine,
-  runAction,
-  type Machine,
-} from "../../cluster/machines/scripts";
+import { isDownError, reachHost, withHosts } from "../../cluster/machines/reach";
+import { allFinished, inspectMachine, runAction, type Machine } from "../../cluster/machines/scripts";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncDevice } from "../../model/corosync/conf";
 import { versionedPrograms } from "../../model/machine";
 import { chooseLocalAddress } from "../../plan/formation/checks";
-import {
-  identifyCluster,
-  type Identification,
-} from "../../plan/formation/identify";
-import type {
-  ClusterRecord,
-  ClusterSpec,
-  PlannedNode,
-  TrustedKeys,
-} from "../../plan/formation/spec";
+import { identifyCluster, type Identification } from "../../plan/formation/identify";
+import type { ClusterRecord, ClusterSpec, PlannedNode, TrustedKeys } from "../../plan/formation/spec";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** The Cluster that a handler works on. */
@@ -73,11 +56,7 @@ interface SurveyOptions {
 
 export async function surveyCluster(
   request: ClusterRequest,
-  {
-    isForChange = false,
-    waitsForBoot = false,
-    knownKeys = request.record?.trustedKeys,
-  }: SurveyOptions = {},
+  { isForChange = false, waitsForBoot = false, knownKeys = request.record?.trustedKeys }: SurveyOptions = {},
 ): Promise<Survey> {
   const { session, spec, record, urn } = request;
   const failures = new Map<string, PacemakerError>();
@@ -91,8 +70,7 @@ export async function surveyCluster(
   ): Promise<Machine | undefined> => {
     const machineId = isForChange ? declaredId : undefined;
     const stored = knownKeys?.[address];
-    const isRebuilt =
-      machineId !== undefined && machineId !== stored?.machineId;
+    const isRebuilt = machineId !== undefined && machineId !== stored?.machineId;
     const known = isRebuilt ? undefined : stored;
     if (stored) trustedKeys[address] = stored;
     if (!known) newHosts.add(address);
@@ -100,8 +78,7 @@ export async function surveyCluster(
       const { host, key } = await reachHost(session, {
         ...{ connection, address, recordedKey: known?.key },
         trustOnFirstUse: spec.trustOnFirstUse && isDeclared,
-        waitSeconds:
-          waitsForBoot && isDeclared && !known ? bootTimeoutSeconds : 0,
+        waitSeconds: waitsForBoot && isDeclared && !known ? bootTimeoutSeconds : 0,
       });
       trustedKeys[address] = { key, machineId: machineId ?? known?.machineId };
       return await inspectMachine(host, packagesOfInterest(spec));
@@ -116,13 +93,7 @@ export async function surveyCluster(
   const formerHosts = (record?.nodes ?? []).map(({ host }) => host);
   const hosts = [...new Set([...connection.hosts, ...formerHosts])];
   const [deviceMachine, ...inspected] = await allFinished([
-    device
-      ? inspect(
-          device.connection,
-          device.connection.hosts[0]!,
-          device.machineId,
-        )
-      : Promise.resolve(undefined),
+    device ? inspect(device.connection, device.connection.hosts[0]!, device.machineId) : Promise.resolve(undefined),
     ...hosts.map((host) =>
       inspect(
         connection,
@@ -132,11 +103,7 @@ export async function surveyCluster(
       ),
     ),
   ]);
-  const machines = new Map(
-    inspected.flatMap((machine) =>
-      machine ? [[machine.host.address, machine] as const] : [],
-    ),
-  );
+  const machines = new Map(inspected.flatMap((machine) => (machine ? [[machine.host.address, machine] as const] : [])));
   const facts = new Map([...machines].map(([host, one]) => [host, one.facts]));
   return {
     ...request,
@@ -146,42 +113,25 @@ export async function surveyCluster(
 }
 
 /** Returns the error of the first host that a change cannot do without. A node or a device that is merely down is tolerated. */
-export function findBlockingFailure(
-  survey: Survey,
-): PacemakerError | undefined {
+export function findBlockingFailure(survey: Survey): PacemakerError | undefined {
   const { spec, record, conf, failures, newHosts } = survey;
   const deviceHosts = spec.quorumDevice?.connection.hosts ?? [];
   const isInService = (host: string): boolean =>
     !newHosts.has(host) &&
-    (deviceHosts.includes(host) ||
-      record?.nodes.some(
-        (node) => node.host === host && conf?.node(node.name),
-      ) === true);
+    (deviceHosts.includes(host) || record?.nodes.some((node) => node.host === host && conf?.node(node.name)) === true);
   // The cluster may still run on a former host, and must not be formed a second time.
-  const lost =
-    conf || record?.membershipId === undefined
-      ? undefined
-      : findLostCluster(survey);
+  const lost = conf || record?.membershipId === undefined ? undefined : findLostCluster(survey);
   return (
     lost ??
     [...spec.connection.hosts, ...deviceHosts]
       .map((host) => ({ host, error: failures.get(host) }))
-      .find(
-        ({ host, error }) =>
-          error && !(conf && isDownError(error) && isInService(host)),
-      )?.error
+      .find(({ host, error }) => error && !(conf && isDownError(error) && isInService(host)))?.error
   );
 }
 
 /** For a survey that has found no node: returns an error if the cluster may exist on a host that does not answer. */
-export function findLostCluster({
-  spec,
-  record,
-  failures,
-}: Survey): PacemakerError | undefined {
-  const [error] = (record?.nodes ?? []).flatMap(
-    ({ host }) => failures.get(host) ?? [],
-  );
+export function findLostCluster({ spec, record, failures }: Survey): PacemakerError | undefined {
+  const [error] = (record?.nodes ?? []).flatMap(({ host }) => failures.get(host) ?? []);
   return (
     error &&
     new PacemakerError(
@@ -194,27 +144,15 @@ export function findLostCluster({
 }
 
 /** Returns the machines of the cluster's nodes that answer, by node name. */
-export function memberMachines({
-  members,
-  machines,
-}: Survey): Map<string, Machine> {
+export function memberMachines({ members, machines }: Survey): Map<string, Machine> {
   // A machine may be listed under a former host too. The declared hosts come first, and so have to be set last.
-  return new Map(
-    [...members]
-      .reverse()
-      .map(([host, name]) => [name, machines.get(host)!] as const),
-  );
+  return new Map([...members].reverse().map(([host, name]) => [name, machines.get(host)!] as const));
 }
 
 /** Returns a session for the cluster through these machines. */
-export function sessionOn(
-  { session, spec, trustedKeys }: Survey,
-  machines: Iterable<Machine>,
-): ClusterSession {
+export function sessionOn({ session, spec, trustedKeys }: Survey, machines: Iterable<Machine>): ClusterSession {
   const hosts = [...machines].map(({ host }) => host.address).sort();
-  return session.deployment.session(
-    withHosts(spec.connection, hosts, (host) => trustedKeys[host]?.key),
-  );
+  return session.deployment.session(withHosts(spec.connection, hosts, (host) => trustedKeys[host]?.key));
 }
 
 /**
@@ -223,9 +161,7 @@ export function sessionOn(
  * @throws PacemakerError (conflict) if a node would be renamed, or if an address cannot work.
  */
 export function planNodes(survey: Survey): Promise<PlannedNode[]> {
-  return allFinished(
-    survey.spec.connection.hosts.map((host) => planNode(survey, host)),
-  );
+  return allFinished(survey.spec.connection.hosts.map((host) => planNode(survey, host)));
 }
 
 async function planNode(survey: Survey, host: string): Promise<PlannedNode> {
@@ -243,18 +179,12 @@ async function planNode(survey: Survey, host: string): Promise<PlannedNode> {
     );
   const isSameNode = present !== undefined || recorded?.name === name;
   const current = isSameNode ? conf?.node(name)?.addresses : undefined;
-  if (!machine)
-    return { host, name, addresses: current ?? recorded!.addresses };
+  if (!machine) return { host, name, addresses: current ?? recorded!.addresses };
   const given = declared?.addresses ?? current ?? [await sshAddress(machine)];
   const addresses = given.map(async (address, link) =>
     present !== undefined && address === current?.[link]
       ? address
-      : chooseLocalAddress(
-          host,
-          address,
-          await resolveOn(machine, address),
-          machine.facts,
-        ),
+      : chooseLocalAddress(host, address, await resolveOn(machine, address), machine.facts),
   );
   return { host, name, addresses: await Promise.all(addresses) };
 }
@@ -265,9 +195,7 @@ async function planNode(survey: Survey, host: string): Promise<PlannedNode> {
  */
 async function sshAddress({ host }: Machine): Promise<string> {
   if (isIP(host.address)) return host.address;
-  const { stdout } = await host.exec(["/usr/bin/printenv", "SSH_CONNECTION"], {
-    reads: true,
-  });
+  const { stdout } = await host.exec(["/usr/bin/printenv", "SSH_CONNECTION"], { reads: true });
   return stdout.split(" ")[2] ?? host.address;
 }
 
@@ -278,13 +206,6 @@ async function resolveOn(machine: Machine, address: string): Promise<string[]> {
 }
 
 /** Returns the quorum device as corosync.conf has to have it. */
-export function declaredDevice({
-  quorumDevice: device,
-}: ClusterSpec): CorosyncDevice | undefined {
-  return (
-    device && {
-      address: device.address ?? device.connection.hosts[0]!,
-      algorithm: device.algorithm,
-    }
-  );
+export function declaredDevice({ quorumDevice: device }: ClusterSpec): CorosyncDevice | undefined {
+  return device && { address: device.address ?? device.connection.hosts[0]!, algorithm: device.algorithm };
 }

@@ -1,21 +1,13 @@
 /** Checks that machines can form a cluster together. Each function throws a PacemakerError for the first problem. */
 import { BlockList, isIP, isIPv6 } from "node:net";
 import { PacemakerError } from "../../common/errors";
-import {
-  versionedPrograms,
-  type MachineFacts,
-  type Versions,
-} from "../../model/machine";
+import { versionedPrograms, type MachineFacts, type Versions } from "../../model/machine";
 import type { PlannedNode } from "./spec";
 
 /** Certificates, the rules with dates and the failure timeouts of a cluster all compare the clocks of its nodes. */
 const maxClockDifferenceSeconds = 10;
 
-const oldestVersions: Required<Versions> = {
-  pacemaker: "2.1",
-  corosync: "3.1",
-  pcs: "0.10.8",
-};
+const oldestVersions: Required<Versions> = { pacemaker: "2.1", corosync: "3.1", pcs: "0.10.8" };
 
 export const nodeNamePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,254}$/;
 
@@ -29,18 +21,14 @@ export function checkNodes(nodes: readonly PlannedNode[]): void {
         host,
       );
     const earlier = nodes.slice(0, nodes.indexOf(node));
-    const namesake = earlier.find(
-      (other) => other.name.toLowerCase() === name.toLowerCase(),
-    );
+    const namesake = earlier.find((other) => other.name.toLowerCase() === name.toLowerCase());
     if (namesake)
       throw new PacemakerError(
         "conflict",
         `${namesake.host} and ${host} would both be the node ${name}. Give each machine its own host name, or set their names in "nodes".`,
         host,
       );
-    const neighbor = earlier.find((other) =>
-      other.addresses.some((address) => addresses.includes(address)),
-    );
+    const neighbor = earlier.find((other) => other.addresses.some((address) => addresses.includes(address)));
     if (neighbor)
       throw new PacemakerError(
         "conflict",
@@ -54,9 +42,7 @@ export function checkNodes(nodes: readonly PlannedNode[]): void {
         `${first.name} has ${first.addresses.length} corosync addresses and ${name} has ${addresses.length}, but every node needs one for each link. Set the addresses in "nodes".`,
         host,
       );
-    const mixedLink = addresses.findIndex(
-      (address, link) => isIP(address) * isIP(first.addresses[link]!) === 4 * 6,
-    );
+    const mixedLink = addresses.findIndex((address, link) => isIP(address) * isIP(first.addresses[link]!) === 4 * 6);
     if (mixedLink >= 0)
       throw new PacemakerError(
         "conflict",
@@ -87,14 +73,10 @@ export function chooseLocalAddress(
   resolved: readonly string[],
   facts: MachineFacts,
 ): string {
-  const usable = facts.addresses.filter(
-    (address) => !isLoopback(address) && !/^fe80:/i.test(address),
-  );
+  const usable = facts.addresses.filter((address) => !isLoopback(address) && !/^fe80:/i.test(address));
   const wanted = new BlockList();
   for (const address of resolved) wanted.addAddress(address, familyOf(address));
-  const found = usable.find((address) =>
-    wanted.check(address, familyOf(address)),
-  );
+  const found = usable.find((address) => wanted.check(address, familyOf(address)));
   if (found !== undefined) return found;
   const remedy = `Set its addresses in "nodes"; the machine has ${usable.join(", ")}.`;
   const loopback = resolved.find(isLoopback);
@@ -126,8 +108,7 @@ export function checkClocks(machines: ReadonlyMap<string, MachineFacts>): void {
     }
 }
 
-const compareVersions = (left: string, right: string): number =>
-  left.localeCompare(right, "en", { numeric: true });
+const compareVersions = (left: string, right: string): number => left.localeCompare(right, "en", { numeric: true });
 
 /**
  * Versions that are not known yet are skipped.
@@ -135,10 +116,7 @@ const compareVersions = (left: string, right: string): number =>
  * @param joining by host, the versions of the machines that are to become nodes
  * @param running by host, the versions of the present nodes
  */
-export function checkVersions(
-  joining: ReadonlyMap<string, Versions>,
-  running: ReadonlyMap<string, Versions>,
-): void {
+export function checkVersions(joining: ReadonlyMap<string, Versions>, running: ReadonlyMap<string, Versions>): void {
   for (const [host, versions] of joining)
     for (const program of versionedPrograms) {
       const version = versions[program];
@@ -151,21 +129,15 @@ export function checkVersions(
     }
   const byPacemaker = (machines: typeof joining) =>
     [...machines]
-      .flatMap(([host, { pacemaker }]) =>
-        pacemaker ? [{ host, pacemaker }] : [],
-      )
+      .flatMap(([host, { pacemaker }]) => (pacemaker ? [{ host, pacemaker }] : []))
       .sort((a, b) => compareVersions(a.pacemaker, b.pacemaker));
   const [oldestRunning] = byPacemaker(running);
   const [oldest, ...others] = byPacemaker(joining);
   if (!oldest) return;
   // The oldest node is the DC, and a node that is older than the DC cannot join. A newer one can, for an upgrade.
   const newer = oldestRunning
-    ? [oldestRunning].find(
-        ({ pacemaker }) => compareVersions(oldest.pacemaker, pacemaker) < 0,
-      )
-    : others.find(
-        ({ pacemaker }) => parseInt(pacemaker) !== parseInt(oldest.pacemaker),
-      );
+    ? [oldestRunning].find(({ pacemaker }) => compareVersions(oldest.pacemaker, pacemaker) < 0)
+    : others.find(({ pacemaker }) => parseInt(pacemaker) !== parseInt(oldest.pacemaker));
   if (newer)
     throw new PacemakerError(
       "conflict",

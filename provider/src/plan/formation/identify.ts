@@ -30,17 +30,11 @@ export function identifyCluster(
   urn: string,
 ): Identification {
   const configured = [...machines].flatMap(([host, facts]) =>
-    facts.conf === undefined
-      ? []
-      : [{ host, facts, conf: parseConf(host, facts.conf) }],
+    facts.conf === undefined ? [] : [{ host, facts, conf: parseConf(host, facts.conf) }],
   );
-  const isRecorded = (host: string): boolean =>
-    record?.nodes.some((node) => node.host === host) === true;
-  const storedDigest =
-    record?.credentials && digestOfKey(record.credentials.corosyncKey);
-  const namesakes = configured.filter(
-    ({ conf }) => conf.clusterName === clusterName,
-  );
+  const isRecorded = (host: string): boolean => record?.nodes.some((node) => node.host === host) === true;
+  const storedDigest = record?.credentials && digestOfKey(record.credentials.corosyncKey);
+  const namesakes = configured.filter(({ conf }) => conf.clusterName === clusterName);
   // The URN changes if the resource is renamed. The state then vouches for the mark.
   const owned = namesakes.filter(
     ({ host, facts: { owner, keyDigest } }) =>
@@ -54,22 +48,16 @@ export function identifyCluster(
   const wasRunning = record?.membershipId !== undefined || !record?.isCreated;
   const knownDigests = new Set([
     storedDigest,
-    ...[
-      ...owned,
-      ...namesakes.filter(({ host }) => wasRunning && isRecorded(host)),
-    ].map(({ facts }) => facts.keyDigest),
+    ...[...owned, ...namesakes.filter(({ host }) => wasRunning && isRecorded(host))].map(
+      ({ facts }) => facts.keyDigest,
+    ),
   ]);
-  const named = namesakes.filter(
-    ({ facts }) => !record || knownDigests.has(facts.keyDigest),
-  );
+  const named = namesakes.filter(({ facts }) => !record || knownDigests.has(facts.keyDigest));
   // A formation that was interrupted starts again, unless the cluster has been put to use since.
   const isHalfFormed =
-    owned.some(({ facts }) => facts.pending === "form") &&
-    owned.every(({ facts }) => facts.resources.length === 0);
+    owned.some(({ facts }) => facts.pending === "form") && owned.every(({ facts }) => facts.resources.length === 0);
   const reference = isHalfFormed ? undefined : chooseReference(named, record);
-  const ours = reference
-    ? named.filter(({ facts }) => facts.keyDigest === reference.facts.keyDigest)
-    : owned;
+  const ours = reference ? named.filter(({ facts }) => facts.keyDigest === reference.facts.keyDigest) : owned;
 
   const members = new Map<string, string>();
   for (const { host, facts, conf } of ours) {
@@ -77,22 +65,14 @@ export function identifyCluster(
     const own = findOwnNode(conf, facts, recorded?.name);
     const listed = own && reference?.conf.node(own.name);
     // Another machine may have taken over the name of a node that was removed while it was down.
-    if (
-      listed &&
-      (recorded || isDeepStrictEqual(own.addresses, listed.addresses))
-    )
-      members.set(host, listed.name);
+    if (listed && (recorded || isDeepStrictEqual(own.addresses, listed.addresses))) members.set(host, listed.name);
   }
   // Two clusters may share a name and a key, so a leftover must also have a node in common with this one.
   const hasCommonNode = ({ nodes }: CorosyncConf): boolean =>
     !reference ||
-    nodes.some(({ name, addresses }) =>
-      isDeepStrictEqual(addresses, reference.conf.node(name)?.addresses),
-    );
+    nodes.some(({ name, addresses }) => isDeepStrictEqual(addresses, reference.conf.node(name)?.addresses));
   const leftovers = new Set(
-    ours
-      .filter(({ host, conf }) => !members.has(host) && hasCommonNode(conf))
-      .map(({ host }) => host),
+    ours.filter(({ host, conf }) => !members.has(host) && hasCommonNode(conf)).map(({ host }) => host),
   );
   const foreign = new Map<string, string>();
   for (const [host, facts] of machines) {
@@ -106,8 +86,7 @@ export function identifyCluster(
 }
 
 /** Returns the digest that inspect.sh prints for a key, which is given in base64. */
-const digestOfKey = (key: string): string =>
-  createHash("sha256").update(key, "base64").digest("hex");
+const digestOfKey = (key: string): string => createHash("sha256").update(key, "base64").digest("hex");
 
 interface ConfiguredMachine {
   readonly host: string;
@@ -121,14 +100,11 @@ function chooseReference(
   record: ClusterRecord | undefined,
 ): ConfiguredMachine | undefined {
   const current = named.filter(({ host }) =>
-    record?.nodes.some(
-      (node) => node.host === host && !record.pendingNodes?.includes(node.name),
-    ),
+    record?.nodes.some((node) => node.host === host && !record.pendingNodes?.includes(node.name)),
   );
   const candidates = current.length > 0 ? current : named;
   const support = ({ conf, facts }: ConfiguredMachine): number =>
-    candidates.filter((other) => other.conf.text === conf.text).length +
-    (facts.activeUnits.has("pacemaker") ? 0.5 : 0);
+    candidates.filter((other) => other.conf.text === conf.text).length + (facts.activeUnits.has("pacemaker") ? 0.5 : 0);
   return [...candidates].sort((a, b) => support(b) - support(a))[0];
 }
 
@@ -139,9 +115,7 @@ function findOwnNode(
 ): CorosyncNode | undefined {
   const shortName = (name: string): string => name.split(".")[0]!;
   return (
-    nodes.find((node) =>
-      node.addresses.some((one) => addresses.includes(one)),
-    ) ??
+    nodes.find((node) => node.addresses.some((one) => addresses.includes(one))) ??
     nodes.find(({ name }) => name === recordedName) ??
     nodes.find(({ name }) => name === hostName) ??
     nodes.find(({ name }) => shortName(name) === shortName(hostName))
@@ -156,9 +130,7 @@ function describeOtherCluster(
   if (conf)
     return `its corosync.conf names the cluster "${conf.clusterName ?? ""}" with the nodes ${conf.nodes.map(({ name }) => name).join(", ")}`;
   if (activeUnits.has("pacemaker_remote")) return "it runs Pacemaker Remote";
-  return resources.length > 0
-    ? `its CIB has the resources ${resources.join(", ")}`
-    : undefined;
+  return resources.length > 0 ? `its CIB has the resources ${resources.join(", ")}` : undefined;
 }
 
 function parseConf(host: string, text: string): CorosyncConf {

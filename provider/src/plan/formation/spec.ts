@@ -43,10 +43,7 @@ export interface RecordedNode extends PlannedNode {
 }
 
 /** By host: the key that was verified, and the `machineId` that it belongs to. */
-export type TrustedKeys = Record<
-  string,
-  { key?: string | string[] | undefined; machineId?: string | undefined }
->;
+export type TrustedKeys = Record<string, { key?: string | string[] | undefined; machineId?: string | undefined }>;
 
 export interface Credentials {
   readonly corosyncKey: string;

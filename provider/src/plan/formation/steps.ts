@@ -25,11 +25,7 @@ export interface StepsRequest {
 
 /** `conf` is the corosync.conf after the step. */
 export type Step = { readonly conf: CorosyncConf } & (
-  | {
-      readonly kind: "remove";
-      readonly node: string;
-      readonly isOnline: boolean;
-    }
+  | { readonly kind: "remove"; readonly node: string; readonly isOnline: boolean }
   | { readonly kind: "join"; readonly node: string }
   | { readonly kind: "remove device" | "add device" }
   | { readonly kind: "reload" | "restart"; readonly changes: readonly string[] }
@@ -49,8 +45,7 @@ export function planSteps(request: StepsRequest): Step[] {
     ({ name, addresses }) =>
       !declared(name) ||
       // Another machine takes over the name.
-      (joining.has(name) &&
-        !isDeepStrictEqual(declared(name)?.addresses, addresses)),
+      (joining.has(name) && !isDeepStrictEqual(declared(name)?.addresses, addresses)),
   );
   const leavingFirst = leaving
     .filter(({ name }) => !online.has(name) || declared(name))
@@ -59,16 +54,12 @@ export function planSteps(request: StepsRequest): Step[] {
 
   for (const { name } of leavingFirst) planner.remove(name);
   // A rebuilt machine that keeps its place in corosync.conf is offline until it joins, which later steps may not allow.
-  const rejoining = nodes.filter(
-    ({ name }) => joining.has(name) && planner.conf.node(name),
-  );
+  const rejoining = nodes.filter(({ name }) => joining.has(name) && planner.conf.node(name));
   for (const node of rejoining) planner.join(node);
   if (hasOtherDevice && conf.device) planner.setDevice(undefined);
   planner.reconfigure();
-  for (const node of nodes)
-    if (joining.has(node.name) && !rejoining.includes(node)) planner.join(node);
-  for (const node of leaving)
-    if (!leavingFirst.includes(node)) planner.remove(node.name);
+  for (const node of nodes) if (joining.has(node.name) && !rejoining.includes(node)) planner.join(node);
+  for (const node of leaving) if (!leavingFirst.includes(node)) planner.remove(node.name);
   if (hasOtherDevice && device) planner.setDevice(device);
   return planner.steps;
 }
@@ -90,19 +81,12 @@ class Planner {
     // The node stops before the others get the new configuration.
     const isOnline = this.online.delete(node);
     this.assertQuorum(`removing ${node}`);
-    this.add({
-      kind: "remove",
-      node,
-      isOnline,
-      conf: this.conf.withoutNode(node),
-    });
+    this.add({ kind: "remove", node, isOnline, conf: this.conf.withoutNode(node) });
     this.assertQuorum(`removing ${node}`);
   }
 
   join({ name, addresses }: PlannedNode): void {
-    const conf = this.conf.node(name)
-      ? this.conf
-      : this.conf.withNode(name, addresses);
+    const conf = this.conf.node(name) ? this.conf : this.conf.withNode(name, addresses);
     // The others get the new configuration before the node starts.
     this.add({ kind: "join", node: name, conf });
     this.assertQuorum(`adding ${name}`);
@@ -114,10 +98,7 @@ class Planner {
     this.assertAllOnline(action);
     this.isDeviceVoting = false;
     this.assertQuorum(action);
-    this.add({
-      kind: device ? "add device" : "remove device",
-      conf: this.conf.withDevice(device),
-    });
+    this.add({ kind: device ? "add device" : "remove device", conf: this.conf.withDevice(device) });
     this.assertQuorum(action);
   }
 
@@ -129,41 +110,26 @@ class Planner {
       ...formerOptions.map((path) => [path, setupDefaults[path]] as const),
       ...options,
     ]);
-    const changed = allOptions.filter(
-      ({ path }) => wanted.has(path) && wanted.get(path) !== current.get(path),
-    );
+    const changed = allOptions.filter(({ path }) => wanted.has(path) && wanted.get(path) !== current.get(path));
     const moved = nodes.filter(({ name, addresses }) => {
       const listed = this.conf.node(name);
       return listed && !isDeepStrictEqual(listed.addresses, addresses);
     });
-    const restartsAgain =
-      this.request.isRestartPending && this.offlineNodes().length === 0;
+    const restartsAgain = this.request.isRestartPending && this.offlineNodes().length === 0;
     if (changed.length + moved.length === 0 && !restartsAgain) return;
     const changes = [
       ...(restartsAgain ? ["the options of an interrupted run"] : []),
-      ...changed.map(
-        ({ path }) => `${path} to ${wanted.get(path) ?? "its default"}`,
-      ),
-      ...moved.map(
-        ({ name, addresses }) =>
-          `the addresses of ${name} to ${addresses.join(", ")}`,
-      ),
+      ...changed.map(({ path }) => `${path} to ${wanted.get(path) ?? "its default"}`),
+      ...moved.map(({ name, addresses }) => `the addresses of ${name} to ${addresses.join(", ")}`),
     ];
-    const needsRestart =
-      restartsAgain ||
-      moved.length > 0 ||
-      changed.some(({ isReloaded }) => !isReloaded);
+    const needsRestart = restartsAgain || moved.length > 0 || changed.some(({ isReloaded }) => !isReloaded);
     if (needsRestart) this.assertAllOnline("restarting corosync");
     // A node that has the old encryption cannot talk to the others when it comes back.
-    if (changed.some(({ group }) => group === "crypto"))
-      this.assertAllOnline("changing the encryption");
+    if (changed.some(({ group }) => group === "crypto")) this.assertAllOnline("changing the encryption");
     this.add({
       kind: needsRestart ? "restart" : "reload",
       changes,
-      conf: moved.reduce(
-        (conf, { name, addresses }) => conf.withNode(name, addresses),
-        this.conf.withOptions(wanted),
-      ),
+      conf: moved.reduce((conf, { name, addresses }) => conf.withNode(name, addresses), this.conf.withOptions(wanted)),
     });
   }
 
@@ -173,9 +139,7 @@ class Planner {
   }
 
   private offlineNodes(): string[] {
-    return this.conf.nodes
-      .map(({ name }) => name)
-      .filter((name) => !this.online.has(name));
+    return this.conf.nodes.map(({ name }) => name).filter((name) => !this.online.has(name));
   }
 
   private assertAllOnline(action: string): void {
@@ -189,18 +153,11 @@ class Planner {
 
   private assertQuorum(action: string): void {
     const { nodes, device, isTwoNode } = this.conf;
-    const sum = (counted: typeof nodes): number =>
-      counted.reduce((total, { votes }) => total + votes, 0);
-    const deviceVotes = !device
-      ? 0
-      : device.algorithm === "lms"
-        ? nodes.length - 1
-        : 1;
+    const sum = (counted: typeof nodes): number => counted.reduce((total, { votes }) => total + votes, 0);
+    const deviceVotes = !device ? 0 : device.algorithm === "lms" ? nodes.length - 1 : 1;
     const expected = sum(nodes) + deviceVotes;
     const needed = isTwoNode ? 1 : Math.floor(expected / 2) + 1;
-    const present =
-      sum(nodes.filter(({ name }) => this.online.has(name))) +
-      (this.isDeviceVoting ? deviceVotes : 0);
+    const present = sum(nodes.filter(({ name }) => this.online.has(name))) + (this.isDeviceVoting ? deviceVotes : 0);
     if (present >= needed) return;
     throw new PacemakerError(
       "conflict",

@@ -29,10 +29,7 @@ export function healthCheckAgentFiles(checkId: string): AgentFiles {
     folders: [posix.dirname(agentPath), libraryRoot, libraryFolder],
     files: {
       ...Object.fromEntries(
-        modules.map((name) => [
-          `${libraryFolder}/${name}`,
-          { content: readNodeScript(__dirname, name), mode: "0644" },
-        ]),
+        modules.map((name) => [`${libraryFolder}/${name}`, { content: readNodeScript(__dirname, name), mode: "0644" }]),
       ),
       [agentPath]: { content: launcher, mode: "0755" },
     },

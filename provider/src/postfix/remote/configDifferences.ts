@@ -1,18 +1,10 @@
 /** Warns if Postfix is configured differently on the nodes of the cluster. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import {
-  describeSetupDifferences,
-  postfixSetupScript,
-  type PostfixSetup,
-} from "../sync";
+import { describeSetupDifferences, postfixSetupScript, type PostfixSetup } from "../sync";
 import { pythonCommand } from "../../common/python";
 import { indent } from "../../common/reporter";
-import {
-  asPacemakerError,
-  findNodeByName,
-  parseToolOutput,
-} from "../../cluster/nodes/nodeSet";
+import { asPacemakerError, findNodeByName, parseToolOutput } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** The timeout of the script that reads the Postfix configuration of one node. */
@@ -54,26 +46,15 @@ export async function warnOfPostfixDifferences(
     );
 }
 
-async function readPostfixSetup(
-  session: ClusterSession,
-  node: string,
-  instance: string,
-): Promise<PostfixSetup> {
+async function readPostfixSetup(session: ClusterSession, node: string, instance: string): Promise<PostfixSetup> {
   const member = await findNodeByName(session, node);
-  if (!member)
-    throw new PacemakerError("connect", `it cannot be reached by ssh`);
+  if (!member) throw new PacemakerError("connect", `it cannot be reached by ssh`);
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
     stdin: postfixSetupScript(instance),
     timeoutSeconds: readTimeoutSeconds,
   });
-  if (code === 0)
-    return parseToolOutput(
-      member,
-      "postconf",
-      stdout,
-      (text) => JSON.parse(text) as PostfixSetup,
-    );
+  if (code === 0) return parseToolOutput(member, "postconf", stdout, (text) => JSON.parse(text) as PostfixSetup);
   throw new PacemakerError(
     "cluster",
     `postconf failed with exit code ${code}:\n${indent(stderr)}`,

@@ -16,18 +16,13 @@ import {
 const connectTimeoutSeconds = 3;
 
 /** A `Dialogue` that is filled in while the SMTP session proceeds. */
-type DialogueRecord = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & {
-  wire: string[];
-};
+type DialogueRecord = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & { wire: string[] };
 
 /**
  * Runs an SMTP session with the service from this machine, and returns its record. Never throws: a failure is stored in
  * the `error` field.
  */
-export async function runLocalSmtpDialogue(
-  address: string,
-  expected: SmtpExpectations,
-): Promise<Dialogue> {
+export async function runLocalSmtpDialogue(address: string, expected: SmtpExpectations): Promise<Dialogue> {
   const record: DialogueRecord = {
     ...{ isConnected: false, isEncrypted: false },
     ...{ wire: [], greeting: [], ehlo: [] },
@@ -48,11 +43,7 @@ export async function runLocalSmtpDialogue(
 /**
  * Reads the greeting, sends EHLO, switches to TLS if that is expected, and sends QUIT. Stores the replies in `record`.
  */
-async function exchangeCommands(
-  tcpSocket: Socket,
-  expected: SmtpExpectations,
-  record: DialogueRecord,
-): Promise<void> {
+async function exchangeCommands(tcpSocket: Socket, expected: SmtpExpectations, record: DialogueRecord): Promise<void> {
   let socket: Socket = tcpSocket;
   let replies = createReplyReader(socket, record);
   const upgradeToTls = async (): Promise<void> => {
@@ -75,14 +66,8 @@ async function exchangeCommands(
   if (!record.greeting.at(-1)!.startsWith("220")) return;
   const ehloCommand = `EHLO ${hostname() || "localhost"}`;
   record.ehlo = await sendCommand(ehloCommand);
-  const extensions = record.ehlo
-    .slice(1)
-    .map((line) => line.slice(4).split(" ")[0]!.toUpperCase());
-  if (
-    wantsTls(expected) &&
-    !usesImplicitTls(expected.port) &&
-    extensions.includes("STARTTLS")
-  ) {
+  const extensions = record.ehlo.slice(1).map((line) => line.slice(4).split(" ")[0]!.toUpperCase());
+  if (wantsTls(expected) && !usesImplicitTls(expected.port) && extensions.includes("STARTTLS")) {
     const reply = await sendCommand("STARTTLS");
     if (!reply.at(-1)!.startsWith("220")) throw new Error(reply.at(-1));
     replies.leave();
@@ -120,9 +105,7 @@ function startTls(socket: Socket, servername = ""): Promise<TLSSocket> {
     const tlsSocket = connectTls(options, () => {
       resolve(tlsSocket);
     });
-    tlsSocket.setTimeout(answerSeconds * 1000, () =>
-      tlsSocket.destroy(new Error("timed out")),
-    );
+    tlsSocket.setTimeout(answerSeconds * 1000, () => tlsSocket.destroy(new Error("timed out")));
     tlsSocket.once("error", reject);
   });
 }
@@ -135,10 +118,7 @@ interface ReplyReader {
 }
 
 /** Returns a reader that splits the socket's data into SMTP replies, and appends each line to the transcript. */
-function createReplyReader(
-  socket: Socket,
-  { wire }: DialogueRecord,
-): ReplyReader {
+function createReplyReader(socket: Socket, { wire }: DialogueRecord): ReplyReader {
   let buffered = "";
   let socketError: Error | undefined;
   let wake: (() => void) | undefined;
@@ -153,9 +133,7 @@ function createReplyReader(
   socket.on("data", onData);
   socket.on("error", recordError);
   socket.on("close", () => recordError(new Error("the connection was closed")));
-  socket.setTimeout(answerSeconds * 1000, () =>
-    recordError(new Error("timed out")),
-  );
+  socket.setTimeout(answerSeconds * 1000, () => recordError(new Error("timed out")));
   const readLine = async (): Promise<string> => {
     for (;;) {
       const [, rawLine] = /^([^\n]*)\n/.exec(buffered) ?? [];

@@ -1,13 +1,6 @@
 /** Delivers the queued mail of a node on which Postfix is stopped, by running Postfix there temporarily. */
 import { PacemakerError } from "../../common/errors";
-import {
-  countDrained,
-  drainUnit,
-  endDrainScript,
-  parseDrainOutput,
-  startDrainScript,
-  type DrainCount,
-} from "../drain";
+import { countDrained, drainUnit, endDrainScript, parseDrainOutput, startDrainScript, type DrainCount } from "../drain";
 import { formatPostfixCommand } from "../instance";
 import { toQueueCounts, type Queue, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
@@ -60,11 +53,7 @@ export async function drainQueue(
   const alreadyRunningError = postfixRunningError(node, instance, before);
   if (before.runs) throw alreadyRunningError;
   const startedAtSeconds = Math.floor(Date.now() / 1000);
-  const startOutput = await runDrainScript(
-    member,
-    "start",
-    startDrainScript(instance, seconds + systemdGraceSeconds),
-  );
+  const startOutput = await runDrainScript(member, "start", startDrainScript(instance, seconds + systemdGraceSeconds));
   const startReport = parseDrainOutput(startOutput);
   if (startReport.words.has("runs")) throw alreadyRunningError;
   if (startReport.words.has("busy"))
@@ -76,20 +65,11 @@ export async function drainQueue(
   let endedBy: DrainResult["endedBy"];
   let waitError: unknown;
   try {
-    endedBy = await waitForDeliveryAttempts(session, member, {
-      instance,
-      seconds,
-      tell,
-      signal,
-    });
+    endedBy = await waitForDeliveryAttempts(session, member, { instance, seconds, tell, signal });
   } catch (error) {
     waitError = error;
   }
-  const endOutput = await runDrainScript(
-    member,
-    "end",
-    endDrainScript(instance, startedAtSeconds - 60),
-  );
+  const endOutput = await runDrainScript(member, "end", endDrainScript(instance, startedAtSeconds - 60));
   if (waitError) throw waitError;
   const endReport = parseDrainOutput(endOutput);
   return {
@@ -97,9 +77,7 @@ export async function drainQueue(
     ...countDrained(startReport, endReport),
     before: toQueueCounts(before),
     after: toQueueCounts(await readQueue(session, member, instance)),
-    ...(endReport.words.has("ended")
-      ? { endedBy: "postfix" }
-      : endedBy && { endedBy }),
+    ...(endReport.words.has("ended") ? { endedBy: "postfix" } : endedBy && { endedBy }),
   };
 }
 
@@ -130,11 +108,7 @@ async function waitForDeliveryAttempts(
   return undefined;
 }
 
-function postfixRunningError(
-  node: string,
-  instance: string,
-  { folder }: QueueStatus,
-): PacemakerError {
+function postfixRunningError(node: string, instance: string, { folder }: QueueStatus): PacemakerError {
   return new PacemakerError(
     "conflict",
     `${node}: Postfix is running on this node and delivers its own queue. Run "${formatPostfixCommand(instance, folder, "postqueue -f")}" on the node to retry all queued mail now. ` +
@@ -147,16 +121,8 @@ function postfixRunningError(
  *
  * @param step the verb for the error message: "start" or "end"
  */
-async function runDrainScript(
-  member: ClusterNode,
-  step: string,
-  stdin: string,
-): Promise<string> {
-  const result = await member.host.exec(["/bin/sh", "-s"], {
-    stdin,
-    rights: "root",
-    timeoutSeconds: 60,
-  });
+async function runDrainScript(member: ClusterNode, step: string, stdin: string): Promise<string> {
+  const result = await member.host.exec(["/bin/sh", "-s"], { stdin, rights: "root", timeoutSeconds: 60 });
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",

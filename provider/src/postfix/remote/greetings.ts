@@ -5,19 +5,9 @@ import type { Primitive } from "../../model/cib";
 import { healthCheckOf } from "../../model/healthCheck";
 import { isLinkLocal } from "../../model/network";
 import { hasOperationInProgress } from "../../model/status";
-import {
-  greetingCommand,
-  greetingTimeoutSeconds,
-  type Greeting,
-  type GreetingRequest,
-} from "../greeting";
+import { greetingCommand, greetingTimeoutSeconds, type Greeting, type GreetingRequest } from "../greeting";
 import { findPostfixStacks } from "../stacks";
-import {
-  asPacemakerError,
-  findNodeByName,
-  parseToolOutput,
-  type ClusterNode,
-} from "../../cluster/nodes/nodeSet";
+import { asPacemakerError, findNodeByName, parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -45,28 +35,18 @@ const loginTimeoutMs = 5000;
  * Returns the addresses to test. Stacks that have failed or are moving are left out, because the cluster status already
  * reports them.
  */
-export function findSmtpTargets({
-  cib,
-  status,
-}: ClusterInspection): SmtpTarget[] {
+export function findSmtpTargets({ cib, status }: ClusterInspection): SmtpTarget[] {
   const online = status.nodes.filter((node) => node.online);
   const stableNodesOf = ({ id }: Primitive): readonly string[] => {
     const resource = status.resources.get(id);
     return (resource?.instances ?? (resource ? [resource] : []))
-      .filter(
-        (instance) =>
-          instance.active &&
-          !instance.failed &&
-          !hasOperationInProgress(instance),
-      )
+      .filter((instance) => instance.active && !instance.failed && !hasOperationInProgress(instance))
       .flatMap(({ nodes }) => nodes);
   };
   return findPostfixStacks(cib).flatMap(({ service, instance, addresses }) =>
     addresses.flatMap((address) => {
       const node = online.find(({ name }) =>
-        [address, service].every((primitive) =>
-          stableNodesOf(primitive).includes(name),
-        ),
+        [address, service].every((primitive) => stableNodesOf(primitive).includes(name)),
       )?.name;
       if (node === undefined || isInNetworkNamespace(address)) return [];
       const port = healthCheckOf(cib, service.id)?.options.port;
@@ -104,16 +84,11 @@ export function probeSmtp(
   const connectTo = (node: string): Promise<ClusterNode | undefined> =>
     session.nodes.member?.node === node
       ? Promise.resolve(session.nodes.member)
-      : withTimeoutFallback(
-          loginTimeoutMs,
-          findNodeByName(session, node),
-          () => undefined,
-        );
+      : withTimeoutFallback(loginTimeoutMs, findNodeByName(session, node), () => undefined);
   return Promise.all(
     targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node } = target;
-      const member =
-        (await connectTo(node)) ?? (await connectTo(inspection.from));
+      const member = (await connectTo(node)) ?? (await connectTo(inspection.from));
       const from = member?.node ?? inspection.from;
       const request = { address, instance, port, isLocal: from === node };
       const greeting: Greeting = member
@@ -124,10 +99,7 @@ export function probeSmtp(
   );
 }
 
-async function readGreeting(
-  member: ClusterNode,
-  request: GreetingRequest,
-): Promise<Greeting> {
+async function readGreeting(member: ClusterNode, request: GreetingRequest): Promise<Greeting> {
   const { argv, stdin } = greetingCommand(request);
   try {
     const { code, stdout, stderr } = await member.host.exec(argv, {
@@ -136,12 +108,7 @@ async function readGreeting(
       timeoutSeconds: greetingTimeoutSeconds,
     });
     if (code === 0)
-      return parseToolOutput(
-        member,
-        "the SMTP greeting test",
-        stdout,
-        (text) => JSON.parse(text) as Greeting,
-      );
+      return parseToolOutput(member, "the SMTP greeting test", stdout, (text) => JSON.parse(text) as Greeting);
     const error = stderr.trim().split("\n").at(-1) || `exit code ${code}`;
     return { outcome: "unknown", error };
   } catch (error) {

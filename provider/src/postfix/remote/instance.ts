@@ -23,11 +23,7 @@ import {
 } from "../instance";
 import { expansionArguments } from "../references";
 import { ignoreWarning } from "../../common/reporter";
-import {
-  asPacemakerError,
-  findNodeByName,
-  type ClusterNode,
-} from "../../cluster/nodes/nodeSet";
+import { asPacemakerError, findNodeByName, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findOnlineNodes } from "../../cluster/nodes/online";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -45,12 +41,7 @@ export async function assertPostfixInstanceExists(
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || instance === defaultPostfixInstance) return;
-  const { members } = await findOnlineNodes(
-    session,
-    status,
-    resource,
-    ignoreWarning,
-  );
+  const { members } = await findOnlineNodes(session, status, resource, ignoreWarning);
   const missing = await Promise.all(
     members.map(async ({ node, host }) => {
       const argv = findConfigFolderCommand(instance);
@@ -58,8 +49,7 @@ export async function assertPostfixInstanceExists(
     }),
   );
   const nodes = missing.flat().sort();
-  if (nodes.length > 0)
-    throw missingPostfixInstanceError(resource, instance, nodes);
+  if (nodes.length > 0) throw missingPostfixInstanceError(resource, instance, nodes);
 }
 
 /** Returns the error for a resource that needs a Postfix instance that does not exist on some nodes. */
@@ -91,31 +81,16 @@ export async function assertPostfixSupportsHotStandby(
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || addresses.length === 0) return;
-  const { members } = await findOnlineNodes(
-    session,
-    status,
-    resource,
-    ignoreWarning,
-  );
+  const { members } = await findOnlineNodes(session, status, resource, ignoreWarning);
   const problemsByNode = await Promise.all(
     members.map(async (member) => {
-      const settings = await readPostfixSettings(
-        member,
-        instance,
-        hotStandbyParameters,
-      );
-      return {
-        node: member.node,
-        reasons: addresses.flatMap((ip) =>
-          findHotStandbyProblems(settings, ip),
-        ),
-      };
+      const settings = await readPostfixSettings(member, instance, hotStandbyParameters);
+      return { node: member.node, reasons: addresses.flatMap((ip) => findHotStandbyProblems(settings, ip)) };
     }),
   );
   const nodesByReason = new Map<string, string[]>();
   for (const { node, reasons } of problemsByNode)
-    for (const reason of reasons)
-      nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
+    for (const reason of reasons) nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
   if (nodesByReason.size > 0) throw hotStandbyError(resource, nodesByReason);
 }
 
@@ -138,9 +113,7 @@ export async function assertPostfixNotBoundTo(
     if (instance === undefined || node === undefined) continue;
     const member = await findNodeByName(session, node);
     if (!member) continue;
-    const settings = await readPostfixSettings(member, instance, [
-      "inet_interfaces",
-    ]).catch((error: unknown) => {
+    const settings = await readPostfixSettings(member, instance, ["inet_interfaces"]).catch((error: unknown) => {
       // The login user may not be allowed to read main.cf.
       const { message } = asPacemakerError(error);
       session.reporter.warn(
@@ -181,17 +154,8 @@ export async function readPostfixSettings(
     const argv =
       instance === defaultPostfixInstance
         ? ["/usr/sbin/postconf", ...args]
-        : [
-            "/bin/sh",
-            "-c",
-            instancePostconfScript,
-            "postconf",
-            instance,
-            ...args,
-          ];
-    const { code, stdout, stderr } = await member.host.exec(argv, {
-      reads: true,
-    });
+        : ["/bin/sh", "-c", instancePostconfScript, "postconf", instance, ...args];
+    const { code, stdout, stderr } = await member.host.exec(argv, { reads: true });
     if (code === 0) return stdout;
     throw new PacemakerError(
       "cluster",
@@ -210,16 +174,9 @@ export async function readPostfixSettings(
       .map((line) => line.split(/\s/)[0]!)
       .filter((name) => name.includes("$"))
       .map(async (name) => {
-        const expanded = await runPostconf(
-          emptyMynetworksOption,
-          ...expansionArguments(name),
-        );
+        const expanded = await runPostconf(emptyMynetworksOption, ...expansionArguments(name));
         return [name, expanded.trim()] as const;
       }),
   );
-  return {
-    parameters: parsePostconfOutput(parameters),
-    services,
-    expandedNames: new Map(expandedNames),
-  };
+  return { parameters: parsePostconfOutput(parameters), services, expandedNames: new Map(expandedNames) };
 }

@@ -1,11 +1,7 @@
 /** Warns before a change that moves Postfix to a node where it would not listen, or would send another greeting. */
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
-import {
-  smtpBannerOf,
-  greetingParameters,
-  findListeningProblems,
-} from "../hotStandby";
+import { smtpBannerOf, greetingParameters, findListeningProblems } from "../hotStandby";
 import { postfixInstanceOfUnit } from "../instance";
 import { asPacemakerError, findNodeByName } from "../../cluster/nodes/nodeSet";
 import { readPostfixSettings } from "./instance";
@@ -26,20 +22,14 @@ export interface PostfixMove {
 /**
  * Returns the moves of Postfix that a change causes. Moves that the cluster would make without the change are left out.
  */
-export function findPostfixMoves(
-  cib: Cib,
-  { before, after }: TransitionDiff,
-): PostfixMove[] {
+export function findPostfixMoves(cib: Cib, { before, after }: TransitionDiff): PostfixMove[] {
   return [...cib.primitives.values()].flatMap(({ id, group }) => {
     const instance = postfixInstanceOfUnit(findSystemdUnitName(cib, id) ?? "");
     if (instance === undefined) return [];
-    const members = cib.groups.get(group ?? "")?.members ??
-      findHotStandby(cib, id)?.addresses ?? [id];
+    const members = cib.groups.get(group ?? "")?.members ?? findHotStandby(cib, id)?.addresses ?? [id];
     const addresses = members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
-      return primitive?.agent === "ocf:heartbeat:IPaddr2"
-        ? (primitive.options.ip ?? [])
-        : [];
+      return primitive?.agent === "ocf:heartbeat:IPaddr2" ? (primitive.options.ip ?? []) : [];
     });
     const isMove = (scheduled: (typeof after)[number]): boolean =>
       members.includes(scheduled.resource) && scheduled.action === "move";
@@ -71,38 +61,22 @@ export async function warnOfPostfixMoves(
   );
 }
 
-async function warnOfMove(
-  session: ClusterSession,
-  move: PostfixMove,
-): Promise<void> {
+async function warnOfMove(session: ClusterSession, move: PostfixMove): Promise<void> {
   const { service, instance, addresses, from, to } = move;
   const readSettings = async (node: string) => {
     const member = await findNodeByName(session, node);
     return member && readPostfixSettings(member, instance, greetingParameters);
   };
-  const [sourceSettings, targetSettings] = await Promise.all([
-    readSettings(from),
-    readSettings(to),
-  ]);
-  if (!targetSettings)
-    return warnMoveUnchecked(
-      session,
-      move,
-      "the node cannot be reached by ssh",
-    );
-  const reasons = addresses.flatMap((ip) =>
-    findListeningProblems(targetSettings, ip).map(({ text }) => text),
-  );
+  const [sourceSettings, targetSettings] = await Promise.all([readSettings(from), readSettings(to)]);
+  if (!targetSettings) return warnMoveUnchecked(session, move, "the node cannot be reached by ssh");
+  const reasons = addresses.flatMap((ip) => findListeningProblems(targetSettings, ip).map(({ text }) => text));
   if (reasons.length > 0)
     session.reporter.warn(
       service,
       `moves to ${to} with this change, and would not accept connections there: ${reasons.join("; ")}. Fix the configuration on that node first, or declare it ` +
         `with the "postfix" input.`,
     );
-  const [sourceBanner, targetBanner] = [
-    sourceSettings && smtpBannerOf(sourceSettings),
-    smtpBannerOf(targetSettings),
-  ];
+  const [sourceBanner, targetBanner] = [sourceSettings && smtpBannerOf(sourceSettings), smtpBannerOf(targetSettings)];
   if (sourceBanner !== undefined && sourceBanner !== targetBanner)
     session.reporter.preview(
       service,
@@ -110,11 +84,7 @@ async function warnOfMove(
     );
 }
 
-function warnMoveUnchecked(
-  session: ClusterSession,
-  { service, from, to }: PostfixMove,
-  reason: string,
-): void {
+function warnMoveUnchecked(session: ClusterSession, { service, from, to }: PostfixMove, reason: string): void {
   session.reporter.warn(
     service,
     `moves to ${to} with this change; could not check whether Postfix would respond there as it does on ${from}: ${reason}`,

@@ -51,12 +51,7 @@ export async function checkFromOutside(
   service: MailService,
   verification: Verification,
 ): Promise<void> {
-  const failedChecks = await findFailedChecks(
-    session,
-    status,
-    service,
-    verification,
-  );
+  const failedChecks = await findFailedChecks(session, status, service, verification);
   if (failedChecks.length === 0) return;
   throw new PacemakerError(
     "cluster",
@@ -76,12 +71,7 @@ export async function recheckFromOutside(
   service: MailService,
   verification: Verification,
 ): Promise<boolean> {
-  const failedChecks = await findFailedChecks(
-    session,
-    status,
-    service,
-    verification,
-  );
+  const failedChecks = await findFailedChecks(session, status, service, verification);
   if (failedChecks.length === 0) return true;
   session.reporter.warn(
     service.resource,
@@ -91,10 +81,7 @@ export async function recheckFromOutside(
   return false;
 }
 
-function formatFailedChecks(
-  failedChecks: readonly CheckResult[],
-  { port }: Verification,
-): string {
+function formatFailedChecks(failedChecks: readonly CheckResult[], { port }: Verification): string {
   return failedChecks
     .map(
       ({ from, address, problems, wire }) =>
@@ -113,9 +100,7 @@ async function findFailedChecks(
 ): Promise<CheckResult[]> {
   const from = verification.from ?? ["passive", "pulumi"];
   const now = new Date();
-  const member = from.includes("passive")
-    ? await chooseClientNode(session, status, resource, node)
-    : undefined;
+  const member = from.includes("passive") ? await chooseClientNode(session, status, resource, node) : undefined;
   const results = addresses.flatMap((address) => {
     const evaluateDialogue = async (
       origin: string,
@@ -128,15 +113,7 @@ async function findFailedChecks(
       return [{ from: origin, address, problems, wire: dialogue.wire }];
     };
     return [
-      ...(member
-        ? [
-            evaluateDialogue(
-              member.node,
-              runSmtpDialogueOnNode(member, address, verification),
-              false,
-            ),
-          ]
-        : []),
+      ...(member ? [evaluateDialogue(member.node, runSmtpDialogueOnNode(member, address, verification), false)] : []),
       ...(from.includes("pulumi")
         ? [
             evaluateDialogue(
@@ -150,9 +127,7 @@ async function findFailedChecks(
         : []),
     ];
   });
-  return (await Promise.all(results))
-    .flat()
-    .filter(({ problems }) => problems.length > 0);
+  return (await Promise.all(results)).flat().filter(({ problems }) => problems.length > 0);
 }
 
 /**
@@ -166,9 +141,7 @@ async function chooseClientNode(
   active: string,
 ): Promise<ClusterNode | undefined> {
   const passive = nodes
-    .filter(
-      ({ name, online, pending }) => online && !pending && name !== active,
-    )
+    .filter(({ name, online, pending }) => online && !pending && name !== active)
     .map(({ name }) => name);
   for (const name of [...passive, active]) {
     const member = await findNodeByName(session, name);

@@ -1,13 +1,7 @@
 /** Reads the Postfix mail queues of the nodes. */
 import { once } from "node:events";
 import { PacemakerError } from "../../common/errors";
-import {
-  parseQueueDenial,
-  parseQueue,
-  parseQueueDirectory,
-  countQueueCommand,
-  type QueueStatus,
-} from "../queues";
+import { parseQueueDenial, parseQueue, parseQueueDirectory, countQueueCommand, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
 import {
   asPacemakerError,
@@ -60,14 +54,10 @@ export async function readQueues(
   const unknown: UnknownQueue[] = [];
   const answeredNodes = new Set<string>();
   await onEachHost(session, async (address) => {
-    const reach = await Promise.race([
-      connectToHost(session, address),
-      waitEnded.then(() => undefined),
-    ]);
+    const reach = await Promise.race([connectToHost(session, address), waitEnded.then(() => undefined)]);
     const member = reach && (await toQueueNode(reach));
     if (!member) {
-      const error =
-        reach && "error" in reach ? reach.error : hostTimeoutError(address);
+      const error = reach && "error" in reach ? reach.error : hostTimeoutError(address);
       unknown.push({ address, error });
       return;
     }
@@ -109,23 +99,17 @@ export async function readQueuesOf(
 
 /** Whether two names refer to the same host, with or without its domain. */
 export const isSameHost = (left: string, right: string): boolean =>
-  left === right ||
-  left.startsWith(`${right}.`) ||
-  right.startsWith(`${left}.`);
+  left === right || left.startsWith(`${right}.`) || right.startsWith(`${left}.`);
 
 /**
  * Returns the node behind a connection attempt, or undefined if it failed. A host that answers but has no working
  * Pacemaker is returned under its host name, because it may have queued mail too.
  */
-async function toQueueNode(
-  reach: HostAttempt,
-): Promise<ClusterNode | undefined> {
+async function toQueueNode(reach: HostAttempt): Promise<ClusterNode | undefined> {
   if ("member" in reach) return reach.member;
   if (!reach.host || reach.error.kind !== "quorum") return undefined;
   try {
-    const { code, stdout } = await reach.host.exec(["/bin/uname", "-n"], {
-      reads: true,
-    });
+    const { code, stdout } = await reach.host.exec(["/bin/uname", "-n"], { reads: true });
     const name = stdout.trim();
     return code === 0 && name ? { host: reach.host, node: name } : undefined;
   } catch {
@@ -138,26 +122,17 @@ async function toQueueNode(
  *
  * @throws PacemakerError if no host that answers is that node.
  */
-export async function findNode(
-  session: ClusterSession,
-  name: string,
-): Promise<ClusterNode> {
+export async function findNode(session: ClusterSession, name: string): Promise<ClusterNode> {
   const attempts = await onEachHost(session, async (address) => {
     const reach = await connectToHost(session, address);
     return { reach, member: await toQueueNode(reach) };
   });
-  const sameHost = attempts.filter(
-    ({ member }) => member && isSameHost(member.node, name),
-  );
+  const sameHost = attempts.filter(({ member }) => member && isSameHost(member.node, name));
   const match =
-    attempts.find(
-      ({ member, reach }) =>
-        member && (member.node === name || reach.address === name),
-    ) ?? (sameHost.length === 1 ? sameHost[0] : undefined);
+    attempts.find(({ member, reach }) => member && (member.node === name || reach.address === name)) ??
+    (sameHost.length === 1 ? sameHost[0] : undefined);
   if (match?.member) return match.member;
-  const problems = attempts.flatMap(({ reach }) =>
-    "error" in reach ? [`- ${reach.error.message}`] : [],
-  );
+  const problems = attempts.flatMap(({ reach }) => ("error" in reach ? [`- ${reach.error.message}`] : []));
   throw new PacemakerError(
     "connect",
     `${name}: this node is not among the reachable hosts in connection.hosts. Reachable nodes: ` +
@@ -167,11 +142,7 @@ export async function findNode(
 }
 
 function hostTimeoutError(address: string): PacemakerError {
-  return new PacemakerError(
-    "timeout",
-    `${address} did not answer within ${hostTimeoutMs / 1000} s.`,
-    address,
-  );
+  return new PacemakerError("timeout", `${address} did not answer within ${hostTimeoutMs / 1000} s.`, address);
 }
 
 /**
@@ -179,16 +150,9 @@ function hostTimeoutError(address: string): PacemakerError {
  *
  * @throws PacemakerError (rights) if the login user may not read the queue, or (cluster) if the command fails.
  */
-export async function readQueue(
-  session: ClusterSession,
-  member: ClusterNode,
-  instance: string,
-): Promise<QueueStatus> {
+export async function readQueue(session: ClusterSession, member: ClusterNode, instance: string): Promise<QueueStatus> {
   const { sudo, user } = session.connection;
-  const result = await member.host.exec(
-    countQueueCommand(instance, sudo !== false),
-    { reads: true },
-  );
+  const result = await member.host.exec(countQueueCommand(instance, sudo !== false), { reads: true });
   const denied = parseQueueDenial(result.stdout);
   if (denied !== undefined)
     throw new PacemakerError(
@@ -204,10 +168,5 @@ export async function readQueue(
         `${indent(result.stderr || result.stdout || "no output")}\nRun "postconf queue_directory" on that node to find the queue directory.`,
       member.host.address,
     );
-  return parseToolOutput(
-    member,
-    "the mail queue count",
-    result.stdout,
-    parseQueue,
-  );
+  return parseToolOutput(member, "the mail queue count", result.stdout, parseQueue);
 }

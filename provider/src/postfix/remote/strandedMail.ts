@@ -5,18 +5,8 @@
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { shortUnitName } from "../../model/unit";
-import {
-  formatPostfixCommand,
-  postfixInstanceOfUnit,
-  instanceOption,
-} from "../instance";
-import {
-  describeQueue,
-  countQueuedMessages,
-  toQueueCounts,
-  type Queue,
-  type QueueStatus,
-} from "../queues";
+import { formatPostfixCommand, postfixInstanceOfUnit, instanceOption } from "../instance";
+import { describeQueue, countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "../queues";
 import { readQueues, type Queues } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -27,11 +17,7 @@ export type StrandedMail = "leave";
  * Warns about each node that has queued mail while its Postfix is stopped. Each node and instance is reported only
  * once.
  */
-export function warnOfStrandedMail(
-  session: ClusterSession,
-  resource: string,
-  { instance, found }: Queues,
-): void {
+export function warnOfStrandedMail(session: ClusterSession, resource: string, { instance, found }: Queues): void {
   for (const [node, queue] of found) {
     if (queue.runs || countQueuedMessages(queue) === 0) continue;
     if (!session.reporter.isFirst("stranded mail", node, instance)) continue;
@@ -47,11 +33,7 @@ export function warnOfStrandedMail(
  * Reads the queues after a resource has stopped running Postfix, and warns about each node where mail is left
  * undelivered.
  */
-export async function warnOfMailLeftBehind(
-  session: ClusterSession,
-  resource: string,
-  unit: string,
-): Promise<void> {
+export async function warnOfMailLeftBehind(session: ClusterSession, resource: string, unit: string): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined) return;
   const { found } = await readQueues(session, instance);
@@ -90,22 +72,16 @@ export async function assertNoMailStranded(
         `Or set strandedMail to "leave" and run "pulumi up" first. Nothing was changed.`,
       forbidden.address,
     );
-  const stranded = [...found].filter(
-    ([node, queue]) => isAffected(node) && countQueuedMessages(queue) > 0,
-  );
+  const stranded = [...found].filter(([node, queue]) => isAffected(node) && countQueuedMessages(queue) > 0);
   if (stranded.length > 0)
     throw new PacemakerError(
       "conflict",
       `${resource}: queued mail would be left with no Postfix to deliver it: ` +
-        stranded
-          .map(([node, queue]) => `${node} has ${describeQueue(queue)}`)
-          .join("; ") +
+        stranded.map(([node, queue]) => `${node} has ${describeQueue(queue)}`).join("; ") +
         `. ${formatDeliveryRemedy(instance, stranded)} Or, to leave it in the queue, set strandedMail to "leave" and run "pulumi up" first. ` +
         `Nothing was changed.`,
     );
-  const unread = unknown.filter(
-    ({ node }) => node === undefined || isAffected(node),
-  );
+  const unread = unknown.filter(({ node }) => node === undefined || isAffected(node));
   if (unread.length > 0)
     session.reporter.warn(
       resource,
@@ -119,12 +95,8 @@ const formatDrainCommand = (node: string, instance: string): string =>
   `npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}`;
 
 /** Returns the sentences that tell the user how to deliver the stranded mail before the change. */
-function formatDeliveryRemedy(
-  instance: string,
-  stranded: readonly (readonly [string, QueueStatus])[],
-): string {
-  const formatCommand = (folder: string, command: string): string =>
-    formatPostfixCommand(instance, folder, command);
+function formatDeliveryRemedy(instance: string, stranded: readonly (readonly [string, QueueStatus])[]): string {
+  const formatCommand = (folder: string, command: string): string => formatPostfixCommand(instance, folder, command);
   const steps = stranded.map(([node, { runs, folder }]) =>
     runs
       ? `run "${formatCommand(folder, "postqueue -f")}" on ${node} and wait until "${formatCommand(folder, "postqueue -p")}" shows an empty queue`
@@ -141,16 +113,13 @@ function formatDeliveryRemedy(
 
 /** Returns the short name of a resource's systemd unit, or undefined if it is not a systemd resource in the CIB. */
 export function findSystemdUnitName(cib: Cib, id: string): string | undefined {
-  const [, unit] =
-    /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
+  const [, unit] = /^systemd:(.+)$/.exec(cib.primitives.get(id)?.agent ?? "") ?? [];
   return unit === undefined ? undefined : shortUnitName(unit);
 }
 
 /** Converts the queues to a resource output, sorted by node. Nodes whose queue could not be read are left out. */
 export function queuesOutput({ found }: Queues): Record<string, Queue> {
   return Object.fromEntries(
-    [...found]
-      .sort(([left], [right]) => (left < right ? -1 : 1))
-      .map(([node, queue]) => [node, toQueueCounts(queue)]),
+    [...found].sort(([left], [right]) => (left < right ? -1 : 1)).map(([node, queue]) => [node, toQueueCounts(queue)]),
   );
 }

@@ -20,9 +20,10 @@ module.main()`;
  * @param modules The module names in dependency order. The last module has the `main` function.
  */
 function trialCommand(...modules: readonly string[]): string[] {
-  const sources = ["findings", "configuration", "session", ...modules].map(
-    (name) => [name, readNodeScript(__dirname, `${name}.py`)],
-  );
+  const sources = ["findings", "configuration", "session", ...modules].map((name) => [
+    name,
+    readNodeScript(__dirname, `${name}.py`),
+  ]);
   return pythonCommand("-c", loader, JSON.stringify(sources));
 }
 
@@ -68,25 +69,15 @@ export interface TrialOptions {
  * Returns the trial of a Postfix configuration. It holds an SMTP dialogue with each service, first of a temporary
  * Postfix that runs on the staged copy of the files, and then of the live Postfix.
  */
-export function postfixTrial({
-  folder,
-  paths,
-  pathsOfOthers,
-  warn,
-}: TrialOptions): Trial {
+export function postfixTrial({ folder, paths, pathsOfOthers, warn }: TrialOptions): Trial {
   const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
-    staged: [
-      ...trialCommand("sandbox", "throwaway", "dependencies", "staged"),
-      ...[folder, `{${folder}}`, ...paths],
-    ],
+    staged: [...trialCommand("sandbox", "throwaway", "dependencies", "staged"), ...[folder, `{${folder}}`, ...paths]],
     live: [...trialCommand("live"), folder],
     refusing: ["fails", "worse"],
     inPreview: (finding) =>
-      finding.kind === "fails" && mentionsFileOfOtherResource(finding)
-        ? { ...finding, kind: "awaited" }
-        : finding,
+      finding.kind === "fails" && mentionsFileOfOtherResource(finding) ? { ...finding, kind: "awaited" } : finding,
     describe: describeFinding,
     howToSkip: `If the configuration is right as it is, set "trial" to false.`,
     warn,

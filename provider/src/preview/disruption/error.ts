@@ -1,12 +1,5 @@
 /** Resolves the effective `maxDisruption` of a resource, and builds the error for a change that exceeds it. */
-import {
-  disruptionOf,
-  disruptions,
-  exceedsLimit,
-  formatEffect,
-  type Disruption,
-  type Effect,
-} from "../effects";
+import { disruptionOf, disruptions, exceedsLimit, formatEffect, type Disruption, type Effect } from "../effects";
 import { PacemakerError } from "../../common/errors";
 
 /** The environment variable that overrides every declared `maxDisruption` for one run. */
@@ -17,9 +10,7 @@ const overrideVariable = "PACEMAKER_MAX_DISRUPTION";
  *
  * @throws PacemakerError (validation) if the environment variable is not a disruption level.
  */
-export function effectiveDisruptionLimit(
-  declared: unknown,
-): Disruption | undefined {
+export function effectiveDisruptionLimit(declared: unknown): Disruption | undefined {
   if (declared === undefined) return undefined;
   const overrideValue = process.env[overrideVariable];
   if (!overrideValue) return declared as Disruption;
@@ -43,19 +34,14 @@ export interface DisruptionViolation {
  * Returns the error for these violations. It lists the effects of each, the most disruptive first, and says how to
  * allow the change.
  */
-export function disruptionError(
-  violations: readonly DisruptionViolation[],
-): PacemakerError {
+export function disruptionError(violations: readonly DisruptionViolation[]): PacemakerError {
   const rank = (effect: Effect) => disruptions.indexOf(disruptionOf(effect));
-  const worstRank = Math.max(
-    ...violations.flatMap(({ effects }) => effects.map(rank)),
-  );
+  const worstRank = Math.max(...violations.flatMap(({ effects }) => effects.map(rank)));
   const plans = violations.map(({ ids, limit, effects }) => {
     const lines = [...effects]
       .sort((a, b) => rank(b) - rank(a))
       .map(
-        (effect) =>
-          `    ${effect.resource} ${formatEffect(effect)}${exceedsLimit(effect, limit) ? "" : " (allowed)"}`,
+        (effect) => `    ${effect.resource} ${formatEffect(effect)}${exceedsLimit(effect, limit) ? "" : " (allowed)"}`,
       );
     return `${ids.join(", ")} (maxDisruption "${limit}"):\n${lines.join("\n")}`;
   });

@@ -1,10 +1,5 @@
 /** Applies the `maxDisruption` of each resource to changes of other resources in the program. */
-import {
-  disruptions,
-  exceedsLimit,
-  type Disruption,
-  type Effect,
-} from "../effects";
+import { disruptions, exceedsLimit, type Disruption, type Effect } from "../effects";
 import type { Cib } from "../../model/cib";
 import { effectiveDisruptionLimit, type DisruptionViolation } from "./error";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -21,9 +16,7 @@ export function limitsOfOtherResources(
   if (declaredLimits.length === 0 || session.pulumi.isDestroy()) return [];
   return declaredLimits.flatMap(([id, declared]) => {
     const limit = effectiveDisruptionLimit(declared)!;
-    return changed.includes(id) || limit === disruptions.at(-1)
-      ? []
-      : [[id, limit] as const];
+    return changed.includes(id) || limit === disruptions.at(-1) ? [] : [[id, limit] as const];
   });
 }
 
@@ -40,16 +33,10 @@ export function findViolationsOfOthers(
 ): DisruptionViolation[] {
   return limits.flatMap(([id, limit]): DisruptionViolation[] => {
     const contentId = cib.clones.get(id)?.content ?? id;
-    const coveredIds = [
-      id,
-      contentId,
-      ...(cib.groups.get(contentId)?.members ?? []),
-    ];
+    const coveredIds = [id, contentId, ...(cib.groups.get(contentId)?.members ?? [])];
     const isDisturbed = effects.some(
       (effect) =>
-        coveredIds.includes(effect.resource) &&
-        !deletedIds.includes(effect.resource) &&
-        exceedsLimit(effect, limit),
+        coveredIds.includes(effect.resource) && !deletedIds.includes(effect.resource) && exceedsLimit(effect, limit),
     );
     return isDisturbed ? [{ ids: [id], limit, effects }] : [];
   });

@@ -11,11 +11,7 @@ import { findViolations, hasDisruptionLimit } from "./violations";
 import { findViolationsOfOthers, limitsOfOtherResources } from "./limits";
 import { dryRunEffects, type Operation } from "../dryRun";
 import type { ClusterSession } from "../../session/clusterSession";
-import type {
-  Properties,
-  Inputs,
-  ResourceType,
-} from "../../lifecycle/resourceType";
+import type { Properties, Inputs, ResourceType } from "../../lifecycle/resourceType";
 import { isDeclared } from "../../manifest/queries";
 
 /** Changes that arrive together and are checked in one dry run. */
@@ -59,11 +55,8 @@ export async function enforceMaxDisruption(
 ): Promise<void> {
   const operations = toOperations(type, resourceChange);
   const { resourceId } = resourceChange.inputs;
-  const isLimited =
-    hasDisruptionLimit(operations) ||
-    limitsOfOtherResources(session, [resourceId]).length > 0;
-  if (!isLimited || type.traits.managesFiles || type.traits.formsCluster)
-    return;
+  const isLimited = hasDisruptionLimit(operations) || limitsOfOtherResources(session, [resourceId]).length > 0;
+  if (!isLimited || type.traits.managesFiles || type.traits.formsCluster) return;
   const batch = session.preview.gateBatch ?? openBatch(session);
   const change: BatchedChange = { resourceChange, operations };
   batch.changes.push(change);
@@ -73,11 +66,7 @@ export async function enforceMaxDisruption(
   const violation = ofOwnLimits.find(({ ids }) => ids.includes(resourceId));
   if (!violation) return;
   const isAllowed = violation.effects.every(
-    (effect) =>
-      !exceedsLimit(
-        { what: expectedFinalEffect(effect, resourceChange, session) },
-        violation.limit,
-      ),
+    (effect) => !exceedsLimit({ what: expectedFinalEffect(effect, resourceChange, session) }, violation.limit),
   );
   if (!isAllowed) throw disruptionError([violation]);
 }
@@ -93,8 +82,7 @@ function expectedFinalEffect(
 ): Effect["what"] {
   if (what !== "stops") return what;
   // The group starts the replacement of a member, and the resources that had to stop with the old member.
-  if (replaced !== undefined && "group" in inputs && inputs.group !== undefined)
-    return "restarts";
+  if (replaced !== undefined && "group" in inputs && inputs.group !== undefined) return "restarts";
   // A member that leaves its group but is still declared will run standalone or in another group.
   const [before, after] = [previous, inputs].map((properties) =>
     Array.isArray(properties?.members) ? (properties.members as unknown[]) : [],
@@ -103,10 +91,7 @@ function expectedFinalEffect(
   return hasLeft && isDeclared(session.program, resource) ? "moves" : what;
 }
 
-function toOperations(
-  type: ResourceType,
-  { inputs, previous, replaced, isGone }: ResourceChange,
-): Operation[] {
+function toOperations(type: ResourceType, { inputs, previous, replaced, isGone }: ResourceChange): Operation[] {
   const { resourceId } = inputs;
   const common = {
     ...{ urn: `${type.name} ${resourceId}`, name: resourceId, type },
@@ -116,15 +101,7 @@ function toOperations(
   if (isGone) return [{ ...common, verb: "delete" }];
   if (previous) return [{ ...common, verb: "update", previous }];
   return [
-    ...(replaced
-      ? [
-          {
-            ...common,
-            verb: "delete" as const,
-            inputs: replaced,
-          },
-        ]
-      : []),
+    ...(replaced ? [{ ...common, verb: "delete" as const, inputs: replaced }] : []),
     { ...common, verb: "create" },
   ];
 }
@@ -139,8 +116,7 @@ function openBatch(session: ClusterSession): GateBatch {
     delete session.preview.gateBatch;
     session.cibCache.invalidate();
     const operations = changes.flatMap((change) => change.operations);
-    const simulate = (subset: readonly Operation[]) =>
-      dryRunEffects(session, subset);
+    const simulate = (subset: readonly Operation[]) => dryRunEffects(session, subset);
 
     const effects = await simulate(operations);
     return {
@@ -164,8 +140,7 @@ async function checkLimitsOfOthers(
   simulate: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
 ): Promise<BatchViolations["beside"]> {
   const byChange = new Map<BatchedChange, readonly DisruptionViolation[]>();
-  const idOf = ({ resourceChange: coming }: BatchedChange) =>
-    coming.inputs.resourceId;
+  const idOf = ({ resourceChange: coming }: BatchedChange) => coming.inputs.resourceId;
   const allLimits = limitsOfOtherResources(session, []);
   if (allLimits.length === 0) return byChange;
   const { cib } = await observeShared(session);
@@ -174,21 +149,12 @@ async function checkLimitsOfOthers(
     candidateEffects: readonly Effect[],
     causes: readonly BatchedChange[],
   ) => {
-    const deletes = causes.filter(
-      ({ resourceChange: coming }) => coming.isGone,
-    );
+    const deletes = causes.filter(({ resourceChange: coming }) => coming.isGone);
     // Unless all changes are deletes, a later step may start a stopped resource again, so a stop counts as a restart.
     const expectedEffects = candidateEffects.map((effect) =>
-      effect.what === "stops" && deletes.length < causes.length
-        ? { ...effect, what: "restarts" as const }
-        : effect,
+      effect.what === "stops" && deletes.length < causes.length ? { ...effect, what: "restarts" as const } : effect,
     );
-    return findViolationsOfOthers(
-      cib,
-      limits,
-      expectedEffects,
-      deletes.map(idOf),
-    );
+    return findViolationsOfOthers(cib, limits, expectedEffects, deletes.map(idOf));
   };
   if (violationsFor(allLimits, effects, changes).length === 0) return byChange;
   for (const change of changes)

@@ -1,10 +1,5 @@
 /** Finds the operations that exceed the `maxDisruption` of their resource. */
-import {
-  disruptions,
-  exceedsLimit,
-  type Disruption,
-  type Effect,
-} from "../effects";
+import { disruptions, exceedsLimit, type Disruption, type Effect } from "../effects";
 import { effectiveDisruptionLimit, type DisruptionViolation } from "./error";
 import type { Operation } from "../dryRun";
 
@@ -21,33 +16,21 @@ export function hasDisruptionLimit(operations: readonly Operation[]): boolean {
   return limitedOperations(operations).length > 0;
 }
 
-function limitedOperations(
-  operations: readonly Operation[],
-): LimitedOperation[] {
+function limitedOperations(operations: readonly Operation[]): LimitedOperation[] {
   return operations.flatMap((operation): LimitedOperation[] => {
     const { verb, inputs, type } = operation;
     // A rollout of files is checked separately, once the nodes have reported what would change.
     const isChecked = verb !== "delete" && !type.traits.managesFiles;
-    const limit = isChecked
-      ? effectiveDisruptionLimit(inputs.maxDisruption)
-      : undefined;
+    const limit = isChecked ? effectiveDisruptionLimit(inputs.maxDisruption) : undefined;
     // The highest level allows every effect, so it needs no check.
     if (limit === undefined || limit === disruptions.at(-1)) return [];
     const { resourceId, members, resource } = inputs;
     // If a clone contains a group, the effects are reported for the members of that group.
     const clonedMembers = operations.flatMap(({ inputs: other }) =>
-      resource !== undefined && other.resourceId === resource
-        ? other.members
-        : [],
+      resource !== undefined && other.resourceId === resource ? other.members : [],
     );
     const own = [resourceId, resource, members, clonedMembers].flat();
-    return [
-      {
-        operation,
-        limit,
-        own: own.filter((id): id is string => typeof id === "string"),
-      },
-    ];
+    return [{ operation, limit, own: own.filter((id): id is string => typeof id === "string") }];
   });
 }
 
@@ -65,10 +48,7 @@ export async function findViolations(
   simulate: (operations: readonly Operation[]) => Promise<readonly Effect[]>,
 ): Promise<DisruptionViolation[]> {
   const violations = new Map<string, DisruptionViolation>();
-  const addViolation = (
-    { operation, limit }: LimitedOperation,
-    effects: readonly Effect[],
-  ): void => {
+  const addViolation = ({ operation, limit }: LimitedOperation, effects: readonly Effect[]): void => {
     const key = JSON.stringify([limit, effects]);
     const ids = violations.get(key)?.ids ?? [];
     const id = String(operation.inputs.resourceId);
@@ -76,9 +56,7 @@ export async function findViolations(
   };
   const changes = operations.filter(({ verb }) => verb !== "same");
   for (const limited of limitedOperations(operations)) {
-    const excessive = effects.filter((effect) =>
-      exceedsLimit(effect, limited.limit),
-    );
+    const excessive = effects.filter((effect) => exceedsLimit(effect, limited.limit));
     if (excessive.length === 0) continue;
     const { operation, own } = limited;
     const isSame = operation.verb === "same";
@@ -92,8 +70,7 @@ export async function findViolations(
     }
     if (isSame) continue;
     const isolatedEffects = isAlone ? effects : await simulate(needed);
-    if (isolatedEffects.some((effect) => exceedsLimit(effect, limited.limit)))
-      addViolation(limited, isolatedEffects);
+    if (isolatedEffects.some((effect) => exceedsLimit(effect, limited.limit))) addViolation(limited, isolatedEffects);
   }
   return [...violations.values()];
 }
@@ -102,14 +79,10 @@ export async function findViolations(
  * Returns the operation with the changes that it depends on, directly or indirectly, including the deletes of their
  * replacements.
  */
-function withDependencies(
-  operation: Operation,
-  changes: readonly Operation[],
-): Operation[] {
+function withDependencies(operation: Operation, changes: readonly Operation[]): Operation[] {
   const urns = new Set([operation.urn]);
   for (const urn of urns)
     for (const change of changes)
-      if (change.urn === urn && change.verb !== "delete")
-        for (const dependency of change.after) urns.add(dependency);
+      if (change.urn === urn && change.verb !== "delete") for (const dependency of change.after) urns.add(dependency);
   return changes.filter(({ urn }) => urns.has(urn));
 }

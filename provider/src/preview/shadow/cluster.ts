@@ -6,21 +6,11 @@
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
 import { createMemo } from "../../model/lookup";
-import {
-  splitStatusSection,
-  dropOrphanHistory,
-} from "../../model/resourceHistory";
-import {
-  parseSimulatedActions,
-  type SimulatedAction,
-} from "../../model/simulatedActions";
+import { splitStatusSection, dropOrphanHistory } from "../../model/resourceHistory";
+import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh";
-import {
-  parseToolOutput,
-  type ClusterNode,
-  type OpenHost,
-} from "../../cluster/nodes/nodeSet";
+import { parseToolOutput, type ClusterNode, type OpenHost } from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { observeShared } from "../../cluster/cibReader";
 import { extendStagingScript } from "../../cluster/transaction/stage";
@@ -32,11 +22,7 @@ import {
   withoutFailures,
 } from "./scheduler";
 import { withAssumedScores } from "./promotion";
-import {
-  stopCommandsForEndedUnits,
-  rewriteSystemctlShow,
-  type SkippedCommand,
-} from "./systemd";
+import { stopCommandsForEndedUnits, rewriteSystemctlShow, type SkippedCommand } from "./systemd";
 import type { ClusterSession } from "../../session/clusterSession";
 import { crmSimulatePath } from "../../cluster/simulate";
 
@@ -63,10 +49,7 @@ export interface ShadowCluster {
   /** The commands that would have changed a node. They were recorded and not run. */
   readonly skippedCommands: readonly SkippedCommand[];
   /** Returns a new shadow cluster in which these nodes are lost. This one is unchanged. */
-  readonly withLostNodes: (
-    nodes: readonly string[],
-    isQuorate: boolean,
-  ) => Promise<ShadowCluster>;
+  readonly withLostNodes: (nodes: readonly string[], isQuorate: boolean) => Promise<ShadowCluster>;
 }
 
 /** The time limit for the simulation of one change. */
@@ -77,10 +60,7 @@ const simulationTimeoutSeconds = 120;
  *
  * @throws PacemakerError if no node of the quorate partition responds.
  */
-export async function createShadowCluster(
-  real: ClusterSession,
-  isMuted: boolean,
-): Promise<ShadowCluster> {
+export async function createShadowCluster(real: ClusterSession, isMuted: boolean): Promise<ShadowCluster> {
   const { member, baseline } = await startBaselineSimulation(real);
   return shadowClusterFrom(real, isMuted, member, await baseline);
 }
@@ -88,14 +68,9 @@ export async function createShadowCluster(
 /** Starts simulating the actions that the cluster has pending. The result is cached for each read of the CIB. */
 export async function startBaselineSimulation(
   session: ClusterSession,
-): Promise<{
-  readonly member: ClusterNode;
-  readonly baseline: Promise<SchedulerResult>;
-}> {
+): Promise<{ readonly member: ClusterNode; readonly baseline: Promise<SchedulerResult> }> {
   const observation = await observeShared(session);
-  const baseline =
-    session.preview.baselines.get(observation) ??
-    runScheduler(observation.member, observation.fullXml);
+  const baseline = session.preview.baselines.get(observation) ?? runScheduler(observation.member, observation.fullXml);
   session.preview.baselines.set(observation, baseline);
   baseline.catch(() => session.preview.baselines.delete(observation));
   return { member: observation.member, baseline };
@@ -117,29 +92,19 @@ function shadowClusterFrom(
   const memo = createMemo();
   const indexEndedUnits = ({ status }: ShadowState) => {
     const byNode = new Map(
-      status.nodes.map(({ name }) => [
-        name,
-        stopCommandsForEndedUnits(baseline.state.status, status, name),
-      ]),
+      status.nodes.map(({ name }) => [name, stopCommandsForEndedUnits(baseline.state.status, status, name)]),
     );
     return (node: string): SkippedCommand[] => byNode.get(node) ?? [];
   };
 
   /** Queues a change of the shadow CIB and the scheduler run that follows it. Changes are applied one at a time. */
-  const enqueueChange = (
-    change: (text: string) => string,
-    patch?: string,
-  ): Promise<ExecResult> => {
+  const enqueueChange = (change: (text: string) => string, patch?: string): Promise<ExecResult> => {
     const result = queueTail.then(async () => {
       const { state, actions, refused } =
-        reuseStagedSimulation(staged, now, patch) ??
-        (await runScheduler(clusterNode, change(now.text), patch));
+        reuseStagedSimulation(staged, now, patch) ?? (await runScheduler(clusterNode, change(now.text), patch));
       if (refused) return refused;
       const scored = withAssumedScores(baseline.state, state);
-      const promoted =
-        scored === undefined
-          ? undefined
-          : await runScheduler(clusterNode, scored);
+      const promoted = scored === undefined ? undefined : await runScheduler(clusterNode, scored);
       now = promoted?.state ?? state;
       transitions.push([...actions, ...(promoted?.actions ?? [])]);
       return ok();
@@ -149,9 +114,7 @@ function shadowClusterFrom(
   };
 
   /** Consecutive queued cleanups are merged into one change, because each change simulates the whole cluster. */
-  let cleanups:
-    | { ids: string[]; done: Promise<ExecResult>; after: typeof queueTail }
-    | undefined;
+  let cleanups: { ids: string[]; done: Promise<ExecResult>; after: typeof queueTail } | undefined;
   const cleanUp = (id: string): Promise<ExecResult> => {
     if (!cleanups || cleanups.after !== queueTail) {
       const ids: string[] = [];
@@ -177,8 +140,7 @@ function shadowClusterFrom(
     const tool = program.split("/").at(-1);
     if (tool === "crm_mon") return ok(now.crmMonXml);
     if (tool === "cibadmin" && firstArgument === "--query") return ok(now.text);
-    if (tool === "cibadmin" && firstArgument === "--patch")
-      return enqueueChange((text) => text, options.stdin ?? "");
+    if (tool === "cibadmin" && firstArgument === "--patch") return enqueueChange((text) => text, options.stdin ?? "");
     if (tool === "crmadmin") return ok("in state S_IDLE: ok\n");
     if (tool === "crm_resource" && firstArgument === "--cleanup")
       return cleanUp(argv[argv.indexOf("--resource") + 1] ?? "");
@@ -196,10 +158,7 @@ function shadowClusterFrom(
     const boundary = newBoundary();
     const script =
       program === "/bin/sh" && usesConfigurationOf(options.stdin, now)
-        ? extendStagingScript(
-            options.stdin ?? "",
-            stagedSchedulerLines(now.text, boundary),
-          )
+        ? extendStagingScript(options.stdin ?? "", stagedSchedulerLines(now.text, boundary))
         : undefined;
     if (script !== undefined) {
       const from = now;
@@ -209,29 +168,17 @@ function shadowClusterFrom(
         stdin: script,
         timeoutSeconds: timeoutSeconds + simulationTimeoutSeconds,
       });
-      const boundaryIndex = `${result.stdout}${boundary} `.indexOf(
-        `${boundary} `,
-      );
-      const [stdout, rest] = [
-        result.stdout.slice(0, boundaryIndex),
-        result.stdout.slice(boundaryIndex),
-      ];
+      const boundaryIndex = `${result.stdout}${boundary} `.indexOf(`${boundary} `);
+      const [stdout, rest] = [result.stdout.slice(0, boundaryIndex), result.stdout.slice(boundaryIndex)];
       const simulation = parseSchedulerResult(clusterNode, rest, boundary);
-      staged = simulation && {
-        from,
-        stagingOutput: stdout,
-        result: simulation,
-      };
+      staged = simulation && { from, stagingOutput: stdout, result: simulation };
       return { ...result, stdout };
     }
     const result = await host.exec(argv, options);
     return tool === "systemctl" && firstArgument === "show"
       ? {
           ...result,
-          stdout: rewriteSystemctlShow(result.stdout, node, [
-            ...memo(indexEndedUnits, now)(node),
-            ...skippedCommands,
-          ]),
+          stdout: rewriteSystemctlShow(result.stdout, node, [...memo(indexEndedUnits, now)(node), ...skippedCommands]),
         }
       : result;
   };
@@ -241,12 +188,7 @@ function shadowClusterFrom(
     return {
       ...host,
       exec: async (argv, options = {}) =>
-        interceptCommand(
-          host,
-          (await real.nodes.names.get(address)) ?? "",
-          argv,
-          options,
-        ),
+        interceptCommand(host, (await real.nodes.names.get(address)) ?? "", argv, options),
     };
   };
   const session = real.fork(open, { isMuted });
@@ -262,10 +204,7 @@ function shadowClusterFrom(
         real,
         isMuted,
         clusterNode,
-        await runScheduler(
-          clusterNode,
-          markNodesLost(now.text, nodes, isQuorate),
-        ),
+        await runScheduler(clusterNode, markNodesLost(now.text, nodes, isQuorate)),
       ),
   };
 }
@@ -299,12 +238,8 @@ function reuseStagedSimulation(
 ): SchedulerResult | undefined {
   if (!staged || staged.from !== now || patch === undefined) return undefined;
   const changes = /<\/version>([^]*)<\/diff>/.exec(patch)?.[1];
-  const stagedChanges = /<diff\b[^>]*>([^]*)<\/diff>/.exec(
-    staged.stagingOutput,
-  )?.[1];
-  return changes !== undefined && changes === stagedChanges
-    ? staged.result
-    : undefined;
+  const stagedChanges = /<diff\b[^>]*>([^]*)<\/diff>/.exec(staged.stagingOutput)?.[1];
+  return changes !== undefined && changes === stagedChanges ? staged.result : undefined;
 }
 
 /** Whether a staging script contains the configuration of this state. */
@@ -314,11 +249,7 @@ const usesConfigurationOf = (script = "", { text }: ShadowState): boolean =>
 const newBoundary = (): string => `shadow-${randomBytes(12).toString("hex")}`;
 
 /** Applies an optional patch to a copy of the CIB on a node, and simulates transitions until the scheduler is idle. */
-async function runScheduler(
-  clusterNode: ClusterNode,
-  text: string,
-  patch?: string,
-): Promise<SchedulerResult> {
+async function runScheduler(clusterNode: ClusterNode, text: string, patch?: string): Promise<SchedulerResult> {
   const boundary = newBoundary();
   const { stdout, stderr } = await clusterNode.host.exec(["/bin/sh", "-s"], {
     stdin: buildSchedulerScript(text, patch, boundary),
@@ -337,11 +268,7 @@ async function runScheduler(
 }
 
 /** Parses the output of a scheduler script. Returns undefined if the script ended early. */
-function parseSchedulerResult(
-  clusterNode: ClusterNode,
-  stdout: string,
-  boundary: string,
-): SchedulerResult | undefined {
+function parseSchedulerResult(clusterNode: ClusterNode, stdout: string, boundary: string): SchedulerResult | undefined {
   const output = parseSchedulerOutput(stdout, boundary);
   if (!output) return undefined;
   const state: ShadowState = {

@@ -17,10 +17,7 @@ import { infinityScore } from "../../model/score";
 import type { ResourceStatus } from "../../model/status";
 import { normalizeRole } from "../../model/values";
 import { renderXml } from "../../model/xml";
-import {
-  listColocations,
-  listMandatoryOrders,
-} from "../../diagnosis/causes/dependencies";
+import { listColocations, listMandatoryOrders } from "../../diagnosis/causes/dependencies";
 import type { Effect } from "../effects";
 import type { ShadowState } from "./cluster";
 
@@ -36,10 +33,7 @@ interface AssumedPromotion {
 /** The id prefix of the attribute sets with assumed scores. These sets exist only in the copy of the CIB. */
 const setPrefix = "pulumi-assumed-promotion";
 
-const assumedSets = new RegExp(
-  `<instance_attributes id="${setPrefix}-[^]*?</instance_attributes>`,
-  "g",
-);
+const assumedSets = new RegExp(`<instance_attributes id="${setPrefix}-[^]*?</instance_attributes>`, "g");
 
 /**
  * Returns the CIB of `now` with the assumed promotion scores, or undefined if it needs no change.
@@ -47,31 +41,19 @@ const assumedSets = new RegExp(
  * The agent may choose any node. Nodes on which a dependent resource runs today get the lowest score, so that the preview and
  * `maxDisruption` see the move that the agent's choice can cause.
  */
-export function withAssumedScores(
-  initial: ShadowState,
-  now: ShadowState,
-): string | undefined {
+export function withAssumedScores(initial: ShadowState, now: ShadowState): string | undefined {
   const promotions = assumedPromotions(initial, now);
   if (promotions.length === 0) return undefined;
   const scoresOn = (node: string): [name: string, value: string][] =>
     promotions.flatMap(({ attributes, dependents }) => {
-      const runsDependent = [...dependents].some((id) =>
-        initial.status.resources.get(id)?.nodes.includes(node),
-      );
-      return attributes.map((name): [string, string] => [
-        name,
-        runsDependent ? "1" : "10000",
-      ]);
+      const runsDependent = [...dependents].some((id) => initial.status.resources.get(id)?.nodes.includes(node));
+      return attributes.map((name): [string, string] => [name, runsDependent ? "1" : "10000"]);
     });
-  const online = new Set(
-    now.status.nodes.filter((node) => node.online).map(({ name }) => name),
-  );
+  const online = new Set(now.status.nodes.filter((node) => node.online).map(({ name }) => name));
   const isCurrent = parsePlacement(now.text)
     .nodes.filter(({ name }) => online.has(name))
     .every(({ name: node, attributes }) =>
-      scoresOn(node).every(
-        ([name, value]) => attributes.get(name)?.value === value,
-      ),
+      scoresOn(node).every(([name, value]) => attributes.get(name)?.value === value),
     );
   if (isCurrent) return undefined;
   const [configuration, status] = splitStatusSection(now.text);
@@ -79,17 +61,12 @@ export function withAssumedScores(
     configuration +
     status
       .replace(assumedSets, "")
-      .replace(/<node_state [^>]*(?<!\/)>[^]*?<\/node_state>/g, (state) =>
-        withTransientAttributes(state, scoresOn),
-      )
+      .replace(/<node_state [^>]*(?<!\/)>[^]*?<\/node_state>/g, (state) => withTransientAttributes(state, scoresOn))
   );
 }
 
 /** Adds a set of transient attributes to the text of a `node_state` element. */
-function withTransientAttributes(
-  state: string,
-  valuesOn: (node: string) => readonly [string, string][],
-): string {
+function withTransientAttributes(state: string, valuesOn: (node: string) => readonly [string, string][]): string {
   const tag = state.slice(0, state.indexOf(">") + 1);
   const id = / id="([^"]*)"/.exec(tag)?.[1] ?? "";
   const node = / uname="([^"]*)"/.exec(tag)?.[1] ?? id;
@@ -116,37 +93,25 @@ export function withAwaitedPromotions(
 ): readonly Effect[] {
   const promotions = assumedPromotions(initial, now);
   return effects.map((effect) => {
-    const clones = promotions
-      .filter(({ dependents }) => dependents.has(effect.resource))
-      .map(({ clone }) => clone);
-    return clones.length > 0 &&
-      ["starts", "restarts", "moves"].includes(effect.what)
+    const clones = promotions.filter(({ dependents }) => dependents.has(effect.resource)).map(({ clone }) => clone);
+    return clones.length > 0 && ["starts", "restarts", "moves"].includes(effect.what)
       ? { ...effect, afterPromotionOf: clones }
       : effect;
   });
 }
 
 /** Returns the promotable clones that started between the two states and have no real promotion score. */
-function assumedPromotions(
-  initial: ShadowState,
-  now: ShadowState,
-): AssumedPromotion[] {
+function assumedPromotions(initial: ShadowState, now: ShadowState): AssumedPromotion[] {
   // A clone that was already running without a score gets none, because its agent chose not to set one.
   const started = [...now.status.resources].filter(
-    ([id, resource]) =>
-      runsAsPromotable(resource) &&
-      !runsAsPromotable(initial.status.resources.get(id)),
+    ([id, resource]) => runsAsPromotable(resource) && !runsAsPromotable(initial.status.resources.get(id)),
   );
   if (started.length === 0) return [];
   const placement = parsePlacement(now.text);
   const realAttributes = new Set([
-    ...parsePlacement(initial.text).nodes.flatMap(({ attributes }) => [
-      ...attributes.keys(),
-    ]),
+    ...parsePlacement(initial.text).nodes.flatMap(({ attributes }) => [...attributes.keys()]),
     ...placement.nodes.flatMap(({ attributes }) =>
-      [...attributes]
-        .filter(([, attribute]) => !attribute.isTransient)
-        .map(([name]) => name),
+      [...attributes].filter(([, attribute]) => !attribute.isTransient).map(([name]) => name),
     ),
   ]);
   const byClone = new Map<string, string[]>();
@@ -154,20 +119,12 @@ function assumedPromotions(
     const clone = resourceAndAncestors(placement, id).find(isCloneOrBundle)?.id;
     if (clone === undefined) continue;
     // Each instance of a globally unique clone has a score of its own.
-    const names = [id, ...instances.map((_, index) => `${id}:${index}`)].map(
-      (instance) => `master-${instance}`,
-    );
+    const names = [id, ...instances.map((_, index) => `${id}:${index}`)].map((instance) => `master-${instance}`);
     byClone.set(clone, [...(byClone.get(clone) ?? []), ...names]);
   }
   return [...byClone]
-    .filter(
-      ([, attributes]) => !attributes.some((name) => realAttributes.has(name)),
-    )
-    .map(([clone, attributes]) => ({
-      clone,
-      attributes,
-      dependents: dependentsOfPromotion(placement, clone),
-    }));
+    .filter(([, attributes]) => !attributes.some((name) => realAttributes.has(name)))
+    .map(([clone, attributes]) => ({ clone, attributes, dependents: dependentsOfPromotion(placement, clone) }));
 }
 
 function runsAsPromotable(resource: ResourceStatus | undefined): boolean {
@@ -177,14 +134,9 @@ function runsAsPromotable(resource: ResourceStatus | undefined): boolean {
 }
 
 /** Returns the primitives that mandatory constraints or their group keep from starting until the clone is promoted. */
-function dependentsOfPromotion(
-  placement: Placement,
-  clone: string,
-): Set<string> {
+function dependentsOfPromotion(placement: Placement, clone: string): Set<string> {
   const primitives = (reference: string): string[] =>
-    resolveResourceIds(placement, reference).flatMap((id) =>
-      primitivesIn(placement, id),
-    );
+    resolveResourceIds(placement, reference).flatMap((id) => primitivesIn(placement, id));
   const links = [
     ...listColocations(placement)
       .filter(({ score }) => score >= infinityScore)
@@ -202,26 +154,15 @@ function dependentsOfPromotion(
   const clonePrimitives = primitivesIn(placement, clone);
   const dependentIds = new Set(
     links
-      .filter(
-        ({ on, needsPromotion }) =>
-          needsPromotion && on.some((id) => clonePrimitives.includes(id)),
-      )
+      .filter(({ on, needsPromotion }) => needsPromotion && on.some((id) => clonePrimitives.includes(id)))
       .flatMap(({ dependents }) => dependents),
   );
   // Iterating over a Set also visits the ids added during the loop, so this finds indirect dependents too.
   for (const id of dependentIds) {
-    const parent = placement.objects.get(
-      placement.objects.get(id)?.parent ?? "",
-    );
-    const laterMembers =
-      parent?.kind === "group"
-        ? parent.children.slice(parent.children.indexOf(id) + 1)
-        : [];
-    const linked = links
-      .filter(({ on }) => on.includes(id))
-      .flatMap(({ dependents }) => dependents);
-    for (const dependent of [...laterMembers, ...linked])
-      dependentIds.add(dependent);
+    const parent = placement.objects.get(placement.objects.get(id)?.parent ?? "");
+    const laterMembers = parent?.kind === "group" ? parent.children.slice(parent.children.indexOf(id) + 1) : [];
+    const linked = links.filter(({ on }) => on.includes(id)).flatMap(({ dependents }) => dependents);
+    for (const dependent of [...laterMembers, ...linked]) dependentIds.add(dependent);
   }
   return dependentIds;
 }

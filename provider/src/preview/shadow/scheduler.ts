@@ -4,16 +4,9 @@
  */
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
-import {
-  splitStatusSection,
-  resourceHistoryPattern,
-} from "../../model/resourceHistory";
+import { splitStatusSection, resourceHistoryPattern } from "../../model/resourceHistory";
 import type { ExecResult } from "../../ssh";
-import {
-  writeFileLines,
-  workDirPrologue,
-  parseScriptSections,
-} from "../../cluster/transaction/script";
+import { writeFileLines, workDirPrologue, parseScriptSections } from "../../cluster/transaction/script";
 import { simulateCommand } from "../../cluster/simulate";
 
 /** The simulation stops after this many transitions, even if actions remain. */
@@ -25,20 +18,14 @@ const maxTransitions = 6;
  *
  * @param boundary a word that occurs in neither the CIB nor the patch
  */
-export function buildSchedulerScript(
-  cib: string,
-  patch: string | undefined,
-  boundary: string,
-): string {
+export function buildSchedulerScript(cib: string, patch: string | undefined, boundary: string): string {
   const lines = [
     // The braces make the shell read the whole script before it runs any command.
     "{",
     ...workDirPrologue,
     ...defineSectionFunction(boundary),
     ...writeFileLines("cib.xml", cib, boundary),
-    ...(patch === undefined
-      ? []
-      : [...writeFileLines("patch.xml", patch, boundary), ...applyPatchLines]),
+    ...(patch === undefined ? [] : [...writeFileLines("patch.xml", patch, boundary), ...applyPatchLines]),
     ...transitionLines(boundary),
     "exit 0",
     "}",
@@ -92,11 +79,7 @@ const crmMonCommand = `CIB_file="$work/cib.xml" crm_mon --output-as=xml --inacti
  */
 function transitionLines(boundary: string, skipCondition = "false"): string[] {
   return [
-    ...writeFileLines(
-      "transition.py",
-      readNodeScript(__dirname, "transition.py"),
-      boundary,
-    ),
+    ...writeFileLines("transition.py", readNodeScript(__dirname, "transition.py"), boundary),
     `transition() { ${runPython} "$work/transition.py" "$@"; }`,
     "shown=",
     `if ${skipCondition}; then turn=${maxTransitions}; else turn=0; fi`,
@@ -136,27 +119,18 @@ export interface SchedulerOutput {
 }
 
 /** Splits the output of the scheduler script into its sections. Returns undefined if the script ended early. */
-export function parseSchedulerOutput(
-  output: string,
-  boundary: string,
-): SchedulerOutput | undefined {
+export function parseSchedulerOutput(output: string, boundary: string): SchedulerOutput | undefined {
   const sections = parseScriptSections(output, boundary);
-  const textOf = (wanted: string) =>
-    sections.find(({ name }) => name === wanted)?.output;
+  const textOf = (wanted: string) => sections.find(({ name }) => name === wanted)?.output;
   const cib = textOf("cib");
   const mon = textOf("mon");
-  if (cib === undefined || mon === undefined || textOf("end") === undefined)
-    return undefined;
+  if (cib === undefined || mon === undefined || textOf("end") === undefined) return undefined;
   const patch = sections.find(({ name }) => name === "patch");
   return {
     cib,
     mon,
-    simulations: sections.flatMap(({ name, output: text }) =>
-      name === "simulation" ? [text] : [],
-    ),
-    ...(patch && patch.code !== 0
-      ? { refused: { code: patch.code, stdout: "", stderr: patch.output } }
-      : {}),
+    simulations: sections.flatMap(({ name, output: text }) => (name === "simulation" ? [text] : [])),
+    ...(patch && patch.code !== 0 ? { refused: { code: patch.code, stdout: "", stderr: patch.output } } : {}),
   };
 }
 
@@ -174,15 +148,12 @@ export function withoutFailures(text: string, ...ids: string[]): string {
       .replace(resourceHistoryPattern, (history, name: string) =>
         isCleaned(name)
           ? history.replace(/<lrm_rsc_op [^>]*\/>/g, (operation) =>
-              /_last_failure_0"|op-status="[1-9]/.test(operation)
-                ? ""
-                : operation,
+              /_last_failure_0"|op-status="[1-9]/.test(operation) ? "" : operation,
             )
           : history,
       )
-      .replace(
-        /<nvpair [^>]*name="(?:fail-count|last-failure)-([^"]*)"[^>]*\/>/g,
-        (pair, name: string) => (isCleaned(name) ? "" : pair),
+      .replace(/<nvpair [^>]*name="(?:fail-count|last-failure)-([^"]*)"[^>]*\/>/g, (pair, name: string) =>
+        isCleaned(name) ? "" : pair,
       )
   );
 }
@@ -193,20 +164,14 @@ export function withoutFailures(text: string, ...ids: string[]): string {
  *
  * crm_simulate has an option for this, but in Pacemaker 3.0 it exits without a result when that option is used.
  */
-export function markNodesLost(
-  cib: string,
-  nodes: readonly string[],
-  isQuorate: boolean,
-): string {
+export function markNodesLost(cib: string, nodes: readonly string[], isQuorate: boolean): string {
   const getAttribute = (tag: string, name: string): string | undefined =>
     new RegExp(` ${name}="([^"]*)"`).exec(tag)?.[1];
   const setAttribute = (tag: string, name: string, text: string): string =>
     getAttribute(tag, name) === undefined
       ? tag.replace(/\s*(\/?>)$/, ` ${name}="${text}"$1`)
       : tag.replace(new RegExp(` ${name}="[^"]*"`), ` ${name}="${text}"`);
-  const withQuorum = cib.replace(/<cib [^>]*>/, (tag) =>
-    setAttribute(tag, "have-quorum", isQuorate ? "1" : "0"),
-  );
+  const withQuorum = cib.replace(/<cib [^>]*>/, (tag) => setAttribute(tag, "have-quorum", isQuorate ? "1" : "0"));
   return withQuorum.replace(/<node_state [^>]*>/g, (tag) =>
     nodes.includes(getAttribute(tag, "uname") ?? "")
       ? [

@@ -3,21 +3,12 @@ import { isDownError } from "../../cluster/machines/reach";
 import { pendingMembership } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { define } from "../../lifecycle/define";
-import {
-  IncompleteChangeError,
-  type Properties,
-} from "../../lifecycle/resourceType";
+import { IncompleteChangeError, type Properties } from "../../lifecycle/resourceType";
 import { holdsUnknown } from "../../lifecycle/schema";
 import { clusterTraits } from "../../manifest/traits";
-import {
-  convergeCluster,
-  UnfinishedClusterError,
-} from "../../operations/formation/converge";
+import { convergeCluster, UnfinishedClusterError } from "../../operations/formation/converge";
 import { destroyCluster } from "../../operations/formation/destroy";
-import {
-  prepareChange,
-  type Preparation,
-} from "../../operations/formation/prepare";
+import { prepareChange, type Preparation } from "../../operations/formation/prepare";
 import { refreshCluster } from "../../operations/formation/refresh";
 import { isHalfRestarted } from "../../operations/formation/restart";
 import {
@@ -44,17 +35,12 @@ export const cluster = define<Properties>()({
     const { connection } = inputs;
     return {
       ...{ ...inputs, clusterName, resourceId: clusterName },
-      ...(typeof connection === "object" && {
-        connection: { membershipId: pendingMembership, ...connection },
-      }),
+      ...(typeof connection === "object" && { connection: { membershipId: pendingMembership, ...connection } }),
     };
   },
 
   validate({ inputs: { clusterName }, previous: { clusterName: former } }) {
-    const isRenamed =
-      former !== undefined &&
-      former !== clusterName &&
-      !holdsUnknown(clusterName);
+    const isRenamed = former !== undefined && former !== clusterName && !holdsUnknown(clusterName);
     return Promise.resolve(
       isRenamed
         ? new PacemakerError(
@@ -66,30 +52,22 @@ export const cluster = define<Properties>()({
   },
 
   async preflight({ session, inputs, previous, urn }) {
-    const survey = await surveyCluster(
-      toRequest(session, urn, inputs, previous),
-      { isForChange: true },
-    );
+    const survey = await surveyCluster(toRequest(session, urn, inputs, previous), { isForChange: true });
     const { clusterName } = survey.spec;
     const failure = findBlockingFailure(survey);
     if (failure && !isDownError(failure)) throw failure;
     if (failure)
-      return session.reporter.warn(
-        clusterName,
-        `the machines will be checked when they answer: ${failure.message}`,
-      );
+      return session.reporter.warn(clusterName, `the machines will be checked when they answer: ${failure.message}`);
     const actions = isHalfRestarted(survey)
       ? ["finish the interrupted restart of corosync"]
       : describeChange(survey, await prepareChange(survey));
-    for (const action of actions)
-      session.reporter.preview(clusterName, `this change will ${action}.`);
+    for (const action of actions) session.reporter.preview(clusterName, `this change will ${action}.`);
   },
 
   // `preflight` describes the change.
   previewChange: () => Promise.resolve(),
 
-  isUnfinished: ({ pendingNodes, drift }) =>
-    pendingNodes !== undefined || drift !== undefined,
+  isUnfinished: ({ pendingNodes, drift }) => pendingNodes !== undefined || drift !== undefined,
 
   async apply({ session, inputs, previous, urn }) {
     const request = toRequest(session, urn, inputs, previous);
@@ -98,10 +76,7 @@ export const cluster = define<Properties>()({
       return { existed: true, outputs: toOutputs(request.spec, record) };
     } catch (error) {
       if (!(error instanceof UnfinishedClusterError)) throw error;
-      const outputs = toOutputs(
-        request.formerSpec ?? request.spec,
-        error.record,
-      );
+      const outputs = toOutputs(request.formerSpec ?? request.spec, error.record);
       throw new IncompleteChangeError(error.reason, outputs);
     }
   },
@@ -116,15 +91,10 @@ export const cluster = define<Properties>()({
     const refreshed = await refreshCluster(request);
     if (!refreshed) return undefined;
     const { record, ...findings } = refreshed;
-    return {
-      ...state,
-      ...(toOutputs(request.spec, record) as object),
-      ...findings,
-    };
+    return { ...state, ...(toOutputs(request.spec, record) as object), ...findings };
   },
 
-  delete: ({ session, state, urn }) =>
-    destroyCluster(toRequest(session, urn, state, state)),
+  delete: ({ session, state, urn }) => destroyCluster(toRequest(session, urn, state, state)),
 });
 
 function toRequest(
@@ -142,18 +112,10 @@ function toRequest(
 }
 
 /** Returns the ends of sentences that start with "this change will". */
-function describeChange(
-  { conf, record }: Survey,
-  { nodes, steps, installs }: Preparation,
-): string[] {
-  const listed = nodes
-    .map(({ name, addresses }) => `${name} (${addresses.join(", ")})`)
-    .join(", ");
+function describeChange({ conf, record }: Survey, { nodes, steps, installs }: Preparation): string[] {
+  const listed = nodes.map(({ name, addresses }) => `${name} (${addresses.join(", ")})`).join(", ");
   return [
-    ...[...installs].map(
-      ([{ host }, packages]) =>
-        `install ${packages.join(", ")} on ${host.address}`,
-    ),
+    ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
     ...(conf ? [] : [`form a cluster of ${listed}`]),
     ...(conf && !record ? ["take over the existing cluster"] : []),
     ...steps.map(describeStep),

@@ -4,15 +4,7 @@ import { z } from "zod";
 import { pendingMembership } from "../../common/connection";
 import { hostSchema } from "../../common/connectionSchema";
 import { inputsOf } from "../../lifecycle/define";
-import {
-  adopt,
-  connection,
-  flag,
-  holdsUnknown,
-  strandedMail,
-  text,
-  wrong,
-} from "../../lifecycle/schema";
+import { adopt, connection, flag, holdsUnknown, strandedMail, text, wrong } from "../../lifecycle/schema";
 import {
   maxLinks,
   optionGroups,
@@ -24,51 +16,37 @@ import {
 import { isLoopback, nodeNamePattern } from "../../plan/formation/checks";
 import type { ClusterArgs } from "../../sdk/cluster";
 
-const name = text(
-  `a name of letters, digits, "_", "." and "-", such as "mail-01"`,
-  (value) => nodeNamePattern.test(value),
+const name = text(`a name of letters, digits, "_", "." and "-", such as "mail-01"`, (value) =>
+  nodeNamePattern.test(value),
 );
 
 const packageName = text(`the name of a package, such as "postfix"`, (value) =>
   /^[A-Za-z0-9][A-Za-z0-9+_.-]*(?<!-)$/.test(value),
 );
 
-const address = hostSchema.refine(
-  (value) => !isIP(value) || !isLoopback(value),
-  { error: "is a loopback address, which no other node can reach" },
-);
+const address = hostSchema.refine((value) => !isIP(value) || !isLoopback(value), {
+  error: "is a loopback address, which no other node can reach",
+});
 
 const machineId = z.string().min(1, "must not be empty").optional();
 
-function findOptionProblem(
-  group: OptionGroupName,
-  option: string,
-  value: OptionValues[string],
-): string | undefined {
+function findOptionProblem(group: OptionGroupName, option: string, value: OptionValues[string]): string | undefined {
   const rules: Readonly<Record<string, OptionRule>> = optionGroups[group].rules;
   if (!Object.hasOwn(rules, option))
     return `is not an option that pcs knows here: it has ${Object.keys(rules).join(", ")}`;
   const rule = rules[option]!;
   const spelled = spellValue(rule, value);
-  if (rule.values === "number")
-    return /^(0|[1-9]\d{0,9})$/.test(spelled)
-      ? undefined
-      : wrong(value, "a whole number");
-  return rule.values.includes(spelled)
-    ? undefined
-    : wrong(value, `one of ${rule.values.join(", ")}`);
+  if (rule.values === "number") return /^(0|[1-9]\d{0,9})$/.test(spelled) ? undefined : wrong(value, "a whole number");
+  return rule.values.includes(spelled) ? undefined : wrong(value, `one of ${rule.values.join(", ")}`);
 }
 
 const options = (group: OptionGroupName) =>
-  z
-    .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
-    .superRefine((values, context) => {
-      for (const [option, value] of Object.entries(values)) {
-        const message = findOptionProblem(group, option, value);
-        if (message !== undefined)
-          context.addIssue({ code: "custom", path: [option], message });
-      }
-    });
+  z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).superRefine((values, context) => {
+    for (const [option, value] of Object.entries(values)) {
+      const message = findOptionProblem(group, option, value);
+      if (message !== undefined) context.addIssue({ code: "custom", path: [option], message });
+    }
+  });
 
 const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
   connection,
@@ -97,19 +75,14 @@ const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
       options: options("options").optional(),
       crypto: options("crypto").optional(),
       compression: options("compression").optional(),
-      links: z
-        .array(options("links"))
-        .max(maxLinks, `must contain at most ${maxLinks} links`)
-        .optional(),
+      links: z.array(options("links")).max(maxLinks, `must contain at most ${maxLinks} links`).optional(),
     })
     .optional(),
   quorumDevice: z
     .strictObject({
       connection,
       address: address.optional(),
-      algorithm: z
-        .enum(["ffsplit", "lms"], { error: `must be "ffsplit" or "lms"` })
-        .default("ffsplit"),
+      algorithm: z.enum(["ffsplit", "lms"], { error: `must be "ffsplit" or "lms"` }).default("ffsplit"),
       machineId,
     })
     .optional(),
@@ -132,11 +105,7 @@ export const clusterSchema = shape.superRefine((inputs, context) => {
     });
   for (const [index, { host }] of nodes.entries()) {
     const path = ["nodes", index, "host"];
-    if (!hosts.includes(host))
-      report({
-        path,
-        message: `is "${host}", which is not in connection.hosts`,
-      });
+    if (!hosts.includes(host)) report({ path, message: `is "${host}", which is not in connection.hosts` });
     else if (nodes.findIndex((node) => node.host === host) < index)
       report({ path, message: `is "${host}", which has an earlier entry` });
   }
@@ -147,12 +116,8 @@ export const clusterSchema = shape.superRefine((inputs, context) => {
       path: ["quorumDevice", "connection", "hosts"],
       message: "must be exactly one host, which is not a node of the cluster",
     });
-  if (hosts.length < 2)
-    report({ path: ["quorumDevice"], message: "needs at least two nodes" });
+  if (hosts.length < 2) report({ path: ["quorumDevice"], message: "needs at least two nodes" });
   for (const option of Object.keys(quorum))
     if (option !== "wait_for_all")
-      report({
-        path: ["quorum", option],
-        message: "cannot be combined with a quorum device",
-      });
+      report({ path: ["quorum", option], message: "cannot be combined with a quorum device" });
 });

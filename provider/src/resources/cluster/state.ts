@@ -2,11 +2,7 @@
 import { withHosts } from "../../cluster/machines/reach";
 import { pendingMembership, type Connection } from "../../common/connection";
 import type { Properties } from "../../lifecycle/resourceType";
-import type {
-  ClusterRecord,
-  ClusterSpec,
-  DeclaredNode,
-} from "../../plan/formation/spec";
+import type { ClusterRecord, ClusterSpec, DeclaredNode } from "../../plan/formation/spec";
 
 /** What the state has instead of, and in addition to, the inputs. */
 interface StoredOutputs extends Omit<ClusterRecord, "membershipId"> {
@@ -20,16 +16,9 @@ interface StoredOutputs extends Omit<ClusterRecord, "membershipId"> {
   };
 }
 
-export function toOutputs(
-  { connection, nodes }: ClusterSpec,
-  { membershipId, ...record }: ClusterRecord,
-): Properties {
+export function toOutputs({ connection, nodes }: ClusterSpec, { membershipId, ...record }: ClusterRecord): Properties {
   const { hosts, hostKeys } = connection;
-  const pinned = withHosts(
-    connection,
-    hosts,
-    (host) => record.trustedKeys[host]?.key,
-  );
+  const pinned = withHosts(connection, hosts, (host) => record.trustedKeys[host]?.key);
   return {
     ...record,
     connection: { ...pinned, membershipId: membershipId ?? pendingMembership },
@@ -41,11 +30,7 @@ export function toOutputs(
 export function withDeclaredInputs(state: Properties): Properties {
   const { declared, connection } = state as Partial<StoredOutputs>;
   if (!declared || !connection) return state;
-  const declaredConnection = {
-    ...connection,
-    hosts: declared.hosts,
-    membershipId: pendingMembership,
-  };
+  const declaredConnection = { ...connection, hosts: declared.hosts, membershipId: pendingMembership };
   if (declared.hostKeys) declaredConnection.hostKeys = declared.hostKeys;
   else delete declaredConnection.hostKeys;
   return { ...state, connection: declaredConnection, nodes: declared.nodes };
@@ -62,12 +47,5 @@ export function recordOf(state: object | undefined): ClusterRecord | undefined {
   const { nodes, trustedKeys, isCreated, credentials, pendingNodes } = stored;
   const { membershipId: id } = stored.connection;
   const membershipId = id === pendingMembership ? undefined : id;
-  return {
-    nodes,
-    trustedKeys,
-    isCreated,
-    credentials,
-    pendingNodes,
-    membershipId,
-  };
+  return { nodes, trustedKeys, isCreated, credentials, pendingNodes, membershipId };
 }

@@ -2,14 +2,7 @@
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ColocationConstraintArgs } from "../../sdk/colocationConstraint";
-import {
-  checkExclusiveForms,
-  colocationSets,
-  constraintLifecycle,
-  constraintSchema,
-  role,
-  score,
-} from "./lifecycle";
+import { checkExclusiveForms, colocationSets, constraintLifecycle, constraintSchema, role, score } from "./lifecycle";
 import { define, inputsOf } from "../../lifecycle/define";
 import { id } from "../../lifecycle/schema";
 

@@ -11,9 +11,7 @@ interface ConstraintInputNames {
   readonly ruleInputs?: readonly string[];
 }
 
-export const constraintInputs: Readonly<
-  Record<Constraint["kind"], ConstraintInputNames>
-> = {
+export const constraintInputs: Readonly<Record<Constraint["kind"], ConstraintInputNames>> = {
   location: {
     attributes: {
       resource: "rsc",
@@ -44,14 +42,7 @@ export const constraintInputs: Readonly<
       symmetrical: "symmetrical",
     },
   },
-  ticket: {
-    attributes: {
-      ticket: "ticket",
-      resource: "rsc",
-      role: "rsc-role",
-      lossPolicy: "loss-policy",
-    },
-  },
+  ticket: { attributes: { ticket: "ticket", resource: "rsc", role: "rsc-role", lossPolicy: "loss-policy" } },
 };
 
 /** By input name of a resource set: the name of the XML attribute on `resource_set`. */
@@ -63,18 +54,13 @@ export const setInputs: Readonly<Record<string, string>> = {
 };
 
 /** Converts the inputs of a constraint to the form that the planner takes, with Pacemaker's attribute names. */
-export function declaredConstraint(
-  kind: Constraint["kind"],
-  inputs: Inputs,
-): DeclaredConstraint {
+export function declaredConstraint(kind: Constraint["kind"], inputs: Inputs): DeclaredConstraint {
   const { attributes, ruleInputs: ruleInputs = [] } = constraintInputs[kind];
   const allAttributes = toXmlAttributes(inputs, attributes);
   const ruleAttributeNames = ruleInputs.map((name) => attributes[name]!);
   const selectAttributes = (belongsToRule: boolean) =>
     Object.fromEntries(
-      Object.entries(allAttributes).filter(
-        ([name]) => ruleAttributeNames.includes(name) === belongsToRule,
-      ),
+      Object.entries(allAttributes).filter(([name]) => ruleAttributeNames.includes(name) === belongsToRule),
     );
   const { resourceId, rule, sets } = inputs as {
     resourceId: string;
@@ -85,25 +71,15 @@ export function declaredConstraint(
     kind,
     id: resourceId,
     attributes: rule === undefined ? allAttributes : selectAttributes(false),
-    ...(rule === undefined
-      ? {}
-      : { rule: { text: rule, attributes: selectAttributes(true) } }),
+    ...(rule === undefined ? {} : { rule: { text: rule, attributes: selectAttributes(true) } }),
     ...(sets
-      ? {
-          sets: sets.map((set) => ({
-            resources: set.resources,
-            attributes: toXmlAttributes(set, setInputs),
-          })),
-        }
+      ? { sets: sets.map((set) => ({ resources: set.resources, attributes: toXmlAttributes(set, setInputs) })) }
       : {}),
   };
 }
 
 /** Returns the inputs that are set, as strings keyed by their XML attribute names. */
-function toXmlAttributes(
-  inputs: Inputs,
-  attributes: Readonly<Record<string, string>>,
-): Record<string, string> {
+function toXmlAttributes(inputs: Inputs, attributes: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(attributes).flatMap(([input, name]) =>
       inputs[input] === undefined ? [] : [[name, String(inputs[input])]],

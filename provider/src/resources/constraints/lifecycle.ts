@@ -13,17 +13,8 @@ import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib, Constraint } from "../../model/cib";
-import {
-  parsePlacement,
-  primitivesIn,
-  resolveResourceIds,
-  type Placement,
-} from "../../model/placement";
-import {
-  deferredConstraints,
-  holdsWaitingFor,
-  removeHolds,
-} from "../../model/holds";
+import { parsePlacement, primitivesIn, resolveResourceIds, type Placement } from "../../model/placement";
+import { deferredConstraints, holdsWaitingFor, removeHolds } from "../../model/holds";
 import { isDisabled, hasStagedMark } from "../../model/staging";
 import { parseBoolean } from "../../model/values";
 import { releaseWaitersCommands, idsWaitingFor } from "../../model/waitingMark";
@@ -40,50 +31,23 @@ import {
   type PreviousConstraint,
 } from "../../plan/constraint";
 import { constraintInputs, declaredConstraint, setInputs } from "./inputs";
-import {
-  predictResourceFate,
-  isOwnershipOutdated,
-  computeOwnership,
-  type Ownership,
-} from "./ownership";
-import {
-  planHoldsOnWrite,
-  planConstraintRemoval,
-  type ConstraintRemoval,
-} from "./removal";
+import { predictResourceFate, isOwnershipOutdated, computeOwnership, type Ownership } from "./ownership";
+import { planHoldsOnWrite, planConstraintRemoval, type ConstraintRemoval } from "./removal";
 import { adopt, connection, flag, id, wrong } from "../../lifecycle/schema";
-import {
-  previousIfSameObject,
-  withoutReplaced,
-  successorOf,
-} from "../../lifecycle/replacements";
-import {
-  dependencyTimeoutSeconds,
-  transactWithDependencies,
-} from "../../operations/dependencies";
+import { previousIfSameObject, withoutReplaced, successorOf } from "../../lifecycle/replacements";
+import { dependencyTimeoutSeconds, transactWithDependencies } from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
-import type {
-  CommonInputs,
-  Properties,
-  ResourceType,
-} from "../../lifecycle/resourceType";
+import type { CommonInputs, Properties, ResourceType } from "../../lifecycle/resourceType";
 import { constraintTraits } from "../../manifest/traits";
 import { declaredAs } from "../../manifest/queries";
 
 /** The schemas of the inputs that every constraint type has. */
-export const constraintSchema = {
-  connection,
-  resourceId: id,
-  adopt: adopt.optional(),
-  rollback: flag.optional(),
-};
+export const constraintSchema = { connection, resourceId: id, adopt: adopt.optional(), rollback: flag.optional() };
 
 const expectedScore = `a score: a whole number, "INFINITY" or "-INFINITY"`;
 
 export const score = z
-  .union([z.string(), z.number()], {
-    error: (issue) => wrong(issue.input, expectedScore),
-  })
+  .union([z.string(), z.number()], { error: (issue) => wrong(issue.input, expectedScore) })
   .refine((value) => /^[+-]?(INFINITY|\d+)$/.test(String(value)), {
     error: (issue) => wrong(issue.input, expectedScore),
   });
@@ -106,9 +70,7 @@ const expectedSets = `a list of sets, such as [{ resources: ["one", "two"] }, { 
  * Returns the schema of a resource set.
  * @param extraFields the fields that a set of this constraint type has in addition to `resources`
  */
-const resourceSet = <ExtraFields extends z.ZodRawShape>(
-  extraFields: ExtraFields,
-) =>
+const resourceSet = <ExtraFields extends z.ZodRawShape>(extraFields: ExtraFields) =>
   z.strictObject({
     resources: z
       .array(id, { error: `must be a list of resources or their ids` })
@@ -123,16 +85,10 @@ const setList = <Set extends z.ZodType>(set: Set) =>
     .min(1, `is empty, but there must be at least one set`)
     .optional();
 
-export const colocationSets = setList(
-  resourceSet({ sequential: flag.optional(), role: role.optional() }),
-);
+export const colocationSets = setList(resourceSet({ sequential: flag.optional(), role: role.optional() }));
 
 export const orderSets = setList(
-  resourceSet({
-    sequential: flag.optional(),
-    requireAll: flag.optional(),
-    action: action.optional(),
-  }),
+  resourceSet({ sequential: flag.optional(), requireAll: flag.optional(), action: action.optional() }),
 );
 
 export const ticketSets = setList(resourceSet({ role: role.optional() }));
@@ -155,14 +111,12 @@ export function checkExclusiveForms(
 ): void {
   const isGiven = (name: string) => inputs[name] !== undefined;
   const explanation = `set either ${required.join(" and ")}, or ${alternative}`;
-  const say = (name: string, message: string) =>
-    context.addIssue({ code: "custom", path: [name], message });
+  const say = (name: string, message: string) => context.addIssue({ code: "custom", path: [name], message });
   if (isGiven(alternative))
     for (const name of [...required, ...optional].filter(isGiven))
       say(name, `cannot be combined with ${alternative}: ${explanation}`);
   else
-    for (const name of required.filter((input) => !isGiven(input)).slice(0, 1))
-      say(name, `is missing: ${explanation}`);
+    for (const name of required.filter((input) => !isGiven(input)).slice(0, 1)) say(name, `is missing: ${explanation}`);
 }
 
 interface ConstraintInputs extends CommonInputs {
@@ -191,21 +145,15 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
   kind: Constraint["kind"],
 ): Pick<ResourceType<Inputs, Ownership>, SharedMembers> {
   const { attributes } = constraintInputs[kind];
-  const toDeclared = (inputs: Inputs): DeclaredConstraint =>
-    declaredConstraint(kind, inputs as unknown as Properties);
+  const toDeclared = (inputs: Inputs): DeclaredConstraint => declaredConstraint(kind, inputs as unknown as Properties);
 
   // Returns the declaration that the planner compares against: the previous inputs, the baseline for adopting an
   // existing constraint, or undefined for a new constraint.
-  const baselineFor = (
-    inputs: Inputs,
-    previous: Inputs | undefined,
-    cib?: Cib,
-  ): PreviousConstraint | undefined =>
+  const baselineFor = (inputs: Inputs, previous: Inputs | undefined, cib?: Cib): PreviousConstraint | undefined =>
     previous
       ? toDeclared(previous)
       : // A constraint whose removal an earlier run deferred still belongs to the program.
-        inputs.adopt === "update" ||
-          (cib && deferredConstraints(cib).has(inputs.resourceId))
+        inputs.adopt === "update" || (cib && deferredConstraints(cib).has(inputs.resourceId))
         ? adoptedConstraintBaseline
         : undefined;
 
@@ -213,25 +161,14 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
    * Returns a predicate that tells whether the program will change or delete the constraint with a given id. Such a
    * constraint is not a duplicate of `desired`, and Pulumi may process the two in any order.
    */
-  const willChangePredicate = (
-    session: ClusterSession,
-    desired: DeclaredConstraint,
-    cib: Cib,
-  ) => {
+  const willChangePredicate = (session: ClusterSession, desired: DeclaredConstraint, cib: Cib) => {
     const deferred = deferredConstraints(cib);
     return (id: string): boolean => {
-      const declaredInputs = declaredAs(
-        session.program,
-        `${kind}Constraint`,
-        id,
-      );
+      const declaredInputs = declaredAs(session.program, `${kind}Constraint`, id);
       // A constraint without known inputs may be a real duplicate that Pulumi has not checked yet.
       return declaredInputs === undefined
         ? deferred.has(id)
-        : !isDeepStrictEqual(
-            { ...toDeclared(declaredInputs as Inputs), id: "" },
-            { ...desired, id: "" },
-          );
+        : !isDeepStrictEqual({ ...toDeclared(declaredInputs as Inputs), id: "" }, { ...desired, id: "" });
     };
   };
 
@@ -241,10 +178,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
     importedOutputs: () => ({ isImported: true }),
 
     // Pacemaker stores scores as strings, so a numeric score must not differ from its string form.
-    normalize: (inputs) =>
-      typeof inputs.score === "number"
-        ? { ...inputs, score: String(inputs.score) }
-        : inputs,
+    normalize: (inputs) => (typeof inputs.score === "number" ? { ...inputs, score: String(inputs.score) } : inputs),
 
     async preflight({ session, inputs, previous }) {
       const { cib: currentCib } = await observeShared(session);
@@ -266,21 +200,14 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
         missingConstraintResources(currentCib, desired).length === 0 &&
         !session.pulumi.previewWasShown()
       )
-        await previewConstraintChange(
-          session,
-          inputs,
-          baselineFor(inputs, undefined, currentCib),
-        );
+        await previewConstraintChange(session, inputs, baselineFor(inputs, undefined, currentCib));
     },
 
     async apply({ session, inputs, previous }) {
       const desired = toDeclared(inputs);
       // If the delete of the predecessor has already written this constraint, treat it as ours, not as a conflict.
       const previousInputs =
-        previous ??
-        (session.journal.replacements.createdDuringDelete.has(desired.id)
-          ? inputs
-          : undefined);
+        previous ?? (session.journal.replacements.createdDuringDelete.has(desired.id) ? inputs : undefined);
       const { cib: cibBefore, status } = await transactWithDependencies(
         session,
         desired.id,
@@ -290,9 +217,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
             ...planConstraint(
               withPendingResources(
                 cib,
-                missingConstraintResources(cib, desired).filter((resource) =>
-                  createdInBatch.has(resource),
-                ),
+                missingConstraintResources(cib, desired).filter((resource) => createdInBatch.has(resource)),
               ),
               desired,
               baselineFor(inputs, previousInputs, cib),
@@ -314,47 +239,30 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
       // Constraints in one batch are planned without seeing each other, so none of them starts a resource that waits
       // for several. Release such resources in a second transaction.
       if (waiting.length > 0)
-        await transact(
-          session,
-          `start the resources waiting for ${desired.id}`,
-          ({ cib }) => releaseWaitersCommands(cib, desired.id),
+        await transact(session, `start the resources waiting for ${desired.id}`, ({ cib }) =>
+          releaseWaitersCommands(cib, desired.id),
         );
       session.journal.reconcile.startBlockers.delete(desired.id);
       // Keep the entry that the delete handler recorded if it wrote this constraint and released the resources.
-      if (waiting.length > 0)
-        session.journal.reconcile.released.set(desired.id, waiting);
+      if (waiting.length > 0) session.journal.reconcile.released.set(desired.id, waiting);
       return {
         existed:
           !session.journal.replacements.createdDuringDelete.has(desired.id) &&
           cibBefore.constraints.some(({ id }) => id === desired.id),
         statusBefore,
-        outputs: computeOwnership(
-          session,
-          constraintResourceIds(desired),
-          previous,
-        ),
+        outputs: computeOwnership(session, constraintResourceIds(desired), previous),
       };
     },
 
     record: ({ session, inputs, previous }) =>
-      computeOwnership(
-        session,
-        constraintResourceIds(toDeclared(inputs)),
-        previous,
-      ),
+      computeOwnership(session, constraintResourceIds(toDeclared(inputs)), previous),
 
     isRecordOutdated: ({ session, inputs, previous }) =>
-      isOwnershipOutdated(
-        session,
-        inputs.resourceId,
-        constraintResourceIds(toDeclared(inputs)),
-        previous,
-      ),
+      isOwnershipOutdated(session, inputs.resourceId, constraintResourceIds(toDeclared(inputs)), previous),
 
     previewChange({ session, inputs, previous, isReplacement }) {
       // A replacement with the same id updates the constraint in place.
-      const changesId =
-        isReplacement && previous.resourceId !== inputs.resourceId;
+      const changesId = isReplacement && previous.resourceId !== inputs.resourceId;
       return previewConstraintChange(
         session,
         inputs,
@@ -365,57 +273,35 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
 
     async awaitReady({ session, inputs, applied }) {
       const { cib } = await observeRecent(session);
-      const starting = (
-        session.journal.reconcile.released.get(inputs.resourceId) ?? []
-      ).filter((id) => isExpectedToStart(cib, id));
-      const clones = new Set(
-        starting.flatMap((id) => cib.primitives.get(id)?.parent?.id ?? []),
+      const starting = (session.journal.reconcile.released.get(inputs.resourceId) ?? []).filter((id) =>
+        isExpectedToStart(cib, id),
       );
+      const clones = new Set(starting.flatMap((id) => cib.primitives.get(id)?.parent?.id ?? []));
       for (const cloneId of clones) await waitForClone(session, cloneId);
       const uncloned = starting.filter((id) => !cib.primitives.get(id)?.parent);
-      for (const members of partitionByGroup(cib, uncloned))
-        await waitForStart(session, inputs.resourceId, members);
+      for (const members of partitionByGroup(cib, uncloned)) await waitForStart(session, inputs.resourceId, members);
       const { resourceId } = inputs;
       const referencedIds = constraintResourceIds(toDeclared(inputs));
-      await waitUntilSettled(
-        session,
-        cib,
-        resourceId,
-        referencedIds,
-        applied.statusBefore,
-      );
+      await waitUntilSettled(session, cib, resourceId, referencedIds, applied.statusBefore);
       return {};
     },
 
-    blocksStart: ({ session, inputs: { resourceId } }) =>
-      session.journal.reconcile.startBlockers.has(resourceId),
+    blocksStart: ({ session, inputs: { resourceId } }) => session.journal.reconcile.startBlockers.has(resourceId),
 
     placedResources: () => [],
 
     async read({ session, state }) {
       const { cib } = await observeShared(session);
       const existing = cib.constraints.find(
-        (constraint) =>
-          constraint.id === state.resourceId && constraint.kind === kind,
+        (constraint) => constraint.id === state.resourceId && constraint.kind === kind,
       );
       if (!existing) return undefined;
-      const actual = readConstraint(
-        constraintForRefresh(cib, existing, toDeclared(state)),
-        toDeclared(state),
-      );
+      const actual = readConstraint(constraintForRefresh(cib, existing, toDeclared(state)), toDeclared(state));
       const values = { ...actual.attributes, ...actual.rule?.attributes };
       const refreshedInputs = Object.fromEntries(
         Object.keys(attributes)
-          .filter(
-            (name) => (state as unknown as Properties)[name] !== undefined,
-          )
-          .map((name) => [
-            name,
-            toInputType(
-              (state as unknown as Properties)[name],
-              values[attributes[name]!],
-            ),
-          ]),
+          .filter((name) => (state as unknown as Properties)[name] !== undefined)
+          .map((name) => [name, toInputType((state as unknown as Properties)[name], values[attributes[name]!])]),
       );
       return {
         ...state,
@@ -430,12 +316,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
                     .filter(([, name]) => set.attributes[name] !== undefined)
                     .map(([input, name]) => [
                       input,
-                      toInputType(
-                        (state.sets?.[index] as Properties | undefined)?.[
-                          input
-                        ],
-                        set.attributes[name],
-                      ),
+                      toInputType((state.sets?.[index] as Properties | undefined)?.[input], set.attributes[name]),
                     ]),
                 ),
               })),
@@ -446,60 +327,43 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
 
     async delete({ session, state, isRollback, urn }) {
       const { resourceId } = state;
-      const successor = (
-        isRollback ? undefined : successorOf(session, state)
-      ) as Inputs | undefined;
+      const successor = (isRollback ? undefined : successorOf(session, state)) as Inputs | undefined;
       // A replacement with the same id updates the constraint in place.
       const keepsId = successor?.resourceId === resourceId;
       let writesSuccessor = false;
       let removal: ConstraintRemoval | undefined;
-      const { cib, status } = await transact(
-        session,
-        `delete ${resourceId}`,
-        (observation) => {
-          const { cib: current } = observation;
-          const deleteCommands = planConstraintDeletion(
-            current,
-            kind,
-            resourceId,
-          );
-          const desired = successor && toDeclared(successor);
-          writesSuccessor =
-            deleteCommands.length > 0 &&
-            desired !== undefined &&
-            (keepsId || !current.ids.has(desired.id)) &&
-            missingConstraintResources(current, desired).length === 0;
-          removal =
-            successor || isRollback
-              ? undefined
-              : planConstraintRemoval(observation, toDeclared(state), (id) =>
-                  predictResourceFate(session, { ...state, urn }, id),
-                );
-          if (removal) return removal.commands;
-          // Write the replacement in the same transaction. Without either constraint, the resources could move to a
-          // node that both forbid.
-          return writesSuccessor
-            ? [
-                ...(keepsId ? [] : deleteCommands),
-                ...planConstraint(
-                  withoutReplaced(current, successor!, state),
-                  desired!,
-                  baselineFor(successor!, keepsId ? state : undefined),
-                  willChangePredicate(session, desired!, current),
-                ),
-                ...planHoldsOnWrite(session, observation, desired!, state),
-                ...(keepsId
-                  ? []
-                  : removeHolds(holdsWaitingFor(current, resourceId))),
-              ]
-            : [
-                ...deleteCommands,
-                ...(keepsId
-                  ? []
-                  : removeHolds(holdsWaitingFor(current, resourceId))),
-              ];
-        },
-      );
+      const { cib, status } = await transact(session, `delete ${resourceId}`, (observation) => {
+        const { cib: current } = observation;
+        const deleteCommands = planConstraintDeletion(current, kind, resourceId);
+        const desired = successor && toDeclared(successor);
+        writesSuccessor =
+          deleteCommands.length > 0 &&
+          desired !== undefined &&
+          (keepsId || !current.ids.has(desired.id)) &&
+          missingConstraintResources(current, desired).length === 0;
+        removal =
+          successor || isRollback
+            ? undefined
+            : planConstraintRemoval(observation, toDeclared(state), (id) =>
+                predictResourceFate(session, { ...state, urn }, id),
+              );
+        if (removal) return removal.commands;
+        // Write the replacement in the same transaction. Without either constraint, the resources could move to a
+        // node that both forbid.
+        return writesSuccessor
+          ? [
+              ...(keepsId ? [] : deleteCommands),
+              ...planConstraint(
+                withoutReplaced(current, successor!, state),
+                desired!,
+                baselineFor(successor!, keepsId ? state : undefined),
+                willChangePredicate(session, desired!, current),
+              ),
+              ...planHoldsOnWrite(session, observation, desired!, state),
+              ...(keepsId ? [] : removeHolds(holdsWaitingFor(current, resourceId))),
+            ]
+          : [...deleteCommands, ...(keepsId ? [] : removeHolds(holdsWaitingFor(current, resourceId)))];
+      });
       // Pulumi calls create for the replacement next, and that handler waits for the resulting transition.
       if (writesSuccessor) {
         const { resourceId: id } = successor!;
@@ -508,16 +372,12 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
         session.journal.replacements.createdDuringDelete.add(id);
         return;
       }
-      session.journal.removed.startOrders.push(
-        ...stopOrderPairs(toDeclared(state)),
-      );
+      session.journal.removed.startOrders.push(...stopOrderPairs(toDeclared(state)));
       if (removal?.isDeferred) {
         session.journal.removed.deferredConstraints.add(resourceId);
         return warnOfDeferredRemoval(session, resourceId, removal.uncertain);
       }
-      const reference = cib.references.find(
-        ({ id, kind }) => id === resourceId && kind === "constraint",
-      );
+      const reference = cib.references.find(({ id, kind }) => id === resourceId && kind === "constraint");
       await waitUntilSettled(session, cib, resourceId, [
         ...(reference?.resources ?? []),
         ...holdsWaitingFor(cib, resourceId).map(({ resource }) => resource),
@@ -538,9 +398,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
       resources: constraintResourceIds(desired),
       step: ({ cib }) => ({
         commands: [
-          ...(replaced
-            ? planConstraintDeletion(cib, kind, replaced.resourceId)
-            : []),
+          ...(replaced ? planConstraintDeletion(cib, kind, replaced.resourceId) : []),
           ...planConstraint(
             replaced ? withoutReplaced(cib, inputs, replaced) : cib,
             desired,
@@ -554,11 +412,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
 }
 
 /** Warns that a deleted constraint stays in the CIB for resources that this run may not delete. */
-function warnOfDeferredRemoval(
-  session: ClusterSession,
-  constraint: string,
-  resources: readonly string[],
-): void {
+function warnOfDeferredRemoval(session: ClusterSession, constraint: string, resources: readonly string[]): void {
   if (resources.length === 0) return;
   const names = resources.join(", ");
   session.reporter.warn(
@@ -570,21 +424,13 @@ function warnOfDeferredRemoval(
 
 /** Returns the CIB value as a boolean if the input was a boolean, and as a string otherwise. */
 function toInputType(input: unknown, cibValue: string | undefined): unknown {
-  return typeof input === "boolean" && cibValue !== undefined
-    ? parseBoolean(cibValue)
-    : cibValue;
+  return typeof input === "boolean" && cibValue !== undefined ? parseBoolean(cibValue) : cibValue;
 }
 
 /** Returns a copy of the CIB in which the ids of resources that are yet to be created count as existing primitives. */
 function withPendingResources(cib: Cib, missing: readonly string[]): Cib {
   if (missing.length === 0) return cib;
-  return {
-    ...cib,
-    ids: new Map([
-      ...cib.ids,
-      ...missing.map((id) => [id, "primitive"] as const),
-    ]),
-  };
+  return { ...cib, ids: new Map([...cib.ids, ...missing.map((id) => [id, "primitive"] as const)]) };
 }
 
 function missingResourceError(id: string, missing: string): PacemakerError {
@@ -608,16 +454,9 @@ function isExpectedToStart(cib: Cib, id: string): boolean {
       constraint.kind === "ticket" &&
       cib.references
         .find((reference) => reference.id === constraint.id)
-        ?.resources.some((referencedId) =>
-          resolvePrimitives(placement, referencedId).includes(id),
-        ),
+        ?.resources.some((referencedId) => resolvePrimitives(placement, referencedId).includes(id)),
   );
-  return (
-    primitive !== undefined &&
-    !hasStagedMark(primitive) &&
-    !isDisabled(primitive) &&
-    !needsTicket
-  );
+  return primitive !== undefined && !hasStagedMark(primitive) && !isDisabled(primitive) && !needsTicket;
 }
 
 /**
@@ -631,9 +470,7 @@ function partitionByGroup(cib: Cib, ids: readonly string[]): string[][] {
     groups.set(key, [...(groups.get(key) ?? []), id]);
   }
   return [...groups].map(([group, members]) =>
-    (cib.groups.get(group)?.members ?? members).filter((member) =>
-      members.includes(member),
-    ),
+    (cib.groups.get(group)?.members ?? members).filter((member) => members.includes(member)),
   );
 }
 
@@ -664,27 +501,12 @@ async function waitUntilSettled(
     timeoutSeconds: startTimeoutSeconds(cib, resources),
     reached: (status) => status,
     untilSettled: true,
-    explain: async (status) =>
-      diagnoseNotStarted(
-        status,
-        cib,
-        resources,
-        await collectEvidence(session),
-      ),
+    explain: async (status) => diagnoseNotStarted(status, cib, resources, await collectEvidence(session)),
   });
-  if (statusBefore)
-    await assertNoResourceLost(
-      session,
-      constraintId,
-      cib,
-      statusBefore,
-      statusAfter,
-    );
+  if (statusBefore) await assertNoResourceLost(session, constraintId, cib, statusBefore, statusAfter);
 }
 
 /** Returns the primitives that an id refers to: the primitive itself, or those of a group, clone, template or tag. */
 function resolvePrimitives(placement: Placement, id: string): string[] {
-  return resolveResourceIds(placement, id).flatMap((resource) =>
-    primitivesIn(placement, resource),
-  );
+  return resolveResourceIds(placement, id).flatMap((resource) => primitivesIn(placement, resource));
 }

@@ -3,35 +3,20 @@ import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import { parseRule } from "../../model/ruleLanguage";
 import type { LocationConstraintArgs } from "../../sdk/locationConstraint";
-import {
-  checkExclusiveForms,
-  constraintLifecycle,
-  constraintSchema,
-  role,
-  score,
-} from "./lifecycle";
+import { checkExclusiveForms, constraintLifecycle, constraintSchema, role, score } from "./lifecycle";
 import { define, inputsOf } from "../../lifecycle/define";
 import { id, text, wrong } from "../../lifecycle/schema";
 import { locationNodes } from "../nodeInputs";
 import { validateLocationRule } from "./ruleValues";
 
 const rule = z
-  .string({
-    error: (issue) =>
-      wrong(
-        issue.input,
-        `a rule in pcs's language, such as "#uname eq node-01"`,
-      ),
-  })
+  .string({ error: (issue) => wrong(issue.input, `a rule in pcs's language, such as "#uname eq node-01"`) })
   .superRefine((value, context) => {
     try {
       parseRule(value);
     } catch (error) {
       const excerpt = value.length > 200 ? `${value.slice(0, 200)}…` : value;
-      context.addIssue({
-        code: "custom",
-        message: `${JSON.stringify(excerpt)} ${(error as Error).message}`,
-      });
+      context.addIssue({ code: "custom", message: `${JSON.stringify(excerpt)} ${(error as Error).message}` });
     }
   });
 
@@ -39,34 +24,23 @@ const expectedDiscovery = `"always", "never" or "exclusive"`;
 
 const schema = inputsOf<LocationConstraintArgs<pulumi.Input<string>>>()({
   resource: id,
-  node: text(`a node's name, such as "node-01"`, (value) =>
-    /^[^\s"<>&]+$/.test(value),
-  ).optional(),
+  node: text(`a node's name, such as "node-01"`, (value) => /^[^\s"<>&]+$/.test(value)).optional(),
   rule: rule.optional(),
   score: score.optional(),
-  scoreAttribute: text(
-    `the name of a node attribute, such as "pingd"`,
-    (value) => /^[^\s"<>&\p{Cc}]+$/u.test(value),
+  scoreAttribute: text(`the name of a node attribute, such as "pingd"`, (value) =>
+    /^[^\s"<>&\p{Cc}]+$/u.test(value),
   ).optional(),
   role: role.optional(),
   resourceDiscovery: z
-    .enum(["always", "never", "exclusive"], {
-      error: (issue) => wrong(issue.input, expectedDiscovery),
-    })
+    .enum(["always", "never", "exclusive"], { error: (issue) => wrong(issue.input, expectedDiscovery) })
     .optional(),
   ...constraintSchema,
 }).superRefine((inputs, context) => {
-  checkExclusiveForms(inputs, context, {
-    required: ["node"],
-    alternative: "rule",
-  });
+  checkExclusiveForms(inputs, context, { required: ["node"], alternative: "rule" });
   if (inputs.scoreAttribute === undefined) return;
   const issue = { code: "custom" as const, path: ["scoreAttribute"] };
   if (inputs.rule === undefined)
-    context.addIssue({
-      ...issue,
-      message: `needs a rule that selects the nodes, such as "defined pingd"`,
-    });
+    context.addIssue({ ...issue, message: `needs a rule that selects the nodes, such as "defined pingd"` });
   if (inputs.score !== undefined)
     context.addIssue({
       ...issue,
@@ -87,8 +61,6 @@ export const locationConstraint = define()({
   // The schema cannot have this default, because it applies only without a score attribute.
   normalize: (inputs) =>
     lifecycle.normalize(
-      inputs.score === undefined && inputs.scoreAttribute === undefined
-        ? { ...inputs, score: "INFINITY" }
-        : inputs,
+      inputs.score === undefined && inputs.scoreAttribute === undefined ? { ...inputs, score: "INFINITY" } : inputs,
     ),
 });

@@ -2,13 +2,7 @@
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { OrderConstraintArgs } from "../../sdk/orderConstraint";
-import {
-  action,
-  checkExclusiveForms,
-  constraintLifecycle,
-  constraintSchema,
-  orderSets,
-} from "./lifecycle";
+import { action, checkExclusiveForms, constraintLifecycle, constraintSchema, orderSets } from "./lifecycle";
 import { define, inputsOf } from "../../lifecycle/define";
 import { flag, id, wrong } from "../../lifecycle/schema";
 
@@ -20,9 +14,7 @@ const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
   firstAction: action.optional(),
   thenAction: action.optional(),
   kind: z
-    .enum(["Mandatory", "Optional", "Serialize"], {
-      error: (issue) => wrong(issue.input, expectedKind),
-    })
+    .enum(["Mandatory", "Optional", "Serialize"], { error: (issue) => wrong(issue.input, expectedKind) })
     .optional(),
   symmetrical: flag.optional(),
   sets: orderSets,
@@ -37,8 +29,4 @@ const schema = inputsOf<OrderConstraintArgs<pulumi.Input<string>>>()({
 
 type Inputs = z.output<typeof schema>;
 
-export const orderConstraint = define()({
-  name: "orderConstraint",
-  schema,
-  ...constraintLifecycle<Inputs>("order"),
-});
+export const orderConstraint = define()({ name: "orderConstraint", schema, ...constraintLifecycle<Inputs>("order") });

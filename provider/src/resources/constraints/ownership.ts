@@ -5,12 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterSession } from "../../session/clusterSession";
-import {
-  isDeclared,
-  lifetimeOf,
-  staysInProgram,
-  declaredAs,
-} from "../../manifest/queries";
+import { isDeclared, lifetimeOf, staysInProgram, declaredAs } from "../../manifest/queries";
 
 /** Outputs of a constraint that only the provider reads. */
 export interface Ownership {
@@ -35,23 +30,13 @@ export function computeOwnership(
   previous: Ownership = {},
 ): Required<Pick<Ownership, "ownResources">> & Ownership {
   const previouslyOwned = previous.ownResources ?? [];
-  const ownResources = expandDeclaredTags(session, referencedIds).filter(
-    (id) => {
-      const lifetime = lifetimeOf(session.program, id);
-      // A run with targets may not tell the provider about a resource that the program still declares.
-      return lifetime === undefined
-        ? previouslyOwned.includes(id)
-        : lifetime !== "retained";
-    },
-  );
-  const protectedResources = ownResources.filter(
-    (id) => lifetimeOf(session.program, id) === "protected",
-  );
-  return {
-    ownResources,
-    protectedResources:
-      protectedResources.length > 0 ? protectedResources : undefined,
-  };
+  const ownResources = expandDeclaredTags(session, referencedIds).filter((id) => {
+    const lifetime = lifetimeOf(session.program, id);
+    // A run with targets may not tell the provider about a resource that the program still declares.
+    return lifetime === undefined ? previouslyOwned.includes(id) : lifetime !== "retained";
+  });
+  const protectedResources = ownResources.filter((id) => lifetimeOf(session.program, id) === "protected");
+  return { ownResources, protectedResources: protectedResources.length > 0 ? protectedResources : undefined };
 }
 
 /** Whether the state has to be updated to record the ownership. Such an update does not touch the cluster. */
@@ -66,15 +51,13 @@ export function isOwnershipOutdated(
   if (stored.isImported && stored.ownResources === undefined) return false;
   const current = computeOwnership(session, referencedIds, stored);
   // Without a record, the constraint waits for its resources to be deleted, which is right if the program owns them all.
-  const recorded =
-    stored.ownResources ?? expandDeclaredTags(session, referencedIds);
+  const recorded = stored.ownResources ?? expandDeclaredTags(session, referencedIds);
   return (
     !current.ownResources.every((id) => recorded.includes(id)) ||
     expandDeclaredTags(session, referencedIds).some(
       (id) => recorded.includes(id) && !current.ownResources.includes(id),
     ) ||
-    (stored.ownResources !== undefined &&
-      !isDeepStrictEqual(current.protectedResources, stored.protectedResources))
+    (stored.ownResources !== undefined && !isDeepStrictEqual(current.protectedResources, stored.protectedResources))
   );
 }
 
@@ -85,20 +68,14 @@ export function isOwnershipOutdated(
  */
 export function predictResourceFate(
   session: ClusterSession,
-  state: Ownership & {
-    readonly resourceId: string;
-    readonly urn?: string | undefined;
-  },
+  state: Ownership & { readonly resourceId: string; readonly urn?: string | undefined },
   id: string,
 ): ResourceFate {
   if (staysInProgram(session.program, id)) return "kept";
-  const isOwned =
-    state.ownResources?.includes(id) ??
-    isPlacementConstraintOf(state, state.urn, id);
+  const isOwned = state.ownResources?.includes(id) ?? isPlacementConstraintOf(state, state.urn, id);
   if (isOwned === false) return "kept";
   if (session.pulumi.isTargeted())
-    return session.pulumi.excludesConstrainedResources(state.resourceId) ||
-      state.protectedResources?.includes(id)
+    return session.pulumi.excludesConstrainedResources(state.resourceId) || state.protectedResources?.includes(id)
       ? "kept"
       : "unknown";
   return isOwned ? "deleted" : "unknown";
@@ -108,30 +85,20 @@ export function predictResourceFate(
  * Returns true if the URN shows that the constraint was created by the `prefers`, `avoids`, `with` or `after` input of
  * the resource `id`. Otherwise it returns undefined, because the ownership is unknown.
  */
-function isPlacementConstraintOf(
-  state: object,
-  urn: string | undefined,
-  id: string,
-): true | undefined {
+function isPlacementConstraintOf(state: object, urn: string | undefined, id: string): true | undefined {
   const { then, resource = then } = state as Record<string, unknown>;
   const [, , types, name = ""] = urn?.split("::") ?? [];
   const [, parentType = ""] = types?.split("$").reverse() ?? [];
   const isChild =
     /-(prefers|avoids|with|after)-/.test(name) &&
-    /:(Clone|FloatingIp|Primitive|ResourceGroup|SystemdResource)$/.test(
-      parentType,
-    );
+    /:(Clone|FloatingIp|Primitive|ResourceGroup|SystemdResource)$/.test(parentType);
   return (isChild && resource === id) || undefined;
 }
 
 /** Replaces each tag of the program by the resources that it names. */
-function expandDeclaredTags(
-  session: ClusterSession,
-  referencedIds: readonly string[],
-): string[] {
+function expandDeclaredTags(session: ClusterSession, referencedIds: readonly string[]): string[] {
   const ids = referencedIds.flatMap((id) => {
-    const tag = declaredAs(session.program, "tag", id) as
-      { readonly resources: readonly string[] } | undefined;
+    const tag = declaredAs(session.program, "tag", id) as { readonly resources: readonly string[] } | undefined;
     return tag?.resources ?? [id];
   });
   return [...new Set(ids)];

@@ -4,11 +4,7 @@ import type { Observation } from "../../cluster/cibReader";
 import type { Cib } from "../../model/cib";
 import { holdsIn, holdsWaitingFor, removeHolds } from "../../model/holds";
 import type { PcsCommand } from "../../pcs/commands";
-import {
-  constraintResourceIds,
-  planConstraintDeletion,
-  type DeclaredConstraint,
-} from "../../plan/constraint";
+import { constraintResourceIds, planConstraintDeletion, type DeclaredConstraint } from "../../plan/constraint";
 import type { ResourceFate, Ownership } from "./ownership";
 import type { ClusterSession } from "../../session/clusterSession";
 import { hasLeftProgram } from "../../manifest/queries";
@@ -37,34 +33,23 @@ export function planConstraintRemoval(
   const deleted = expandTags(cib, constraintResourceIds(constraint)).filter(
     (resource) => fateOf(resource) === "deleted",
   );
-  const restricted = restrictedResources(constraint).filter((resource) =>
-    cib.ids.has(resource),
-  );
+  const restricted = restrictedResources(constraint).filter((resource) => cib.ids.has(resource));
   const deleteCommands = planConstraintDeletion(cib, kind, id);
   const isDeferred =
     deleteCommands.length > 0 &&
     // A constraint on a tag is deleted at once and never deferred. Pulumi deletes the tag before its resources, and
     // that fails while a constraint names the tag.
-    !constraintResourceIds(constraint).some((resource) =>
-      isTag(cib, resource),
-    ) &&
+    !constraintResourceIds(constraint).some((resource) => isTag(cib, resource)) &&
     restricted.every((resource) => fateOf(resource) !== "kept") &&
     !hasAddedMembers(cib, constraint);
   return {
     commands: [
       ...(isDeferred ? [] : deleteCommands),
       ...removeHolds(holdsWaitingFor(cib, id)),
-      ...holdInPlace(
-        observation,
-        id,
-        allConstrainedObjects(cib, deleted),
-        isDeferred,
-      ),
+      ...holdInPlace(observation, id, allConstrainedObjects(cib, deleted), isDeferred),
     ],
     isDeferred,
-    uncertain: isDeferred
-      ? restricted.filter((resource) => fateOf(resource) === "unknown")
-      : [],
+    uncertain: isDeferred ? restricted.filter((resource) => fateOf(resource) === "unknown") : [],
   };
 }
 
@@ -80,29 +65,18 @@ export function planHoldsOnWrite(
   { ownResources = [] }: Ownership = {},
 ): PcsCommand[] {
   const { cib } = observation;
-  const holds = holdsIn(cib).filter(
-    (hold) => hold.purpose === "deleting" && hold.constraint === constraint.id,
-  );
+  const holds = holdsIn(cib).filter((hold) => hold.purpose === "deleting" && hold.constraint === constraint.id);
   if (holds.length === 0 && ownResources.length === 0) return [];
-  const referenced = allConstrainedObjects(
-    cib,
-    constraintResourceIds(constraint),
-  );
+  const referenced = allConstrainedObjects(cib, constraintResourceIds(constraint));
   const removedFromProgram = session.pulumi.isTargeted()
     ? []
-    : ownResources.filter((resource) =>
-        hasLeftProgram(session.program, resource),
-      );
+    : ownResources.filter((resource) => hasLeftProgram(session.program, resource));
   return [
-    ...removeHolds(
-      holds.filter(({ resource }) => referenced.includes(resource)),
-    ),
+    ...removeHolds(holds.filter(({ resource }) => referenced.includes(resource))),
     ...holdInPlace(
       observation,
       constraint.id,
-      allConstrainedObjects(cib, removedFromProgram).filter(
-        (resource) => !referenced.includes(resource),
-      ),
+      allConstrainedObjects(cib, removedFromProgram).filter((resource) => !referenced.includes(resource)),
       false,
     ),
   ];
@@ -114,9 +88,7 @@ export function planHoldsOnWrite(
 function restrictedResources(constraint: DeclaredConstraint): string[] {
   const { rsc, then } = constraint.attributes;
   const dependent = rsc ?? then;
-  return dependent === undefined
-    ? constraintResourceIds(constraint)
-    : [dependent];
+  return dependent === undefined ? constraintResourceIds(constraint) : [dependent];
 }
 
 /**
@@ -124,24 +96,16 @@ function restrictedResources(constraint: DeclaredConstraint): string[] {
  * constraint for those resources when the declared resources are deleted.
  */
 function hasAddedMembers(cib: Cib, constraint: DeclaredConstraint): boolean {
-  const declared = allConstrainedObjects(
-    cib,
-    constraintResourceIds(constraint),
-  );
+  const declared = allConstrainedObjects(cib, constraintResourceIds(constraint));
   const existing = cib.references.find(({ id }) => id === constraint.id);
-  return allConstrainedObjects(cib, existing?.resources ?? []).some(
-    (resource) => !declared.includes(resource),
-  );
+  return allConstrainedObjects(cib, existing?.resources ?? []).some((resource) => !declared.includes(resource));
 }
 
 const isTag = (cib: Cib, id: string): boolean => cib.ids.get(id) === "tag";
 
 function expandTags(cib: Cib, ids: readonly string[]): string[] {
   return ids.flatMap((id) =>
-    isTag(cib, id)
-      ? (cib.references.find((reference) => reference.id === id)?.resources ??
-        [])
-      : [id],
+    isTag(cib, id) ? (cib.references.find((reference) => reference.id === id)?.resources ?? []) : [id],
   );
 }
 

@@ -53,19 +53,13 @@ function findRuleMistakes(rule: string): string[] {
 }
 
 /** Whether the constraint in the CIB already has this rule. Returns false if the cluster cannot be queried. */
-async function isRuleInCib(
-  session: ClusterSession,
-  { resourceId }: Properties,
-  text: string,
-): Promise<boolean> {
+async function isRuleInCib(session: ClusterSession, { resourceId }: Properties, text: string): Promise<boolean> {
   const declared = parseRule(text);
   let hasRule = false;
   await findPreflightError(session, async () => {
     const { cib } = await observeShared(session);
     const constraint = cib.constraints.find(({ id }) => id === resourceId);
-    hasRule = children(constraint?.element, "rule").some((rule) =>
-      sameRule(rule, declared),
-    );
+    hasRule = children(constraint?.element, "rule").some((rule) => sameRule(rule, declared));
   });
   return hasRule;
 }

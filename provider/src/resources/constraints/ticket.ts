@@ -2,37 +2,23 @@
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { TicketConstraintArgs } from "../../sdk/ticketConstraint";
-import {
-  checkExclusiveForms,
-  constraintLifecycle,
-  constraintSchema,
-  role,
-  ticketSets,
-} from "./lifecycle";
+import { checkExclusiveForms, constraintLifecycle, constraintSchema, role, ticketSets } from "./lifecycle";
 import { define, inputsOf } from "../../lifecycle/define";
 import { id, text, wrong } from "../../lifecycle/schema";
 
 const expectedLossPolicy = `"stop", "demote", "fence" or "freeze"`;
 
 const schema = inputsOf<TicketConstraintArgs<pulumi.Input<string>>>()({
-  ticket: text(`a ticket's name, such as "berlin"`, (value) =>
-    /^[\w-]+$/.test(value),
-  ),
+  ticket: text(`a ticket's name, such as "berlin"`, (value) => /^[\w-]+$/.test(value)),
   resource: id.optional(),
   role: role.optional(),
   lossPolicy: z
-    .enum(["stop", "demote", "fence", "freeze"], {
-      error: (issue) => wrong(issue.input, expectedLossPolicy),
-    })
+    .enum(["stop", "demote", "fence", "freeze"], { error: (issue) => wrong(issue.input, expectedLossPolicy) })
     .optional(),
   sets: ticketSets,
   ...constraintSchema,
 }).superRefine((inputs, context) =>
-  checkExclusiveForms(inputs, context, {
-    required: ["resource"],
-    optional: ["role"],
-    alternative: "sets",
-  }),
+  checkExclusiveForms(inputs, context, { required: ["resource"], optional: ["role"], alternative: "sets" }),
 );
 
 type Inputs = z.output<typeof schema>;

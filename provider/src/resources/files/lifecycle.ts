@@ -1,35 +1,11 @@
 /** The shared handlers of the resource types that copy files to every node. */
-import {
-  deleteFilesOnAllNodes,
-  type FileDeletion,
-} from "../../cluster/files/delete";
-import {
-  inspectFilesOnAllNodes,
-  type ClusterFileInspection,
-  type FilesNode,
-} from "../../cluster/files/inspect";
-import {
-  rollOut,
-  checkRollout,
-  type NodeRollout,
-  type Rollout,
-} from "../../cluster/files/rollout";
-import {
-  assertNoFileProblems,
-  type FileInspectionRequest,
-} from "../../cluster/files/script";
+import { deleteFilesOnAllNodes, type FileDeletion } from "../../cluster/files/delete";
+import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../cluster/files/inspect";
+import { rollOut, checkRollout, type NodeRollout, type Rollout } from "../../cluster/files/rollout";
+import { assertNoFileProblems, type FileInspectionRequest } from "../../cluster/files/script";
 import { exceedsLimit } from "../../preview/effects";
-import {
-  disruptionError,
-  effectiveDisruptionLimit,
-} from "../../preview/disruption/error";
-import {
-  checkCommandsForPlan,
-  isFilesPlanEmpty,
-  planFiles,
-  type FilesPlan,
-  type DesiredFiles,
-} from "../../plan/files";
+import { disruptionError, effectiveDisruptionLimit } from "../../preview/disruption/error";
+import { checkCommandsForPlan, isFilesPlanEmpty, planFiles, type FilesPlan, type DesiredFiles } from "../../plan/files";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
@@ -70,19 +46,10 @@ export function limitRolloutDisruption(
   return ({ node, nodesRunning: runs }, { argv, byCluster, isRestart }) => {
     const limit = effectiveDisruptionLimit(maxDisruption);
     const runsOnNode = service === undefined || runs(service).includes(node);
-    const effect =
-      byCluster || isRestart ? "restarts" : argv.length > 0 && "reloads";
-    if (
-      limit === undefined ||
-      !runsOnNode ||
-      !effect ||
-      !exceedsLimit({ what: effect }, limit)
-    )
-      return;
+    const effect = byCluster || isRestart ? "restarts" : argv.length > 0 && "reloads";
+    if (limit === undefined || !runsOnNode || !effect || !exceedsLimit({ what: effect }, limit)) return;
     const placement = { from: [node], to: [node] };
-    const effects = [
-      { resource: service ?? resource, what: effect, ...placement },
-    ] as const;
+    const effects = [{ resource: service ?? resource, what: effect, ...placement }] as const;
     throw disruptionError([{ ids: [resource], limit, effects }]);
   };
 }
@@ -116,16 +83,11 @@ function hasUnfinishedWork({ pendingNodes, drift }: FilesOutputs) {
  *
  * @throws PacemakerError if a check fails on a node.
  */
-async function preflightFiles(
-  session: ClusterSession,
-  declared: DeclaredFiles,
-  isNew: boolean,
-): Promise<void> {
+async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, isNew: boolean): Promise<void> {
   const rolloutPlan = await planRollout(declared);
   const { open: outdated } = buildNodeRollouts(declared, rolloutPlan);
   await checkRollout(declared, outdated);
-  if (isNew && !session.pulumi.previewWasShown())
-    reportPlannedChanges(declared, rolloutPlan);
+  if (isNew && !session.pulumi.previewWasShown()) reportPlannedChanges(declared, rolloutPlan);
 }
 
 /** Reports which files a change will replace. It never throws. */
@@ -141,24 +103,13 @@ async function previewFiles(declared: DeclaredFiles): Promise<void> {
 const filesLock = "files";
 
 /** Copies the files to the nodes and activates them, while holding the rollout lock. */
-function applyFiles(
-  declared: DeclaredFiles,
-  previous: PreviousRollout | undefined,
-): Promise<FilesOutputs> {
-  return declared.session.queue.locks.run(filesLock, () =>
-    rollOutFiles(declared, previous),
-  );
+function applyFiles(declared: DeclaredFiles, previous: PreviousRollout | undefined): Promise<FilesOutputs> {
+  return declared.session.queue.locks.run(filesLock, () => rollOutFiles(declared, previous));
 }
 
 /** Deletes files from the nodes. It waits for running rollouts, because they may write into one of the folders. */
-export function removeFiles(
-  session: ClusterSession,
-  resource: string,
-  deletion: FileDeletion,
-): Promise<void> {
-  return session.queue.locks.run(filesLock, () =>
-    deleteFilesOnAllNodes(session, resource, deletion),
-  );
+export function removeFiles(session: ClusterSession, resource: string, deletion: FileDeletion): Promise<void> {
+  return session.queue.locks.run(filesLock, () => deleteFilesOnAllNodes(session, resource, deletion));
 }
 
 /** The previous rollout, according to the state. */
@@ -177,34 +128,19 @@ function findNodesLostBeforeCleanup(
 ): string[] {
   const hasAllFiles = (target: FilesNode): boolean => {
     try {
-      const { paths } = planFiles(
-        declared.wanted(target),
-        target.inspection.files,
-      );
+      const { paths } = planFiles(declared.wanted(target), target.inspection.files);
       return paths.length === 0;
     } catch {
       return false;
     }
   };
-  return nodes
-    .filter(
-      (target) => pendingNodes.includes(target.node) && hasAllFiles(target),
-    )
-    .map(({ node }) => node);
+  return nodes.filter((target) => pendingNodes.includes(target.node) && hasAllFiles(target)).map(({ node }) => node);
 }
 
-async function rollOutFiles(
-  declared: DeclaredFiles,
-  previous: PreviousRollout | undefined,
-): Promise<FilesOutputs> {
+async function rollOutFiles(declared: DeclaredFiles, previous: PreviousRollout | undefined): Promise<FilesOutputs> {
   const rolloutPlan = await planRollout(declared);
-  const { open: outdated, done: upToDate } = buildNodeRollouts(
-    declared,
-    rolloutPlan,
-  );
-  const previouslyLost = previous
-    ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous)
-    : [];
+  const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
+  const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
   const lost = await rollOut(declared, outdated, upToDate, previouslyLost);
   warnOfPendingNodes(declared.session, declared.resource, rolloutPlan.down);
   const pendingNodes = [...rolloutPlan.down, ...lost];
@@ -212,18 +148,13 @@ async function rollOutFiles(
 }
 
 /** Compares the files on the nodes with the declaration. Returns the pending nodes and the drift, and warns of both. */
-async function readFiles(
-  declared: DeclaredFiles,
-  state: FilesOutputs,
-): Promise<FilesOutputs> {
+async function readFiles(declared: DeclaredFiles, state: FilesOutputs): Promise<FilesOutputs> {
   const { nodePlans, down } = await planRollout(declared, false);
   const wasPending = state.pendingNodes ?? [];
   const outdatedPlans = nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
     ...down.filter((node) => wasPending.includes(node)),
-    ...outdatedPlans
-      .map(({ target }) => target.node)
-      .filter((node) => wasPending.includes(node)),
+    ...outdatedPlans.map(({ target }) => target.node).filter((node) => wasPending.includes(node)),
   ];
   const drift = Object.fromEntries(
     outdatedPlans
@@ -236,54 +167,33 @@ async function readFiles(
       declared.resource,
       `is not as declared on ${node}: ${formatDrift(files)}. "pulumi up" restores it.`,
     );
-  return {
-    ...(pendingNodes.length > 0 ? { pendingNodes } : {}),
-    ...(Object.keys(drift).length > 0 ? { drift } : {}),
-  };
+  return { ...(pendingNodes.length > 0 ? { pendingNodes } : {}), ...(Object.keys(drift).length > 0 ? { drift } : {}) };
 }
 
 /**
  * Inspects every reachable node, and plans the file changes for each.
  * @param failOnProblems whether a file that cannot be replaced is an error. A refresh reports it as drift instead.
  */
-async function planRollout(
-  declared: DeclaredFiles,
-  failOnProblems = true,
-): Promise<RolloutPlan> {
+async function planRollout(declared: DeclaredFiles, failOnProblems = true): Promise<RolloutPlan> {
   const { session, resource, active, look } = declared;
-  const inspection = await inspectFilesOnAllNodes(
-    session,
-    resource,
-    active,
-    look,
-  );
+  const inspection = await inspectFilesOnAllNodes(session, resource, active, look);
   declared.requires?.(inspection.nodes);
   if (failOnProblems)
     assertNoFileProblems(
       resource,
-      inspection.nodes.map(({ node, inspection: looked }) => ({
-        node,
-        problems: looked.problems,
-      })),
+      inspection.nodes.map(({ node, inspection: looked }) => ({ node, problems: looked.problems })),
     );
   return {
     ...inspection,
     nodePlans: inspection.nodes.map((target) => {
       const desired = declared.wanted(target);
-      return {
-        target,
-        desired,
-        plan: planFiles(desired, target.inspection.files),
-      };
+      return { target, desired, plan: planFiles(desired, target.inspection.files) };
     }),
   };
 }
 
 /** Returns the rollout of each node, split into nodes that need changes and nodes that are up to date. */
-function buildNodeRollouts(
-  { look }: DeclaredFiles,
-  { nodePlans }: RolloutPlan,
-) {
+function buildNodeRollouts({ look }: DeclaredFiles, { nodePlans }: RolloutPlan) {
   const rolloutOf = ({ target, desired, plan }: NodePlan): NodeRollout => ({
     at: target,
     files: desired.files,
@@ -300,46 +210,29 @@ function buildNodeRollouts(
     ],
   });
   return {
-    open: nodePlans
-      .filter(({ plan }) => !isFilesPlanEmpty(plan))
-      .map(rolloutOf),
+    open: nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan)).map(rolloutOf),
     done: nodePlans.filter(({ plan }) => isFilesPlanEmpty(plan)).map(rolloutOf),
   };
 }
 
 /** Returns a node's differences by path. The empty path stands for an interrupted rollout. */
-function describeDrift(
-  target: FilesNode,
-  plan: FilesPlan,
-): Record<string, string> {
+function describeDrift(target: FilesNode, plan: FilesPlan): Record<string, string> {
   return {
     ...plan.differences,
-    ...Object.fromEntries(
-      target.inspection.problems.map(({ path, kind }) => [
-        path,
-        `cannot be read (${kind})`,
-      ]),
-    ),
-    ...(plan.isUnfinished
-      ? { "": "a rollout was broken off before the files were put to use" }
-      : {}),
+    ...Object.fromEntries(target.inspection.problems.map(({ path, kind }) => [path, `cannot be read (${kind})`])),
+    ...(plan.isUnfinished ? { "": "a rollout was broken off before the files were put to use" } : {}),
   };
 }
 
 function formatDrift(files: Record<string, string>): string {
   return Object.entries(files)
     .map(([path, description]) =>
-      path === ""
-        ? "a rollout was interrupted before the files took effect"
-        : `${path} ${description}`,
+      path === "" ? "a rollout was interrupted before the files took effect" : `${path} ${description}`,
     )
     .join("; ");
 }
 
-function reportPlannedChanges(
-  { session, resource }: DeclaredFiles,
-  { nodePlans, down }: RolloutPlan,
-): void {
+function reportPlannedChanges({ session, resource }: DeclaredFiles, { nodePlans, down }: RolloutPlan): void {
   const parts = nodePlans
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
     .map(({ target, plan }) => {
@@ -355,11 +248,7 @@ function reportPlannedChanges(
   warnOfPendingNodes(session, resource, down);
 }
 
-function warnOfPendingNodes(
-  session: ClusterSession,
-  resource: string,
-  nodes: readonly string[],
-): void {
+function warnOfPendingNodes(session: ClusterSession, resource: string, nodes: readonly string[]): void {
   if (nodes.length === 0) return;
   session.reporter.warn(
     resource,
@@ -371,37 +260,24 @@ function warnOfPendingNodes(
 /** Returns the handlers for a resource type that manages files. `declareFiles` converts its inputs. */
 export function filesLifecycle<Inputs extends CommonInputs>(
   declareFiles: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
-): Omit<
-  ResourceType<Inputs, FilesOutputs>,
-  "name" | "schema" | "inputNames" | "normalize"
-> {
+): Omit<ResourceType<Inputs, FilesOutputs>, "name" | "schema" | "inputNames" | "normalize"> {
   return {
     traits: filesTraits,
-    preflight: ({ session, inputs, previous }) =>
-      preflightFiles(session, declareFiles(session, inputs), !previous),
-    previewChange: ({ session, inputs }) =>
-      previewFiles(declareFiles(session, inputs)),
+    preflight: ({ session, inputs, previous }) => preflightFiles(session, declareFiles(session, inputs), !previous),
+    previewChange: ({ session, inputs }) => previewFiles(declareFiles(session, inputs)),
     isUnfinished: hasUnfinishedWork,
     apply: async ({ session, inputs, previous }) => ({
       existed: true,
       outputs: await applyFiles(
         declareFiles(session, inputs),
-        previous && {
-          declared: declareFiles(session, previous),
-          pendingNodes: previous.pendingNodes ?? [],
-        },
+        previous && { declared: declareFiles(session, previous), pendingNodes: previous.pendingNodes ?? [] },
       ),
     }),
     awaitReady: () => Promise.resolve({}),
     placedResources: () => [],
     async read({ session, state }) {
       const outputs = await readFiles(declareFiles(session, state), state);
-      return {
-        ...state,
-        pendingNodes: undefined,
-        drift: undefined,
-        ...outputs,
-      };
+      return { ...state, pendingNodes: undefined, drift: undefined, ...outputs };
     },
     // The files stay: a running service may still need them, and their original content is no longer known.
     delete: () => Promise.resolve(),
@@ -409,12 +285,6 @@ export function filesLifecycle<Inputs extends CommonInputs>(
 }
 
 /** Whether the files belong to a cluster resource that runs nowhere, so that changing them disrupts nothing. */
-export function isServiceStopped(
-  status: ClusterStatus,
-  service: unknown,
-): boolean {
-  return (
-    service !== undefined &&
-    status.resources.get(String(service))?.active !== true
-  );
+export function isServiceStopped(status: ClusterStatus, service: unknown): boolean {
+  return service !== undefined && status.resources.get(String(service))?.active !== true;
 }

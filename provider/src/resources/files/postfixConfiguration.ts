@@ -4,29 +4,15 @@ import { z } from "zod";
 import type { FilesNode } from "../../cluster/files/inspect";
 import type { NodeRollout } from "../../cluster/files/rollout";
 import type { CommandReport } from "../../cluster/files/script";
-import {
-  restartResource,
-  resumeInterruptedRestart,
-} from "../../operations/restart";
+import { restartResource, resumeInterruptedRestart } from "../../operations/restart";
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../postfix/remote/instance";
 import { PacemakerError } from "../../common/errors";
 import { ownWords } from "../../model/files";
-import {
-  parseAddresses,
-  sameAddress,
-  showAddressesCommand,
-} from "../../model/network";
+import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { postfixCheckScript } from "../../postfix/check";
-import {
-  effectiveSettingsCommand,
-  assertEffectiveSettings,
-  parseEffectiveSettings,
-} from "../../postfix/effective";
-import {
-  parseInterfaceAddresses,
-  addressChangeAdvice,
-} from "../../postfix/hotStandby";
+import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "../../postfix/effective";
+import { parseInterfaceAddresses, addressChangeAdvice } from "../../postfix/hotStandby";
 import { restartRequiredParameters } from "../../postfix/mainCf";
 import {
   findConfigFolderCommand,
@@ -48,27 +34,12 @@ import {
 } from "../../postfix/desiredFiles";
 import { compareTablesCommand } from "../../postfix/maps";
 import { postfixTrial } from "../../postfix/trial";
-import type {
-  PostfixConfigurationArgs,
-  PostfixConfigurationOutputs,
-} from "../../sdk/postfixConfiguration";
+import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
 import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { withPaddedModes } from "./schema";
-import {
-  filesLifecycle,
-  limitRolloutDisruption,
-  type DeclaredFiles,
-  isServiceStopped,
-} from "./lifecycle";
-import {
-  connection,
-  flag,
-  id,
-  ip,
-  unit,
-  unknownValue,
-} from "../../lifecycle/schema";
+import { filesLifecycle, limitRolloutDisruption, type DeclaredFiles, isServiceStopped } from "./lifecycle";
+import { connection, flag, id, ip, unit, unknownValue } from "../../lifecycle/schema";
 import { postfixSchema, checkDuplicateFiles } from "./postfixSchema";
 import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -87,11 +58,7 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   ...postfixSchema,
   trial: flag.optional(),
 }).superRefine((inputs, context) =>
-  checkDuplicateFiles(
-    postfixConfigFolder(instanceOfUnit(inputs.unit)),
-    inputs,
-    context,
-  ),
+  checkDuplicateFiles(postfixConfigFolder(instanceOfUnit(inputs.unit)), inputs, context),
 );
 
 type Inputs = z.output<typeof schema>;
@@ -105,9 +72,7 @@ const instanceOfUnit = (unit: string | undefined): string =>
 
 /** Whether the unit belongs to an instance other than the default one. A unit that is still unknown counts as such. */
 const isSecondaryInstance = (unit: unknown): boolean =>
-  typeof unit === "string"
-    ? instanceOfUnit(unit) !== defaultPostfixInstance
-    : unit !== undefined;
+  typeof unit === "string" ? instanceOfUnit(unit) !== defaultPostfixInstance : unit !== undefined;
 
 export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",
@@ -134,14 +99,7 @@ ${postconf} -c "$folder" -m; code=$?; rm -r "$folder"; exit "$code"`;
 
 /** Returns the command that prints the parameters which Postfix reads only when it starts. */
 const startupParametersCommand = (folder: string): string[] => [
-  ...[
-    postconf,
-    "-c",
-    folder,
-    emptyMynetworksOption,
-    "-hx",
-    ...restartRequiredParameters,
-  ],
+  ...[postconf, "-c", folder, emptyMynetworksOption, "-hx", ...restartRequiredParameters],
 ];
 
 /** Returns the commands to run on each node before planning. Their reports are read by position. */
@@ -172,9 +130,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     files: inputs.files ?? {},
     ...(inputs.tls ? { tls: inputs.tls } : {}),
   };
-  const parameterNames = Object.entries(postfix.main).flatMap(
-    ([name, value]) => (value === null ? [] : [name]),
-  );
+  const parameterNames = Object.entries(postfix.main).flatMap(([name, value]) => (value === null ? [] : [name]));
   return {
     session,
     resource: resourceId,
@@ -183,27 +139,16 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       paths: managedPostfixPaths(postfix),
       texts: [main, master],
       owners: declaredPostfixFiles(postfix),
-      reports: [
-        ...commands,
-        compareTablesCommand(folder, mapSourcePaths(postfix)),
-      ],
+      reports: [...commands, compareTablesCommand(folder, mapSourcePaths(postfix))],
     },
     requires(nodes) {
       assertInstanceExists(resourceId, instance, nodes);
       // Report a missing Postfix first. Otherwise the user would be told to create its folder and group by hand.
       for (const target of nodes) parseNodePostfix(resourceId, target);
     },
-    wanted: (target) =>
-      planPostfixFiles(
-        resourceId,
-        postfix,
-        parseNodePostfix(resourceId, target),
-      ),
+    wanted: (target) => planPostfixFiles(resourceId, postfix, parseNodePostfix(resourceId, target)),
     checks: [
-      [
-        ...["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix"],
-        ...[`{${folder}}`, ...parameterNames],
-      ],
+      [...["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix"], ...[`{${folder}}`, ...parameterNames]],
     ],
     trial:
       inputs.trial === false
@@ -216,11 +161,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
             ),
             warn: session.reporter.warnOnce,
           }),
-    reports: [
-      startupParametersCommand(`{${folder}}`),
-      showAddressesCommand,
-      effectiveSettingsCommand(`{${folder}}`),
-    ],
+    reports: [startupParametersCommand(`{${folder}}`), showAddressesCommand, effectiveSettingsCommand(`{${folder}}`)],
     accept: (node, reports) =>
       assertEffectiveSettings(
         {
@@ -240,32 +181,18 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
 }
 
 /** Throws unless every node has the Postfix instance, with the configuration folder that the files are written to. */
-function assertInstanceExists(
-  resource: string,
-  instance: string,
-  nodes: readonly FilesNode[],
-): void {
+function assertInstanceExists(resource: string, instance: string, nodes: readonly FilesNode[]): void {
   const folder = postfixConfigFolder(instance);
   const folders = nodes.map(({ node, inspection: looked }) => {
     const [report] = looked.reports;
-    const actualFolder =
-      report?.code === 0 ? lastValueLine(report.words) : undefined;
+    const actualFolder = report?.code === 0 ? lastValueLine(report.words) : undefined;
     return { node, has: actualFolder };
   });
-  const missing = folders.filter(
-    ({ has: actualFolder }) => actualFolder === undefined,
-  );
+  const missing = folders.filter(({ has: actualFolder }) => actualFolder === undefined);
   // A missing default instance means that Postfix is not installed, which `parseNodePostfix` reports.
   if (missing.length > 0 && instance !== defaultPostfixInstance)
-    throw missingPostfixInstanceError(
-      resource,
-      instance,
-      missing.map(({ node }) => node).sort(),
-    );
-  const mismatch = folders.find(
-    ({ has: actualFolder }) =>
-      actualFolder !== undefined && actualFolder !== folder,
-  );
+    throw missingPostfixInstanceError(resource, instance, missing.map(({ node }) => node).sort());
+  const mismatch = folders.find(({ has: actualFolder }) => actualFolder !== undefined && actualFolder !== folder);
   if (mismatch)
     throw new PacemakerError(
       "conflict",
@@ -276,10 +203,7 @@ function assertInstanceExists(
 }
 
 /** Returns the facts about a node's Postfix from the inspection reports. Throws if postconf failed there. */
-function parseNodePostfix(
-  resource: string,
-  { node, target: who, inspection: looked }: FilesNode,
-) {
+function parseNodePostfix(resource: string, { node, target: who, inspection: looked }: FilesNode) {
   const [, defaultType, tableTypes] = looked.reports;
   const altered = looked.reports.at(-1);
   if (defaultType?.code !== 0 || tableTypes?.code !== 0)
@@ -340,29 +264,16 @@ const restartCommand = (instance: string, unit: string): string[] => [
  * @param mustKeepRunning whether to verify that Postfix still runs afterwards. It exits if it cannot bind a service in
  *   master.cf, and reports that only in its log.
  */
-const reloadCommand = (
-  instance: string,
-  mustKeepRunning: boolean,
-): string[] => [
+const reloadCommand = (instance: string, mustKeepRunning: boolean): string[] => [
   ...["/bin/sh", "-c", reloadScript, "postfix reload"],
-  ...[
-    postfixConfigFolder(instance),
-    instance,
-    ...(mustKeepRunning ? ["serves"] : []),
-  ],
+  ...[postfixConfigFolder(instance), instance, ...(mustKeepRunning ? ["serves"] : [])],
 ];
 
 /** Whether any Pacemaker resource runs this instance. If so, only Pacemaker may start it. */
-const isManagedByPacemaker = (
-  instance: string,
-  { agents }: FilesNode,
-): boolean =>
+const isManagedByPacemaker = (instance: string, { agents }: FilesNode): boolean =>
   agents.some((agent) => {
     const agentInstance = postfixInstanceOfUnit(agent.replace(/^.*:/, ""));
-    return (
-      agentInstance !== undefined &&
-      postfixConfigFolder(agentInstance) === postfixConfigFolder(instance)
-    );
+    return agentInstance !== undefined && postfixConfigFolder(agentInstance) === postfixConfigFolder(instance);
   });
 
 /**
@@ -371,11 +282,7 @@ const isManagedByPacemaker = (
  */
 function isServing(service: string | undefined, target: FilesNode): boolean {
   const [, , , , status] = target.inspection.reports;
-  return (
-    status?.code === 0 &&
-    (service === undefined ||
-      target.nodesRunning(service).includes(target.node))
-  );
+  return status?.code === 0 && (service === undefined || target.nodesRunning(service).includes(target.node));
 }
 
 /**
@@ -392,16 +299,10 @@ function planActivation(
   const [, , , oldParameters, status, unitReport] = target.inspection.reports;
   const instance = instanceOfUnit(unit);
   const { main } = postfixFilePaths(postfixConfigFolder(instance));
-  const serviceNodes =
-    service === undefined ? [] : target.nodesRunning(service);
+  const serviceNodes = service === undefined ? [] : target.nodesRunning(service);
   const isUnfinished = target.inspection.files[main]?.isUnfinished === true;
   const isLastNode = target.isActive || address === undefined;
-  if (
-    service !== undefined &&
-    serviceNodes.length === 0 &&
-    isUnfinished &&
-    isLastNode
-  )
+  if (service !== undefined && serviceNodes.length === 0 && isUnfinished && isLastNode)
     return {
       // Postfix may have started in the meantime. The reload does nothing if it is not running.
       argv: [reloadCommand(instance, false)],
@@ -411,35 +312,20 @@ function planActivation(
   const wasInterrupted = serviceNodes.length === 1 && isUnfinished;
   const needsClusterRestart =
     newParameters !== undefined &&
-    (wasInterrupted ||
-      outputWithoutWarnings(oldParameters) !==
-        outputWithoutWarnings(newParameters));
+    (wasInterrupted || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));
   const serviceRunsHere = serviceNodes.includes(target.node);
   const runningUnit = unitReport?.words.trim() ?? "";
-  const isOutsideCluster =
-    service === undefined && !isManagedByPacemaker(instance, target);
+  const isOutsideCluster = service === undefined && !isManagedByPacemaker(instance, target);
   const needsUnitRestart =
     newParameters !== undefined &&
-    (isUnfinished ||
-      outputWithoutWarnings(oldParameters) !==
-        outputWithoutWarnings(newParameters));
-  if (
-    isOutsideCluster &&
-    needsUnitRestart &&
-    runningUnit !== "" &&
-    status?.code === 0
-  )
+    (isUnfinished || outputWithoutWarnings(oldParameters) !== outputWithoutWarnings(newParameters));
+  if (isOutsideCluster && needsUnitRestart && runningUnit !== "" && status?.code === 0)
     return {
       argv: [restartCommand(instance, runningUnit)],
       isRestart: true,
       onReturn: [ensurePostfixRunningCommand(instance, runningUnit)],
     };
-  if (
-    service === undefined ||
-    !needsClusterRestart ||
-    !serviceRunsHere ||
-    status?.code !== 0
-  )
+  if (service === undefined || !needsClusterRestart || !serviceRunsHere || status?.code !== 0)
     return {
       argv: [reloadCommand(instance, service === undefined || serviceRunsHere)],
       ...(isOutsideCluster && runningUnit !== ""
@@ -454,18 +340,14 @@ function planActivation(
         `in standby.`,
     );
   const unmanagedReason = target.findHold(service);
-  if (unmanagedReason)
-    throw cannotStopError(resourceId, [service], unmanagedReason);
+  if (unmanagedReason) throw cannotStopError(resourceId, [service], unmanagedReason);
   // In a preview, accept an address that a resource of the program may still bring up. The update checks it again.
   const isPendingAddress = (ip: string): boolean =>
     !session.pulumi.previewWasShown() &&
-    declaredFor(session.program, ip).some(
-      (id) => target.nodesRunning(id).length === 0,
-    );
-  const absent = findMissingAddresses(
-    addresses,
-    parseInterfaceAddresses(outputWithoutWarnings(newParameters)),
-  ).filter((ip) => !isPendingAddress(ip));
+    declaredFor(session.program, ip).some((id) => target.nodesRunning(id).length === 0);
+  const absent = findMissingAddresses(addresses, parseInterfaceAddresses(outputWithoutWarnings(newParameters))).filter(
+    (ip) => !isPendingAddress(ip),
+  );
   // Postfix does not start if inet_interfaces names an address that the node does not have.
   if (absent.length > 0)
     throw new PacemakerError(
@@ -473,24 +355,16 @@ function planActivation(
       `${resourceId}: Postfix would fail to restart on ${target.node}, where it is running: inet_interfaces lists ${absent.join(", ")}, which the node does not ` +
         `have. Correct inet_interfaces. If the program also changes the address: ${addressChangeAdvice}`,
     );
-  return {
-    argv: [],
-    byCluster: () => restartResource(session, service),
-  };
+  return { argv: [], byCluster: () => restartResource(session, service) };
 }
 
 /** Returns the addresses that the node does not have, according to `ip`. The list is empty if `ip` failed. */
-function findMissingAddresses(
-  report: CommandReport | undefined,
-  addresses: readonly string[],
-): string[] {
+function findMissingAddresses(report: CommandReport | undefined, addresses: readonly string[]): string[] {
   // The output may also contain warnings of `ip`.
   const json = report?.words.split("\n").find((line) => line.startsWith("["));
   if (report?.code !== 0 || json === undefined) return [];
   const nodeAddresses = parseAddresses(json);
-  return addresses.filter(
-    (report) => !nodeAddresses.some(({ ip }) => sameAddress(ip, report)),
-  );
+  return addresses.filter((report) => !nodeAddresses.some(({ ip }) => sameAddress(ip, report)));
 }
 
 /** Returns a report's output without postconf's warnings, which start with the path of the program. */
@@ -510,18 +384,13 @@ function estimateDisruption(
   if (isServiceStopped(status, service)) return "none";
   if (main === unknownValue) return "restart";
   const startupValues = (parameters: unknown): unknown[] =>
-    restartRequiredParameters.map(
-      (name) => (parameters as Properties | undefined)?.[name],
-    );
+    restartRequiredParameters.map((name) => (parameters as Properties | undefined)?.[name]);
   // A node that has drifted, or has missed an update, may differ in one of those parameters.
   const hasOutdatedNode = [previous?.drift, previous?.pendingNodes].some(
     (nodes) => Object.keys(nodes ?? {}).length > 0,
   );
   const setsAny = startupValues(main).some((value) => value !== undefined);
-  return isDeepStrictEqual(
-    startupValues(main),
-    startupValues(previous?.main),
-  ) && !(hasOutdatedNode && setsAny)
+  return isDeepStrictEqual(startupValues(main), startupValues(previous?.main)) && !(hasOutdatedNode && setsAny)
     ? "reload"
     : "restart";
 }

@@ -3,10 +3,7 @@
  */
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { z } from "zod";
-import {
-  postfixFilePaths,
-  resolvePostfixPath,
-} from "../../postfix/desiredFiles";
+import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
 import { account, content, file, mode, namedFiles } from "./schema";
 import { text } from "../../lifecycle/schema";
 
@@ -14,36 +11,24 @@ const controlCharacter = /[\p{Cc}]/u;
 
 const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
 
-const mainError = {
-  error: `must be ${expectedMainValue}, without line breaks`,
-};
+const mainError = { error: `must be ${expectedMainValue}, without line breaks` };
 
 // For a union, zod reports the error of the member whose type matches, so this member needs the message too.
-const oneLine = z
-  .string()
-  .refine((value) => !controlCharacter.test(value), mainError);
+const oneLine = z.string().refine((value) => !controlCharacter.test(value), mainError);
 
-const plainMainValue = z.union(
-  [oneLine, z.number(), z.boolean(), z.array(oneLine), z.null()],
-  mainError,
-);
+const plainMainValue = z.union([oneLine, z.number(), z.boolean(), z.array(oneLine), z.null()], mainError);
 
 const mainValue = z.union(
-  [
-    plainMainValue,
-    z.strictObject({ perNode: z.record(z.string(), plainMainValue) }),
-  ],
+  [plainMainValue, z.strictObject({ perNode: z.record(z.string(), plainMainValue) })],
   mainError,
 );
 
-const parameter = text(
-  `the name of a parameter of main.cf, such as "relayhost"`,
-  (value) => /^[A-Za-z0-9_.-]+$/.test(value),
+const parameter = text(`the name of a parameter of main.cf, such as "relayhost"`, (value) =>
+  /^[A-Za-z0-9_.-]+$/.test(value),
 );
 
-const masterKey = text(
-  `a service and its type, such as "submission/inet"`,
-  (value) => /^[^\s/#]+\/(inet|unix|unix-dgram|fifo|pass)$/.test(value),
+const masterKey = text(`a service and its type, such as "submission/inet"`, (value) =>
+  /^[^\s/#]+\/(inet|unix|unix-dgram|fifo|pass)$/.test(value),
 );
 
 const invalidMasterMessage = `must be the fields after the type, such as "n - y - - smtpd", or null`;
@@ -61,8 +46,7 @@ function findMasterProblem(value: string): string | undefined {
   if (unindented)
     return `would begin another service in line ${unindented.number}: indent that line, or declare that service under its own key`;
   const fields = lines.map(({ line }) => line.replaceAll("\t", " ")).join("");
-  return !controlCharacter.test(fields) &&
-    /^\s*([yn-]\s+){3}\S+\s+\S+\s+\S/.test(fields)
+  return !controlCharacter.test(fields) && /^\s*([yn-]\s+){3}\S+\s+\S+\s+\S/.test(fields)
     ? undefined
     : invalidMasterMessage;
 }
@@ -75,9 +59,7 @@ const masterFields = z
   })
   .nullable();
 
-const mapType = text(`a map type, such as "lmdb"`, (value) =>
-  /^[a-z][a-z0-9]*$/.test(value),
-);
+const mapType = text(`a map type, such as "lmdb"`, (value) => /^[a-z][a-z0-9]*$/.test(value));
 
 const map = z.strictObject({
   content,
@@ -87,54 +69,31 @@ const map = z.strictObject({
   mode: mode.default("0640"),
 });
 
-const tls = z
-  .strictObject({ key: content, cert: content })
-  .superRefine(({ key, cert }, context) => {
-    const problem = findTlsProblem(key, cert);
-    if (problem)
-      context.addIssue({
-        code: "custom",
-        path: [problem.path],
-        message: problem.message,
-      });
-  });
+const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, cert }, context) => {
+  const problem = findTlsProblem(key, cert);
+  if (problem) context.addIssue({ code: "custom", path: [problem.path], message: problem.message });
+});
 
 /**
  * Returns what is wrong with a key and its certificate, and in which of the two inputs. Returns undefined if they are
  * valid.
  */
-function findTlsProblem(
-  key: string,
-  cert: string,
-): { path: string; message: string } | undefined {
+function findTlsProblem(key: string, cert: string): { path: string; message: string } | undefined {
   // The certificate file is world-readable on the nodes, and the state stores it unencrypted.
   if (/BEGIN [A-Z ]*PRIVATE KEY/.test(cert))
-    return {
-      path: "cert",
-      message: "contains a private key: remove the key from it",
-    };
+    return { path: "cert", message: "contains a private key: remove the key from it" };
   let certificate: X509Certificate;
   try {
     certificate = new X509Certificate(cert);
   } catch {
-    return {
-      path: "cert",
-      message: "does not contain a readable PEM certificate",
-    };
+    return { path: "cert", message: "does not contain a readable PEM certificate" };
   }
   try {
     if (certificate.checkPrivateKey(createPrivateKey(key))) return undefined;
   } catch {
-    return {
-      path: "key",
-      message:
-        "does not contain a PEM private key that can be read without a passphrase",
-    };
+    return { path: "key", message: "does not contain a PEM private key that can be read without a passphrase" };
   }
-  return {
-    path: "key",
-    message: "is not the key of the first certificate in cert",
-  };
+  return { path: "key", message: "is not the key of the first certificate in cert" };
 }
 
 export const postfixSchema = {
@@ -154,15 +113,10 @@ function declaredFiles(
 ): { path: string; place: string[] }[] {
   const standardPaths = postfixFilePaths(folder);
   const filesOfInput = (input: string, names: readonly string[]) =>
-    names.map((name) => ({
-      path: resolvePostfixPath(folder, name),
-      place: [input, name],
-    }));
+    names.map((name) => ({ path: resolvePostfixPath(folder, name), place: [input, name] }));
   return [
     // `tls` also changes main.cf, to set the certificate's parameters.
-    ...(main || tls
-      ? [{ path: standardPaths.main, place: [main ? "main" : "tls"] }]
-      : []),
+    ...(main || tls ? [{ path: standardPaths.main, place: [main ? "main" : "tls"] }] : []),
     ...(master ? [{ path: standardPaths.master, place: ["master"] }] : []),
     ...(tls
       ? [
@@ -179,11 +133,7 @@ function declaredFiles(
  * Adds a validation issue if two inputs declare the same file. One content would overwrite the other, and every refresh
  * would report drift.
  */
-export function checkDuplicateFiles(
-  folder: string,
-  inputs: PostfixInputs,
-  context: z.RefinementCtx,
-): void {
+export function checkDuplicateFiles(folder: string, inputs: PostfixInputs, context: z.RefinementCtx): void {
   const inputsByPath = new Map<string, string>();
   for (const { path, place } of declaredFiles(folder, inputs)) {
     const firstInput = inputsByPath.get(path);

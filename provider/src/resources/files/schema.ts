@@ -12,22 +12,16 @@ function isPath(value: string): boolean {
   );
 }
 
-export const account = text(
-  `the name or the number of a user or group on the nodes, such as "root"`,
-  (value) => /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\$?$/.test(value),
+export const account = text(`the name or the number of a user or group on the nodes, such as "root"`, (value) =>
+  /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\$?$/.test(value),
 );
 
-export const mode = text(
-  `the mode of a file in octal digits, such as "0640"`,
-  (value) => /^0?[0-7]{3}$/.test(value),
-);
+export const mode = text(`the mode of a file in octal digits, such as "0640"`, (value) => /^0?[0-7]{3}$/.test(value));
 
 /** The content of a file. The error message omits the value, because it may be a secret. */
 export const content = z.string({
   error: (issue) =>
-    issue.input === undefined
-      ? "is missing: it must be the text of the file"
-      : "must be the text of the file",
+    issue.input === undefined ? "is missing: it must be the text of the file" : "must be the text of the file",
 });
 
 export const file = z.strictObject({
@@ -42,48 +36,31 @@ const expectedFiles = `an object such as { "/etc/haproxy/haproxy.cfg": { content
 /** The schema of a non-empty map from absolute paths to files. */
 export const fileMap = z
   .record(z.string(), file, {
-    error: (issue) =>
-      issue.code === "invalid_type" ? `must be ${expectedFiles}` : undefined,
+    error: (issue) => (issue.code === "invalid_type" ? `must be ${expectedFiles}` : undefined),
   })
   .superRefine((files, context) => {
     if (Object.keys(files).length === 0)
-      context.addIssue({
-        code: "custom",
-        message: "is empty: name at least one file",
-      });
+      context.addIssue({ code: "custom", message: "is empty: name at least one file" });
     checkPaths(Object.keys(files), (name) => name, context);
   });
 
 /**
  * Returns the schema of a map of files. Each key is an absolute path, or relative to Postfix's configuration folder.
  */
-export function namedFiles<FileSchema extends z.ZodType>(
-  fileSchema: FileSchema,
-) {
+export function namedFiles<FileSchema extends z.ZodType>(fileSchema: FileSchema) {
   return z
     .record(z.string(), fileSchema)
     .superRefine((files, context) =>
-      checkPaths(
-        Object.keys(files),
-        (name) => (name.startsWith("/") ? name : `/${name}`),
-        context,
-      ),
+      checkPaths(Object.keys(files), (name) => (name.startsWith("/") ? name : `/${name}`), context),
     );
 }
 
 /** The schema of a list of absolute folder paths. */
 export const folderList = z.array(
-  text(
-    `the absolute path of a folder without "//", "." or "..", such as "/etc/haproxy/certs"`,
-    isPath,
-  ),
+  text(`the absolute path of a folder without "//", "." or "..", such as "/etc/haproxy/certs"`, isPath),
 );
 
-function checkPaths(
-  names: readonly string[],
-  pathOf: (name: string) => string,
-  context: z.RefinementCtx,
-): void {
+function checkPaths(names: readonly string[], pathOf: (name: string) => string, context: z.RefinementCtx): void {
   for (const name of names)
     if (!isPath(pathOf(name)))
       context.addIssue({
@@ -108,13 +85,9 @@ export const command = z
 /**
  * Adds a validation issue for each `{PATH}` in `check` that is neither a declared file nor a folder that contains one.
  */
-export function checkPlaceholders(
-  inputs: { files?: unknown; check?: unknown },
-  context: z.RefinementCtx,
-): void {
+export function checkPlaceholders(inputs: { files?: unknown; check?: unknown }, context: z.RefinementCtx): void {
   const { files, check } = inputs;
-  if (typeof files !== "object" || files === null || !Array.isArray(check))
-    return;
+  if (typeof files !== "object" || files === null || !Array.isArray(check)) return;
   const paths = Object.keys(files);
   for (const argument of check.filter((item) => typeof item === "string"))
     for (const [, name] of argument.matchAll(/\{(\/[^{}]*)\}/g))
@@ -131,15 +104,8 @@ export function withPaddedModes(files: unknown): unknown {
   if (typeof files !== "object" || files === null) return files;
   return Object.fromEntries(
     Object.entries(files).map(([name, entry]: [string, unknown]) => {
-      const hasMode =
-        typeof entry === "object" &&
-        entry !== null &&
-        "mode" in entry &&
-        typeof entry.mode === "string";
-      return [
-        name,
-        hasMode ? { ...entry, mode: padFileMode(String(entry.mode)) } : entry,
-      ];
+      const hasMode = typeof entry === "object" && entry !== null && "mode" in entry && typeof entry.mode === "string";
+      return [name, hasMode ? { ...entry, mode: padFileMode(String(entry.mode)) } : entry];
     }),
   );
 }

@@ -1,26 +1,11 @@
 /** The resource type behind `SynchronizedFiles`. */
 import type { z } from "zod";
-import type {
-  SynchronizedFilesArgs,
-  SynchronizedFilesOutputs,
-} from "../../sdk/synchronizedFiles";
+import type { SynchronizedFilesArgs, SynchronizedFilesOutputs } from "../../sdk/synchronizedFiles";
 import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import {
-  filesLifecycle,
-  limitRolloutDisruption,
-  removeFiles,
-  type DeclaredFiles,
-  isServiceStopped,
-} from "./lifecycle";
+import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles, isServiceStopped } from "./lifecycle";
 import { id, connection, flag } from "../../lifecycle/schema";
-import {
-  checkPlaceholders,
-  command,
-  fileMap,
-  folderList,
-  withPaddedModes,
-} from "./schema";
+import { checkPlaceholders, command, fileMap, folderList, withPaddedModes } from "./schema";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
@@ -45,20 +30,16 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   hasCibId: false,
   providedFiles: ({ files }) => Object.keys(files ?? {}),
   estimateDisruption: (status, { activate, service }) =>
-    isServiceStopped(status, service) || activate === undefined
-      ? "none"
-      : "reload",
+    isServiceStopped(status, service) || activate === undefined ? "none" : "reload",
   normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
   ...lifecycle,
   async apply({ session, inputs, previous }) {
     const applied = await lifecycle.apply({ session, inputs, previous });
-    if (previous && inputs.removeOnDelete)
-      await removeUndeclaredFiles(session, inputs, previous, inputs);
+    if (previous && inputs.removeOnDelete) await removeUndeclaredFiles(session, inputs, previous, inputs);
     return applied;
   },
   async delete({ session, state }) {
-    if (state.removeOnDelete)
-      await removeUndeclaredFiles(session, state, state, { files: {} });
+    if (state.removeOnDelete) await removeUndeclaredFiles(session, state, state, { files: {} });
   },
 });
 
@@ -69,18 +50,10 @@ async function removeUndeclaredFiles(
   before: Pick<Inputs, "files" | "folders">,
   after: Pick<Inputs, "files" | "folders">,
 ): Promise<void> {
-  const paths = Object.keys(before.files).filter(
-    (path) => !(path in after.files),
-  );
-  const folders = (before.folders ?? []).filter(
-    (path) => !after.folders?.includes(path),
-  );
+  const paths = Object.keys(before.files).filter((path) => !(path in after.files));
+  const folders = (before.folders ?? []).filter((path) => !after.folders?.includes(path));
   if (paths.length + folders.length === 0) return;
-  await removeFiles(session, resourceId, {
-    paths,
-    folders,
-    activate: activate ? [activate] : [],
-  });
+  await removeFiles(session, resourceId, { paths, folders, activate: activate ? [activate] : [] });
 }
 
 function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {

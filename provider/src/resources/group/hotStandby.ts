@@ -4,24 +4,10 @@
  */
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { warnAboutLostReferences } from "../../operations/references";
-import {
-  assertStoppable,
-  withStoppedResourcesInError,
-  stopResources,
-} from "../../operations/stop";
-import {
-  nodesRunningService,
-  waitForHotStandby,
-} from "../../cluster/await/hotStandby";
-import {
-  findCommonStartedNode,
-  type StartedResources,
-} from "../../cluster/await/start";
-import {
-  cleanUpResource,
-  observeRecent,
-  type Observation,
-} from "../../cluster/cibReader";
+import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../operations/stop";
+import { nodesRunningService, waitForHotStandby } from "../../cluster/await/hotStandby";
+import { findCommonStartedNode, type StartedResources } from "../../cluster/await/start";
+import { cleanUpResource, observeRecent, type Observation } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import {
@@ -73,57 +59,31 @@ export async function applyHotStandby(
   // Plan once and discard the result, so that a conflict throws before any failure is cleaned up.
   planGroupOrHotStandby(cib, wanted, previous);
   // When changing to cold standby, find the service in the old member list: the new list may have members after it.
-  const hotDeclaration =
-    wanted.standby === "hot" ? wanted : (previous ?? wanted);
+  const hotDeclaration = wanted.standby === "hot" ? wanted : (previous ?? wanted);
   const { service, clone } = hotStandbyParts(hotDeclaration, cib);
   // A change to cold standby must stop the service on all nodes but one, so Pacemaker must be managing the service.
-  if (clone && wanted.standby !== "hot")
-    assertStoppable(observation, wanted.id, [service]);
+  if (clone && wanted.standby !== "hot") assertStoppable(observation, wanted.id, [service]);
   await cleanUpFailures(session, status, wanted.members);
-  const removedContainer =
-    wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
+  const removedContainer = wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
   if (removedContainer) {
-    const withoutStandby = withoutStandbyConstraints(
-      cib,
-      hotDeclaration.members,
-    );
+    const withoutStandby = withoutStandbyConstraints(cib, hotDeclaration.members);
     // The program's constraints on a group are deleted with the group, so they are reported. Those on a clone move to
     // the service.
     const cibToReport =
-      wanted.standby === "hot"
-        ? withoutStandby
-        : withoutOwnConstraints(session, withoutStandby, service);
+      wanted.standby === "hot" ? withoutStandby : withoutOwnConstraints(session, withoutStandby, service);
     warnAboutLostReferences(session, cibToReport, removedContainer.id);
   }
-  const containerId =
-    wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
+  const containerId = wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
   const { cib: before } = await transact(session, wanted.id, (current) => [
-    ...planGroupOrHotStandby(
-      current.cib,
-      wanted,
-      previous,
-      isOwnOn(session.program, service),
-    ),
-    ...restoreContainerCommands(
-      session,
-      current.cib,
-      containerId,
-      replacedGroupId,
-    ),
+    ...planGroupOrHotStandby(current.cib, wanted, previous, isOwnOn(session.program, service)),
+    ...restoreContainerCommands(session, current.cib, containerId, replacedGroupId),
   ]);
   await cleanUpBlocked(session, status, wanted.members);
   // In hot standby, the service must also start on the nodes on which it had failed. Clean up only after the change,
   // because the service could otherwise have moved to such a node.
-  const hasFailed = status.failures.some(
-    (failure) => failure.resource === service,
-  );
-  if (wanted.standby === "hot" && hasFailed)
-    await cleanUpResource(session, service);
-  return {
-    existed:
-      before.groups.has(wanted.id) ||
-      hotStandbyParts(hotDeclaration, before).clone !== undefined,
-  };
+  const hasFailed = status.failures.some((failure) => failure.resource === service);
+  if (wanted.standby === "hot" && hasFailed) await cleanUpResource(session, service);
+  return { existed: before.groups.has(wanted.id) || hotStandbyParts(hotDeclaration, before).clone !== undefined };
 }
 
 /**
@@ -136,28 +96,16 @@ export function restoreHotStandbyCommands(
   { resourceId, group }: { resourceId: string; group?: string },
   createdInBatch: ReadonlySet<string>,
 ): PcsCommand[] {
-  const removedStandby = findHotStandbySnapshot(session, {
-    resourceId,
-    ...(group === undefined ? {} : { group }),
-  });
-  if (!removedStandby || group === undefined || cib.primitives.has(resourceId))
-    return [];
+  const removedStandby = findHotStandbySnapshot(session, { resourceId, ...(group === undefined ? {} : { group }) });
+  if (!removedStandby || group === undefined || cib.primitives.has(resourceId)) return [];
   const deleting = session.journal.removed.deleting;
-  const createdMembers = membersCreatedInBatch(
-    session,
-    group,
-    createdInBatch,
-  ).filter(
+  const createdMembers = membersCreatedInBatch(session, group, createdInBatch).filter(
     (id) => removedStandby.members.includes(id) && !cib.primitives.has(id),
   );
   const isComplete = removedStandby.members.every(
-    (id) =>
-      id === resourceId ||
-      createdMembers.includes(id) ||
-      (cib.primitives.has(id) && !deleting.has(id)),
+    (id) => id === resourceId || createdMembers.includes(id) || (cib.primitives.has(id) && !deleting.has(id)),
   );
-  if (!isComplete || (createdMembers.at(-1) ?? resourceId) !== resourceId)
-    return [];
+  if (!isComplete || (createdMembers.at(-1) ?? resourceId) !== resourceId) return [];
   const primitives = new Map(cib.primitives);
   for (const id of new Set([...createdMembers, resourceId]))
     primitives.set(id, {
@@ -171,9 +119,7 @@ export function restoreHotStandbyCommands(
       { id: group, standby: "hot", ...removedStandby },
       { standby: "hot", ...removedStandby },
     ),
-    ...(cib.clones.has(clone)
-      ? []
-      : restoreConstraintsCommands(session, cib, [clone], new Set())),
+    ...(cib.clones.has(clone) ? [] : restoreConstraintsCommands(session, cib, [clone], new Set())),
     ...finishMoveCommands(cib, removedStandby.otherAddresses),
   ];
 }
@@ -182,31 +128,19 @@ export function restoreHotStandbyCommands(
  * Returns the CIB without the references from the program's own constraints on the service. Those constraints move to
  * the service when its clone is deleted, so they need no warning.
  */
-function withoutOwnConstraints(
-  session: ClusterSession,
-  cib: Cib,
-  service: string,
-): Cib {
+function withoutOwnConstraints(session: ClusterSession, cib: Cib, service: string): Cib {
   const isOwn = isOwnOn(session.program, service);
-  const references = cib.references.filter(
-    ({ kind, id }) => kind !== "constraint" || !isOwn(id),
-  );
+  const references = cib.references.filter(({ kind, id }) => kind !== "constraint" || !isOwn(id));
   return { ...cib, references };
 }
 
 /** Returns the CIB without the references from the hot standby's own constraints, whose deletion needs no warning. */
 function withoutStandbyConstraints(cib: Cib, members: readonly string[]): Cib {
   const { service, addresses } = hotStandbyParts({ members }, cib);
-  const standbyConstraints = findStandbyConstraints(
-    cib,
-    addresses,
-    hotStandbyCloneId(service),
-  );
+  const standbyConstraints = findStandbyConstraints(cib, addresses, hotStandbyCloneId(service));
   return {
     ...cib,
-    references: cib.references.filter(
-      (reference) => !standbyConstraints.some(({ id }) => id === reference.id),
-    ),
+    references: cib.references.filter((reference) => !standbyConstraints.some(({ id }) => id === reference.id)),
   };
 }
 
@@ -214,16 +148,10 @@ function withoutStandbyConstraints(cib: Cib, members: readonly string[]): Cib {
  * Removes the `pulumi-leaves-others` mark after a change from hot to cold standby, once the service runs on only one
  * node.
  */
-export async function finishHotToCold(
-  session: ClusterSession,
-  cib: Cib,
-  members: readonly string[],
-): Promise<void> {
+export async function finishHotToCold(session: ClusterSession, cib: Cib, members: readonly string[]): Promise<void> {
   if (clearHotToColdCommands(cib, members).length > 0)
-    await transact(
-      session,
-      `finish the change to cold standby of ${members.join(" and ")}`,
-      (current) => clearHotToColdCommands(current.cib, members),
+    await transact(session, `finish the change to cold standby of ${members.join(" and ")}`, (current) =>
+      clearHotToColdCommands(current.cib, members),
     );
 }
 
@@ -233,45 +161,25 @@ export async function awaitGroupInHotStandby(
   id: string,
   members: readonly string[],
 ): Promise<StartedResources | undefined> {
-  const { service, addresses } = hotStandbyParts(
-    { members },
-    (await observeRecent(session)).cib,
-  );
+  const { service, addresses } = hotStandbyParts({ members }, (await observeRecent(session)).cib);
   return waitForHotStandby(session, id, { service, addresses });
 }
 
 /**
  * Returns "cold" if the CIB has the group, "hot" if it has the service's hot standby clone, and otherwise undefined.
  */
-export function detectStandbyMode(
-  cib: Cib,
-  id: string,
-  members: readonly string[],
-): "hot" | "cold" | undefined {
+export function detectStandbyMode(cib: Cib, id: string, members: readonly string[]): "hot" | "cold" | undefined {
   if (cib.groups.has(id)) return "cold";
   const { service, clone } = hotStandbyParts({ members }, cib);
   return clone?.content === service ? "hot" : undefined;
 }
 
 /** Returns one line of text for each difference between the hot standby in the CIB and its declaration. */
-export function describeStandbyDrift(
-  cib: Cib,
-  declared: DeclaredGroup,
-): string[] {
+export function describeStandbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
-  const configured = findStandbyConstraints(
-    cib,
-    addresses,
-    hotStandbyCloneId(service),
-  );
-  const missing = desiredStandbyConstraints(
-    addresses,
-    hotStandbyCloneId(service),
-  ).filter(
-    (desired) =>
-      !configured.some((constraint) =>
-        matchesStandbyConstraint(constraint, desired),
-      ),
+  const configured = findStandbyConstraints(cib, addresses, hotStandbyCloneId(service));
+  const missing = desiredStandbyConstraints(addresses, hotStandbyCloneId(service)).filter(
+    (desired) => !configured.some((constraint) => matchesStandbyConstraint(constraint, desired)),
   );
   const meta = { interleave: "true", ...declared.meta };
   return [
@@ -288,19 +196,13 @@ export function describeStandbyDrift(
       ),
     ...declared.members
       // A member that was stopped for a delete or an update has its own id in `pulumi-staged`, so any value counts.
-      .filter((member) =>
-        hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
-      )
+      .filter((member) => hasStagedMark(cib.primitives.get(member) ?? { meta: {} }))
       .map((member) => `${member} is waiting to be started`),
   ];
 }
 
 /** Warns if the hot standby in the CIB differs from its declaration, and returns whether it does. */
-export function reportStandbyDrift(
-  session: ClusterSession,
-  cib: Cib,
-  declared: DeclaredGroup,
-): boolean {
+export function reportStandbyDrift(session: ClusterSession, cib: Cib, declared: DeclaredGroup): boolean {
   const lines = describeStandbyDrift(cib, declared);
   if (lines.length > 0)
     session.reporter.warn(
@@ -311,25 +213,14 @@ export function reportStandbyDrift(
 }
 
 /** Whether a change from hot to cold standby is unfinished: a member still has the `pulumi-leaves-others` mark. */
-export function isHotToColdUnfinished(
-  cib: Cib,
-  members: readonly string[],
-): boolean {
-  return members.some(
-    (id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}),
-  );
+export function isHotToColdUnfinished(cib: Cib, members: readonly string[]): boolean {
+  return members.some((id) => hotToColdMark in (cib.primitives.get(id)?.meta ?? {}));
 }
 
 /** Returns the node that runs both the addresses and the service, or undefined if there is none. */
-export function hotStandbyActiveNode(
-  { status }: Observation,
-  members: readonly string[],
-): string | undefined {
+export function hotStandbyActiveNode({ status }: Observation, members: readonly string[]): string | undefined {
   const node = findCommonStartedNode(status, members.slice(0, -1));
-  return node !== undefined &&
-    nodesRunningService(status, members.at(-1) ?? "").includes(node)
-    ? node
-    : undefined;
+  return node !== undefined && nodesRunningService(status, members.at(-1) ?? "").includes(node) ? node : undefined;
 }
 
 /**
@@ -347,28 +238,17 @@ export async function deleteHotStandby(
   const { clone } = hotStandbyParts({ members }, cib);
   if (!clone) return;
   const withoutStandby = withoutStandbyConstraints(cib, members);
-  warnAboutLostReferences(
-    session,
-    withoutOwnConstraints(session, withoutStandby, clone.content),
-    clone.id,
-  );
-  const existingMembers = (current: Cib) =>
-    members.filter((member) => current.primitives.has(member));
+  warnAboutLostReferences(session, withoutOwnConstraints(session, withoutStandby, clone.content), clone.id);
+  const existingMembers = (current: Cib) => members.filter((member) => current.primitives.has(member));
   await withStoppedResourcesInError(session, existingMembers(cib), async () => {
     await stopResources(session, id, existingMembers);
     await transact(session, `delete ${id}`, ({ cib: current }) =>
       hotStandbyParts({ members }, current).clone
         ? [
-            ...planHotStandbyTeardown(
-              current,
-              members,
-              isOwnOn(session.program, clone.content),
-            ).commands,
+            ...planHotStandbyTeardown(current, members, isOwnOn(session.program, clone.content)).commands,
             // Start them in the same transaction: if the run is interrupted after it, no later run would start them.
             ...releaseHeldStoppedCommands(
-              staying.filter((member) =>
-                hasStagedMark(current.primitives.get(member) ?? { meta: {} }),
-              ),
+              staying.filter((member) => hasStagedMark(current.primitives.get(member) ?? { meta: {} })),
             ),
           ]
         : [],

@@ -3,16 +3,8 @@
  * hotStandby.ts.
  */
 import { z } from "zod";
-import {
-  type Observation,
-  observeRecent,
-  observeShared,
-} from "../../cluster/cibReader";
-import {
-  abandonContainer,
-  isAbandoned,
-  reclaimContainer,
-} from "../../operations/abandonedGroup";
+import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
+import { abandonContainer, isAbandoned, reclaimContainer } from "../../operations/abandonedGroup";
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import {
   hasRecordedPosition,
@@ -29,39 +21,21 @@ import {
   planBlockedStarts,
   type FindStartBlockers,
 } from "../../operations/leaveGroup";
-import {
-  checkAddresses,
-  checkPorts,
-  recheckEndpoints,
-} from "../../cluster/await/serviceCheck";
+import { checkAddresses, checkPorts, recheckEndpoints } from "../../cluster/await/serviceCheck";
 import { holdDependents } from "../../operations/holdDependents";
-import {
-  expectedRemovalPredicate,
-  warnAboutLostReferences,
-} from "../../operations/references";
+import { expectedRemovalPredicate, warnAboutLostReferences } from "../../operations/references";
 import { findActiveNode } from "../../cluster/await/activeNode";
 import { waitForClone } from "../../cluster/await/clone";
 import { findCommonStartedNode, waitForStart } from "../../cluster/await/start";
-import {
-  assertStoppable,
-  withStoppedResourcesInError,
-  stopResources,
-} from "../../operations/stop";
+import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../operations/stop";
 import { waitForDependentDeletes } from "../../operations/deleteOrder";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import {
-  ungroupCommands,
-  removeFromTagsCommands,
-  removeMembersCommands,
-} from "../../model/removal";
+import { ungroupCommands, removeFromTagsCommands, removeMembersCommands } from "../../model/removal";
 import { holdsWaitingForGroup, removeHolds } from "../../model/holds";
-import {
-  assertNotInCloneOrBundle,
-  assertNoSharedParts,
-} from "../../model/unsupported";
+import { assertNotInCloneOrBundle, assertNoSharedParts } from "../../model/unsupported";
 import { isInNetworkNamespace } from "../../model/addresses";
 import { parsePrefix } from "../../model/values";
 import {
@@ -72,22 +46,11 @@ import {
   stagedMark,
   releaseHeldStoppedCommands,
 } from "../../model/staging";
-import type {
-  ResourceGroupArgs,
-  ResourceGroupOutputs,
-} from "../../sdk/resourceGroup";
+import type { ResourceGroupArgs, ResourceGroupOutputs } from "../../sdk/resourceGroup";
 import { maxDisruptionSchema, resourceSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import {
-  groupPreviewCommands,
-  previewGroupChange,
-} from "../../preview/resourcePreview";
-import {
-  incomingMembersByGroup,
-  departingMembers,
-  planGroup,
-  type DeclaredGroup,
-} from "../../plan/group";
+import { groupPreviewCommands, previewGroupChange } from "../../preview/resourcePreview";
+import { incomingMembersByGroup, departingMembers, planGroup, type DeclaredGroup } from "../../plan/group";
 import { planConstraintDeletion } from "../../plan/constraint";
 import { hotStandbyParts } from "../../plan/hotStandby";
 import {
@@ -112,39 +75,20 @@ import {
 } from "../../lifecycle/schema";
 import { findSurvivors } from "./survivors";
 import { verifyOnRefresh, verifyStarted } from "../primitives/verify";
-import {
-  assertGroupStopStrandsNoMail,
-  assertHotToColdStrandsNoMail,
-} from "../primitives/mailQueues";
-import {
-  isBeingReplaced,
-  replacedId,
-  previousIfSameObject,
-  withoutReplaced,
-} from "../../lifecycle/replacements";
+import { assertGroupStopStrandsNoMail, assertHotToColdStrandsNoMail } from "../primitives/mailQueues";
+import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { reapplyDependents } from "../../lifecycle/reapplyDependents";
 import { readAttributes } from "../../plan/primitive";
-import {
-  dependencyTimeoutSeconds,
-  waitForDependencies,
-} from "../../operations/dependencies";
+import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Properties } from "../../lifecycle/resourceType";
 import { recordStartBlockers } from "../../operations/startBlockers";
-import {
-  heldElsewhere,
-  isDeclared,
-  ownClone,
-  standsAlone,
-  withClone,
-} from "../../manifest/queries";
+import { heldElsewhere, isDeclared, ownClone, standsAlone, withClone } from "../../manifest/queries";
 import { groupTraits } from "../../manifest/traits";
 
 const schema = inputsOf<ResourceGroupArgs>()({
   members: z
-    .array(id, {
-      error: `must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]`,
-    })
+    .array(id, { error: `must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]` })
     .min(1, `is empty, but a group must have at least one member`)
     .superRefine((members, context) => {
       for (const [index, member] of members.entries())
@@ -187,67 +131,39 @@ export const resourceGroup = define<GroupState>()({
   async preflight({ session, inputs, previous }) {
     const { cib, status } = await observeShared(session);
     const previousOfSameObject = previousIfSameObject(inputs, previous);
-    await assertHotToColdStrandsNoMail(
-      session,
-      { cib, status },
-      inputs,
-      previousOfSameObject,
-    );
+    await assertHotToColdStrandsNoMail(session, { cib, status }, inputs, previousOfSameObject);
     withWaitingMembersInError(cib, inputs, () =>
       groupPreviewCommands(
         withoutReplaced(cib, inputs, previous),
         desiredGroup(session, cib, inputs),
-        previousOfSameObject
-          ? toDeclaredGroup(previousOfSameObject)
-          : adoptionBaseline(inputs, cib),
+        previousOfSameObject ? toDeclaredGroup(previousOfSameObject) : adoptionBaseline(inputs, cib),
       ),
     );
   },
 
   async apply({ session, inputs, previous }) {
     const { resourceId, members } = inputs;
-    const observation = await waitForMembers(
-      session,
-      inputs,
-      previous?.members ?? [],
-    );
+    const observation = await waitForMembers(session, inputs, previous?.members ?? []);
     const { cib, status } = observation;
     const wanted = desiredGroup(session, cib, inputs);
-    const baseline = previous
-      ? toDeclaredGroup(previous)
-      : adoptionBaseline(inputs, cib);
+    const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
     await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
     if (inputs.standby === "hot" || previous?.standby === "hot") {
-      const result = await applyHotStandby(
-        session,
-        observation,
-        wanted,
-        baseline,
-        replacedId(session, inputs),
-      );
-      if (inputs.standby === "hot")
-        await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
+      const result = await applyHotStandby(session, observation, wanted, baseline, replacedId(session, inputs));
+      if (inputs.standby === "hot") await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
       markGroupReconciled(session, resourceId, members);
-      return {
-        ...result,
-        outputs: recordForeignMembers(session, inputs, previous),
-      };
+      return { ...result, outputs: recordForeignMembers(session, inputs, previous) };
     }
     // Plan once and discard the result, so that a conflict throws before any member is stopped.
-    withWaitingMembersInError(cib, inputs, () =>
-      planGroup(cib, wanted, baseline),
-    );
+    withWaitingMembersInError(cib, inputs, () => planGroup(cib, wanted, baseline));
     const leaving = departingMembers(cib, wanted, baseline?.members ?? []);
-    const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(
-      ([, ids]) => ids,
-    );
+    const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(([, ids]) => ids);
     assertStoppable(observation, resourceId, [...moving, ...leaving]);
     await cleanUpFailures(session, status, members);
     for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
       await leaveGroup(session, group, arriving, resourceId);
     // The first departing member is removed last, after the new members have joined, so that the group is never empty.
-    const leave = (departing: readonly string[]) =>
-      leaveGroup(session, resourceId, departing, undefined, wanted.clone);
+    const leave = (departing: readonly string[]) => leaveGroup(session, resourceId, departing, undefined, wanted.clone);
     await leave(leaving.slice(1));
     warnAboutRestarts(session, cib, wanted);
     const { cib: before } = await transact(
@@ -256,24 +172,10 @@ export const resourceGroup = define<GroupState>()({
       (current, createdInBatch) => [
         ...planGroup(
           current.cib,
-          {
-            ...wanted,
-            awaits: recordStartBlockers(
-              session,
-              current.cib,
-              [resourceId, ...members],
-              createdInBatch,
-            ),
-          },
+          { ...wanted, awaits: recordStartBlockers(session, current.cib, [resourceId, ...members], createdInBatch) },
           baseline,
         ),
-        ...restoreContainerCommands(
-          session,
-          current.cib,
-          resourceId,
-          replacedId(session, inputs),
-          createdInBatch,
-        ),
+        ...restoreContainerCommands(session, current.cib, resourceId, replacedId(session, inputs), createdInBatch),
         ...removeHolds(holdsWaitingForGroup(current.cib, resourceId)),
       ],
       { makes: resourceId },
@@ -284,14 +186,8 @@ export const resourceGroup = define<GroupState>()({
     await leave(leaving.slice(0, 1));
     // A targeted run may never create the constraints or the clone that the program declares on a member, so the member
     // does not wait for them.
-    const findStartBlockers: FindStartBlockers = (
-      currentCib,
-      member,
-      createdInBatch,
-    ) =>
-      session.pulumi.isTargeted()
-        ? []
-        : recordStartBlockers(session, currentCib, [member], createdInBatch);
+    const findStartBlockers: FindStartBlockers = (currentCib, member, createdInBatch) =>
+      session.pulumi.isTargeted() ? [] : recordStartBlockers(session, currentCib, [member], createdInBatch);
     // This includes members that an interrupted run removed from the group but did not start.
     await startStandalone(
       session,
@@ -301,27 +197,21 @@ export const resourceGroup = define<GroupState>()({
     const { cib: after } = await observeRecent(session);
     await startFormerMembers(
       session,
-      (previous
-        ? findStoppedFormerMembers(session, previous, after)
-        : []
-      ).filter((member) => !members.includes(member)),
+      (previous ? findStoppedFormerMembers(session, previous, after) : []).filter(
+        (member) => !members.includes(member),
+      ),
       isDisabled(cib.groups.get(resourceId) ?? { meta: {} }),
       findStartBlockers,
     );
     // A former member may wait for a constraint that was deleted outside Pulumi. Pulumi sees no diff for that
     // constraint, so create it again here, and wait for the member to start.
     for (const member of previous?.members ?? [])
-      if (
-        !members.includes(member) &&
-        (await reapplyDependents(session, { resourceId: member }))
-      )
+      if (!members.includes(member) && (await reapplyDependents(session, { resourceId: member })))
         await waitForStart(session, member, [member]);
     const { cib: finalCib } = await observeRecent(session);
     const waiting = (previous?.members ?? []).filter((member) => {
       const primitive = finalCib.primitives.get(member);
-      const waitsOutsideGroup =
-        primitive?.group === undefined &&
-        primitive?.meta[stagedMark] === resourceId;
+      const waitsOutsideGroup = primitive?.group === undefined && primitive?.meta[stagedMark] === resourceId;
       return waitsOutsideGroup && !members.includes(member);
     });
     // Pulumi may diff a former member after this update. Mark it dirty, so that it is updated and starts although its
@@ -349,8 +239,7 @@ export const resourceGroup = define<GroupState>()({
       isReplacement,
     ),
 
-  blocksStart: ({ session, inputs: { resourceId, members } }) =>
-    hasWaitingMembers(session, resourceId, members),
+  blocksStart: ({ session, inputs: { resourceId, members } }) => hasWaitingMembers(session, resourceId, members),
 
   async awaitReady({ session, inputs }) {
     const { resourceId, members, standby } = inputs;
@@ -365,17 +254,12 @@ export const resourceGroup = define<GroupState>()({
         ? await awaitGroupInHotStandby(session, resourceId, members)
         : // In a program in another language, a Clone may take the group over during the wait. The Clone then waits for the instances itself.
           await waitForStart(session, resourceId, (currentCib) =>
-            ownClone(session.program, currentCib.groups.get(resourceId)) ===
-            undefined
-              ? members
-              : [],
+            ownClone(session.program, currentCib.groups.get(resourceId)) === undefined ? members : [],
           );
     if (!started) return {};
     const { node: activeNode, cib, status } = started;
     await finishHotToCold(session, cib, members);
-    const running = inputs.members.filter(
-      (member) => status.resources.get(member)?.role === "Started",
-    );
+    const running = inputs.members.filter((member) => status.resources.get(member)?.role === "Started");
     const addresses = running.flatMap((member) => addressOf(cib, member));
     await checkAddresses(session, activeNode, addresses);
     // Skip the port and `verify` checks if an operator keeps a member stopped.
@@ -387,13 +271,11 @@ export const resourceGroup = define<GroupState>()({
         inputs.listeningPorts ?? [],
         addresses.map((address) => address.ip),
       );
-    if (running.length === inputs.members.length)
-      await verifyStarted(session, inputs, started);
+    if (running.length === inputs.members.length) await verifyStarted(session, inputs, started);
     return { activeNode };
   },
 
-  placedResources: ({ members, standby }) =>
-    standby === "hot" ? members.slice(0, -1) : members,
+  placedResources: ({ members, standby }) => (standby === "hot" ? members.slice(0, -1) : members),
 
   async read({ session, state }) {
     const observation = await observeShared(session);
@@ -423,13 +305,9 @@ export const resourceGroup = define<GroupState>()({
       // A member is still held stopped. The object that it waits for may no longer be declared, so the group needs an
       // update.
       (group?.members ?? []).some(
-        (id) =>
-          state.members.includes(id) &&
-          hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
+        (id) => state.members.includes(id) && hasStagedMark(cib.primitives.get(id) ?? { meta: {} }),
       );
-    const passesVerify =
-      !isHealthy ||
-      (await verifyOnRefresh(session, state, { node, cib, status }));
+    const passesVerify = !isHealthy || (await verifyOnRefresh(session, state, { node, cib, status }));
     return {
       ...state,
       standby: isHot ? standby : undefined,
@@ -444,13 +322,8 @@ export const resourceGroup = define<GroupState>()({
         )
         .concat(leaving),
       meta: readAttributes((group ?? clone)?.meta ?? {}, state.meta),
-      ...(isHealthy && passesVerify && !needsUpdate
-        ? {}
-        : { incomplete: true }),
-      activeNode: findActiveNode(
-        status,
-        isHot ? state.members.slice(0, -1) : (group?.members ?? []),
-      ),
+      ...(isHealthy && passesVerify && !needsUpdate ? {} : { incomplete: true }),
+      activeNode: findActiveNode(status, isHot ? state.members.slice(0, -1) : (group?.members ?? [])),
     };
   },
 
@@ -459,19 +332,12 @@ export const resourceGroup = define<GroupState>()({
     const { cib } = await observeRecent(session);
     const configuredGroup = cib.groups.get(state.resourceId);
     // An interrupted run may have deleted the group without starting its former members.
-    if (!configuredGroup && state.standby !== "hot")
-      return startStandalone(session, state.members);
-    const isInAbandonedClone = isAbandoned(
-      cib.clones.get(configuredGroup?.parent?.id ?? ""),
-    );
+    if (!configuredGroup && state.standby !== "hot") return startStandalone(session, state.members);
+    const isInAbandonedClone = isAbandoned(cib.clones.get(configuredGroup?.parent?.id ?? ""));
     if (!isInAbandonedClone) assertNotInCloneOrBundle(configuredGroup);
     assertNoSharedParts(configuredGroup);
-    const container =
-      state.standby === "hot"
-        ? hotStandbyParts(state, cib).clone
-        : configuredGroup;
-    if (container && isDisabled(container))
-      session.journal.removed.disabled.add(state.resourceId);
+    const container = state.standby === "hot" ? hotStandbyParts(state, cib).clone : configuredGroup;
+    if (container && isDisabled(container)) session.journal.removed.disabled.add(state.resourceId);
     const isPermanent = !isRollback && !isBeingReplaced(session, state);
     const heldMembers = state.members.filter((member) => {
       const primitive = cib.primitives.get(member);
@@ -484,13 +350,10 @@ export const resourceGroup = define<GroupState>()({
     });
     const survivors = findSurvivors(session, state, heldMembers);
     // If all members are known to stay, nothing stops and no mail is stranded.
-    const allStay = state.members.every((member) =>
-      survivors.staying.includes(member),
-    );
+    const allStay = state.members.every((member) => survivors.staying.includes(member));
     if (isPermanent && !allStay) {
       await assertGroupStopStrandsNoMail(session, cib, state);
-      for (const id of state.members)
-        session.journal.checks.mailQueuesChecked.add(id);
+      for (const id of state.members) session.journal.checks.mailQueuesChecked.add(id);
     }
     const mayStopSurvivor = [...survivors.staying, ...survivors.uncertain].some(
       (member) => !isTargetRoleStopped(cib.primitives.get(member)!),
@@ -498,17 +361,10 @@ export const resourceGroup = define<GroupState>()({
     if (container && isInAbandonedClone)
       return abandonContainer(session, state.resourceId, container.id, {
         staying: survivors.staying,
-        uncertain: heldMembers.filter(
-          (member) => !survivors.staying.includes(member),
-        ),
+        uncertain: heldMembers.filter((member) => !survivors.staying.includes(member)),
       });
     if (container && isPermanent && mayStopSurvivor && !isDisabled(container)) {
-      await abandonContainer(
-        session,
-        state.resourceId,
-        container.id,
-        survivors,
-      );
+      await abandonContainer(session, state.resourceId, container.id, survivors);
       const leaving = (configuredGroup?.members ?? []).filter(
         (member) => cib.primitives.get(member)?.meta[movingMark] === member,
       );
@@ -519,126 +375,78 @@ export const resourceGroup = define<GroupState>()({
       const wasDisabled = container !== undefined && isDisabled(container);
       const staying = isBeingReplaced(session, state)
         ? []
-        : state.members.filter(
-            (member) =>
-              cib.primitives.has(member) &&
-              mustBeStartedByGroup(session, state, member),
-          );
-      await deleteHotStandby(
-        session,
-        state.resourceId,
-        state.members,
-        wasDisabled ? [] : staying,
-      );
+        : state.members.filter((member) => cib.primitives.has(member) && mustBeStartedByGroup(session, state, member));
+      await deleteHotStandby(session, state.resourceId, state.members, wasDisabled ? [] : staying);
       return startFormerMembers(session, staying, wasDisabled);
     }
     const declaredMembersIn = (current: Cib): string[] =>
-      (current.groups.get(state.resourceId)?.members ?? []).filter((member) =>
-        state.members.includes(member),
-      );
+      (current.groups.get(state.resourceId)?.members ?? []).filter((member) => state.members.includes(member));
     if (declaredMembersIn(cib).length === configuredGroup.members.length)
       warnAboutLostReferences(session, cib, state.resourceId);
-    await withStoppedResourcesInError(
-      session,
-      declaredMembersIn(cib),
-      async () => {
-        await stopResources(session, state.resourceId, (current) => {
-          assertNotInCloneOrBundle(current.groups.get(state.resourceId));
-          return declaredMembersIn(current);
-        });
-        const { cib: stopped } = await transact(
-          session,
-          `delete ${state.resourceId}`,
-          (observation, createdInBatch) => {
-            const { cib: current } = observation;
-            const group = current.groups.get(state.resourceId);
-            if (!group) return [];
-            assertNotInCloneOrBundle(group);
-            assertNoSharedParts(group);
-            markDependentsDirty(session, current, group.id);
-            const members = declaredMembersIn(current);
-            // Start the remaining members in the same transaction: if the run is interrupted after it, no later run would
-            // start them.
-            const staying = isBeingReplaced(session, state)
-              ? []
-              : members.filter((member) => {
-                  const { meta } = current.primitives.get(member)!;
-                  // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startStandalone` below.
-                  return (
-                    mustBeStartedByGroup(session, state, member) &&
-                    hasStagedMark({ meta }) &&
-                    meta[movingMark] !== member
-                  );
-                });
-            const roleCommands = [
-              ...keepDisabledCommands(current, group, members),
-              ...(isDisabled(group)
-                ? convertToDisabledCommands(current, staying)
-                : releaseHeldStoppedCommands(staying)),
-            ];
-            if (members.length === group.members.length)
-              return [
-                ...holdDependents(
-                  session,
-                  observation,
-                  group.id,
-                  createdInBatch,
-                ),
-                ...removeFromTagsCommands(current, group.id),
-                ...ungroupCommands(current, group),
-                ...roleCommands,
-              ];
-            const foreign = group.members.filter(
-              (member) => !members.includes(member),
-            );
-            const constraints = current.constraints.filter(({ id }) =>
-              current.references.some(
-                (reference) =>
-                  reference.id === id && reference.resources.includes(group.id),
-              ),
-            );
-            const isRemovedWithResources = expectedRemovalPredicate(
-              session,
-              current,
-            );
-            const isOwn = ({ id }: { id: string }): boolean =>
-              isRemovedWithResources(id);
-            const remainingConstraints = constraints.filter(
-              (constraint) => !isOwn(constraint),
-            );
-            session.reporter.warn(
-              group.id,
-              `is left in the cluster, because it contains ${foreign.join(", ")}, which this program did not declare.` +
-                (remainingConstraints.length > 0
-                  ? ` The constraints on it are also left: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
-                  : ""),
-            );
-            return [
-              ...constraints
-                .filter(isOwn)
-                .flatMap(({ id, kind }) =>
-                  planConstraintDeletion(current, kind, id),
-                ),
-              ...(members.length > 0
-                ? [
-                    ...removeMembersCommands(current, group, members),
-                    ...roleCommands,
-                  ]
-                : []),
-            ];
-          },
+    await withStoppedResourcesInError(session, declaredMembersIn(cib), async () => {
+      await stopResources(session, state.resourceId, (current) => {
+        assertNotInCloneOrBundle(current.groups.get(state.resourceId));
+        return declaredMembersIn(current);
+      });
+      const { cib: stopped } = await transact(session, `delete ${state.resourceId}`, (observation, createdInBatch) => {
+        const { cib: current } = observation;
+        const group = current.groups.get(state.resourceId);
+        if (!group) return [];
+        assertNotInCloneOrBundle(group);
+        assertNoSharedParts(group);
+        markDependentsDirty(session, current, group.id);
+        const members = declaredMembersIn(current);
+        // Start the remaining members in the same transaction: if the run is interrupted after it, no later run would
+        // start them.
+        const staying = isBeingReplaced(session, state)
+          ? []
+          : members.filter((member) => {
+              const { meta } = current.primitives.get(member)!;
+              // A member that is marked to become standalone (`pulumi-moves-to`) is started by `startStandalone` below.
+              return (
+                mustBeStartedByGroup(session, state, member) && hasStagedMark({ meta }) && meta[movingMark] !== member
+              );
+            });
+        const roleCommands = [
+          ...keepDisabledCommands(current, group, members),
+          ...(isDisabled(group) ? convertToDisabledCommands(current, staying) : releaseHeldStoppedCommands(staying)),
+        ];
+        if (members.length === group.members.length)
+          return [
+            ...holdDependents(session, observation, group.id, createdInBatch),
+            ...removeFromTagsCommands(current, group.id),
+            ...ungroupCommands(current, group),
+            ...roleCommands,
+          ];
+        const foreign = group.members.filter((member) => !members.includes(member));
+        const constraints = current.constraints.filter(({ id }) =>
+          current.references.some((reference) => reference.id === id && reference.resources.includes(group.id)),
         );
-        await startStandalone(session, declaredMembersIn(stopped));
-        if (!isBeingReplaced(session, state))
-          await startFormerMembers(
-            session,
-            declaredMembersIn(stopped)
-              .filter((member) => mustBeStartedByGroup(session, state, member))
-              .concat(findStoppedFormerMembers(session, state, stopped)),
-            container !== undefined && isDisabled(container),
-          );
-      },
-    );
+        const isRemovedWithResources = expectedRemovalPredicate(session, current);
+        const isOwn = ({ id }: { id: string }): boolean => isRemovedWithResources(id);
+        const remainingConstraints = constraints.filter((constraint) => !isOwn(constraint));
+        session.reporter.warn(
+          group.id,
+          `is left in the cluster, because it contains ${foreign.join(", ")}, which this program did not declare.` +
+            (remainingConstraints.length > 0
+              ? ` The constraints on it are also left: ${remainingConstraints.map(({ id }) => id).join(", ")}.`
+              : ""),
+        );
+        return [
+          ...constraints.filter(isOwn).flatMap(({ id, kind }) => planConstraintDeletion(current, kind, id)),
+          ...(members.length > 0 ? [...removeMembersCommands(current, group, members), ...roleCommands] : []),
+        ];
+      });
+      await startStandalone(session, declaredMembersIn(stopped));
+      if (!isBeingReplaced(session, state))
+        await startFormerMembers(
+          session,
+          declaredMembersIn(stopped)
+            .filter((member) => mustBeStartedByGroup(session, state, member))
+            .concat(findStoppedFormerMembers(session, state, stopped)),
+          container !== undefined && isDisabled(container),
+        );
+    });
   },
 });
 
@@ -654,9 +462,7 @@ function recordForeignMembers(
     session.pulumi.isTargeted() &&
     previous?.members.includes(member) === true &&
     previous.foreign?.includes(member) !== true;
-  const foreign = members.filter(
-    (member) => !isDeclared(session.program, member) && !wasDeclared(member),
-  );
+  const foreign = members.filter((member) => !isDeclared(session.program, member) && !wasDeclared(member));
   return foreign.length > 0 ? { foreign } : {};
 }
 
@@ -676,9 +482,7 @@ function recordDeferredMembers(
       `has left the group ${resourceId} and is stopped: it is not among the targets of this run. The next "pulumi up" without ` +
         `targets starts it, or deletes it.`,
     );
-  return deferred.length > 0
-    ? { members: [...members, ...deferred], incomplete: true }
-    : {};
+  return deferred.length > 0 ? { members: [...members, ...deferred], incomplete: true } : {};
 }
 
 /**
@@ -727,34 +531,18 @@ async function startFormerMembers(
 ): Promise<void> {
   if (members.length === 0) return;
   let waiting: ReadonlyMap<string, PcsCommand> = new Map();
-  await transact(
-    session,
-    `start ${members.join(" and ")}`,
-    ({ cib }, createdInBatch) => {
-      const staged = members.filter((member) =>
-        hasStagedMark(cib.primitives.get(member) ?? { meta: {} }),
-      );
-      if (wasDisabled) return convertToDisabledCommands(cib, staged);
-      waiting = planBlockedStarts(
-        cib,
-        staged,
-        findStartBlockers,
-        createdInBatch,
-      );
-      const starting = staged.filter((member) => !waiting.has(member));
-      return [...releaseHeldStoppedCommands(starting), ...waiting.values()];
-    },
-  );
-  for (const id of members)
-    if (!waiting.has(id)) await waitForStart(session, id, [id]);
+  await transact(session, `start ${members.join(" and ")}`, ({ cib }, createdInBatch) => {
+    const staged = members.filter((member) => hasStagedMark(cib.primitives.get(member) ?? { meta: {} }));
+    if (wasDisabled) return convertToDisabledCommands(cib, staged);
+    waiting = planBlockedStarts(cib, staged, findStartBlockers, createdInBatch);
+    const starting = staged.filter((member) => !waiting.has(member));
+    return [...releaseHeldStoppedCommands(starting), ...waiting.values()];
+  });
+  for (const id of members) if (!waiting.has(id)) await waitForStart(session, id, [id]);
 }
 
 /** Returns the declared group, with its clone and the members that are still in another group of the program. */
-function desiredGroup(
-  session: ClusterSession,
-  cib: Cib,
-  inputs: Inputs,
-): DeclaredGroup {
+function desiredGroup(session: ClusterSession, cib: Cib, inputs: Inputs): DeclaredGroup {
   const { resourceId: id, members } = inputs;
   return {
     ...withClone(session.program, cib, id, toDeclaredGroup(inputs)),
@@ -776,17 +564,12 @@ function waitForMembers(
   const deleting = session.journal.removed.deleting;
   // Whether a missing member was deleted only to be created again.
   const willReturn = (member: string): boolean =>
-    deleting.has(member) ||
-    hasRecordedPosition(session, { resourceId: member, group: resourceId });
+    deleting.has(member) || hasRecordedPosition(session, { resourceId: member, group: resourceId });
   return waitForDependencies(
     session,
     ({ primitives }) => {
-      const missing = members.filter(
-        (member) => !primitives.has(member) || deleting.has(member),
-      );
-      const deleted = missing.filter(
-        (member) => previous.includes(member) && !willReturn(member),
-      );
+      const missing = members.filter((member) => !primitives.has(member) || deleting.has(member));
+      const deleted = missing.filter((member) => previous.includes(member) && !willReturn(member));
       if (deleted.length > 0)
         throw new PacemakerError(
           "conflict",
@@ -810,17 +593,11 @@ function waitForMembers(
  * Runs `check`. If it throws a PacemakerError, the message is extended with the members that stay stopped until the
  * group exists. A run without a preview may have created them already.
  */
-function withWaitingMembersInError(
-  cib: Cib,
-  { resourceId, members }: Inputs,
-  check: () => void,
-): void {
+function withWaitingMembersInError(cib: Cib, { resourceId, members }: Inputs, check: () => void): void {
   try {
     check();
   } catch (error) {
-    const waiting = members.filter(
-      (id) => cib.primitives.get(id)?.meta[stagedMark] === resourceId,
-    );
+    const waiting = members.filter((id) => cib.primitives.get(id)?.meta[stagedMark] === resourceId);
     if (!(error instanceof PacemakerError) || waiting.length === 0) throw error;
     throw new PacemakerError(
       error.kind,
@@ -830,16 +607,10 @@ function withWaitingMembersInError(
 }
 
 /** Warns if a new member joins before existing members, because Pacemaker then restarts those. */
-function warnAboutRestarts(
-  session: ClusterSession,
-  cib: Cib,
-  wanted: DeclaredGroup,
-): void {
+function warnAboutRestarts(session: ClusterSession, cib: Cib, wanted: DeclaredGroup): void {
   const current = cib.groups.get(wanted.id)?.members ?? [];
   const firstNewIndex = wanted.members.findIndex((id) => !current.includes(id));
-  const restarted = wanted.members
-    .slice(firstNewIndex + 1)
-    .filter((id) => current.includes(id));
+  const restarted = wanted.members.slice(firstNewIndex + 1).filter((id) => current.includes(id));
   if (firstNewIndex >= 0 && restarted.length > 0)
     session.reporter.warn(
       wanted.id,
@@ -857,13 +628,7 @@ function addressOf(cib: Cib, member: string) {
   const { ip, cidr_netmask: netmask } = primitive.options;
   if (ip === undefined || isInNetworkNamespace(primitive)) return [];
   const prefix = netmask === undefined ? netmask : parsePrefix(netmask);
-  return [
-    {
-      resource: member,
-      ip,
-      ...(prefix === undefined ? {} : { cidrNetmask: prefix }),
-    },
-  ];
+  return [{ resource: member, ip, ...(prefix === undefined ? {} : { cidrNetmask: prefix }) }];
 }
 
 /**
@@ -871,13 +636,8 @@ function addressOf(cib: Cib, member: string) {
  * "update"`, or if the group is abandoned, in which case it may have lost members. Otherwise returns undefined.
  */
 function adoptionBaseline(inputs: Inputs, cib: Cib) {
-  const container =
-    inputs.standby === "hot"
-      ? hotStandbyParts(inputs, cib).clone
-      : cib.groups.get(inputs.resourceId);
-  return inputs.adopt === "update" || isAbandoned(container)
-    ? { members: [], meta: {} }
-    : undefined;
+  const container = inputs.standby === "hot" ? hotStandbyParts(inputs, cib).clone : cib.groups.get(inputs.resourceId);
+  return inputs.adopt === "update" || isAbandoned(container) ? { members: [], meta: {} } : undefined;
 }
 
 function toDeclaredGroup(inputs: Inputs): DeclaredGroup {

@@ -26,10 +26,7 @@ export function findSurvivors(
   const isStillMember = (id: string): boolean =>
     memberTypeNames.some(
       (typeName) =>
-        (
-          declaredAs(session.program, typeName, id) as
-            { group?: string } | undefined
-        )?.group === group.resourceId,
+        (declaredAs(session.program, typeName, id) as { group?: string } | undefined)?.group === group.resourceId,
     );
   const staying = members.filter(
     (id) =>
@@ -39,8 +36,5 @@ export function findSurvivors(
       // protection is outdated.
       (isTargeted && kept.protected.includes(id)),
   );
-  return {
-    staying,
-    uncertain: isTargeted ? members.filter((id) => !staying.includes(id)) : [],
-  };
+  return { staying, uncertain: isTargeted ? members.filter((id) => !staying.includes(id)) : [] };
 }

@@ -2,11 +2,7 @@
  * Implements the `reportCrashes` input of a SystemdResource: a systemd drop-in and a script on every node that report a
  * crash of the unit to Pacemaker at once.
  */
-import {
-  crashReportFiles,
-  dropInFolder,
-  dropInPath,
-} from "../../cluster/crashReport/dropIn";
+import { crashReportFiles, dropInFolder, dropInPath } from "../../cluster/crashReport/dropIn";
 import {
   installCrashReport,
   needsInstall,
@@ -59,10 +55,7 @@ function unitsWithFiles(state: ServiceState | undefined): string[] {
 }
 
 /** Whether `reportCrashes` is set, or files of an earlier run may remain. Otherwise no node needs to be queried. */
-export function involvesCrashReport(
-  inputs: ServiceState,
-  previous: ServiceState | undefined,
-): boolean {
+export function involvesCrashReport(inputs: ServiceState, previous: ServiceState | undefined): boolean {
   return inputs.reportCrashes === true || unitsWithFiles(previous).length > 0;
 }
 
@@ -90,8 +83,7 @@ export async function checkCrashReport(
     dropped: unitsWithFiles(previous).filter((other) => other !== wantedUnit),
     isRegistered,
   }).catch((error: unknown) => {
-    if (!(error instanceof PacemakerError) || error.kind !== "rights")
-      throw error;
+    if (!(error instanceof PacemakerError) || error.kind !== "rights") throw error;
     // Rethrow as a conflict so that the preview fails. It would report a "rights" error only as a warning.
     throw new PacemakerError(
       "conflict",
@@ -103,41 +95,27 @@ export async function checkCrashReport(
     resource,
     plan.nodes.map(({ at }) => ({ ...at.inspection, node: at.node })),
   );
-  const withoutMainProcess = formatNodesWhere(
-    plan,
-    (node) => node.mainProcess === "never",
-  );
+  const withoutMainProcess = formatNodesWhere(plan, (node) => node.mainProcess === "never");
   if (withoutMainProcess !== "")
     throw new PacemakerError(
       "conflict",
       `${resource}: reportCrashes cannot work for ${fullUnitName(unit)} on ${withoutMainProcess}: the unit has no main process, so systemd ` +
         `does not notice a crash. Set unit to the service that runs the daemon, or remove reportCrashes. Nothing was changed.`,
     );
-  const withUnknownMainProcess = formatNodesWhere(
-    plan,
-    (node) => node.mainProcess === "unknown",
-  );
+  const withUnknownMainProcess = formatNodesWhere(plan, (node) => node.mainProcess === "unknown");
   if (withUnknownMainProcess !== "")
     warn(
       resource,
       `systemd does not know the main process of ${fullUnitName(unit)} on ${withUnknownMainProcess}, so a crash is reported only when all its ` +
         `processes have ended. Set PIDFile in the unit.`,
     );
-  const assertAllowed = limitRolloutDisruption(
-    resource,
-    inputs.maxDisruption,
-    resource,
-  );
-  for (const { at, reloads } of plan.nodes)
-    if (reloads) assertAllowed(at, { argv: [["systemctl", "reload", unit]] });
+  const assertAllowed = limitRolloutDisruption(resource, inputs.maxDisruption, resource);
+  for (const { at, reloads } of plan.nodes) if (reloads) assertAllowed(at, { argv: [["systemctl", "reload", unit]] });
   return plan;
 }
 
 /** Returns the names of the nodes that pass the test, sorted and separated by commas. */
-function formatNodesWhere(
-  { nodes }: CrashReportPlan,
-  test: (node: CrashReportNodePlan) => boolean,
-): string {
+function formatNodesWhere({ nodes }: CrashReportPlan, test: (node: CrashReportNodePlan) => boolean): string {
   return nodes
     .filter(test)
     .map(({ at }) => at.node)
@@ -153,18 +131,10 @@ export function describeCrashReport(plan: CrashReportPlan | undefined): void {
     if (nodes !== "") session.reporter.previewOnce(resource, text);
   };
   for (const dropped of plan.dropped) {
-    const nodes = formatNodesWhere(plan, (node) =>
-      node.dropped.includes(dropped),
-    );
-    reportIfAny(
-      nodes,
-      `this change will remove ${dropInPath(resource, dropped)} and its script from ${nodes}.`,
-    );
+    const nodes = formatNodesWhere(plan, (node) => node.dropped.includes(dropped));
+    reportIfAny(nodes, `this change will remove ${dropInPath(resource, dropped)} and its script from ${nodes}.`);
   }
-  const installs = formatNodesWhere(
-    plan,
-    ({ files }) => files.paths.length > 0,
-  );
+  const installs = formatNodesWhere(plan, ({ files }) => files.paths.length > 0);
   reportIfAny(
     installs,
     `this change will install ${dropInPath(resource, unit)} and its script on ${installs}, so that systemd reports a crash to Pacemaker.`,
@@ -185,11 +155,7 @@ export async function withCrashReport<Result>(
   session: ClusterSession,
   plan: CrashReportPlan | undefined,
   change: () => Promise<Result>,
-): Promise<{
-  result: Result;
-  pendingNodes: readonly string[];
-  state: CrashReportState;
-}> {
+): Promise<{ result: Result; pendingNodes: readonly string[]; state: CrashReportState }> {
   if (!plan) return { result: await change(), pendingNodes: [], state: {} };
   const { resource, unit, dropped, down, isRegistered } = plan;
   const wantedUnits = unit === undefined ? [] : [unit];
@@ -210,35 +176,21 @@ export async function withCrashReport<Result>(
       `the drop-in of reportCrashes could not be updated on ${down.join(", ")} (offline). Run "pulumi up" again when the node is back online.`,
     );
   const units = [...wantedUnits, ...(down.length > 0 ? dropped : [])];
-  return {
-    result,
-    pendingNodes: [...down, ...lostNodes],
-    state: units.length > 0 ? { crashReportUnits: units } : {},
-  };
+  return { result, pendingNodes: [...down, ...lostNodes], state: units.length > 0 ? { crashReportUnits: units } : {} };
 }
 
 /**
  * Removes the files from the nodes that did not have them before. The state does not record the files of a failed
  * change, so no later run would remove them.
  */
-async function undoInstall(
-  session: ClusterSession,
-  plan: CrashReportPlan,
-): Promise<void> {
+async function undoInstall(session: ClusterSession, plan: CrashReportPlan): Promise<void> {
   const { resource, unit } = plan;
   if (unit === undefined) return;
   const nodes = plan.nodes.filter(({ at }) =>
-    crashReportFiles(resource, unit).every(
-      ({ path }) => at.inspection.files[path]?.sha256 === undefined,
-    ),
+    crashReportFiles(resource, unit).every(({ path }) => at.inspection.files[path]?.sha256 === undefined),
   );
   await removeCrashReport({ ...plan, nodes }, [unit]).catch(() =>
-    warnAboutRemainingFiles(
-      session,
-      resource,
-      [unit],
-      formatNodesWhere(plan, needsInstall),
-    ),
+    warnAboutRemainingFiles(session, resource, [unit], formatNodesWhere(plan, needsInstall)),
   );
 }
 
@@ -273,41 +225,23 @@ export async function planCrashReportRemoval(
 }
 
 /** Removes the files in the plan, and warns about offline nodes, which keep theirs. */
-export async function deleteCrashReport(
-  session: ClusterSession,
-  plan: CrashReportPlan | undefined,
-): Promise<void> {
+export async function deleteCrashReport(session: ClusterSession, plan: CrashReportPlan | undefined): Promise<void> {
   if (!plan) return;
   await removeCrashReport(plan, plan.dropped);
-  if (plan.down.length > 0)
-    warnAboutRemainingFiles(
-      session,
-      plan.resource,
-      plan.dropped,
-      plan.down.join(", "),
-    );
+  if (plan.down.length > 0) warnAboutRemainingFiles(session, plan.resource, plan.dropped, plan.down.join(", "));
 }
 
 /**
  * Returns the drift of the drop-in on each node, for a refresh. If the nodes cannot be queried, it warns and leaves the
  * state unchanged.
  */
-export async function readCrashReport(
-  session: ClusterSession,
-  state: ServiceState,
-): Promise<CrashReportState> {
+export async function readCrashReport(session: ClusterSession, state: ServiceState): Promise<CrashReportState> {
   if (!state.reportCrashes) return {};
   const { resourceId: resource, pendingNodes = [] } = state;
   const [unit = state.unit] = unitsWithFiles(state);
   let plan: CrashReportPlan;
   try {
-    plan = await planCrashReport({
-      session,
-      resource,
-      unit,
-      dropped: [],
-      isRegistered: true,
-    });
+    plan = await planCrashReport({ session, resource, unit, dropped: [], isRegistered: true });
   } catch (error) {
     session.reporter.warn(
       resource,
@@ -323,9 +257,7 @@ export async function readCrashReport(
       nodePlan.files.paths.length > 0
         ? { ...nodePlan.files.differences }
         : { [dropInPath(resource, unit)]: "is not in effect yet" };
-    const differences = Object.entries(drift[node]).map((pair) =>
-      pair.join(" "),
-    );
+    const differences = Object.entries(drift[node]).map((pair) => pair.join(" "));
     session.reporter.warn(
       resource,
       `the drop-in of reportCrashes is not as declared on ${node}: ${differences.join("; ")}. "pulumi up" restores it.`,

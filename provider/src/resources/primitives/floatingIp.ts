@@ -2,17 +2,10 @@
 import type { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { assertPostfixNotBoundTo } from "../../postfix/remote/instance";
-import {
-  checkAddresses,
-  recheckEndpoints,
-} from "../../cluster/await/serviceCheck";
+import { checkAddresses, recheckEndpoints } from "../../cluster/await/serviceCheck";
 import { assertAgentAcceptsOptions } from "../../cluster/preflight/agents";
 import { findCommonStartedNode } from "../../cluster/await/start";
-import {
-  isInNetworkNamespace,
-  isClusterManagedInterface,
-  assertAddressNotInUse,
-} from "../../model/addresses";
+import { isInNetworkNamespace, isClusterManagedInterface, assertAddressNotInUse } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
 import { networkKey, sameAddress } from "../../model/network";
 import { sameOption } from "../../model/options";
@@ -40,11 +33,7 @@ import {
   incompleteIfHeldStopped,
   type DeclaredPrimitive,
 } from "../../plan/primitive";
-import {
-  operationsFromInputs,
-  readMonitorInterval,
-  readTimeouts,
-} from "../../plan/operations";
+import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import { primitivesDeclared } from "../../manifest/queries";
 import { addressTraits } from "../../manifest/traits";
 
@@ -77,25 +66,16 @@ export const floatingIp = define<FloatingIpOutputs>()({
 
     async checkOnNodes(session, observation, inputs: Inputs) {
       const { resourceId, group } = inputs;
-      const configuredIp =
-        observation.cib.primitives.get(resourceId)?.options.ip;
+      const configuredIp = observation.cib.primitives.get(resourceId)?.options.ip;
       if (configuredIp !== undefined && !sameAddress(configuredIp, inputs.ip))
-        await assertPostfixNotBoundTo(
-          session,
-          observation,
-          resourceId,
-          configuredIp,
-        );
-      const options = optionsToValidate(
-        observation.cib,
-        toDeclaredPrimitive(inputs),
-      );
+        await assertPostfixNotBoundTo(session, observation, resourceId, configuredIp);
+      const options = optionsToValidate(observation.cib, toDeclaredPrimitive(inputs));
       // If a cluster resource creates the interface, possibly in this run, the nodes may not have it yet, and the agent
       // cannot validate the options.
       const isManagedInterface =
         options?.nic !== undefined &&
-        [observation.cib.primitives, primitivesDeclared(session.program)].some(
-          (primitives) => isClusterManagedInterface(primitives, options?.nic),
+        [observation.cib.primitives, primitivesDeclared(session.program)].some((primitives) =>
+          isClusterManagedInterface(primitives, options?.nic),
         );
       if (options && !isManagedInterface)
         await assertAgentAcceptsOptions(
@@ -111,13 +91,8 @@ export const floatingIp = define<FloatingIpOutputs>()({
     },
 
     async checkHealth(session, inputs, started) {
-      if (
-        started &&
-        !isInNetworkNamespace({ options: asStrings(inputs.options) })
-      )
-        await checkAddresses(session, started.node, [
-          { resource: inputs.resourceId, ...inputs },
-        ]);
+      if (started && !isInNetworkNamespace({ options: asStrings(inputs.options) }))
+        await checkAddresses(session, started.node, [{ resource: inputs.resourceId, ...inputs }]);
       await verifyStarted(session, inputs, started);
     },
   }),
@@ -130,27 +105,19 @@ export const floatingIp = define<FloatingIpOutputs>()({
     `"ocf:heartbeat:IPaddr2" if the nodes should share the address.`,
 
   // An address on a loopback or dummy interface is not checked: a load balancer has the same address on purpose.
-  networkAddress: ({ ip, nic = "" }) =>
-    holdsUnknown(ip) || /^(lo|dummy)/.test(String(nic))
-      ? undefined
-      : String(ip),
+  networkAddress: ({ ip, nic = "" }) => (holdsUnknown(ip) || /^(lo|dummy)/.test(String(nic)) ? undefined : String(ip)),
 
   importPrimitive(primitive) {
     if (primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
     const { ip, cidr_netmask: netmask, nic, ...options } = primitive.options;
     void [netmask, nic]; // `read` fills in these two inputs.
-    return {
-      ...importedMemberInputs(primitive),
-      ip,
-      options: importedValues(options),
-    };
+    return { ...importedMemberInputs(primitive), ip, options: importedValues(options) };
   },
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
     const primitive = cib.primitives.get(state.resourceId);
-    if (!primitive || primitive.agent !== "ocf:heartbeat:IPaddr2")
-      return undefined;
+    if (!primitive || primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
     const node = findCommonStartedNode(status, [state.resourceId]);
     const { ip, cidr_netmask: netmask } = primitive.options;
     const prefix = netmask === undefined ? undefined : parsePrefix(netmask);
@@ -163,24 +130,14 @@ export const floatingIp = define<FloatingIpOutputs>()({
       (await recheckEndpoints(session, {
         resource: state.resourceId,
         node,
-        addresses: [
-          {
-            resource: state.resourceId,
-            ip,
-            ...(prefix === undefined ? {} : { cidrNetmask: prefix }),
-          },
-        ],
+        addresses: [{ resource: state.resourceId, ip, ...(prefix === undefined ? {} : { cidrNetmask: prefix }) }],
         ports: [],
       }));
     const passesVerify =
-      !isHealthy ||
-      state.group !== undefined ||
-      (await verifyOnRefresh(session, state, { node, cib, status }));
+      !isHealthy || state.group !== undefined || (await verifyOnRefresh(session, state, { node, cib, status }));
     return {
       ...state,
-      ip: sameAddress(primitive.options.ip ?? "", state.ip)
-        ? state.ip
-        : (primitive.options.ip ?? ""),
+      ip: sameAddress(primitive.options.ip ?? "", state.ip) ? state.ip : (primitive.options.ip ?? ""),
       cidrNetmask: prefix,
       nic: primitive.options.nic,
       monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
@@ -190,10 +147,7 @@ export const floatingIp = define<FloatingIpOutputs>()({
       ...incompleteIfInterrupted(primitive),
       ...incompleteIfHeldStopped(primitive, state.group),
       ...(isHealthy && passesVerify ? {} : { incomplete: true }),
-      activeNode:
-        state.group === undefined
-          ? status.resources.get(state.resourceId)?.nodes[0]
-          : undefined,
+      activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
     };
   },
 });
@@ -222,13 +176,10 @@ function optionsToValidate(
   const configured = cib.primitives.get(id)?.options ?? {};
   const hasChanged =
     Object.entries(options).some(
-      ([name, value]) =>
-        !sameOption("ocf:heartbeat:IPaddr2", name, configured[name], value),
+      ([name, value]) => !sameOption("ocf:heartbeat:IPaddr2", name, configured[name], value),
     ) || absent.some((name) => configured[name] !== undefined);
   if (!hasChanged) return undefined;
-  const kept = Object.entries(configured).filter(
-    ([name]) => !absent.includes(name),
-  );
+  const kept = Object.entries(configured).filter(([name]) => !absent.includes(name));
   return { ...Object.fromEntries(kept), ...options };
 }
 
@@ -237,15 +188,9 @@ function optionsToValidate(
  * both an interface and a prefix length, the agent accepts any address. Otherwise it looks for a route to the address's
  * network.
  */
-function validationCacheKey({
-  ip: address = "",
-  ...others
-}: Record<string, string>) {
+function validationCacheKey({ ip: address = "", ...others }: Record<string, string>) {
   const prefix = parsePrefix(others.cidr_netmask ?? "");
-  const network =
-    prefix === undefined
-      ? address
-      : networkKey(address, others.nic === undefined ? prefix : 0);
+  const network = prefix === undefined ? address : networkKey(address, others.nic === undefined ? prefix : 0);
   return JSON.stringify([network, Object.entries(others).sort()]);
 }
 
@@ -255,9 +200,7 @@ function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
     agents: ["ocf:heartbeat:IPaddr2"],
     options: {
       ip: inputs.ip,
-      ...(inputs.cidrNetmask === undefined
-        ? {}
-        : { cidr_netmask: String(inputs.cidrNetmask) }),
+      ...(inputs.cidrNetmask === undefined ? {} : { cidr_netmask: String(inputs.cidrNetmask) }),
       ...(inputs.nic === undefined ? {} : { nic: inputs.nic }),
       ...asStrings(inputs.options),
     },

@@ -16,11 +16,7 @@ export function importedMemberInputs({ group, meta }: Primitive): Properties {
 /** Returns the `meta` input, without `target-role`, which the operator controls, and our `pulumi-*` marks. */
 export function importedMeta(meta: Values): Properties | undefined {
   return importedValues(
-    Object.fromEntries(
-      Object.entries(meta).filter(
-        ([name]) => name !== "target-role" && !name.startsWith("pulumi-"),
-      ),
-    ),
+    Object.fromEntries(Object.entries(meta).filter(([name]) => name !== "target-role" && !name.startsWith("pulumi-"))),
   );
 }
 

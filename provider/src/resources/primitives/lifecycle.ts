@@ -3,35 +3,19 @@
  * CIB.
  */
 import { isDeepStrictEqual } from "node:util";
-import {
-  cleanUpBlocked,
-  recordAppliedMember,
-  prepareMember,
-  cleanUpAfterChange,
-} from "../../operations/member";
-import {
-  awaitHandover,
-  withoutReleasingResources,
-  type HandoverRequest,
-} from "../../operations/handover";
+import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange } from "../../operations/member";
+import { awaitHandover, withoutReleasingResources, type HandoverRequest } from "../../operations/handover";
 import { assertAddressChangeable } from "../../operations/heldAddress";
 import { withProbedAddressStopped } from "../../operations/probedAddress";
 import { restoreOrphan } from "../../operations/orphans";
 import { removeMember } from "../../operations/abandonedGroup";
-import {
-  hasRecordedPosition,
-  restorePrimitiveCommands,
-} from "../../operations/restore";
+import { hasRecordedPosition, restorePrimitiveCommands } from "../../operations/restore";
 import { waitForClone } from "../../cluster/await/clone";
 import { waitForStart, type StartedResources } from "../../cluster/await/start";
 import { waitForMember } from "../../cluster/await/hotStandby";
 import { warmUpConnections } from "../../preview/warmUp";
 import type { Plan } from "../../cluster/transaction/changes";
-import {
-  observeRecent,
-  observeShared,
-  type Observation,
-} from "../../cluster/cibReader";
+import { observeRecent, observeShared, type Observation } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -42,17 +26,8 @@ import {
   type DeclaredPrimitive,
 } from "../../plan/primitive";
 import { previewPrimitiveChange } from "../../preview/resourcePreview";
-import {
-  keepsSpellings,
-  recordExactOptions,
-  type OptionsState,
-} from "./optionSpellings";
-import {
-  isReplacedInSameGroup,
-  replacedId,
-  previousIfSameObject,
-  withoutReplaced,
-} from "../../lifecycle/replacements";
+import { keepsSpellings, recordExactOptions, type OptionsState } from "./optionSpellings";
+import { isReplacedInSameGroup, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
@@ -79,17 +54,9 @@ interface PrimitiveHooks<Inputs> {
    * @param previous the stored inputs, or undefined if the resource is new or is being replaced
    * @throws PacemakerError if another object conflicts with the inputs.
    */
-  readonly assertNoConflict?: (
-    cib: Cib,
-    inputs: Inputs,
-    previous: Inputs | undefined,
-  ) => void;
+  readonly assertNoConflict?: (cib: Cib, inputs: Inputs, previous: Inputs | undefined) => void;
   /** The part of the preflight check that queries the nodes. */
-  readonly checkOnNodes?: (
-    session: ClusterSession,
-    observation: Observation,
-    inputs: Inputs,
-  ) => Promise<void>;
+  readonly checkOnNodes?: (session: ClusterSession, observation: Observation, inputs: Inputs) => Promise<void>;
   /** Checks that the resource works after it has started. */
   readonly checkHealth?: (
     session: ClusterSession,
@@ -103,14 +70,7 @@ interface SharedOutputs {
   exactOptions?: true;
 }
 
-type SharedMembers =
-  | "preflight"
-  | "apply"
-  | "previewChange"
-  | "awaitReady"
-  | "placedResources"
-  | "delete"
-  | "traits";
+type SharedMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
 
 /** Returns every required handler except `read` for a resource type that manages one primitive. */
 export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
@@ -118,18 +78,12 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
   assertNoConflict = () => undefined,
   checkOnNodes,
   checkHealth,
-}: PrimitiveHooks<Inputs>): Pick<
-  ResourceType<Inputs, SharedOutputs>,
-  SharedMembers
-> {
+}: PrimitiveHooks<Inputs>): Pick<ResourceType<Inputs, SharedOutputs>, SharedMembers> {
   // The previous declaration, against which the plan finds the attributes to change or remove. It is undefined for a
   // new resource, unless that may update an existing primitive (`adopt: "update"`).
   const baselineOf = (inputs: Inputs, previous: Inputs | undefined) =>
     previous
-      ? {
-          ...toDeclaredPrimitive(previous),
-          keepsSpellings: keepsSpellings(previous),
-        }
+      ? { ...toDeclaredPrimitive(previous), keepsSpellings: keepsSpellings(previous) }
       : inputs.adopt === "update"
         ? adoptedPrimitiveBaseline
         : undefined;
@@ -141,22 +95,12 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
       if (checkOnNodes && !previous) warmUpConnections(session);
       const observation = await observeShared(session);
       const previousOfSameObject = previousIfSameObject(inputs, previous);
-      if (previous && !previousOfSameObject)
-        assertNotReplacedInClone(observation.cib, previous.resourceId);
+      if (previous && !previousOfSameObject) assertNotReplacedInClone(observation.cib, previous.resourceId);
       const cib = withoutReplaced(observation.cib, inputs, previous);
-      assertNoConflict(
-        withoutReleasingResources(session, cib, inputs),
-        inputs,
-        previousOfSameObject,
-      );
+      assertNoConflict(withoutReleasingResources(session, cib, inputs), inputs, previousOfSameObject);
       planPrimitive(
         cib,
-        withClone(
-          session.program,
-          cib,
-          inputs.resourceId,
-          toDeclaredPrimitive(inputs),
-        ),
+        withClone(session.program, cib, inputs.resourceId, toDeclaredPrimitive(inputs)),
         baselineOf(inputs, previousOfSameObject),
       );
       await checkOnNodes?.(session, observation, inputs);
@@ -168,23 +112,9 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
       const plan: Plan = (current, createdInBatch) => {
         const { cib } = current;
         assertNoConflict(cib, inputs, previous);
-        const wanted = withStartBlockers(
-          session,
-          cib,
-          inputs,
-          toDeclaredPrimitive(inputs),
-          createdInBatch,
-        );
-        const commands = planPrimitive(
-          cib,
-          wanted,
-          baselineOf(inputs, previous),
-        );
-        assertAddressChangeable(
-          current,
-          wanted,
-          previous && toDeclaredPrimitive(previous),
-        );
+        const wanted = withStartBlockers(session, cib, inputs, toDeclaredPrimitive(inputs), createdInBatch);
+        const commands = planPrimitive(cib, wanted, baselineOf(inputs, previous));
+        assertAddressChangeable(current, wanted, previous && toDeclaredPrimitive(previous));
         return commands;
       };
       // Plan once and discard the result, so that a conflict throws before any resource is stopped.
@@ -196,19 +126,8 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
           inputs.resourceId,
           (current, createdInBatch) => [
             ...plan(current, createdInBatch),
-            ...restorePrimitiveCommands(
-              session,
-              current.cib,
-              inputs,
-              createdInBatch,
-              replacedId(session, inputs),
-            ),
-            ...restoreHotStandbyCommands(
-              session,
-              current.cib,
-              inputs,
-              createdInBatch,
-            ),
+            ...restorePrimitiveCommands(session, current.cib, inputs, createdInBatch, replacedId(session, inputs)),
+            ...restoreHotStandbyCommands(session, current.cib, inputs, createdInBatch),
           ],
           { group: inputs.group, makes: inputs.resourceId },
         );
@@ -223,12 +142,7 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
       await cleanUpBlocked(session, status, [inputs.resourceId]);
       return {
         ...(await recordAppliedMember(session, before, inputs)),
-        ...recordExactOptions(
-          session,
-          before.primitives.get(inputs.resourceId),
-          inputs,
-          previous,
-        ),
+        ...recordExactOptions(session, before.primitives.get(inputs.resourceId), inputs, previous),
       };
     },
 
@@ -240,48 +154,27 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
       if (group === undefined) delete inputsInOldGroup.group;
       else inputsInOldGroup.group = group;
       const hasMoved = group !== inputs.group;
-      if (
-        hasMoved &&
-        isDeepStrictEqual(
-          toDeclaredPrimitive(inputsInOldGroup),
-          toDeclaredPrimitive(previous),
-        )
-      )
-        return;
-      await previewPrimitiveChange(
-        session,
-        previous.resourceId,
-        isReplacement,
-        ({ cib, status }) => {
-          assertAddressChangeable(
-            { cib, status },
-            toDeclaredPrimitive(inputs),
-            toDeclaredPrimitive(previous),
-          );
-          const commands = planPrimitive(
+      if (hasMoved && isDeepStrictEqual(toDeclaredPrimitive(inputsInOldGroup), toDeclaredPrimitive(previous))) return;
+      await previewPrimitiveChange(session, previous.resourceId, isReplacement, ({ cib, status }) => {
+        assertAddressChangeable({ cib, status }, toDeclaredPrimitive(inputs), toDeclaredPrimitive(previous));
+        const commands = planPrimitive(
+          cib,
+          withClone(
+            session.program,
             cib,
-            withClone(
-              session.program,
-              cib,
-              inputs.resourceId,
-              toDeclaredPrimitive(
-                cib.primitives.has(previous.resourceId)
-                  ? inputsInOldGroup
-                  : inputs,
-              ),
-            ),
-            baselineOf(inputs, previous),
-          );
-          return { commands };
-        },
-      );
+            inputs.resourceId,
+            toDeclaredPrimitive(cib.primitives.has(previous.resourceId) ? inputsInOldGroup : inputs),
+          ),
+          baselineOf(inputs, previous),
+        );
+        return { commands };
+      });
     },
 
     async awaitReady({ session, inputs }) {
       const { resourceId, group } = inputs;
       const { cib } = await observeRecent(session);
-      const ownCloneIn = (currentCib: Cib) =>
-        ownClone(session.program, currentCib.primitives.get(resourceId));
+      const ownCloneIn = (currentCib: Cib) => ownClone(session.program, currentCib.primitives.get(resourceId));
       const clone = ownCloneIn(cib);
       if (clone !== undefined) {
         await waitForClone(session, clone);
@@ -299,15 +192,10 @@ export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
     },
 
     // Only the group reports the node of its members. Otherwise every failover would change each member's state.
-    placedResources: ({ resourceId, group }) =>
-      group === undefined ? [resourceId] : [],
+    placedResources: ({ resourceId, group }) => (group === undefined ? [resourceId] : []),
 
     delete: ({ session, state, isRollback }) =>
-      deleteDeclaredPrimitive(
-        session,
-        toDeclaredPrimitive(state),
-        willMemberReturn(session, state, isRollback),
-      ),
+      deleteDeclaredPrimitive(session, toDeclaredPrimitive(state), willMemberReturn(session, state, isRollback)),
   };
 }
 
@@ -320,10 +208,7 @@ export function willMemberReturn(
   state: CommonInputs & { readonly group?: string },
   isRollback: boolean,
 ): boolean {
-  return (
-    isReplacedInSameGroup(session, state) ||
-    (isRollback && hasRecordedPosition(session, state))
-  );
+  return isReplacedInSameGroup(session, state) || (isRollback && hasRecordedPosition(session, state));
 }
 
 /**
@@ -338,9 +223,7 @@ export async function deleteDeclaredPrimitive(
   isReplaced: boolean,
 ): Promise<void> {
   const { id, group, clone } = primitive;
-  await restoreOrphan(session, id, (cib) =>
-    planRecreateForDeletion(cib, primitive),
-  );
+  await restoreOrphan(session, id, (cib) => planRecreateForDeletion(cib, primitive));
   await removeMember(session, id, group, clone, isReplaced);
 }
 

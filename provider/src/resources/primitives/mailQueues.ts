@@ -3,11 +3,7 @@
  * Postfix does not run.
  */
 import type { ClusterNode } from "../../cluster/nodes/nodeSet";
-import {
-  readQueues,
-  readQueuesOf,
-  type Queues,
-} from "../../postfix/remote/queues";
+import { readQueues, readQueuesOf, type Queues } from "../../postfix/remote/queues";
 import {
   queuesOutput,
   assertNoMailStranded,
@@ -69,18 +65,12 @@ export async function readQueuesOutput(
   unit: string,
 ): Promise<Pick<MailQueueState, "queues">> {
   const instance = postfixInstanceOfUnit(unit);
-  return instance === undefined
-    ? {}
-    : toOptionalQueuesOutput(await readQueuesOf(session, nodes, instance));
+  return instance === undefined ? {} : toOptionalQueuesOutput(await readQueuesOf(session, nodes, instance));
 }
 
 /** Converts queues to the `queues` output. The output is omitted if no queue could be read. */
-export function toOptionalQueuesOutput(
-  queues: Queues | undefined,
-): Pick<MailQueueState, "queues"> {
-  return queues && queues.found.size > 0
-    ? { queues: queuesOutput(queues) }
-    : {};
+export function toOptionalQueuesOutput(queues: Queues | undefined): Pick<MailQueueState, "queues"> {
+  return queues && queues.found.size > 0 ? { queues: queuesOutput(queues) } : {};
 }
 
 /**
@@ -108,9 +98,7 @@ export async function previewStrandedMail(
   state: MailQueueState,
   mayQueryNodes: boolean,
 ): Promise<void> {
-  const hasQueuedMail = Object.values(state.queues ?? {}).some(
-    (queue) => countQueuedMessages(queue) > 0,
-  );
+  const hasQueuedMail = Object.values(state.queues ?? {}).some((queue) => countQueuedMessages(queue) > 0);
   if (!mayQueryNodes && !hasQueuedMail) return;
   const instance = postfixInstanceOfResource(state);
   if (instance === undefined) return;
@@ -138,13 +126,7 @@ export async function assertGroupStopStrandsNoMail(
 ): Promise<void> {
   for (const member of nodes) {
     const unit = findSystemdUnitName(cib, member) ?? "";
-    await assertNoMailStranded(
-      session,
-      resourceId,
-      unit,
-      strandedMail,
-      isAffected,
-    );
+    await assertNoMailStranded(session, resourceId, unit, strandedMail, isAffected);
   }
 }
 
@@ -160,10 +142,5 @@ export async function assertHotToColdStrandsNoMail(
 ): Promise<void> {
   if (previous?.standby !== "hot" || inputs.standby === "hot") return;
   const activeNode = findActiveNode(status, previous.members.slice(0, -1));
-  await assertGroupStopStrandsNoMail(
-    session,
-    cib,
-    inputs,
-    (node) => node !== activeNode,
-  );
+  await assertGroupStopStrandsNoMail(session, cib, inputs, (node) => node !== activeNode);
 }

@@ -3,14 +3,7 @@ import { z } from "zod";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { canonicalMonitorRole } from "../../plan/monitors";
 import type { Operations } from "../../plan/operations";
-import {
-  asStrings,
-  attributes,
-  schemaFailures,
-  text,
-  unknownValue,
-  type CheckFailure,
-} from "../../lifecycle/schema";
+import { asStrings, attributes, schemaFailures, text, unknownValue, type CheckFailure } from "../../lifecycle/schema";
 import type { Properties } from "../../lifecycle/resourceType";
 
 const operation = attributes({
@@ -30,16 +23,11 @@ type Attributes = z.output<typeof operation>;
 
 const monitorList = z
   .array(operation)
-  .min(1, {
-    error: `is empty, but must have one monitor per role, or be left out`,
-  })
+  .min(1, { error: `is empty, but must have one monitor per role, or be left out` })
   .superRefine(checkMonitorsDiffer);
 
 /** Checks that every monitor in the list has a valid and unique role, and a unique interval above zero. */
-function checkMonitorsDiffer(
-  monitors: readonly Attributes[],
-  context: z.RefinementCtx,
-): void {
+function checkMonitorsDiffer(monitors: readonly Attributes[], context: z.RefinementCtx): void {
   const roles = new Set<string>();
   const intervals = new Set<number>();
   for (const [index, monitor] of monitors.entries()) {
@@ -58,8 +46,7 @@ function checkMonitorsDiffer(
         message: `is ${JSON.stringify(role) ?? "missing"}, but each monitor of the list must have a different role`,
       });
     if (canonicalRole !== undefined) roles.add(canonicalRole);
-    const duration =
-      interval === undefined ? undefined : parseDuration(interval);
+    const duration = interval === undefined ? undefined : parseDuration(interval);
     if (duration === undefined) continue;
     if (duration === 0 || intervals.has(duration))
       context.addIssue({
@@ -75,31 +62,24 @@ function checkMonitorsDiffer(
  * One operation, or a list of monitors. `z.union` would only report that neither form matches, not which attribute is
  * wrong.
  */
-const operationOrList = z
-  .custom<Attributes | Attributes[]>()
-  .superRefine((value, context) => {
-    const schema = Array.isArray(value) ? monitorList : operation;
-    for (const issue of schema.safeParse(value).error?.issues ?? [])
-      context.issues.push({ ...issue, path: [...issue.path] } as never);
-  });
+const operationOrList = z.custom<Attributes | Attributes[]>().superRefine((value, context) => {
+  const schema = Array.isArray(value) ? monitorList : operation;
+  for (const issue of schema.safeParse(value).error?.issues ?? [])
+    context.issues.push({ ...issue, path: [...issue.path] } as never);
+});
 
-const operationName = text(
-  `the name of an operation, such as "monitor"`,
-  (value) => /^[a-z][a-z_-]*$/.test(value),
-);
+const operationName = text(`the name of an operation, such as "monitor"`, (value) => /^[a-z][a-z_-]*$/.test(value));
 
 /** The attributes of each operation, by operation name. Only `monitor` may be a list. */
-export const operationsSchema = z
-  .record(operationName, operationOrList)
-  .superRefine((byName, context) => {
-    for (const [name, value] of Object.entries(byName))
-      if (name !== "monitor" && Array.isArray(value))
-        context.addIssue({
-          code: "custom",
-          path: [name],
-          message: `is a list, but must be an object of names and values: only monitor takes a list`,
-        });
-  });
+export const operationsSchema = z.record(operationName, operationOrList).superRefine((byName, context) => {
+  for (const [name, value] of Object.entries(byName))
+    if (name !== "monitor" && Array.isArray(value))
+      context.addIssue({
+        code: "custom",
+        path: [name],
+        message: `is a list, but must be an object of names and values: only monitor takes a list`,
+      });
+});
 
 /** The schema of the plugin's `monitors` input, which other languages use instead of a list in `operations.monitor`. */
 const monitorsInputSchema = z.object({ monitors: monitorList.optional() });
@@ -109,8 +89,7 @@ export function validateMonitorsInput(inputs: Properties): CheckFailure[] {
   const { monitors } = inputs;
   const { monitor } = (inputs.operations ?? {}) as Properties;
   // An unknown value may turn out to be absent.
-  const isGiven = (value: unknown): boolean =>
-    value !== undefined && value !== unknownValue;
+  const isGiven = (value: unknown): boolean => value !== undefined && value !== unknownValue;
   if (isGiven(monitors) && isGiven(monitor))
     return [
       {

@@ -6,10 +6,7 @@
  */
 import type { Primitive } from "../../model/cib";
 import { respelledOptions, sameOption } from "../../model/options";
-import {
-  optionsKeepingCibSpelling,
-  readAttributes,
-} from "../../plan/primitive";
+import { optionsKeepingCibSpelling, readAttributes } from "../../plan/primitive";
 import { asStrings } from "../../lifecycle/schema";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -26,28 +23,19 @@ export interface OptionsState {
 }
 
 /** Whether the state allows the CIB to spell an option differently. */
-export const keepsSpellings = (state: OptionsState): boolean =>
-  state.exactOptions !== true;
+export const keepsSpellings = (state: OptionsState): boolean => state.exactOptions !== true;
 
 /**
  * Returns the values that the declared options have in the CIB, for a refresh. A tolerated spelling is not reported as
  * drift.
  */
-export function readOptions(
-  session: ClusterSession,
-  primitive: Primitive,
-  state: OptionsState,
-): Options | undefined {
-  const respelled = keepsSpellings(state)
-    ? respelledOptions(primitive, asStrings(state.options))
-    : [];
+export function readOptions(session: ClusterSession, primitive: Primitive, state: OptionsState): Options | undefined {
+  const respelled = keepsSpellings(state) ? respelledOptions(primitive, asStrings(state.options)) : [];
   warnAboutSpellings(session, state.resourceId, respelled);
   return readAttributes(
     primitive.options,
     state.options,
-    (name, actual, value) =>
-      respelled.includes(name) ||
-      sameOption(primitive.agent, name, actual, value),
+    (name, actual, value) => respelled.includes(name) || sameOption(primitive.agent, name, actual, value),
   );
 }
 
@@ -66,24 +54,14 @@ export function recordExactOptions(
   const declared = asStrings(inputs.options);
   const respelled =
     primitive && previous && keepsSpellings(previous)
-      ? optionsKeepingCibSpelling(
-          primitive,
-          declared,
-          asStrings(previous.options),
-        )
+      ? optionsKeepingCibSpelling(primitive, declared, asStrings(previous.options))
       : [];
   warnAboutSpellings(session, inputs.resourceId, respelled);
-  return respelled.length === 0 && Object.keys(declared).length > 0
-    ? { outputs: { exactOptions: true } }
-    : {};
+  return respelled.length === 0 && Object.keys(declared).length > 0 ? { outputs: { exactOptions: true } } : {};
 }
 
 /** Warns of agent options that the CIB spells differently from the program. It omits their values, which may be secrets. */
-function warnAboutSpellings(
-  session: ClusterSession,
-  resourceId: string,
-  names: readonly string[],
-): void {
+function warnAboutSpellings(session: ClusterSession, resourceId: string, names: readonly string[]): void {
   if (names.length > 0)
     session.reporter.warn(
       resourceId,

@@ -2,10 +2,7 @@
 import { z } from "zod";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
 import { findActiveNode } from "../../cluster/await/activeNode";
-import {
-  assertOptionsMatchMetadata,
-  findReloadableOptions,
-} from "../../cluster/preflight/metadata";
+import { assertOptionsMatchMetadata, findReloadableOptions } from "../../cluster/preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { assertAddressNotInUse } from "../../model/addresses";
@@ -23,13 +20,7 @@ import {
 import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
 import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import {
-  asStrings,
-  attributes,
-  checkOwnId,
-  id,
-  text,
-} from "../../lifecycle/schema";
+import { asStrings, attributes, checkOwnId, id, text } from "../../lifecycle/schema";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
@@ -37,12 +28,8 @@ import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
 import type { ClusterSession } from "../../session/clusterSession";
 
-const agent = text(
-  `an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`,
-  (value) =>
-    /^(ocf:[\w.-]+:[\w.-]+|(systemd|lsb|service):(?!-)[\w.:@\\-]+)$/.test(
-      value,
-    ),
+const agent = text(`an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`, (value) =>
+  /^(ocf:[\w.-]+:[\w.-]+|(systemd|lsb|service):(?!-)[\w.:@\\-]+)$/.test(value),
 );
 
 const schema = inputsOf<PrimitiveArgs>()({
@@ -83,65 +70,37 @@ export const primitive = define<PrimitiveOutputs>()({
   ...lifecycle,
 
   requiredFiles: ({ agent }) => agentPaths(String(agent)),
-  asPrimitive: ({ agent, options, meta }) => ({
-    agent,
-    options: asStrings(options),
-    meta: asStrings(meta),
-  }),
+  asPrimitive: ({ agent, options, meta }) => ({ agent, options: asStrings(options), meta: asStrings(meta) }),
   // Pacemaker's first probe adopts a unit that already runs, or stops it if it runs on several nodes. Unlike
   // SystemdResource, this type does not check for that, so its preview states the assumption.
   previewProviso: ({ agent }) =>
-    String(agent).startsWith("systemd:")
-      ? "if systemd is not already running it on any node"
-      : undefined,
+    String(agent).startsWith("systemd:") ? "if systemd is not already running it on any node" : undefined,
 
   // `operations` is omitted: pcs has written the agent's defaults to the CIB, and undeclared operations stay unchanged.
   importPrimitive: ({ agent, group, meta, options }) =>
     agent.startsWith("stonith:")
       ? undefined
-      : {
-          agent: shortAgentName(agent),
-          group,
-          meta: importedMeta(meta),
-          options: importedValues(options),
-        },
+      : { agent: shortAgentName(agent), group, meta: importedMeta(meta), options: importedValues(options) },
 
   async previewChange({ session, inputs, previous, isReplacement }) {
-    await lifecycle.previewChange({
-      session,
-      inputs,
-      previous,
-      isReplacement,
-    });
-    if (!isReplacement)
-      await previewReloadableOptions(session, inputs, previous);
+    await lifecycle.previewChange({ session, inputs, previous, isReplacement });
+    if (!isReplacement) await previewReloadableOptions(session, inputs, previous);
   },
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
     const configured = cib.primitives.get(state.resourceId);
     // A primitive with the same id but another agent is not this resource.
-    if (
-      !configured ||
-      !toDeclaredPrimitive(state).agents.includes(configured.agent)
-    )
-      return undefined;
+    if (!configured || !toDeclaredPrimitive(state).agents.includes(configured.agent)) return undefined;
     return {
       ...state,
       options: readOptions(session, configured, state),
       operations: readOperations(configured, state.operations),
       meta: readAttributes(configured.meta, state.meta),
-      utilization: readAttributes(
-        primitiveUtilization(configured),
-        state.utilization,
-        sameText,
-      ),
+      utilization: readAttributes(primitiveUtilization(configured), state.utilization, sameText),
       ...incompleteIfInterrupted(configured),
       ...incompleteIfHeldStopped(configured, state.group),
-      activeNode:
-        state.group === undefined
-          ? findActiveNode(status, [state.resourceId])
-          : undefined,
+      activeNode: state.group === undefined ? findActiveNode(status, [state.resourceId]) : undefined,
     };
   },
 });
@@ -150,12 +109,7 @@ function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
   const { resourceId, group } = inputs;
   return {
     id: resourceId,
-    agents: [
-      inputs.agent,
-      ...(inputs.agent.startsWith("systemd:")
-        ? [`${inputs.agent}.service`]
-        : []),
-    ],
+    agents: [inputs.agent, ...(inputs.agent.startsWith("systemd:") ? [`${inputs.agent}.service`] : [])],
     options: asStrings(inputs.options),
     hidesOptions: true,
     operations: declaredOperations(inputs) ?? {},
@@ -169,48 +123,23 @@ function toDeclaredPrimitive(inputs: Inputs): DeclaredPrimitive {
  * Throws if a new primitive would manage an IP address or a systemd unit that another resource already manages. An
  * existing duplicate is assumed to be intentional.
  */
-function assertNoDuplicate(
-  cib: Cib,
-  { resourceId, agent, options }: Inputs,
-): void {
+function assertNoDuplicate(cib: Cib, { resourceId, agent, options }: Inputs): void {
   if (cib.primitives.has(resourceId)) return;
   if (agent === "ocf:heartbeat:IPaddr2" && options?.ip !== undefined)
-    assertAddressNotInUse(
-      cib,
-      resourceId,
-      String(options.ip),
-      asStrings(options).nic,
-    );
+    assertAddressNotInUse(cib, resourceId, String(options.ip), asStrings(options).nic);
   if (!agent.startsWith("systemd:")) return;
   const unit = shortUnitName(agent.slice("systemd:".length));
-  assertNoSecondManager(cib, resourceId, {
-    unit,
-    names: new Set([fullUnitName(unit)]),
-  });
+  assertNoSecondManager(cib, resourceId, { unit, names: new Set([fullUnitName(unit)]) });
 }
 
 /** Reports in the preview which of the changed options the agent applies by a reload, without a restart. */
-async function previewReloadableOptions(
-  session: ClusterSession,
-  inputs: Inputs,
-  previous: Inputs,
-): Promise<void> {
-  const [newOptions, oldOptions] = [
-    asStrings(inputs.options),
-    asStrings(previous.options),
-  ];
+async function previewReloadableOptions(session: ClusterSession, inputs: Inputs, previous: Inputs): Promise<void> {
+  const [newOptions, oldOptions] = [asStrings(inputs.options), asStrings(previous.options)];
   const names = [...Object.keys(newOptions), ...Object.keys(oldOptions)];
-  const changed = [...new Set(names)].filter(
-    (name) => newOptions[name] !== oldOptions[name],
-  );
+  const changed = [...new Set(names)].filter((name) => newOptions[name] !== oldOptions[name]);
   try {
     const observation = await observeShared(session);
-    const reloadableNames = await findReloadableOptions(
-      session,
-      observation,
-      inputs.agent,
-      changed,
-    );
+    const reloadableNames = await findReloadableOptions(session, observation, inputs.agent, changed);
     if (reloadableNames.length > 0)
       session.reporter.preview(
         inputs.resourceId,

@@ -10,10 +10,7 @@ import {
   incompleteIfHeldStopped,
   type DeclaredPrimitive,
 } from "../../plan/primitive";
-import type {
-  StonithDeviceArgs,
-  StonithDeviceOutputs,
-} from "../../sdk/stonithDevice";
+import type { StonithDeviceArgs, StonithDeviceOutputs } from "../../sdk/stonithDevice";
 import { objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, text } from "../../lifecycle/schema";
@@ -25,15 +22,11 @@ import { fencingDeviceNodes } from "../nodeInputs";
 
 const useHostsInput = 'use the input "hosts"';
 
-const nodeName = text("the name of a node", (value) =>
-  /^[^\s,;:=]+$/.test(value),
-);
+const nodeName = text("the name of a node", (value) => /^[^\s,;:=]+$/.test(value));
 const plug = z.union([
   z.number(),
   // A node with two power supplies has two plugs, separated by a comma.
-  text(`one or more plug names, such as "1,2"`, (value) =>
-    /^[^\s,;:=]+(,[^\s,;:=]+)*$/.test(value),
-  ),
+  text(`one or more plug names, such as "1,2"`, (value) => /^[^\s,;:=]+(,[^\s,;:=]+)*$/.test(value)),
 ]);
 
 const hostsError =
@@ -41,9 +34,7 @@ const hostsError =
   `{ "node-01": 1, "node-02": "2,3" }`;
 
 const schema = inputsOf<StonithDeviceArgs>()({
-  agent: text(`a fence agent, such as "fence_ipmilan"`, (value) =>
-    /^fence_[\w.-]+$/.test(value),
-  ),
+  agent: text(`a fence agent, such as "fence_ipmilan"`, (value) => /^fence_[\w.-]+$/.test(value)),
   options: attributes({
     pcmk_host_list: useHostsInput,
     pcmk_host_map: useHostsInput,
@@ -53,11 +44,7 @@ const schema = inputsOf<StonithDeviceArgs>()({
     .union(
       [
         z.array(nodeName).min(1, hostsError),
-        z
-          .record(nodeName, plug)
-          .refine((plugs) => Object.keys(plugs).length > 0, {
-            error: hostsError,
-          }),
+        z.record(nodeName, plug).refine((plugs) => Object.keys(plugs).length > 0, { error: hostsError }),
       ],
       { error: hostsError },
     )
@@ -133,9 +120,7 @@ function optionsWithHosts({ options, hosts }: Inputs): Record<string, string> {
 function hostOptions(hosts: Inputs["hosts"]): Record<string, string> {
   if (hosts === undefined) return {};
   if (Array.isArray(hosts)) return { pcmk_host_list: hosts.join(" ") };
-  const pairs = Object.entries(hosts).map(
-    ([node, plugs]) => `${node}:${plugs}`,
-  );
+  const pairs = Object.entries(hosts).map(([node, plugs]) => `${node}:${plugs}`);
   return { pcmk_host_map: pairs.join(";") };
 }
 
@@ -143,13 +128,10 @@ function hostOptions(hosts: Inputs["hosts"]): Record<string, string> {
  * Converts the device's options in the CIB to the `hosts` input. It returns the declared value if that is equivalent or
  * undefined.
  */
-function readHosts(
-  options: Readonly<Record<string, string>>,
-  declaredHosts: Inputs["hosts"],
-): Inputs["hosts"] {
+function readHosts(options: Readonly<Record<string, string>>, declaredHosts: Inputs["hosts"]): Inputs["hosts"] {
   const { pcmk_host_list: list, pcmk_host_map: map } = options;
-  const isSame = Object.entries(hostOptions(declaredHosts)).every(
-    ([name, value]) => sameValue(name, options[name], value),
+  const isSame = Object.entries(hostOptions(declaredHosts)).every(([name, value]) =>
+    sameValue(name, options[name], value),
   );
   if (declaredHosts === undefined || isSame) return declaredHosts;
   if (map !== undefined)

@@ -3,43 +3,21 @@
  * node.
  */
 import { z } from "zod";
-import {
-  type Observation,
-  observeRecent,
-  observeShared,
-} from "../../cluster/cibReader";
-import {
-  cleanUpBlocked,
-  recordAppliedMember,
-  prepareMember,
-  cleanUpAfterChange,
-} from "../../operations/member";
-import {
-  changeUnit,
-  stopAndDisableUnitHook,
-  checkUnitTakeover,
-} from "../../operations/changeUnit";
+import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
+import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange } from "../../operations/member";
+import { changeUnit, stopAndDisableUnitHook, checkUnitTakeover } from "../../operations/changeUnit";
 import type { ChangeStep } from "../../preview/changePreview";
 import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
-import {
-  awaitHandover,
-  withoutReleasingResources,
-} from "../../operations/handover";
+import { awaitHandover, withoutReleasingResources } from "../../operations/handover";
 import { restorePrimitiveCommands } from "../../operations/restore";
 import { ignoreWarning } from "../../common/reporter";
 import { waitForStart } from "../../cluster/await/start";
 import { waitForMember } from "../../cluster/await/hotStandby";
-import {
-  reserveBatchSlot,
-  type BatchSlot,
-} from "../../cluster/transaction/batchSlots";
+import { reserveBatchSlot, type BatchSlot } from "../../cluster/transaction/batchSlots";
 import type { Plan } from "../../cluster/transaction/changes";
 import { transact } from "../../cluster/transaction/transact";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
-import {
-  assertPostfixSupportsHotStandby,
-  assertPostfixInstanceExists,
-} from "../../postfix/remote/instance";
+import { assertPostfixSupportsHotStandby, assertPostfixInstanceExists } from "../../postfix/remote/instance";
 import { warnOfPostfixDifferences } from "../../postfix/remote/configDifferences";
 import { findUnit, type UnitOnNodes } from "../../cluster/systemd/findUnit";
 import {
@@ -54,10 +32,7 @@ import { holdStoppedCommands } from "../../model/staging";
 import type { ClusterStatus } from "../../model/status";
 import { defaultPostfixInstance } from "../../postfix/instance";
 import { fullUnitName, shortUnitName } from "../../model/unit";
-import type {
-  SystemdResourceArgs,
-  SystemdResourceOutputs,
-} from "../../sdk/systemdResource";
+import type { SystemdResourceArgs, SystemdResourceOutputs } from "../../sdk/systemdResource";
 import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 import {
   checkCrashReport,
@@ -92,12 +67,7 @@ import {
   assertUnitChangeStrandsNoMail,
   previewStrandedMail,
 } from "./mailQueues";
-import {
-  isBeingReplaced,
-  replacedId,
-  previousIfSameObject,
-  withoutReplaced,
-} from "../../lifecycle/replacements";
+import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { willMemberReturn, deleteDeclaredPrimitive } from "./lifecycle";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
 import {
@@ -108,11 +78,7 @@ import {
   incompleteIfHeldStopped,
   type DeclaredPrimitive,
 } from "../../plan/primitive";
-import {
-  operationsFromInputs,
-  readMonitorInterval,
-  readTimeouts,
-} from "../../plan/operations";
+import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, Properties } from "../../lifecycle/resourceType";
 import { withStartBlockers } from "../../operations/startBlockers";
@@ -134,9 +100,7 @@ const schema = inputsOf<SystemdResourceArgs>()({
 type Inputs = z.output<typeof schema>;
 type Outputs = Partial<SystemdResourceOutputs> & CrashReportState;
 
-export const systemdResource = define<
-  SystemdResourceOutputs & CrashReportState
->()({
+export const systemdResource = define<SystemdResourceOutputs & CrashReportState>()({
   name: "systemdResource",
   schema,
   traits: systemdUnitTraits,
@@ -156,9 +120,7 @@ export const systemdResource = define<
     const { reportCrashes, ...otherInputs } = inputs;
     return {
       ...withoutColdStandby(reportCrashes === false ? otherInputs : inputs),
-      ...(typeof name === "string"
-        ? { unit: name.replace(/(?<=.)\.service$/, "") }
-        : {}),
+      ...(typeof name === "string" ? { unit: name.replace(/(?<=.)\.service$/, "") } : {}),
     };
   },
 
@@ -167,17 +129,8 @@ export const systemdResource = define<
     const { cib, status } = observation;
     const { resourceId, followWrapper } = inputs;
     const previousOfSameObject = previousIfSameObject(inputs, previous);
-    const cibWithoutReplaced = withoutReleasingResources(
-      session,
-      withoutReplaced(cib, inputs, previous),
-      inputs,
-    );
-    await assertUnitChangeStrandsNoMail(
-      session,
-      cib,
-      inputs,
-      previousOfSameObject,
-    );
+    const cibWithoutReplaced = withoutReleasingResources(session, withoutReplaced(cib, inputs, previous), inputs);
+    await assertUnitChangeStrandsNoMail(session, cib, inputs, previousOfSameObject);
     const units = await findUnit(
       session,
       { cib: cibWithoutReplaced, status },
@@ -185,8 +138,7 @@ export const systemdResource = define<
       inputs.unit,
       followWrapper === true,
       // If the unit is unchanged, the update reports these warnings instead.
-      (previous && isSameUnit(inputs, previous)) ||
-        session.pulumi.previewWasShown()
+      (previous && isSameUnit(inputs, previous)) || session.pulumi.previewWasShown()
         ? ignoreWarning
         : session.reporter.warnOnce,
     );
@@ -200,25 +152,14 @@ export const systemdResource = define<
       : inputs.adopt === "update"
         ? adoptedPrimitiveBaseline
         : undefined;
-    if (!baseline || !runsOtherUnit(agent, wanted))
-      planPrimitive(cibWithoutReplaced, wanted, baseline);
-    await checkUnitTakeover(
-      { ...observation, cib: cibWithoutReplaced },
-      inputs,
-      units,
-    );
+    if (!baseline || !runsOtherUnit(agent, wanted)) planPrimitive(cibWithoutReplaced, wanted, baseline);
+    await checkUnitTakeover({ ...observation, cib: cibWithoutReplaced }, inputs, units);
     const crashReport = await checkCrashReport(
       session,
       inputs,
       previousOfSameObject,
-      registrationOf(
-        agent,
-        desiredPrimitive(inputs, previousOfSameObject, units),
-        units.unit,
-      ),
-      session.pulumi.previewWasShown()
-        ? ignoreWarning
-        : session.reporter.warnOnce,
+      registrationOf(agent, desiredPrimitive(inputs, previousOfSameObject, units), units.unit),
+      session.pulumi.previewWasShown() ? ignoreWarning : session.reporter.warnOnce,
     );
     if (!session.pulumi.previewWasShown()) describeCrashReport(crashReport);
   },
@@ -234,17 +175,11 @@ export const systemdResource = define<
 
   async previewChange({ session, inputs, previous, isReplacement }) {
     await Promise.all([
-      previewPrimitiveChange(
-        session,
-        previous.resourceId,
-        isReplacement,
-        (observation) =>
-          planPreviewStep(session, observation, inputs, previous),
+      previewPrimitiveChange(session, previous.resourceId, isReplacement, (observation) =>
+        planPreviewStep(session, observation, inputs, previous),
       ),
       // An error here is reported by the preflight check or by the update.
-      previewCrashReport(session, inputs, previous, isReplacement).catch(
-        () => undefined,
-      ),
+      previewCrashReport(session, inputs, previous, isReplacement).catch(() => undefined),
     ]);
   },
 
@@ -253,8 +188,7 @@ export const systemdResource = define<
     if (mayQueryNodes) await warnIfNodesDiffer(session, state);
   },
 
-  isUnfinished: (state) =>
-    (state.pendingNodes ?? []).length > 0 || state.drift !== undefined,
+  isUnfinished: (state) => (state.pendingNodes ?? []).length > 0 || state.drift !== undefined,
 
   async awaitReady({ session, inputs }) {
     const { cib } = await observeRecent(session);
@@ -262,9 +196,7 @@ export const systemdResource = define<
     const registeredUnit = unitOfAgent(agent);
     const { resourceId, group = resourceId } = inputs;
     // The resource may still be in its group's hot standby clone, although it no longer declares a group.
-    const isHot =
-      cib.primitives.get(resourceId)?.parent?.id ===
-      hotStandbyCloneId(resourceId);
+    const isHot = cib.primitives.get(resourceId)?.parent?.id === hotStandbyCloneId(resourceId);
     if (inputs.group !== undefined || isHot) {
       const started = await waitForMember(session, resourceId, group);
       await verifyStarted(session, inputs, started);
@@ -275,8 +207,7 @@ export const systemdResource = define<
   },
 
   // Only the group reports the node of its members. Otherwise every failover would change each member's state.
-  placedResources: ({ resourceId, group }) =>
-    group === undefined ? [resourceId] : [],
+  placedResources: ({ resourceId, group }) => (group === undefined ? [resourceId] : []),
 
   async read({ session, state }) {
     const { cib, status } = await observeShared(session);
@@ -290,18 +221,14 @@ export const systemdResource = define<
       ...state,
       ...toOptionalQueuesOutput(queues),
       ...(await readCrashReport(session, { ...state, registeredUnit })),
-      unit:
-        registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
+      unit: registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
       registeredUnit,
       monitorInterval: readMonitorInterval(primitive, state.monitorInterval),
       timeouts: readTimeouts(primitive, state.timeouts),
       meta: readAttributes(primitive.meta, state.meta),
       ...incompleteIfInterrupted(primitive),
       ...incompleteIfHeldStopped(primitive, state.group),
-      activeNode:
-        state.group === undefined
-          ? status.resources.get(state.resourceId)?.nodes[0]
-          : undefined,
+      activeNode: state.group === undefined ? status.resources.get(state.resourceId)?.nodes[0] : undefined,
     };
   },
 
@@ -315,8 +242,7 @@ export const systemdResource = define<
       isBeingReplaced(session, state) ||
       !primitive ||
       session.journal.checks.mailQueuesChecked.has(resourceId);
-    if (!skipsMailCheck)
-      await assertNoMailStranded(session, resourceId, unit, state.strandedMail);
+    if (!skipsMailCheck) await assertNoMailStranded(session, resourceId, unit, state.strandedMail);
     const crashReport = await planCrashReportRemoval(session, state, unit);
     await deleteDeclaredPrimitive(
       session,
@@ -325,9 +251,7 @@ export const systemdResource = define<
     );
     await deleteCrashReport(session, crashReport);
     // A rollback restores the unit as systemd ran it before the cluster took it over.
-    const undoWarning =
-      isRollback &&
-      (await session.journal.disabledUnits.get(resourceId)?.undo());
+    const undoWarning = isRollback && (await session.journal.disabledUnits.get(resourceId)?.undo());
     if (undoWarning) session.reporter.warn(resourceId, undoWarning);
     if (primitive && !isRollback && !isBeingReplaced(session, state))
       await warnOfMailLeftBehind(session, resourceId, unit);
@@ -338,21 +262,12 @@ export const systemdResource = define<
  * If `verifySync` is set, warns about differences between the Postfix configurations of the nodes. An unreachable
  * cluster is reported elsewhere.
  */
-async function warnIfNodesDiffer(
-  session: ClusterSession,
-  inputs: Inputs & Outputs,
-): Promise<void> {
+async function warnIfNodesDiffer(session: ClusterSession, inputs: Inputs & Outputs): Promise<void> {
   const { resourceId, verifySync } = inputs;
   if (verifySync !== true) return;
   const instance = postfixInstanceOfResource(inputs) ?? defaultPostfixInstance;
   const observation = await observeShared(session).catch(() => undefined);
-  if (observation)
-    await warnOfPostfixDifferences(
-      session,
-      observation.status,
-      resourceId,
-      instance,
-    );
+  if (observation) await warnOfPostfixDifferences(session, observation.status, resourceId, instance);
 }
 
 /** Returns the unit of an agent such as "systemd:postfix". */
@@ -371,14 +286,7 @@ async function checkPostfix(
   unit: string,
 ): Promise<void> {
   await assertPostfixInstanceExists(session, status, resourceId, unit);
-  if (standby === "hot")
-    await assertPostfixSupportsHotStandby(
-      session,
-      status,
-      resourceId,
-      unit,
-      addresses,
-    );
+  if (standby === "hot") await assertPostfixSupportsHotStandby(session, status, resourceId, unit, addresses);
 }
 
 /** Whether the resource is in the CIB with a different systemd unit, which then has to be changed in place. */
@@ -392,24 +300,15 @@ function runsOtherUnit(agent: string, wanted: DeclaredPrimitive): boolean {
  * @param registered the unit that Pacemaker should run
  * @param wrapper a wrapper of that unit. It is accepted as the agent too, so that an adopted resource stays unchanged.
  */
-function toDeclaredPrimitive(
-  inputs: Inputs,
-  registered: string,
-  wrapper = registered,
-): DeclaredPrimitive {
+function toDeclaredPrimitive(inputs: Inputs, registered: string, wrapper = registered): DeclaredPrimitive {
   return {
     id: inputs.resourceId,
-    agents: [...new Set([registered, wrapper])].flatMap((unit) => [
-      `systemd:${unit}`,
-      `systemd:${unit}.service`,
-    ]),
+    agents: [...new Set([registered, wrapper])].flatMap((unit) => [`systemd:${unit}`, `systemd:${unit}.service`]),
     options: {},
     operations: operationsFromInputs(inputs.monitorInterval, inputs.timeouts),
     meta: asStrings(inputs.meta),
     ...(inputs.group === undefined ? {} : { group: inputs.group }),
-    ...(inputs.standby === "hot"
-      ? { clone: hotStandbyCloneId(inputs.resourceId) }
-      : {}),
+    ...(inputs.standby === "hot" ? { clone: hotStandbyCloneId(inputs.resourceId) } : {}),
   };
 }
 
@@ -417,18 +316,9 @@ function toDeclaredPrimitive(
  * Returns the primitive to write. A resource that was adopted with a wrapper unit keeps it until `followWrapper`
  * changes.
  */
-function desiredPrimitive(
-  inputs: Inputs,
-  previous: Inputs | undefined,
-  units: UnitOnNodes,
-): DeclaredPrimitive {
-  const keepsWrapper =
-    !previous || previous.followWrapper === inputs.followWrapper;
-  return toDeclaredPrimitive(
-    inputs,
-    units.unit,
-    keepsWrapper ? units.declared : units.unit,
-  );
+function desiredPrimitive(inputs: Inputs, previous: Inputs | undefined, units: UnitOnNodes): DeclaredPrimitive {
+  const keepsWrapper = !previous || previous.followWrapper === inputs.followWrapper;
+  return toDeclaredPrimitive(inputs, units.unit, keepsWrapper ? units.declared : units.unit);
 }
 
 /**
@@ -436,11 +326,7 @@ function desiredPrimitive(
  *
  * @param agent the resource's agent in the CIB, or "" if the resource does not exist
  */
-function registrationOf(
-  agent: string,
-  wanted: DeclaredPrimitive,
-  unit: string,
-): Registration {
+function registrationOf(agent: string, wanted: DeclaredPrimitive, unit: string): Registration {
   const isRegistered = wanted.agents.includes(agent);
   return { unit: isRegistered ? unitOfAgent(agent) : unit, isRegistered };
 }
@@ -457,32 +343,18 @@ async function previewCrashReport(
 ): Promise<void> {
   if (!involvesCrashReport(inputs, previous)) return;
   const unit = previous.registeredUnit ?? previous.unit;
-  if (isReplacement)
-    describeCrashReport(await planCrashReportRemoval(session, previous, unit));
+  if (isReplacement) describeCrashReport(await planCrashReportRemoval(session, previous, unit));
   else if (isSameUnit(inputs, previous))
-    describeCrashReport(
-      await checkCrashReport(
-        session,
-        inputs,
-        previous,
-        { unit, isRegistered: true },
-        ignoreWarning,
-      ),
-    );
+    describeCrashReport(await checkCrashReport(session, inputs, previous, { unit, isRegistered: true }, ignoreWarning));
 }
 
 /**
  * Returns the primitive that the previous inputs declared. Any member may still be in a hot standby clone, because its
  * group is updated after it, and a run may have been interrupted in between.
  */
-const previousPrimitive = (
-  previous: Inputs,
-  unit: string,
-): DeclaredPrimitive => ({
+const previousPrimitive = (previous: Inputs, unit: string): DeclaredPrimitive => ({
   ...toDeclaredPrimitive(previous, unit),
-  ...(previous.group === undefined
-    ? {}
-    : { clone: hotStandbyCloneId(previous.resourceId) }),
+  ...(previous.group === undefined ? {} : { clone: hotStandbyCloneId(previous.resourceId) }),
 });
 
 /** Creates or updates the primitive in the CIB, after stopping and disabling the unit in systemd on every node. */
@@ -517,18 +389,8 @@ async function registerUnit(
   const plan: Plan = ({ cib }, createdInBatch) => {
     assertNoSecondManager(cib, resourceId, units);
     return [
-      ...planPrimitive(
-        cib,
-        withStartBlockers(session, cib, inputs, wanted, createdInBatch),
-        baseline,
-      ),
-      ...restorePrimitiveCommands(
-        session,
-        cib,
-        inputs,
-        createdInBatch,
-        replacedId(session, inputs),
-      ),
+      ...planPrimitive(cib, withStartBlockers(session, cib, inputs, wanted, createdInBatch), baseline),
+      ...restorePrimitiveCommands(session, cib, inputs, createdInBatch, replacedId(session, inputs)),
       ...restoreHotStandbyCommands(session, cib, inputs, createdInBatch),
     ];
   };
@@ -541,18 +403,8 @@ async function registerUnit(
         `Set unit to "${units.unit}" to run that unit instead.`,
     );
   const registration = registrationOf(agent, wanted, units.unit);
-  const crashReport = await checkCrashReport(
-    session,
-    inputs,
-    previous,
-    registration,
-    session.reporter.warnOnce,
-  );
-  const queues = readQueuesOutput(
-    session,
-    [...units.starters.keys()],
-    units.unit,
-  );
+  const crashReport = await checkCrashReport(session, inputs, previous, registration, session.reporter.warnOnce);
+  const queues = readQueuesOutput(session, [...units.starters.keys()], units.unit);
   const disableUnitHook = stopAndDisableUnitHook(session, inputs, units);
   session.journal.disabledUnits.set(resourceId, disableUnitHook);
   const change = async () => {
@@ -561,10 +413,8 @@ async function registerUnit(
       // `changeUnit` runs its own transactions, which must not wait for the reserved batch slot.
       batchSlot.end();
       // Change one unit per group at a time, because each change stops and restarts the later members.
-      await session.queue.locks.run(
-        `units of ${inputs.group ?? resourceId}`,
-        () =>
-          changeUnit(session, resourceId, units.unit, plan, disableUnitHook),
+      await session.queue.locks.run(`units of ${inputs.group ?? resourceId}`, () =>
+        changeUnit(session, resourceId, units.unit, plan, disableUnitHook),
       );
     }
     const { cib } = await transact(session, resourceId, plan, {
@@ -581,9 +431,7 @@ async function registerUnit(
   };
   const outcome = await withCrashReport(session, crashReport, change);
   const { existed, isStaged } = outcome.result;
-  const pendingNodes = [
-    ...new Set([...units.pendingNodes, ...outcome.pendingNodes]),
-  ];
+  const pendingNodes = [...new Set([...units.pendingNodes, ...outcome.pendingNodes])];
   return {
     existed,
     isStaged,
@@ -610,30 +458,12 @@ async function planPreviewStep(
   const isSame = isSameUnit(inputs, previous);
   const resolvedUnit = isSame
     ? registered
-    : (
-        await findUnit(
-          session,
-          { ...observation, cib },
-          id,
-          name,
-          followWrapper === true,
-          ignoreWarning,
-        )
-      ).unit;
-  const wanted = toDeclaredPrimitive(
-    inputs,
-    resolvedUnit,
-    isSame ? name : resolvedUnit,
-  );
-  assertNoSecondManager(cib, id, {
-    unit: resolvedUnit,
-    names: new Set([resolvedUnit, name].map(fullUnitName)),
-  });
+    : (await findUnit(session, { ...observation, cib }, id, name, followWrapper === true, ignoreWarning)).unit;
+  const wanted = toDeclaredPrimitive(inputs, resolvedUnit, isSame ? name : resolvedUnit);
+  assertNoSecondManager(cib, id, { unit: resolvedUnit, names: new Set([resolvedUnit, name].map(fullUnitName)) });
   if (runsOtherUnit(cib.primitives.get(id)?.agent ?? "", wanted))
     return {
-      commands: withLaterGroupMembers(cib, id).flatMap((member) =>
-        holdStoppedCommands(cib, member),
-      ),
+      commands: withLaterGroupMembers(cib, id).flatMap((member) => holdStoppedCommands(cib, member)),
       afterStop: "restart",
     };
   const baseline = previousPrimitive(previous, registered);
@@ -641,8 +471,5 @@ async function planPreviewStep(
 }
 
 function isSameUnit(inputs: Inputs, previous: Inputs): boolean {
-  return (
-    inputs.unit === previous.unit &&
-    inputs.followWrapper === previous.followWrapper
-  );
+  return inputs.unit === previous.unit && inputs.followWrapper === previous.followWrapper;
 }

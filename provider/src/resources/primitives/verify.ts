@@ -26,9 +26,7 @@ const expectedDays = `a non-negative number of days, such as 14`;
 
 const days = z
   .number({ error: (issue) => wrong(issue.input, expectedDays) })
-  .refine((value) => value >= 0, {
-    error: (issue) => wrong(issue.input, expectedDays),
-  });
+  .refine((value) => value >= 0, { error: (issue) => wrong(issue.input, expectedDays) });
 
 const expectedViewpoint = `"passive" (another node) or "pulumi" (the machine that runs Pulumi)`;
 
@@ -38,25 +36,14 @@ export const verifySchema = z.strictObject(
     port: port.optional(),
     banner: singleLine.optional(),
     ehlo: z
-      .array(singleLine, {
-        error: (issue) =>
-          wrong(issue.input, `a list of extensions, such as ["SIZE"]`),
-      })
+      .array(singleLine, { error: (issue) => wrong(issue.input, `a list of extensions, such as ["SIZE"]`) })
       .optional(),
     starttls: flag.optional(),
-    certificate: z
-      .strictObject({ name: hostName, days: days.optional() })
-      .optional(),
+    certificate: z.strictObject({ name: hostName, days: days.optional() }).optional(),
     from: z
-      .array(
-        z.enum(["passive", "pulumi"], {
-          error: (issue) => wrong(issue.input, expectedViewpoint),
-        }),
-        {
-          error: (issue) =>
-            wrong(issue.input, `a list of ${expectedViewpoint}`),
-        },
-      )
+      .array(z.enum(["passive", "pulumi"], { error: (issue) => wrong(issue.input, expectedViewpoint) }), {
+        error: (issue) => wrong(issue.input, `a list of ${expectedViewpoint}`),
+      })
       .min(1, `is empty: it must contain ${expectedViewpoint}, or be left out`)
       .optional(),
   },
@@ -64,10 +51,7 @@ export const verifySchema = z.strictObject(
     error: (issue) =>
       issue.code === "unrecognized_keys"
         ? undefined
-        : wrong(
-            issue.input,
-            `an object such as { banner: "mail.example.org", starttls: true }, or {}`,
-          ),
+        : wrong(issue.input, `an object such as { banner: "mail.example.org", starttls: true }, or {}`),
   },
 );
 
@@ -75,13 +59,7 @@ export const verifySchema = z.strictObject(
 const defaultCertificateDays = 7;
 
 function toVerification({ certificate, ...others }: Verify): Verification {
-  return {
-    port: 25,
-    ...others,
-    ...(certificate && {
-      certificate: { days: defaultCertificateDays, ...certificate },
-    }),
-  };
+  return { port: 25, ...others, ...(certificate && { certificate: { days: defaultCertificateDays, ...certificate } }) };
 }
 
 interface Inputs {
@@ -100,12 +78,7 @@ export async function verifyStarted(
 ): Promise<void> {
   if (!inputs.verify || !started) return;
   const service = serviceToVerify(started.cib, inputs, started.node);
-  await checkFromOutside(
-    session,
-    started.status,
-    service,
-    toVerification(inputs.verify),
-  );
+  await checkFromOutside(session, started.status, service, toVerification(inputs.verify));
 }
 
 /**
@@ -115,41 +88,23 @@ export async function verifyStarted(
 export async function verifyOnRefresh(
   session: ClusterSession,
   inputs: Inputs,
-  {
-    node,
-    cib,
-    status,
-  }: Omit<StartedResources, "node"> & { node?: string | undefined },
+  { node, cib, status }: Omit<StartedResources, "node"> & { node?: string | undefined },
 ): Promise<boolean> {
   if (!inputs.verify || node === undefined) return true;
   const service = serviceToVerify(cib, inputs, node);
-  return recheckFromOutside(
-    session,
-    status,
-    service,
-    toVerification(inputs.verify),
-  );
+  return recheckFromOutside(session, status, service, toVerification(inputs.verify));
 }
 
 /**
  * Returns the service to check. Its addresses are those of the resource's group, in hot or cold standby, or the
  * resource's own address.
  */
-function serviceToVerify(
-  cib: Cib,
-  { resourceId, group, members: declaredMembers }: Inputs,
-  node: string,
-): MailService {
+function serviceToVerify(cib: Cib, { resourceId, group, members: declaredMembers }: Inputs, node: string): MailService {
   const members = cib.groups.get(group ?? resourceId)?.members ??
-    declaredMembers ?? [
-      resourceId,
-      ...(findHotStandby(cib, resourceId)?.addresses ?? []),
-    ];
+    declaredMembers ?? [resourceId, ...(findHotStandby(cib, resourceId)?.addresses ?? [])];
   const addresses = [...new Set(members)].flatMap((id) => {
     const primitive = cib.primitives.get(id);
-    return primitive?.agent === "ocf:heartbeat:IPaddr2"
-      ? (primitive.options.ip ?? [])
-      : [];
+    return primitive?.agent === "ocf:heartbeat:IPaddr2" ? (primitive.options.ip ?? []) : [];
   });
   return { resource: resourceId, node, addresses };
 }

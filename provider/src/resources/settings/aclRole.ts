@@ -19,46 +19,29 @@ import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id, text, wrong } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
-import {
-  dependencyTimeoutSeconds,
-  waitForDependencies,
-} from "../../operations/dependencies";
+import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 
 const expectedAccess = `"read", "write" or "deny"`;
-const isUserName = (value: string): boolean =>
-  /^[^\s\p{Cc}"'<>&]+$/u.test(value);
+const isUserName = (value: string): boolean => /^[^\s\p{Cc}"'<>&]+$/u.test(value);
 /** A rough syntax check: the path is absolute, and its quotes, brackets and parentheses are balanced. */
 const isXPath = (value: string): boolean => {
   const unquoted = value.replace(/"[^"]*"|'[^']*'/g, "");
   const count = (character: string) => unquoted.split(character).length;
-  return (
-    /^\(*\//.test(value) &&
-    !/["']/.test(unquoted) &&
-    count("[") === count("]") &&
-    count("(") === count(")")
-  );
+  return /^\(*\//.test(value) && !/["']/.test(unquoted) && count("[") === count("]") && count("(") === count(")");
 };
 
 const permission = z
   .strictObject(
     {
-      access: z.enum(["read", "write", "deny"], {
-        error: (issue) => wrong(issue.input, expectedAccess),
-      }),
-      xpath: text(
-        `an XPath of the configuration, such as "/cib" or "//constraints"`,
-        isXPath,
-      ).optional(),
+      access: z.enum(["read", "write", "deny"], { error: (issue) => wrong(issue.input, expectedAccess) }),
+      xpath: text(`an XPath of the configuration, such as "/cib" or "//constraints"`, isXPath).optional(),
       reference: id.optional(),
     },
     { error: `must be an object such as { access: "read", xpath: "/cib" }` },
   )
   .superRefine(({ xpath, reference }, context) => {
     if ((xpath === undefined) === (reference === undefined))
-      context.addIssue({
-        code: "custom",
-        message: `must have either "xpath" or "reference"`,
-      });
+      context.addIssue({ code: "custom", message: `must have either "xpath" or "reference"` });
   });
 
 /** Whether the value is a valid XML id. The CIB uses the name of a group as the id of its `acl_group` element. */
@@ -67,34 +50,23 @@ const isXmlId = (value: string): boolean => /^[A-Za-z_][\w.-]*$/.test(value);
 const nameList = (accountType: string, isValid: (value: string) => boolean) =>
   z
     .array(text(`the name of a ${accountType} on the nodes`, isValid))
-    .refine((items) => new Set(items).size === items.length, {
-      error: "contains the same name twice",
-    })
+    .refine((items) => new Set(items).size === items.length, { error: "contains the same name twice" })
     .optional();
 
-const permissionKey = ({
-  access,
-  xpath,
-  reference,
-}: z.output<typeof permission>) => JSON.stringify([access, xpath, reference]);
+const permissionKey = ({ access, xpath, reference }: z.output<typeof permission>) =>
+  JSON.stringify([access, xpath, reference]);
 
 const schema = inputsOf<AclRoleArgs>()({
   connection,
   resourceId: id,
   adopt: adopt.optional(),
-  description: text(
-    "a single-line string",
-    (value) => value !== "" && !/\p{Cc}/u.test(value),
-  ).optional(),
+  description: text("a single-line string", (value) => value !== "" && !/\p{Cc}/u.test(value)).optional(),
   permissions: z
     .array(permission)
     .min(1, "is empty, but a role must have at least one permission")
-    .refine(
-      (items) => new Set(items.map(permissionKey)).size === items.length,
-      {
-        error: "contains the same permission twice",
-      },
-    ),
+    .refine((items) => new Set(items.map(permissionKey)).size === items.length, {
+      error: "contains the same permission twice",
+    }),
   users: nameList("user", isUserName),
   groups: nameList("group", isXmlId),
 });
@@ -110,37 +82,25 @@ const toDeclared = (inputs: Inputs): DeclaredAclRole => ({
 });
 
 const areAclsEnabled = (cib: Cib): boolean =>
-  parseBoolean(
-    unconditionalValues(propertySets(cib))["enable-acl"] ?? "false",
-  ) === true;
+  parseBoolean(unconditionalValues(propertySets(cib))["enable-acl"] ?? "false") === true;
 
 /** Returns warnings if the role has no effect, or if it may lock out the user that the provider logs in as. */
 function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
   const { users = [], groups = [], permissions, connection } = inputs;
-  const exemptUsers = users.filter((name) =>
-    ["root", "hacluster"].includes(name),
-  );
+  const exemptUsers = users.filter((name) => ["root", "hacluster"].includes(name));
   const login = connection.user ?? "root";
   const isLoginSubjectToAcls = !["root", "hacluster"].includes(login);
   const grantsFullAccess =
     permissions.every(({ access }) => access !== "deny") &&
-    permissions.some(
-      ({ access, xpath }) => access === "write" && xpath === "/cib",
-    );
+    permissions.some(({ access, xpath }) => access === "write" && xpath === "/cib");
   const consequence = `if that user cannot write to /cib, the next run will fail.`;
   return [
-    ...(areAclsEnabled(cib)
-      ? []
-      : [`has no effect until the cluster property enable-acl is true.`]),
+    ...(areAclsEnabled(cib) ? [] : [`has no effect until the cluster property enable-acl is true.`]),
     ...(exemptUsers.length > 0
-      ? [
-          `does not restrict ${exemptUsers.join(" and ")}: Pacemaker always gives them full access.`,
-        ]
+      ? [`does not restrict ${exemptUsers.join(" and ")}: Pacemaker always gives them full access.`]
       : []),
     ...(isLoginSubjectToAcls && !grantsFullAccess && users.includes(login)
-      ? [
-          `restricts ${login}, the user that this program uses on the cluster: ${consequence}`,
-        ]
+      ? [`restricts ${login}, the user that this program uses on the cluster: ${consequence}`]
       : []),
     ...(isLoginSubjectToAcls && !grantsFullAccess && groups.length > 0
       ? [
@@ -157,8 +117,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
     const missing = isPreview ? missingAclReferences(cib, desired) : [];
     // In a preview, omit permissions on objects that the program may still create.
     const permissions = desired.permissions.filter(
-      ({ reference }) =>
-        reference === undefined || !missing.includes(reference),
+      ({ reference }) => reference === undefined || !missing.includes(reference),
     );
     return {
       commands: planAclRole(
@@ -169,8 +128,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       ),
     };
   },
-  planRemoval: (session, cib, state) =>
-    withKeptWarning(planAclRoleDeletion(cib, toDeclared(state))),
+  planRemoval: (session, cib, state) => withKeptWarning(planAclRoleDeletion(cib, toDeclared(state))),
   findWarnings: ({ cib }, inputs) => findRoleWarnings(cib, inputs),
   waitForDependencies: (session, inputs) =>
     waitForDependencies(
@@ -195,29 +153,18 @@ export const aclRole = define<object>()({
     const { cib } = await observeShared(session);
     const actual = readAclRole(cib, state.resourceId);
     if (!actual) return undefined;
-    const keepExisting = (
-      declaredNames: readonly string[] | undefined,
-      existingNames: readonly string[],
-    ) => declaredNames?.filter((name) => existingNames.includes(name));
+    const keepExisting = (declaredNames: readonly string[] | undefined, existingNames: readonly string[]) =>
+      declaredNames?.filter((name) => existingNames.includes(name));
     return {
       ...state,
-      ...(state.description === undefined
-        ? {}
-        : { description: actual.description }),
+      ...(state.description === undefined ? {} : { description: actual.description }),
       permissions: state.permissions.filter((declaredPermission) =>
         actual.permissions.some((actualPermission) =>
-          isSamePermission(
-            declaredPermission as AclPermission,
-            actualPermission,
-          ),
+          isSamePermission(declaredPermission as AclPermission, actualPermission),
         ),
       ),
-      ...(state.users
-        ? { users: keepExisting(state.users, actual.users) }
-        : {}),
-      ...(state.groups
-        ? { groups: keepExisting(state.groups, actual.groups) }
-        : {}),
+      ...(state.users ? { users: keepExisting(state.users, actual.users) } : {}),
+      ...(state.groups ? { groups: keepExisting(state.groups, actual.groups) } : {}),
     };
   },
 });

@@ -2,30 +2,17 @@
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
-import {
-  readAlert,
-  planAlert,
-  planAlertDeletion,
-  type DeclaredAlert,
-} from "../../plan/alert";
+import { readAlert, planAlert, planAlertDeletion, type DeclaredAlert } from "../../plan/alert";
 import { sameText } from "../../model/values";
 import { readAttributes } from "../../plan/primitive";
 import type { AlertArgs } from "../../sdk/alert";
 import { define, inputsOf } from "../../lifecycle/define";
-import {
-  adopt,
-  asStrings,
-  attributes,
-  connection,
-  id,
-  text,
-} from "../../lifecycle/schema";
+import { adopt, asStrings, attributes, connection, id, text } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { onEachNode } from "../../cluster/nodes/onEach";
 
-const isSingleLine = (value: string): boolean =>
-  value !== "" && !/\p{Cc}/u.test(value);
+const isSingleLine = (value: string): boolean => value !== "" && !/\p{Cc}/u.test(value);
 
 /** The inputs that both an alert and its recipients have. */
 const sharedFields = {
@@ -53,17 +40,12 @@ const schema = inputsOf<AlertArgs>()({
             .refine(isSingleLine, { error: "must be a single-line string" }),
           ...sharedFields,
         },
-        {
-          error: `must be an object such as { value: "someone@mail.example" }`,
-        },
+        { error: `must be an object such as { value: "someone@mail.example" }` },
       ),
     )
-    .refine(
-      (recipients) =>
-        new Set(recipients.map(({ value }) => value)).size ===
-        recipients.length,
-      { error: "names a recipient twice" },
-    )
+    .refine((recipients) => new Set(recipients.map(({ value }) => value)).size === recipients.length, {
+      error: "names a recipient twice",
+    })
     .optional(),
 });
 
@@ -95,8 +77,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       ),
     };
   },
-  planRemoval: (session, cib, state) =>
-    withKeptWarning(planAlertDeletion(cib, toDeclared(state))),
+  planRemoval: (session, cib, state) => withKeptWarning(planAlertDeletion(cib, toDeclared(state))),
 
   /**
    * Throws if the alert agent is not executable on a node. Pacemaker would only log that, and the alert would be lost
@@ -105,9 +86,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
   async checkNodes(session, _observation, { resourceId, path }) {
     const nodes = await onEachNode(session, async (member) => {
       // Skip a node that cannot be reached.
-      const result = await member.host
-        .exec(["/usr/bin/test", "-x", path], { reads: true })
-        .catch(() => undefined);
+      const result = await member.host.exec(["/usr/bin/test", "-x", path], { reads: true }).catch(() => undefined);
       return result?.code === 1 ? [member.node] : [];
     });
     if (nodes.length > 0)
@@ -139,15 +118,9 @@ export const alert = define<object>()({
       actual: DeclaredAlert | DeclaredAlert["recipients"][number],
     ): Given => ({
       ...stored,
-      ...(stored.description === undefined
-        ? {}
-        : { description: actual.description }),
-      ...(stored.options
-        ? { options: readAttributes(actual.options, stored.options, sameText) }
-        : {}),
-      ...(stored.meta
-        ? { meta: readAttributes(actual.meta, stored.meta) }
-        : {}),
+      ...(stored.description === undefined ? {} : { description: actual.description }),
+      ...(stored.options ? { options: readAttributes(actual.options, stored.options, sameText) } : {}),
+      ...(stored.meta ? { meta: readAttributes(actual.meta, stored.meta) } : {}),
     });
     return {
       ...refresh(state, actualAlert),
@@ -155,12 +128,8 @@ export const alert = define<object>()({
       ...(state.recipients
         ? {
             recipients: state.recipients.flatMap((recipient) => {
-              const actualRecipient = actualAlert.recipients.find(
-                ({ value }) => value === recipient.value,
-              );
-              return actualRecipient
-                ? [refresh(recipient, actualRecipient)]
-                : [];
+              const actualRecipient = actualAlert.recipients.find(({ value }) => value === recipient.value);
+              return actualRecipient ? [refresh(recipient, actualRecipient)] : [];
             }),
           }
         : {}),

@@ -2,39 +2,19 @@
 import type { z } from "zod";
 import { assertValidClusterProperties } from "../../cluster/preflight/properties";
 import { observeShared, type Observation } from "../../cluster/cibReader";
-import {
-  findProperty,
-  propertyNames,
-  withoutOverriddenProperties,
-} from "../../model/propertyNames";
+import { findProperty, propertyNames, withoutOverriddenProperties } from "../../model/propertyNames";
 import { propertySets, unconditionalValues } from "../../model/settings";
 import { parseBoolean } from "../../model/values";
 import { planClusterProperties } from "../../plan/clusterProperties";
 import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
 import { claimedElsewhere } from "../../manifest/claims";
-import type {
-  ClusterPropertiesArgs,
-  SettingsOutputs,
-} from "../../sdk/clusterProperties";
+import type { ClusterPropertiesArgs, SettingsOutputs } from "../../sdk/clusterProperties";
 import { define, inputsOf } from "../../lifecycle/define";
 import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
-import {
-  adopt,
-  asStrings,
-  attributes,
-  connection,
-  id,
-} from "../../lifecycle/schema";
-import {
-  pickKeysOf,
-  keysWithEqualValues,
-  settingsLifecycle,
-} from "./lifecycle";
-import {
-  sameIdReplacementInputs,
-  predecessorOf,
-} from "../../lifecycle/replacements";
+import { adopt, asStrings, attributes, connection, id } from "../../lifecycle/schema";
+import { pickKeysOf, keysWithEqualValues, settingsLifecycle } from "./lifecycle";
+import { sameIdReplacementInputs, predecessorOf } from "../../lifecycle/replacements";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const reservedReason = "it is set by Pacemaker or by the cluster setup";
@@ -73,9 +53,7 @@ function propertyClaims({ properties }: Inputs): string[] {
 }
 
 /** By the oldest name of a property: a function that returns a warning for the preview if the value is dangerous. */
-const riskWarnings: Readonly<
-  Record<string, (value: string) => string | undefined>
-> = {
+const riskWarnings: Readonly<Record<string, (value: string) => string | undefined>> = {
   "maintenance-mode": warnIfTrue(
     "Pacemaker stops managing all resources: failures are not detected, and nothing is started, stopped or moved until it is false again.",
   ),
@@ -104,49 +82,23 @@ function warnIfFalse(text: string) {
 
 const lifecycle = settingsLifecycle<Inputs, Partial<SettingsOutputs>>({
   plan: (session, cib, inputs, previous) =>
-    planProperties(
-      session,
-      cib,
-      inputs,
-      previous ?? stateInheritedFromReplaced(session, inputs),
-    ),
+    planProperties(session, cib, inputs, previous ?? stateInheritedFromReplaced(session, inputs)),
   planRemoval: (session, cib, state) =>
-    planProperties(
-      session,
-      cib,
-      { ...state, properties: {} },
-      state,
-      claimsKeptByReplacement(session, state),
-    ),
+    planProperties(session, cib, { ...state, properties: {} }, state, claimsKeptByReplacement(session, state)),
 
   finalizeOutputs: (session, { properties }, { before = {} }) => ({
-    before: resolveOriginalValues(
-      session,
-      Object.keys(properties),
-      before,
-      propertyClaim,
-    ),
+    before: resolveOriginalValues(session, Object.keys(properties), before, propertyClaim),
   }),
 
   checkNodes: (session, observation, { resourceId, properties }) =>
-    assertValidClusterProperties(
-      session,
-      observation,
-      resourceId,
-      asStrings(properties),
-    ),
+    assertValidClusterProperties(session, observation, resourceId, asStrings(properties)),
 
   findWarnings({ cib }, { properties }) {
-    const current = withoutOverriddenProperties(
-      unconditionalValues(propertySets(cib)),
-      cib.text,
-    );
+    const current = withoutOverriddenProperties(unconditionalValues(propertySets(cib)), cib.text);
     return Object.entries(asStrings(properties)).flatMap(([name, value]) => {
       const warningFor = riskWarnings[propertyNames(name)[0]!];
       const warning = warningFor?.(value);
-      const isNew =
-        warning !== undefined &&
-        warningFor?.(findProperty(current, name).value ?? "") === undefined;
+      const isNew = warning !== undefined && warningFor?.(findProperty(current, name).value ?? "") === undefined;
       return isNew ? [`with ${name}=${value}, ${warning}`] : [];
     });
   },
@@ -168,10 +120,7 @@ export const clusterProperties = define<SettingsOutputs>()({
     const effective = withoutOverriddenProperties(configured, cib.text);
     // A value that the property's other name overrides has drifted.
     const actual = Object.fromEntries(
-      Object.keys(configured).map((name) => [
-        name,
-        findProperty(effective, name).value!,
-      ]),
+      Object.keys(configured).map((name) => [name, findProperty(effective, name).value!]),
     );
     return { ...state, properties: readAttributes(actual, state.properties)! };
   },
@@ -181,13 +130,9 @@ export const clusterProperties = define<SettingsOutputs>()({
  * Returns the state of the resource with another id that this resource replaces, limited to the properties that both
  * declare. The program already owns those properties.
  */
-function stateInheritedFromReplaced(
-  session: ClusterSession,
-  inputs: Inputs,
-): State | undefined {
+function stateInheritedFromReplaced(session: ClusterSession, inputs: Inputs): State | undefined {
   const replaced = predecessorOf(session, inputs) as State | undefined;
-  if (!replaced?.before || replaced.resourceId === inputs.resourceId)
-    return undefined;
+  if (!replaced?.before || replaced.resourceId === inputs.resourceId) return undefined;
   return {
     ...replaced,
     properties: pickKeysOf(inputs.properties, replaced.properties),
@@ -199,16 +144,9 @@ function stateInheritedFromReplaced(
  * Returns the claims that the replacement sets to the same value. The delete leaves them in place, because restoring
  * the original value in between would move resources twice.
  */
-function claimsKeptByReplacement(
-  session: ClusterSession,
-  state: Inputs,
-): string[] {
-  const replacement = sameIdReplacementInputs(session, state) as
-    Inputs | undefined;
-  return keysWithEqualValues(
-    asStrings(state.properties),
-    asStrings(replacement?.properties),
-  ).map(propertyClaim);
+function claimsKeptByReplacement(session: ClusterSession, state: Inputs): string[] {
+  const replacement = sameIdReplacementInputs(session, state) as Inputs | undefined;
+  return keysWithEqualValues(asStrings(state.properties), asStrings(replacement?.properties)).map(propertyClaim);
 }
 
 /**
@@ -226,10 +164,7 @@ function planProperties(
     values: asStrings(previous.properties),
     before: previous.before ?? {},
   };
-  const otherClaims = new Set([
-    ...claimedElsewhere(session.program, `clusterProperties ${resourceId}`),
-    ...keptClaims,
-  ]);
+  const otherClaims = new Set([...claimedElsewhere(session.program, `clusterProperties ${resourceId}`), ...keptClaims]);
   const transferredNames = new Set(
     Object.keys(owned?.values ?? {})
       .concat(Object.keys(owned?.before ?? {}))
@@ -238,23 +173,14 @@ function planProperties(
   // `check` receives only the previous inputs, so it has no original values to pass on.
   if (previous?.before)
     for (const name of transferredNames)
-      transferOriginalValue(
-        session,
-        resourceId,
-        propertyClaim(name),
-        previous.before[name],
-      );
+      transferOriginalValue(session, resourceId, propertyClaim(name), previous.before[name]);
   const {
     commands,
     before,
     left: changedByOthers,
   } = planClusterProperties(
     cib,
-    {
-      what: resourceId,
-      values: asStrings(properties),
-      adopts: adopt === "update",
-    },
+    { what: resourceId, values: asStrings(properties), adopts: adopt === "update" },
     owned,
     transferredNames,
   );

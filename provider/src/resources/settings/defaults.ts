@@ -2,10 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { observe, observeShared } from "../../cluster/cibReader";
-import {
-  validateOperationAttributes,
-  validateResourceMeta,
-} from "../../model/metaNames";
+import { validateOperationAttributes, validateResourceMeta } from "../../model/metaNames";
 import { isRuleNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
 import { parseScore } from "../../model/score";
 import { movingMark, stagedMark } from "../../model/staging";
@@ -21,14 +18,7 @@ import { readAttributes } from "../../plan/primitive";
 import type { DefaultsScope } from "../../pcs/commands";
 import type { DefaultsArgs, DefaultsOutputs } from "../../sdk/defaults";
 import { define, inputsOf } from "../../lifecycle/define";
-import {
-  adopt,
-  asStrings,
-  attributes,
-  connection,
-  id,
-  text,
-} from "../../lifecycle/schema";
+import { adopt, asStrings, attributes, connection, id, text } from "../../lifecycle/schema";
 import { sameIdReplacementInputs } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { defaultsNodes } from "../nodeInputs";
@@ -38,9 +28,7 @@ const expectedScore = `a whole number, "INFINITY" or "-INFINITY"`;
 const rule = text(
   `a rule in pcs's own language, such as "resource ocf:heartbeat:IPaddr2"`,
   (value) => value.trim() !== "" && !/\p{Cc}/u.test(value),
-).refine((value) => !isRuleNestedTooDeep(value), {
-  error: `has parentheses nested more than ${maxRuleDepth} deep`,
-});
+).refine((value) => !isRuleNestedTooDeep(value), { error: `has parentheses nested more than ${maxRuleDepth} deep` });
 
 const reservedMarkReason = "it is reserved for this package's own use";
 
@@ -49,19 +37,16 @@ const schemaFor = (validateValues: typeof validateResourceMeta) =>
     connection,
     resourceId: id,
     adopt: adopt.optional(),
-    values: attributes({
-      [stagedMark]: reservedMarkReason,
-      [movingMark]: reservedMarkReason,
-    }).superRefine((values, context) => {
-      for (const [name, message] of validateValues(asStrings(values)))
-        context.addIssue({ code: "custom", path: [name], message });
-    }),
+    values: attributes({ [stagedMark]: reservedMarkReason, [movingMark]: reservedMarkReason }).superRefine(
+      (values, context) => {
+        for (const [name, message] of validateValues(asStrings(values)))
+          context.addIssue({ code: "custom", path: [name], message });
+      },
+    ),
     rule: rule.optional(),
     score: z
       .union([z.number(), z.string()])
-      .refine((value) => /^[+-]?(\d+|INFINITY)$/.test(String(value)), {
-        error: `must be ${expectedScore}`,
-      })
+      .refine((value) => /^[+-]?(\d+|INFINITY)$/.test(String(value)), { error: `must be ${expectedScore}` })
       .optional(),
   });
 
@@ -69,11 +54,7 @@ type Inputs = z.output<ReturnType<typeof schemaFor>>;
 type Outputs = Partial<DefaultsOutputs>;
 
 /** Defines a resource type for one set of meta attributes in `rsc_defaults` or `op_defaults`. */
-function defineDefaultsType(
-  name: string,
-  scope: DefaultsScope,
-  validateValues: typeof validateResourceMeta,
-) {
+function defineDefaultsType(name: string, scope: DefaultsScope, validateValues: typeof validateResourceMeta) {
   const toDeclared = ({ resourceId, values, rule, score }: Inputs) =>
     ({
       ...{ of: scope, id: resourceId, values: asStrings(values), rule },
@@ -83,20 +64,11 @@ function defineDefaultsType(
   const lifecycle = settingsLifecycle<Inputs, Outputs>({
     plan(session, cib, inputs, previous, isPreview) {
       const desired = toDeclared(inputs);
-      const leftDefaults = isPreview
-        ? undefined
-        : session.journal.replacements.leftDefaults;
-      const previousState =
-        previous ??
-        (leftDefaults?.get(inputs.resourceId) as
-          (Inputs & Outputs) | undefined);
+      const leftDefaults = isPreview ? undefined : session.journal.replacements.leftDefaults;
+      const previousState = previous ?? (leftDefaults?.get(inputs.resourceId) as (Inputs & Outputs) | undefined);
       const baseline =
         previousState && previousState.resourceId === inputs.resourceId
-          ? {
-              ...toDeclared(previousState),
-              spelledRule: previousState.spelledRule,
-              before: previousState.before,
-            }
+          ? { ...toDeclared(previousState), spelledRule: previousState.spelledRule, before: previousState.before }
           : undefined;
       const isRecreated = leftDefaults?.has(inputs.resourceId) === true;
       const adopts = inputs.adopt === "update" || isRecreated;
@@ -106,23 +78,12 @@ function defineDefaultsType(
       };
     },
     planRemoval(session, cib, state) {
-      const replacement = sameIdReplacementInputs(session, state) as
-        Inputs | undefined;
-      const isUnchanged =
-        replacement !== undefined &&
-        isDeepStrictEqual(toDeclared(replacement), toDeclared(state));
-      session.journal.replacements.leftDefaults.set(
-        state.resourceId,
-        isUnchanged ? state : undefined,
-      );
+      const replacement = sameIdReplacementInputs(session, state) as Inputs | undefined;
+      const isUnchanged = replacement !== undefined && isDeepStrictEqual(toDeclared(replacement), toDeclared(state));
+      session.journal.replacements.leftDefaults.set(state.resourceId, isUnchanged ? state : undefined);
       // The replacement is identical. Removing the values in between would move resources twice.
       if (isUnchanged) return { commands: [] };
-      return withKeptWarning(
-        planDefaultsDeletion(cib, {
-          ...toDeclared(state),
-          before: state.before,
-        }),
-      );
+      return withKeptWarning(planDefaultsDeletion(cib, { ...toDeclared(state), before: state.before }));
     },
   });
 
@@ -131,10 +92,7 @@ function defineDefaultsType(
     schema: schemaFor(validateValues),
     ...lifecycle,
     nodeInputs: defaultsNodes(scope),
-    importedOutputs: ({ values, rule }) => ({
-      before: asStrings(values),
-      spelledRule: rule,
-    }),
+    importedOutputs: ({ values, rule }) => ({ before: asStrings(values), spelledRule: rule }),
 
     async awaitReady({ session, inputs, applied }) {
       await lifecycle.awaitReady({ session, inputs, applied });
@@ -149,27 +107,17 @@ function defineDefaultsType(
       if (!defaultsSet) return undefined;
       const actualRule = readDefaultsRule(defaultsSet);
       const { score } = defaultsSet.element.attributes;
-      const isSameScore =
-        parseScore(score) === parseScore(String(state.score ?? 0));
+      const isSameScore = parseScore(score) === parseScore(String(state.score ?? 0));
       return {
         ...state,
         values: readAttributes(defaultsSet.values, state.values)!,
         rule: actualRule === state.spelledRule ? state.rule : actualRule,
-        score:
-          state.score === undefined || isSameScore ? state.score : (score ?? 0),
+        score: state.score === undefined || isSameScore ? state.score : (score ?? 0),
       };
     },
   });
 }
 
-export const resourceDefaults = defineDefaultsType(
-  "resourceDefaults",
-  "resources",
-  validateResourceMeta,
-);
+export const resourceDefaults = defineDefaultsType("resourceDefaults", "resources", validateResourceMeta);
 
-export const operationDefaults = defineDefaultsType(
-  "operationDefaults",
-  "operations",
-  validateOperationAttributes,
-);
+export const operationDefaults = defineDefaultsType("operationDefaults", "operations", validateOperationAttributes);

@@ -35,9 +35,7 @@ export function withKeptWarning({
     warnings:
       kept.length === 0
         ? []
-        : [
-            `is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added.`,
-          ],
+        : [`is left in the cluster, because it still contains ${kept.join(", ")}, which someone else added.`],
   };
 }
 
@@ -46,17 +44,14 @@ export function pickKeysOf<Value>(
   keySource: object | undefined,
   values: Readonly<Record<string, Value>> | undefined,
 ): Record<string, Value> {
-  return Object.fromEntries(
-    Object.entries(values ?? {}).filter(([name]) => name in (keySource ?? {})),
-  );
+  return Object.fromEntries(Object.entries(values ?? {}).filter(([name]) => name in (keySource ?? {})));
 }
 
 /** Returns the keys that have the same value in both records. */
 export const keysWithEqualValues = (
   values: Readonly<Record<string, string>>,
   others: Readonly<Record<string, string>>,
-): string[] =>
-  Object.keys(values).filter((name) => values[name] === others[name]);
+): string[] => Object.keys(values).filter((name) => values[name] === others[name]);
 
 /** The functions that a settings type supplies to `settingsLifecycle`. */
 interface SettingsDefinition<Inputs, Outputs> {
@@ -76,17 +71,9 @@ interface SettingsDefinition<Inputs, Outputs> {
     isPreview: boolean,
   ) => SettingsPlan<Outputs>;
   /** Plans a delete, which removes the program's values and restores the original ones. */
-  readonly planRemoval: (
-    session: ClusterSession,
-    cib: Cib,
-    state: Inputs & Outputs,
-  ) => SettingsPlan<unknown>;
+  readonly planRemoval: (session: ClusterSession, cib: Cib, state: Inputs & Outputs) => SettingsPlan<unknown>;
   /** Runs additional preflight checks on the nodes, and throws if one fails. */
-  readonly checkNodes?: (
-    session: ClusterSession,
-    observation: Observation,
-    inputs: Inputs,
-  ) => Promise<void>;
+  readonly checkNodes?: (session: ClusterSession, observation: Observation, inputs: Inputs) => Promise<void>;
   /** Returns warnings about the change for the preview, given the current state of the cluster. */
   readonly findWarnings?: (
     observation: Observation,
@@ -94,30 +81,16 @@ interface SettingsDefinition<Inputs, Outputs> {
     commands: readonly PcsCommand[],
   ) => readonly string[];
   /** Waits until the objects that the settings refer to are in the CIB. It runs before the change is applied. */
-  readonly waitForDependencies?: (
-    session: ClusterSession,
-    inputs: Inputs,
-  ) => Promise<unknown>;
+  readonly waitForDependencies?: (session: ClusterSession, inputs: Inputs) => Promise<unknown>;
   /**
    * Returns the final outputs, after other resources that change in the same run have passed on their original values.
    */
-  readonly finalizeOutputs?: (
-    session: ClusterSession,
-    inputs: Inputs,
-    outputs: Outputs,
-  ) => Outputs;
+  readonly finalizeOutputs?: (session: ClusterSession, inputs: Inputs, outputs: Outputs) => Outputs;
   /** Verifies the result after the cluster has settled, and throws if it is wrong. */
   readonly verify?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
 }
 
-type SharedMembers =
-  | "preflight"
-  | "apply"
-  | "previewChange"
-  | "awaitReady"
-  | "placedResources"
-  | "delete"
-  | "traits";
+type SharedMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
 
 /** Returns the handlers for a settings type. */
 export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
@@ -128,10 +101,7 @@ export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
   waitForDependencies,
   finalizeOutputs: finalizeOutputs = (_session, _inputs, outputs) => outputs,
   verify,
-}: SettingsDefinition<Inputs, Outputs>): Pick<
-  ResourceType<Inputs, Outputs>,
-  SharedMembers
-> {
+}: SettingsDefinition<Inputs, Outputs>): Pick<ResourceType<Inputs, Outputs>, SharedMembers> {
   return {
     traits: settingsTraits,
 
@@ -139,60 +109,39 @@ export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
       const resourceId = inputs.resourceId;
       const observation = await observeShared(session);
       await checkNodes?.(session, observation, inputs);
-      const previousInputs = previous as
-        (Inputs & Partial<Outputs>) | undefined;
-      const { commands } = plan(
-        session,
-        observation.cib,
-        inputs,
-        previousInputs,
-        true,
-      );
+      const previousInputs = previous as (Inputs & Partial<Outputs>) | undefined;
+      const { commands } = plan(session, observation.cib, inputs, previousInputs, true);
       // Skip the rest if the preview is over: `apply` comes next, and it stages and verifies the change itself.
       if (session.pulumi.previewWasShown()) return;
       // Only a rejected command counts here. Other resources of the program may still make the whole CIB valid.
-      await validateOnCopy(
-        session,
-        ({ cib }) => plan(session, cib, inputs, previousInputs, true).commands,
-        false,
-      );
-      for (const warning of findWarnings(observation, inputs, commands))
-        session.reporter.warn(resourceId, warning);
+      await validateOnCopy(session, ({ cib }) => plan(session, cib, inputs, previousInputs, true).commands, false);
+      for (const warning of findWarnings(observation, inputs, commands)) session.reporter.warn(resourceId, warning);
       // Pulumi calls no diff for a new resource, so its effects are previewed here.
       if (!previous && commands.length > 0)
         await previewChange(session, {
           what: resourceId,
           resources: [],
-          step: ({ cib }) => ({
-            commands: plan(session, cib, inputs, previousInputs, true).commands,
-          }),
+          step: ({ cib }) => ({ commands: plan(session, cib, inputs, previousInputs, true).commands }),
         });
     },
 
     async apply({ session, inputs, previous }) {
       let firstPlan: SettingsPlan<Outputs> | undefined;
       await waitForDependencies?.(session, inputs);
-      const { status } = await transact(
-        session,
-        inputs.resourceId,
-        ({ cib }) => {
-          const planned = plan(session, cib, inputs, previous, false);
-          // Keep the outputs of the first plan. A retry after a lost push may see our own values, and would record them
-          // as the originals to restore.
-          firstPlan ??= planned;
-          return planned.commands;
-        },
-      );
+      const { status } = await transact(session, inputs.resourceId, ({ cib }) => {
+        const planned = plan(session, cib, inputs, previous, false);
+        // Keep the outputs of the first plan. A retry after a lost push may see our own values, and would record them
+        // as the originals to restore.
+        firstPlan ??= planned;
+        return planned.commands;
+      });
 
-      for (const warning of firstPlan?.warnings ?? [])
-        session.reporter.warn(inputs.resourceId, warning);
+      for (const warning of firstPlan?.warnings ?? []) session.reporter.warn(inputs.resourceId, warning);
 
       return {
         existed: true,
         statusBefore: status,
-        ...(firstPlan?.outputs === undefined
-          ? {}
-          : { outputs: firstPlan.outputs }),
+        ...(firstPlan?.outputs === undefined ? {} : { outputs: firstPlan.outputs }),
       };
     },
 
@@ -210,20 +159,11 @@ export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
     async awaitReady({ session, inputs, applied }) {
       const { outputs, statusBefore } = applied;
       try {
-        await waitForScheduledActions(
-          session,
-          inputs.resourceId,
-          statusBefore,
-          verify !== undefined,
-        );
+        await waitForScheduledActions(session, inputs.resourceId, statusBefore, verify !== undefined);
         await verify?.(session, inputs);
       } finally {
         // Update the object in place: if this handler throws, `applied.outputs` is what the state stores.
-        if (outputs !== undefined)
-          Object.assign(
-            outputs as object,
-            finalizeOutputs(session, inputs, outputs),
-          );
+        if (outputs !== undefined) Object.assign(outputs as object, finalizeOutputs(session, inputs, outputs));
       }
       return outputs ?? ({} as Outputs);
     },
@@ -236,8 +176,7 @@ export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
         lastPlan = planRemoval(session, cib, state);
         return lastPlan.commands;
       });
-      for (const warning of lastPlan?.warnings ?? [])
-        session.reporter.warn(state.resourceId, warning);
+      for (const warning of lastPlan?.warnings ?? []) session.reporter.warn(state.resourceId, warning);
       await waitForScheduledActions(session, state.resourceId);
     },
   };

@@ -19,32 +19,13 @@ import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
 import { claimedElsewhere } from "../../manifest/claims";
 import { isSecretName } from "../../common/secretNames";
-import type {
-  NodeAttributesArgs,
-  NodeAttributesOutputs,
-} from "../../sdk/nodeAttributes";
+import type { NodeAttributesArgs, NodeAttributesOutputs } from "../../sdk/nodeAttributes";
 import { define, inputsOf } from "../../lifecycle/define";
 import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
-import {
-  adopt,
-  asStrings,
-  attributes,
-  connection,
-  flag,
-  id,
-  text,
-} from "../../lifecycle/schema";
+import { adopt, asStrings, attributes, connection, flag, id, text } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
-import {
-  sameIdReplacementInputs,
-  predecessorOf,
-} from "../../lifecycle/replacements";
-import {
-  pickKeysOf,
-  keysWithEqualValues,
-  settingsLifecycle,
-  type SettingsPlan,
-} from "./lifecycle";
+import { sameIdReplacementInputs, predecessorOf } from "../../lifecycle/replacements";
+import { pickKeysOf, keysWithEqualValues, settingsLifecycle, type SettingsPlan } from "./lifecycle";
 import type { ClusterSession } from "../../session/clusterSession";
 import { attributeNodes } from "../nodeInputs";
 
@@ -54,9 +35,7 @@ const schema = inputsOf<NodeAttributesArgs>()({
   connection,
   resourceId: id,
   adopt: adopt.optional(),
-  node: text(`the name of a node of the cluster`, (value) =>
-    /^[^\s/=]+$/.test(value),
-  ),
+  node: text(`the name of a node of the cluster`, (value) => /^[^\s/=]+$/.test(value)),
   attributes: attributes({
     standby: "use the dedicated input instead",
     maintenance: "use the dedicated input instead",
@@ -66,9 +45,7 @@ const schema = inputsOf<NodeAttributesArgs>()({
       z.string(),
       z
         .number({ error: `must be ${expectedCapacity}` })
-        .refine((value) => Number.isInteger(value) && value >= 0, {
-          error: `must be ${expectedCapacity}`,
-        }),
+        .refine((value) => Number.isInteger(value) && value >= 0, { error: `must be ${expectedCapacity}` }),
     )
     .optional(),
   standby: flag.optional(),
@@ -81,22 +58,13 @@ type Outputs = Partial<NodeAttributesOutputs>;
 const lifecycle = settingsLifecycle<Inputs, Outputs>({
   plan(session, cib, inputs, previous, isPreview) {
     // The node does not exist yet. `apply` plans again after the resource that defines the node is created.
-    if (isPreview && isNodePending(session, cib, inputs))
-      return { commands: [] };
+    if (isPreview && isNodePending(session, cib, inputs)) return { commands: [] };
     if (previous && previous.node !== inputs.node) {
       const oldNodeRemoval = planSettingsRemoval(session, cib, previous);
       const plan = planSettings(session, cib, inputs, undefined);
-      return {
-        ...plan,
-        commands: [...oldNodeRemoval.commands, ...plan.commands],
-      };
+      return { ...plan, commands: [...oldNodeRemoval.commands, ...plan.commands] };
     }
-    return planSettings(
-      session,
-      cib,
-      inputs,
-      previous ?? stateInheritedFromReplaced(session, inputs),
-    );
+    return planSettings(session, cib, inputs, previous ?? stateInheritedFromReplaced(session, inputs));
   },
   planRemoval: planSettingsRemoval,
 
@@ -114,10 +82,7 @@ const lifecycle = settingsLifecycle<Inputs, Outputs>({
     before: {
       attributes: resolveOriginalValues(
         session,
-        Object.keys({
-          ...settings.attributes,
-          ...nodeModesToAttributes(declaredModes(settings)),
-        }),
+        Object.keys({ ...settings.attributes, ...nodeModesToAttributes(declaredModes(settings)) }),
         before?.attributes ?? {},
         (name) => attributeClaim(node, name),
       ),
@@ -140,23 +105,17 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
   schema,
   hasCibId: false,
   claims: ({ node, ...settings }: Inputs) => [
-    ...Object.keys({
-      ...settings.attributes,
-      ...nodeModesToAttributes(declaredModes(settings)),
-    }).map((name) => attributeClaim(node, name)),
-    ...Object.keys(settings.utilization ?? {}).map((name) =>
-      utilizationClaim(node, name),
+    ...Object.keys({ ...settings.attributes, ...nodeModesToAttributes(declaredModes(settings)) }).map((name) =>
+      attributeClaim(node, name),
     ),
+    ...Object.keys(settings.utilization ?? {}).map((name) => utilizationClaim(node, name)),
   ],
   ...lifecycle,
 
   cibSection: "nodes",
   nodeInputs: attributeNodes,
   importedOutputs: ({ attributes, utilization }) => ({
-    before: {
-      attributes: asStrings(attributes),
-      utilization: asStrings(utilization),
-    },
+    before: { attributes: asStrings(attributes), utilization: asStrings(utilization) },
   }),
 
   async read({ session, state }) {
@@ -164,18 +123,11 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
     const actual = readNodeAttributes(cib, state.node);
     if (!actual) return undefined;
     const readMode = (name: NodeMode) =>
-      state[name] === undefined
-        ? undefined
-        : parseBoolean(actual[name] ?? "") === true;
+      state[name] === undefined ? undefined : parseBoolean(actual[name] ?? "") === true;
     return {
       ...state,
       attributes: readAttributes(actual, state.attributes, sameText),
-      utilization: asNumbers(
-        readAttributes(
-          readNodeUtilization(cib, state.node)!,
-          state.utilization,
-        ),
-      ),
+      utilization: asNumbers(readAttributes(readNodeUtilization(cib, state.node)!, state.utilization)),
       standby: readMode("standby"),
       maintenance: readMode("maintenance"),
     };
@@ -183,35 +135,21 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
 });
 
 /** Whether the node is a remote or guest node of the program that the CIB does not have yet. */
-function isNodePending(
-  session: ClusterSession,
-  cib: Cib,
-  { node }: Inputs,
-): boolean {
-  return (
-    !nodeNames(cib).includes(node) && declaredNodes(session).includes(node)
-  );
+function isNodePending(session: ClusterSession, cib: Cib, { node }: Inputs): boolean {
+  return !nodeNames(cib).includes(node) && declaredNodes(session).includes(node);
 }
 
 /**
  * Returns the state of the resource with another id that this resource replaces on the same node, limited to the values
  * that both declare. The program already owns those values.
  */
-function stateInheritedFromReplaced(
-  session: ClusterSession,
-  inputs: Inputs,
-): (Inputs & Outputs) | undefined {
-  const replaced = predecessorOf(session, inputs) as
-    (Inputs & Outputs) | undefined;
+function stateInheritedFromReplaced(session: ClusterSession, inputs: Inputs): (Inputs & Outputs) | undefined {
+  const replaced = predecessorOf(session, inputs) as (Inputs & Outputs) | undefined;
   const { before } = replaced ?? {};
-  if (!replaced || !before || replaced.resourceId === inputs.resourceId)
-    return undefined;
+  if (!replaced || !before || replaced.resourceId === inputs.resourceId) return undefined;
   if (replaced.node !== inputs.node) return undefined;
   const { attributes, utilization } = inputs;
-  const declaredAttributes = {
-    ...attributes,
-    ...nodeModesToAttributes(declaredModes(inputs)),
-  };
+  const declaredAttributes = { ...attributes, ...nodeModesToAttributes(declaredModes(inputs)) };
   const { standby, maintenance, ...rest } = replaced;
   return {
     ...rest,
@@ -226,55 +164,35 @@ function stateInheritedFromReplaced(
   };
 }
 
-const attributeClaim = (node: string, name: string): string =>
-  `${name} of the node ${node}`;
-const utilizationClaim = (node: string, name: string): string =>
-  `the utilization ${name} of the node ${node}`;
+const attributeClaim = (node: string, name: string): string => `${name} of the node ${node}`;
+const utilizationClaim = (node: string, name: string): string => `the utilization ${name} of the node ${node}`;
 
-function declaredModes({
-  standby,
-  maintenance,
-}: Pick<Inputs, NodeMode>): DeclaredNodeSettings["modes"] {
-  return {
-    ...(standby === undefined ? {} : { standby }),
-    ...(maintenance === undefined ? {} : { maintenance }),
-  };
+function declaredModes({ standby, maintenance }: Pick<Inputs, NodeMode>): DeclaredNodeSettings["modes"] {
+  return { ...(standby === undefined ? {} : { standby }), ...(maintenance === undefined ? {} : { maintenance }) };
 }
 
-function asNumbers(
-  values: Record<string, string | number | boolean> | undefined,
-): Record<string, number> | undefined {
-  return (
-    values &&
-    Object.fromEntries(
-      Object.entries(values).map(([name, value]) => [name, Number(value)]),
-    )
-  );
+function asNumbers(values: Record<string, string | number | boolean> | undefined): Record<string, number> | undefined {
+  return values && Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Number(value)]));
 }
 
 /**
  * Returns the claims that the replacement sets to the same value. The delete leaves them in place, because restoring
  * the original value in between would move resources twice.
  */
-function claimsKeptByReplacement(
-  session: ClusterSession,
-  state: Inputs,
-): string[] {
-  const replacement = sameIdReplacementInputs(session, state) as
-    Inputs | undefined;
+function claimsKeptByReplacement(session: ClusterSession, state: Inputs): string[] {
+  const replacement = sameIdReplacementInputs(session, state) as Inputs | undefined;
   if (replacement?.node !== state.node) return [];
   const attributesOf = (settings: Inputs) => ({
     ...asStrings(settings.attributes),
     ...nodeModesToAttributes(declaredModes(settings)),
   });
   return [
-    ...keysWithEqualValues(attributesOf(state), attributesOf(replacement)).map(
-      (name) => attributeClaim(state.node, name),
+    ...keysWithEqualValues(attributesOf(state), attributesOf(replacement)).map((name) =>
+      attributeClaim(state.node, name),
     ),
-    ...keysWithEqualValues(
-      asStrings(state.utilization),
-      asStrings(replacement.utilization),
-    ).map((name) => utilizationClaim(state.node, name)),
+    ...keysWithEqualValues(asStrings(state.utilization), asStrings(replacement.utilization)).map((name) =>
+      utilizationClaim(state.node, name),
+    ),
   ];
 }
 
@@ -291,32 +209,15 @@ function planSettings(
 ): SettingsPlan<Outputs> {
   const owned: OwnedNodeSettings | undefined = previous && {
     attributes: {
-      values: {
-        ...asStrings(previous.attributes),
-        ...nodeModesToAttributes(declaredModes(previous)),
-      },
+      values: { ...asStrings(previous.attributes), ...nodeModesToAttributes(declaredModes(previous)) },
       before: previous.before?.attributes ?? {},
     },
-    utilization: {
-      values: asStrings(previous.utilization),
-      before: previous.before?.utilization ?? {},
-    },
+    utilization: { values: asStrings(previous.utilization), before: previous.before?.utilization ?? {} },
   };
-  const otherClaims = new Set([
-    ...claimedElsewhere(session.program, `nodeAttributes ${resourceId}`),
-    ...keptClaims,
-  ]);
-  const namesOf = ({ values, before }: OwnedValues) =>
-    Object.keys({ ...values, ...before });
-  const transferredNames = (
-    section: OwnedValues | undefined,
-    claimOf: typeof attributeClaim,
-  ): ReadonlySet<string> =>
-    new Set(
-      (section ? namesOf(section) : []).filter((name) =>
-        otherClaims.has(claimOf(node, name)),
-      ),
-    );
+  const otherClaims = new Set([...claimedElsewhere(session.program, `nodeAttributes ${resourceId}`), ...keptClaims]);
+  const namesOf = ({ values, before }: OwnedValues) => Object.keys({ ...values, ...before });
+  const transferredNames = (section: OwnedValues | undefined, claimOf: typeof attributeClaim): ReadonlySet<string> =>
+    new Set((section ? namesOf(section) : []).filter((name) => otherClaims.has(claimOf(node, name))));
   // `check` receives only the previous inputs, so it has no original values to pass on.
   if (owned && previous?.before)
     for (const [section, claimOf] of [
@@ -325,12 +226,7 @@ function planSettings(
     ] as const)
       for (const name of namesOf(section))
         if (otherClaims.has(claimOf(node, name)))
-          transferOriginalValue(
-            session,
-            resourceId,
-            claimOf(node, name),
-            section.before[name],
-          );
+          transferOriginalValue(session, resourceId, claimOf(node, name), section.before[name]);
   const {
     commands,
     before,
@@ -365,34 +261,22 @@ function planSettings(
 }
 
 /** Plans restoring the node's original values. There is nothing to restore if the node has left the cluster. */
-function planSettingsRemoval(
-  session: ClusterSession,
-  cib: Cib,
-  state: Inputs & Outputs,
-): SettingsPlan<Outputs> {
+function planSettingsRemoval(session: ClusterSession, cib: Cib, state: Inputs & Outputs): SettingsPlan<Outputs> {
   if (!cib.nodes.includes(state.node)) return { commands: [] };
   return planSettings(
     session,
     cib,
-    {
-      ...{ connection: state.connection, resourceId: state.resourceId },
-      node: state.node,
-    },
+    { ...{ connection: state.connection, resourceId: state.resourceId }, node: state.node },
     state,
     claimsKeptByReplacement(session, state),
   );
 }
 
 /** Throws if a node in standby still runs managed or blocked resources. Call it after the cluster has settled. */
-async function assertNodeIsDrained(
-  session: ClusterSession,
-  resourceId: string,
-  node: string,
-): Promise<void> {
+async function assertNodeIsDrained(session: ClusterSession, resourceId: string, node: string): Promise<void> {
   const { cib, status } = await observe(session);
   const stillRunning = [...status.resources.values()].filter(
-    ({ nodes, managed, blocked }) =>
-      nodes.includes(node) && (managed || blocked),
+    ({ nodes, managed, blocked }) => nodes.includes(node) && (managed || blocked),
   );
   if (stillRunning.length > 0)
     throw new PacemakerError(

@@ -22,8 +22,7 @@ import { isDeclared } from "../../manifest/queries";
 import { fencingLevelTraits } from "../../manifest/traits";
 import { fencingLevelNodes } from "../nodeInputs";
 
-const hasNoWhitespace = (value: string): boolean =>
-  /^[^\s\p{Cc}]+$/u.test(value);
+const hasNoWhitespace = (value: string): boolean => /^[^\s\p{Cc}]+$/u.test(value);
 const invalidLevelMessage = "must be a whole number from 1 to 9";
 
 const schema = inputsOf<StonithLevelArgs>()({
@@ -31,10 +30,7 @@ const schema = inputsOf<StonithLevelArgs>()({
   resourceId: id,
   adopt: adopt.optional(),
   node: text("the name of a node of the cluster", hasNoWhitespace).optional(),
-  pattern: text(
-    "a regular expression for node names",
-    hasNoWhitespace,
-  ).optional(),
+  pattern: text("a regular expression for node names", hasNoWhitespace).optional(),
   attribute: z
     .strictObject({
       name: text("the name of an attribute", hasNoWhitespace),
@@ -43,17 +39,10 @@ const schema = inputsOf<StonithLevelArgs>()({
     .optional(),
   level: z
     .number({ error: invalidLevelMessage })
-    .refine((value) => Number.isInteger(value) && value >= 1 && value <= 9, {
-      error: invalidLevelMessage,
-    }),
-  devices: z
-    .array(id)
-    .min(1, "is empty, but a level needs at least one device"),
+    .refine((value) => Number.isInteger(value) && value >= 1 && value <= 9, { error: invalidLevelMessage }),
+  devices: z.array(id).min(1, "is empty, but a level needs at least one device"),
 }).superRefine(({ node, pattern, attribute }, context) => {
-  if (
-    [node, pattern, attribute].filter((target) => target !== undefined)
-      .length !== 1
-  )
+  if ([node, pattern, attribute].filter((target) => target !== undefined).length !== 1)
     context.addIssue({
       code: "custom",
       path: ["node"],
@@ -65,9 +54,7 @@ type Inputs = z.output<typeof schema>;
 
 function targetOf({ node, pattern, attribute }: Inputs): FencingTarget {
   if (node !== undefined) return { node };
-  return pattern !== undefined
-    ? { pattern }
-    : { attribute: attribute!.name, value: attribute!.value };
+  return pattern !== undefined ? { pattern } : { attribute: attribute!.name, value: attribute!.value };
 }
 
 function toDeclared(inputs: Inputs): DeclaredFencingLevel {
@@ -75,53 +62,33 @@ function toDeclared(inputs: Inputs): DeclaredFencingLevel {
   return { id: resourceId, target: targetOf(inputs), level, devices };
 }
 
-const formatTarget = (inputs: Inputs): string =>
-  Object.values(targetOf(inputs)).join("=");
+const formatTarget = (inputs: Inputs): string => Object.values(targetOf(inputs)).join("=");
 
-const levelClaim = (inputs: Inputs): string =>
-  formatFencingLevel(inputs.level, formatTarget(inputs));
+const levelClaim = (inputs: Inputs): string => formatFencingLevel(inputs.level, formatTarget(inputs));
 
 const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous) {
-    const otherClaims = claimedElsewhere(
-      session.program,
-      `stonithLevel ${inputs.resourceId}`,
-    );
+    const otherClaims = claimedElsewhere(session.program, `stonithLevel ${inputs.resourceId}`);
     // Two resources of a program cannot declare the same level. If the level in the CIB has the id of another declared
     // resource, that resource is about to change, and this one may take the level over.
-    const existingId =
-      findMatchingFencingLevel(cib, toDeclared(inputs))?.id ??
-      inputs.resourceId;
-    const isReleasedByOwner =
-      existingId !== inputs.resourceId &&
-      isDeclared(session.program, existingId);
+    const existingId = findMatchingFencingLevel(cib, toDeclared(inputs))?.id ?? inputs.resourceId;
+    const isReleasedByOwner = existingId !== inputs.resourceId && isDeclared(session.program, existingId);
     return {
       commands: planFencingLevel(
         cib,
         toDeclared(inputs),
         previous && toDeclared(previous),
         inputs.adopt === "update" || isReleasedByOwner,
-        (name) =>
-          otherClaims.has(deviceClaim(name)) ||
-          (name === inputs.node && declaredNodes(session).includes(name)),
+        (name) => otherClaims.has(deviceClaim(name)) || (name === inputs.node && declaredNodes(session).includes(name)),
         previous !== undefined && otherClaims.has(levelClaim(previous)),
       ),
     };
   },
   planRemoval(session, cib, state) {
-    const otherClaims = claimedElsewhere(
-      session.program,
-      `stonithLevel ${state.resourceId}`,
-    );
+    const otherClaims = claimedElsewhere(session.program, `stonithLevel ${state.resourceId}`);
     // A level is identified by its number and target, not by an id. Keep it if another resource now declares it.
-    const isTakenOver =
-      otherClaims.has(levelClaim(state)) &&
-      !hasRecordedReplacement(session, state);
-    return {
-      commands: isTakenOver
-        ? []
-        : planFencingLevelDeletion(cib, toDeclared(state)),
-    };
+    const isTakenOver = otherClaims.has(levelClaim(state)) && !hasRecordedReplacement(session, state);
+    return { commands: isTakenOver ? [] : planFencingLevelDeletion(cib, toDeclared(state)) };
   },
 });
 
@@ -139,8 +106,7 @@ export const stonithLevel = define<object>()({
     const { cib } = await observeShared(session);
     const targetKey = JSON.stringify(targetOf(state));
     const actual = readFencingLevels(cib).find(
-      ({ level, target }) =>
-        level === state.level && JSON.stringify(target) === targetKey,
+      ({ level, target }) => level === state.level && JSON.stringify(target) === targetKey,
     );
     return actual && { ...state, devices: [...actual.devices] };
   },

@@ -2,22 +2,13 @@
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
-import {
-  missingTagResources,
-  planTag,
-  planTagDeletion,
-  readTagResources,
-  type DeclaredTag,
-} from "../../plan/tag";
+import { missingTagResources, planTag, planTagDeletion, readTagResources, type DeclaredTag } from "../../plan/tag";
 import type { TagArgs } from "../../sdk/tag";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
 import { settingsLifecycle } from "./lifecycle";
-import {
-  dependencyTimeoutSeconds,
-  waitForDependencies,
-} from "../../operations/dependencies";
+import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import { declaredOn } from "../../manifest/queries";
 import { tagTraits } from "../../manifest/traits";
 
@@ -28,26 +19,19 @@ const schema = inputsOf<TagArgs<string>>()({
   resources: z
     .array(id, { error: "must be a list of resources or their ids" })
     .min(1, "is empty, but a tag must have at least one resource")
-    .refine((ids) => new Set(ids).size === ids.length, {
-      error: "names a resource twice",
-    }),
+    .refine((ids) => new Set(ids).size === ids.length, { error: "names a resource twice" }),
 });
 
 type Inputs = z.output<typeof schema>;
 
-const toDeclared = ({ resourceId, resources }: Inputs): DeclaredTag => ({
-  id: resourceId,
-  resources,
-});
+const toDeclared = ({ resourceId, resources }: Inputs): DeclaredTag => ({ id: resourceId, resources });
 
 const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous, isPreview) {
     const desired = toDeclared(inputs);
     const previousInputs = previousIfSameObject(inputs, previous);
     const missing = isPreview ? missingTagResources(cib, desired) : [];
-    const existing = desired.resources.filter(
-      (resource) => !missing.includes(resource),
-    );
+    const existing = desired.resources.filter((resource) => !missing.includes(resource));
     // In a preview, omit resources that the program may still create.
     return {
       commands: planTag(
@@ -59,11 +43,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
     };
   },
   planRemoval(session, cib, state) {
-    const {
-      commands,
-      kept,
-      named: referrers,
-    } = planTagDeletion(cib, toDeclared(state));
+    const { commands, kept, named: referrers } = planTagDeletion(cib, toDeclared(state));
     return {
       commands,
       warnings:
@@ -98,9 +78,7 @@ export const tag = define<object>()({
 
   // The tag may have been deleted with its last resource. A constraint on the tag cannot be restored without it.
   blocksStart({ session, inputs: { resourceId } }) {
-    return declaredOn(session.program, [resourceId]).some((id) =>
-      session.journal.reconcile.startBlockers.has(id),
-    );
+    return declaredOn(session.program, [resourceId]).some((id) => session.journal.reconcile.startBlockers.has(id));
   },
 
   traits: tagTraits,
@@ -108,13 +86,6 @@ export const tag = define<object>()({
   async read({ session, state }) {
     const { cib } = await observeShared(session);
     const tagged = readTagResources(cib, state.resourceId);
-    return (
-      tagged && {
-        ...state,
-        resources: state.resources.filter((resource) =>
-          tagged.includes(resource),
-        ),
-      }
-    );
+    return tagged && { ...state, resources: state.resources.filter((resource) => tagged.includes(resource)) };
   },
 });

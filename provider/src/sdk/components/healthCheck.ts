@@ -1,17 +1,10 @@
 /** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
-import {
-  healthCheckBanConstraint,
-  healthCheckAgent,
-  healthCheckDefaults,
-} from "../../model/healthCheck";
+import { healthCheckBanConstraint, healthCheckAgent, healthCheckDefaults } from "../../model/healthCheck";
 import { healthCheckOperations } from "../../model/healthCheckOperations";
 import { hotStandbyCloneId } from "../../model/hotStandby";
-import {
-  healthCheckAgentFiles,
-  reprobeHealthCheckCommand,
-} from "../../postfix/healthCheck/agentFiles";
+import { healthCheckAgentFiles, reprobeHealthCheckCommand } from "../../postfix/healthCheck/agentFiles";
 import type { TimeoutsArgs } from "../args";
 import { Clone } from "../clone";
 import type { ConnectionArgs } from "../connection";
@@ -40,9 +33,7 @@ export interface HealthCheckArgs {
 export interface CheckedStack {
   readonly connection: pulumi.Input<ConnectionArgs>;
   readonly adopt: pulumi.Input<"update" | undefined>;
-  readonly ids: Readonly<
-    Record<"check" | "service" | "ip", pulumi.Input<string>>
-  >;
+  readonly ids: Readonly<Record<"check" | "service" | "ip", pulumi.Input<string>>>;
   readonly ip: pulumi.Input<string>;
   readonly listeningPorts: pulumi.Input<number[]>;
   readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
@@ -52,9 +43,7 @@ export interface CheckedStack {
 const smtpPort = 25;
 
 const isValidDuration = (value: unknown): boolean =>
-  typeof value === "string" &&
-  isPcsDuration(value) &&
-  isInRange(parseDuration(value)! / 1000, 3600);
+  typeof value === "string" && isPcsDuration(value) && isInRange(parseDuration(value)! / 1000, 3600);
 
 const isInRange = (value: unknown, max: number): boolean =>
   Number.isInteger(value) && Number(value) >= 1 && Number(value) <= max;
@@ -62,9 +51,7 @@ const isInRange = (value: unknown, max: number): boolean =>
 const expectedDuration = `a time in whole seconds from "1s" to "1h"`;
 
 /** For each field of `healthCheck`: the expected value in words, for the error message, and its validator. */
-const fieldRules: Readonly<
-  Record<string, readonly [string, (value: unknown) => boolean]>
-> = {
+const fieldRules: Readonly<Record<string, readonly [string, (value: unknown) => boolean]>> = {
   interval: [expectedDuration, isValidDuration],
   timeout: [expectedDuration, isValidDuration],
   failures: ["a whole number from 1 to 100", (value) => isInRange(value, 100)],
@@ -78,8 +65,7 @@ const fieldRules: Readonly<
  * @throws RunError that names the invalid field.
  */
 export function validateHealthCheck(name: string, given: unknown): void {
-  const isPending = (value: unknown): boolean =>
-    pulumi.Output.isInstance(value) || value instanceof Promise;
+  const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) || value instanceof Promise;
   const isObject = typeof given === "object" && !Array.isArray(given);
   if (!isObject || given === null || isPending(given))
     throw withoutStackTrace(
@@ -97,9 +83,7 @@ export function validateHealthCheck(name: string, given: unknown): void {
     const [expected, isValid] = fieldRules[field]!;
     if (value !== undefined && !isPending(value) && !isValid(value))
       throw withoutStackTrace(
-        new pulumi.RunError(
-          `${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`,
-        ),
+        new pulumi.RunError(`${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`),
       );
   }
 }
@@ -108,10 +92,7 @@ export function validateHealthCheck(name: string, given: unknown): void {
  * Derives a value from an id, synchronously if the id is a plain string. The other resources of the program can wait
  * only for ids that are known when they are constructed, so a plain id must not become an Output.
  */
-function deriveFromId<Value>(
-  id: pulumi.Input<string>,
-  derive: (id: string) => Value,
-): Value | pulumi.Output<Value> {
+function deriveFromId<Value>(id: pulumi.Input<string>, derive: (id: string) => Value): Value | pulumi.Output<Value> {
   return typeof id === "string" ? derive(id) : pulumi.output(id).apply(derive);
 }
 
@@ -119,10 +100,7 @@ function deriveFromId<Value>(
  * Throws if the stop timeout is below 10 s. `postfix stop` waits 5 s for a hung master process before it kills it, and
  * Pacemaker fences the node if the stop times out.
  */
-function assertStopTimeoutIsLongEnough(
-  name: string,
-  stop: string | undefined,
-): void {
+function assertStopTimeoutIsLongEnough(name: string, stop: string | undefined): void {
   const minStopTimeoutMs = 10_000;
   if ((parseDuration(String(stop)) ?? minStopTimeoutMs) < minStopTimeoutMs)
     throw withoutStackTrace(
@@ -140,26 +118,15 @@ function resolveSettings(
   name: string,
   args: HealthCheckArgs,
   { listeningPorts, timeouts }: CheckedStack,
-): pulumi.Output<{
-  interval: string;
-  timeout: number;
-  failures: number;
-  port: number;
-}> {
-  const inputs = pulumi.all([
-    pulumi.output(args),
-    listeningPorts,
-    pulumi.output(timeouts),
-  ]);
+): pulumi.Output<{ interval: string; timeout: number; failures: number; port: number }> {
+  const inputs = pulumi.all([pulumi.output(args), listeningPorts, pulumi.output(timeouts)]);
   return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
     validateHealthCheck(name, healthCheck);
     assertStopTimeoutIsLongEnough(name, serviceTimeouts?.stop);
     const defaultPort = ports.includes(smtpPort) ? smtpPort : ports[0];
     return {
       interval: healthCheck.interval ?? healthCheckDefaults.interval,
-      timeout:
-        parseDuration(healthCheck.timeout ?? healthCheckDefaults.timeout)! /
-        1000,
+      timeout: parseDuration(healthCheck.timeout ?? healthCheckDefaults.timeout)! / 1000,
       failures: healthCheck.failures ?? healthCheckDefaults.failures,
       port: healthCheck.port ?? defaultPort ?? smtpPort,
     };
@@ -190,10 +157,7 @@ export function declareHealthCheck(
       connection,
       resourceId: deriveFromId(ids.check, (id) => `${id}_agent`),
       files: deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).files),
-      folders: deriveFromId(
-        ids.check,
-        (id) => healthCheckAgentFiles(id).folders,
-      ),
+      folders: deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).folders),
       activate: deriveFromId(ids.check, reprobeHealthCheckCommand),
       removeOnDelete: true,
     },
@@ -220,12 +184,7 @@ export function declareHealthCheck(
   );
   const clone = new Clone(
     `${prefix}-clone`,
-    {
-      connection,
-      adopt,
-      resourceId: deriveFromId(ids.check, hotStandbyCloneId),
-      resource: check,
-    },
+    { connection, adopt, resourceId: deriveFromId(ids.check, hotStandbyCloneId), resource: check },
     { parent },
   );
   const ban = new LocationConstraint(
@@ -233,16 +192,10 @@ export function declareHealthCheck(
     {
       connection,
       adopt,
-      resourceId: deriveFromId(
-        ids.check,
-        (id) => healthCheckBanConstraint(id).id,
-      ),
+      resourceId: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).id),
       resource: floatingIp,
       rule: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).rule),
-      score: deriveFromId(
-        ids.check,
-        (id) => healthCheckBanConstraint(id).score,
-      ),
+      score: deriveFromId(ids.check, (id) => healthCheckBanConstraint(id).score),
     },
     { parent },
   );

@@ -1,27 +1,17 @@
 /** The SmtpStack component: Postfix behind a floating IP address. */
 import { isIPv6 } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
-import {
-  hotStandbyMeta,
-  findDeclaredHotStandbyProblems,
-} from "../../postfix/hotStandby";
+import { hotStandbyMeta, findDeclaredHotStandbyProblems } from "../../postfix/hotStandby";
 import { connectionInput, type ConnectionArgs } from "../connection";
 import type { GateArgs, SurvivalArgs } from "../disruption";
 import type { VerifyArgs } from "../args";
 import type { Queue } from "../args";
 import { FloatingIp } from "../floatingIp";
-import {
-  PostfixConfiguration,
-  type PostfixArgs,
-} from "../postfixConfiguration";
+import { PostfixConfiguration, type PostfixArgs } from "../postfixConfiguration";
 import { ResourceGroup } from "../resourceGroup";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
 import type { StandbyKind, TimeoutsArgs } from "../args";
-import {
-  declareHealthCheck,
-  validateHealthCheck,
-  type HealthCheckArgs,
-} from "./healthCheck";
+import { declareHealthCheck, validateHealthCheck, type HealthCheckArgs } from "./healthCheck";
 import { withoutStackTrace } from "./errorWithoutStack";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
@@ -194,27 +184,20 @@ export class SmtpStack extends pulumi.ComponentResource {
   /** Postfix's configuration. Undefined unless `postfix` is set. */
   readonly configuration: PostfixConfiguration | undefined;
 
-  constructor(
-    name: string,
-    args: SmtpStackArgs,
-    options?: pulumi.ComponentResourceOptions,
-  ) {
+  constructor(name: string, args: SmtpStackArgs, options?: pulumi.ComponentResourceOptions) {
     // JavaScript callers have no type check, and a missing value would give the address the prefix "undefined".
     if (args.cidrNetmask === undefined)
       throw new pulumi.RunError(
         `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
       );
-    if (args.healthCheck !== undefined)
-      validateHealthCheck(name, args.healthCheck);
+    if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
     const connection = connectionInput(args.connection, name);
     const prefix = withFallback(args.idPrefix, name);
     const prefixedId = (suffix: string): pulumi.Input<string> =>
-      typeof prefix === "string"
-        ? `${prefix}${suffix}`
-        : pulumi.interpolate`${prefix}${suffix}`;
+      typeof prefix === "string" ? `${prefix}${suffix}` : pulumi.interpolate`${prefix}${suffix}`;
     const ids = {
       ip: withFallback(args.ids?.ip, prefixedId("_ip")),
       service: withFallback(args.ids?.service, prefixedId("_service")),
@@ -237,10 +220,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       `${name}_ip`,
       {
         ...common,
-        monitorInterval: withFallback(
-          args.ipMonitorInterval,
-          args.monitorInterval,
-        ),
+        monitorInterval: withFallback(args.ipMonitorInterval, args.monitorInterval),
         resourceId: ids.ip,
         ip: args.ip,
         cidrNetmask: args.cidrNetmask,
@@ -271,9 +251,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     };
     const dependsOn = [
       ...(this.configuration ? [this.configuration] : []),
-      ...(args.healthCheck
-        ? declareHealthCheck(name, args.healthCheck, checkedStack, this)
-        : []),
+      ...(args.healthCheck ? declareHealthCheck(name, args.healthCheck, checkedStack, this) : []),
     ];
     this.service = new SystemdResource(
       `${name}_service`,
@@ -296,13 +274,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       {
         connection,
         resourceId: ids.group,
-        members: orderMembers(
-          name,
-          this.floatingIp.resourceId,
-          this.service.resourceId,
-          args.members,
-          args.standby,
-        ),
+        members: orderMembers(name, this.floatingIp.resourceId, this.service.resourceId, args.members, args.standby),
         standby: args.standby,
         listeningPorts,
         adopt: args.adopt,
@@ -323,9 +295,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     this.activeNode = this.group.activeNode;
     this.queues = this.service.queues;
     this.address = pulumi.interpolate`${args.ip}/${args.cidrNetmask}`;
-    this.endpoint = pulumi
-      .output(args.ip)
-      .apply((ip) => `${isIPv6(ip) ? `[${ip}]` : ip}:${smtpPort}`);
+    this.endpoint = pulumi.output(args.ip).apply((ip) => `${isIPv6(ip) ? `[${ip}]` : ip}:${smtpPort}`);
     this.registerOutputs({
       activeNode: this.activeNode,
       address: this.address,
@@ -347,9 +317,7 @@ function withFallback<Fallback extends string | undefined>(
   if (typeof value === "string") return value;
   return pulumi
     .all([value, fallback])
-    .apply(
-      ([resolved, resolvedFallback]) => resolved ?? resolvedFallback,
-    ) as pulumi.Output<string | Fallback>;
+    .apply(([resolved, resolvedFallback]) => resolved ?? resolvedFallback) as pulumi.Output<string | Fallback>;
 }
 
 /** Returns the extra inputs of the Postfix service for hot standby. They are absent or undefined for cold standby. */
@@ -359,16 +327,10 @@ function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
 } {
   if (standby === undefined || standby === "cold") return {};
   const whenHot = <Value>(value: pulumi.Input<Value>) =>
-    pulumi
-      .all([standby, value])
-      .apply(([standbyKind, resolved]) =>
-        standbyKind === "hot" ? resolved : undefined,
-      );
+    pulumi.all([standby, value]).apply(([standbyKind, resolved]) => (standbyKind === "hot" ? resolved : undefined));
   return {
     meta: whenHot(hotStandbyMeta) as SystemdResourceArgs["meta"],
-    addresses: whenHot(
-      pulumi.output(ip).apply((address) => [address]),
-    ) as SystemdResourceArgs["addresses"],
+    addresses: whenHot(pulumi.output(ip).apply((address) => [address])) as SystemdResourceArgs["addresses"],
   };
 }
 
@@ -386,13 +348,7 @@ function validatedMainParameters(
     .all([standby, ip, pulumi.output(main), pulumi.output(master)])
     .apply(([standbyKind, address, parameters, services]) => {
       const reasons =
-        standbyKind === "hot"
-          ? findDeclaredHotStandbyProblems(
-              parameters ?? {},
-              services ?? {},
-              address,
-            )
-          : [];
+        standbyKind === "hot" ? findDeclaredHotStandbyProblems(parameters ?? {}, services ?? {}, address) : [];
       if (reasons.length > 0)
         throw withoutStackTrace(
           new pulumi.RunError(
@@ -404,9 +360,7 @@ function validatedMainParameters(
 }
 
 /** Returns `listeningPorts`, or port 25 if it is not set. */
-function portsOrDefault(
-  listeningPorts: SmtpStackArgs["listeningPorts"],
-): pulumi.Input<number[]> {
+function portsOrDefault(listeningPorts: SmtpStackArgs["listeningPorts"]): pulumi.Input<number[]> {
   if (listeningPorts === undefined) return [smtpPort];
   return pulumi.output(listeningPorts).apply((ports) => ports ?? [smtpPort]);
 }
@@ -424,35 +378,27 @@ function orderMembers(
 ): pulumi.Input<pulumi.Input<string>[]> {
   if (extraMembers === undefined) return [address, service];
   const inputs = pulumi.all([address, service, extraMembers, standby]);
-  return inputs.apply(
-    ([addressId, serviceId, declaredMembers, standbyKind]) => {
-      const members = (declaredMembers ?? []).map((member) =>
-        typeof member === "string" ? { id: member, place: undefined } : member,
+  return inputs.apply(([addressId, serviceId, declaredMembers, standbyKind]) => {
+    const members = (declaredMembers ?? []).map((member) =>
+      typeof member === "string" ? { id: member, place: undefined } : member,
+    );
+    const misplaced = members.find(({ place }) => ![undefined, "before", "after"].includes(place));
+    if (misplaced)
+      throw withoutStackTrace(
+        new pulumi.RunError(
+          `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "before" or "after", or left out.`,
+        ),
       );
-      const misplaced = members.find(
-        ({ place }) => ![undefined, "before", "after"].includes(place),
+    const memberAfterPostfix = members.find(({ place }) => place !== "before");
+    if (standbyKind === "hot" && memberAfterPostfix)
+      throw withoutStackTrace(
+        new pulumi.RunError(
+          `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
+            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before"; for any other resource, set standby to "cold".`,
+        ),
       );
-      if (misplaced)
-        throw withoutStackTrace(
-          new pulumi.RunError(
-            `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "before" or "after", or left out.`,
-          ),
-        );
-      const memberAfterPostfix = members.find(
-        ({ place }) => place !== "before",
-      );
-      if (standbyKind === "hot" && memberAfterPostfix)
-        throw withoutStackTrace(
-          new pulumi.RunError(
-            `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
-              `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before"; for any other resource, set standby to "cold".`,
-          ),
-        );
-      const idsPlaced = (isBefore: boolean): string[] =>
-        members
-          .filter(({ place }) => (place === "before") === isBefore)
-          .map(({ id }) => id);
-      return [addressId, ...idsPlaced(true), serviceId, ...idsPlaced(false)];
-    },
-  );
+    const idsPlaced = (isBefore: boolean): string[] =>
+      members.filter(({ place }) => (place === "before") === isBefore).map(({ id }) => id);
+    return [addressId, ...idsPlaced(true), serviceId, ...idsPlaced(false)];
+  });
 }

@@ -42,8 +42,7 @@ export class FileCluster {
   static async start(lab: Lab): Promise<FileCluster> {
     await restoreLiveCluster(lab);
     const cluster = new FileCluster(lab, await cibText(lab));
-    for (const file of readdirSync(__dirname))
-      cpSync(join(__dirname, file), join(sharedFolder(lab), file));
+    for (const file of readdirSync(__dirname)) cpSync(join(__dirname, file), join(sharedFolder(lab), file));
     await mountOnNodes(lab, sharedFolder(lab), home);
     const mounts = Object.entries(standIns).map(
       ([tool, script]) => `

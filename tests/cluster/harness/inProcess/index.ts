@@ -32,31 +32,19 @@ export class InProcessHost {
     const [program = "", ...args] = inNamespace(lab.namespace, [
       ...[process.execPath, "--import", "tsx", join(__dirname, "worker.ts")],
     ]);
-    return new InProcessHost(
-      spawn(program, args, {
-        cwd: REPO,
-        stdio: ["ignore", "ignore", "inherit", "ipc"],
-      }),
-    );
+    return new InProcessHost(spawn(program, args, { cwd: REPO, stdio: ["ignore", "ignore", "inherit", "ipc"] }));
   }
 
   /** @param execute starts the CLI with the arguments and the environment that direct it to the worker */
-  async run<Result>(
-    command: Command,
-    execute: (command: Command) => Promise<Result>,
-  ): Promise<Result> {
-    if (this.isBusy)
-      throw new Error("The worker serves one Pulumi command at a time.");
+  async run<Result>(command: Command, execute: (command: Command) => Promise<Result>): Promise<Result> {
+    if (this.isBusy) throw new Error("The worker serves one Pulumi command at a time.");
     this.isBusy = true;
     try {
       const { language, provider } = await this.ask(command);
       return await execute({
         ...command,
         args: [...command.args, `--client=127.0.0.1:${language}`],
-        env: {
-          ...command.env,
-          PULUMI_DEBUG_PROVIDERS: `pulumi-nodejs:${provider}`,
-        },
+        env: { ...command.env, PULUMI_DEBUG_PROVIDERS: `pulumi-nodejs:${provider}` },
       });
     } finally {
       this.isBusy = false;
@@ -72,8 +60,7 @@ export class InProcessHost {
 
   private ask(command: Command): Promise<Ports> {
     return new Promise((resolve, reject) => {
-      const onExit = (code: number | null): void =>
-        reject(new Error(`The worker exited with code ${code}.`));
+      const onExit = (code: number | null): void => reject(new Error(`The worker exited with code ${code}.`));
       this.worker.once("exit", onExit);
       this.worker.once("message", (ports: Ports) => {
         this.worker.off("exit", onExit);

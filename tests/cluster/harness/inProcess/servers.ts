@@ -16,11 +16,8 @@ async function serve(service: unknown, methods: object): Promise<number> {
   const server = new grpc.Server(load("./runtime").grpcChannelOptions);
   server.addService(service, methods);
   return new Promise((resolve, reject) =>
-    server.bindAsync(
-      "127.0.0.1:0",
-      grpc.ServerCredentials.createInsecure(),
-      (error: Error | null, port: number) =>
-        error ? reject(error) : resolve(port),
+    server.bindAsync("127.0.0.1:0", grpc.ServerCredentials.createInsecure(), (error: Error | null, port: number) =>
+      error ? reject(error) : resolve(port),
     ),
   );
 }
@@ -45,10 +42,7 @@ export function serveProvider(hooks: ProviderHooks): Promise<number> {
   const addService = mock.method(grpc.Server.prototype, "addService");
   process.argv[2] = "127.0.0.1:0";
   load("./cmd/dynamic-provider");
-  const [service, provider] = addService.mock.calls[0]!.arguments as [
-    object,
-    Record<string, Method>,
-  ];
+  const [service, provider] = addService.mock.calls[0]!.arguments as [object, Record<string, Method>];
   addService.mock.restore();
 
   const { Empty } = load("google-protobuf/google/protobuf/empty_pb");
@@ -59,9 +53,7 @@ export function serveProvider(hooks: ProviderHooks): Promise<number> {
   const forward =
     (name: string): Method =>
     (call, callback) =>
-      hooks.around(call.request.getUrn?.(), () =>
-        provider[name]!(call, callback),
-      );
+      hooks.around(call.request.getUrn?.(), () => provider[name]!(call, callback));
   const methods = Object.keys(service)
     .filter((name) => name in provider)
     .map((name) => [name, forward(name)]);
@@ -69,10 +61,7 @@ export function serveProvider(hooks: ProviderHooks): Promise<number> {
 }
 
 /** Connects to the log of an engine. */
-export function connectLog(address: string): {
-  send: MessageSink;
-  close: () => void;
-} {
+export function connectLog(address: string): { send: MessageSink; close: () => void } {
   const { EngineClient } = load("./proto/engine_grpc_pb");
   const { LogRequest, LogSeverity } = load("./proto/engine_pb");
   const client = new EngineClient(address, grpc.credentials.createInsecure());
@@ -82,9 +71,7 @@ export function connectLog(address: string): {
         .setSeverity(isWarning ? LogSeverity.WARNING : LogSeverity.INFO)
         .setMessage(text)
         .setUrn(urn);
-      client.log(request, (error: Error | null) =>
-        error ? reject(error) : resolve(),
-      );
+      client.log(request, (error: Error | null) => (error ? reject(error) : resolve()));
     });
   return { send, close: () => client.close() };
 }

@@ -5,15 +5,9 @@ import { Module } from "node:module";
 import { join } from "node:path";
 import { compileFunction } from "node:vm";
 import * as pacemaker from "../../../../provider/src";
-import {
-  createHandlers,
-  type Handlers,
-} from "../../../../provider/src/lifecycle/handlers";
+import { createHandlers, type Handlers } from "../../../../provider/src/lifecycle/handlers";
 import { resourceTypes } from "../../../../provider/src/resources/registry";
-import {
-  Deployment,
-  type Transport,
-} from "../../../../provider/src/session/deployment";
+import { Deployment, type Transport } from "../../../../provider/src/session/deployment";
 import { createPool } from "../../../../provider/src/ssh/pool";
 import type { Command, Ports } from "./index";
 import { connectLog, serveProgram, serveProvider } from "./servers";
@@ -118,10 +112,7 @@ function providerExports(current: () => Deployment): Record<string, Handlers> {
 /** Makes `require(name)` return `exports`. */
 function provide(name: string, exports: object): void {
   const path = require.resolve(name);
-  require.cache[path] = Object.assign(new Module(path), {
-    exports,
-    loaded: true,
-  });
+  require.cache[path] = Object.assign(new Module(path), { exports, loaded: true });
 }
 
 void main();

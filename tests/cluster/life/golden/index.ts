@@ -39,12 +39,7 @@ new pacemaker.ResourceGroup("web", { connection, members: [address.resourceId, s
 /** The states of format 1. Later formats are stored together with their cluster: see recording.ts. */
 export const goldens: readonly Golden[] = [
   { name: "0.1.0", program: everything, resources: 9, unfinished: [] },
-  {
-    name: "0.1.0-unfinished",
-    program: interrupted,
-    resources: 4,
-    unfinished: ["web_service", "web"],
-  },
+  { name: "0.1.0-unfinished", program: interrupted, resources: 4, unfinished: ["web_service", "web"] },
 ];
 
 type Named = Pick<Golden, "name">;
@@ -66,17 +61,14 @@ export function resourcesOf(golden: Named): GoldenResource[] {
   const state = JSON.parse(readFileSync(fileOf(golden), "utf8"), revealed) as {
     deployment: { resources: GoldenResource[] };
   };
-  return state.deployment.resources.filter(
-    ({ inputs }) => inputs?.__provider !== undefined,
-  );
+  return state.deployment.resources.filter(({ inputs }) => inputs?.__provider !== undefined);
 }
 
 /** Pulumi's mark of a secret in a state. */
 const secretMark = "4dabf18193072939515e22adb298388d";
 
 function revealed(_key: string, value: unknown): unknown {
-  if (typeof value !== "object" || value === null || !(secretMark in value))
-    return value;
+  if (typeof value !== "object" || value === null || !(secretMark in value)) return value;
   return JSON.parse((value as { plaintext?: string }).plaintext ?? "null");
 }
 
@@ -88,9 +80,7 @@ function standIns(lab: Lab): [string, string][] {
   return [
     [twice(privateKey), "A PRIVATE KEY, QUOTED TWICE"],
     [inJson(privateKey), "A PRIVATE KEY"],
-    ...Object.entries(hostKeys).map(
-      ([host, key]) => [key, `THE HOST KEY OF ${host}.`] as [string, string],
-    ),
+    ...Object.entries(hostKeys).map(([host, key]) => [key, `THE HOST KEY OF ${host}.`] as [string, string]),
   ];
 }
 
@@ -104,8 +94,5 @@ export function stateFor(lab: Lab, golden: Named): string {
 
 /** A state from this lab, as it is kept. */
 export function withoutKeys(lab: Lab, state: string): string {
-  return standIns(lab).reduce(
-    (text, [own, standIn]) => text.replaceAll(own, standIn),
-    state,
-  );
+  return standIns(lab).reduce((text, [own, standIn]) => text.replaceAll(own, standIn), state);
 }

@@ -18,14 +18,7 @@ import { labReset, requireLab, type Lab } from "../../../../lab";
 import { REPO } from "../../../../scripts/cli/places";
 import { everyTypeProgram, prepareLab } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
-import {
-  cib,
-  makeProject,
-  nothingChanged,
-  onEveryNode,
-  onNode,
-  succeeded,
-} from "../../harness";
+import { cib, makeProject, nothingChanged, onEveryNode, onNode, succeeded } from "../../harness";
 import { all } from "../../harness/xml";
 import {
   exportConfiguration,
@@ -53,10 +46,7 @@ const stamp = "/run/recording-started";
 const lines = (text = "") => text.split("\n").filter(Boolean).sort();
 
 const enabledUnits = (lab: Lab) =>
-  onEveryNode(
-    lab,
-    "systemctl list-unit-files --type=service --state=enabled --no-legend | cut -d' ' -f1",
-  );
+  onEveryNode(lab, "systemctl list-unit-files --type=service --state=enabled --no-legend | cut -d' ' -f1");
 
 async function writtenFiles(lab: Lab, node: string): Promise<RecordedFile[]> {
   const listing = await onNode(
@@ -75,18 +65,13 @@ async function writtenFiles(lab: Lab, node: string): Promise<RecordedFile[]> {
   );
 }
 
-async function describeCluster(
-  lab: Lab,
-  enabledBefore: Record<string, string>,
-): Promise<RecordedCluster> {
+async function describeCluster(lab: Lab, enabledBefore: Record<string, string>): Promise<RecordedCluster> {
   const enabled = await enabledUnits(lab);
   const nodes: RecordedCluster["nodes"] = {};
   for (const { name } of lab.nodes)
     nodes[name] = {
       files: await writtenFiles(lab, name),
-      disabledUnits: lines(enabledBefore[name]).filter(
-        (unit) => !lines(enabled[name]).includes(unit),
-      ),
+      disabledUnits: lines(enabledBefore[name]).filter((unit) => !lines(enabled[name]).includes(unit)),
     };
   const grantedTickets = all(await cib(lab), "ticket_state")
     .filter(({ attributes }) => attributes.granted === "true")
@@ -96,12 +81,9 @@ async function describeCluster(
 
 /** Pulumi notes where each resource was declared. These notes hold paths of the machine, and no provider reads them. */
 const withoutSourcePositions = (state: string): unknown =>
-  JSON.parse(state, (key, value: unknown) =>
-    key === "sourcePosition" || key === "stackTrace" ? undefined : value,
-  );
+  JSON.parse(state, (key, value: unknown) => (key === "sourcePosition" || key === "stackTrace" ? undefined : value));
 
-const formatJson = (value: unknown) =>
-  format(JSON.stringify(value, null, 2), { parser: "json" });
+const formatJson = (value: unknown) => format(JSON.stringify(value, null, 2), { parser: "json" });
 
 const [labName, name] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name)) {
@@ -142,8 +124,6 @@ test(`record ${name}`, async (t) => {
   };
   const forbidden = ["PRIVATE KEY-----", REPO, `${tmpdir()}/`, `${homedir()}/`];
   for (const [part, text] of Object.entries(texts))
-    for (const word of forbidden)
-      assert.ok(!text.includes(word), `The ${part} contains ${word}.`);
-  for (const [part, text] of Object.entries(texts))
-    writeFileSync(files[part as keyof typeof texts], text);
+    for (const word of forbidden) assert.ok(!text.includes(word), `The ${part} contains ${word}.`);
+  for (const [part, text] of Object.entries(texts)) writeFileSync(files[part as keyof typeof texts], text);
 });

@@ -78,8 +78,7 @@ export function readRecording(name: string): Recording {
 const pacemakerProperties =
   /^ *<nvpair [^>]*name="(cluster-name|cluster-infrastructure|dc-version|have-watchdog|last-lrm-refresh)"[^>]*\/>\n/gm;
 
-const queryConfiguration = (lab: Lab) =>
-  onNode(lab, "node-01", "cibadmin", "--query", "--scope", "configuration");
+const queryConfiguration = (lab: Lab) => onNode(lab, "node-01", "cibadmin", "--query", "--scope", "configuration");
 
 /** The lab's configuration, as a recording stores it. */
 export async function exportConfiguration(lab: Lab): Promise<string> {
@@ -92,19 +91,13 @@ async function pipeTo(lab: Lab, node: string, argv: string[], stdin: string) {
 }
 
 /** Gives the lab a stored configuration, and keeps the properties that Pacemaker has set. */
-export async function replaceConfiguration(
-  lab: Lab,
-  stored: string,
-): Promise<void> {
+export async function replaceConfiguration(lab: Lab, stored: string): Promise<void> {
   const kept = (await queryConfiguration(lab)).match(pacemakerProperties) ?? [];
   await pipeTo(
     lab,
     "node-01",
     ["cibadmin", "--replace", "--scope", "configuration", "--xml-pipe"],
-    stored.replace(
-      /<cluster_property_set id="cib-bootstrap-options">\n/,
-      (start) => start + kept.join(""),
-    ),
+    stored.replace(/<cluster_property_set id="cib-bootstrap-options">\n/, (start) => start + kept.join("")),
   );
 }
 
@@ -129,17 +122,9 @@ async function restoreNode(
 }
 
 /** Makes a fresh lab the recorded cluster without the provider, and waits until Pacemaker has started everything. */
-export async function restoreCluster(
-  t: TestContext,
-  lab: Lab,
-  { cluster, configuration }: Recording,
-): Promise<void> {
+export async function restoreCluster(t: TestContext, lab: Lab, { cluster, configuration }: Recording): Promise<void> {
   await installFenceAgentFor(t, lab);
-  await Promise.all(
-    Object.entries(cluster.nodes).map(([name, node]) =>
-      restoreNode(t, lab, name, node),
-    ),
-  );
+  await Promise.all(Object.entries(cluster.nodes).map(([name, node]) => restoreNode(t, lab, name, node)));
   for (const ticket of cluster.grantedTickets)
     await onNode(lab, "node-01", "crm_ticket", "-t", ticket, "--grant", "-f");
   await replaceConfiguration(lab, configuration);
@@ -147,15 +132,7 @@ export async function restoreCluster(
 }
 
 /** By node, the inode and the change time of each recorded file. */
-export function fingerprintFiles(
-  lab: Lab,
-  { cluster }: Recording,
-): Promise<Record<string, string>> {
-  const paths = Object.values(cluster.nodes).flatMap(({ files }) =>
-    files.map(({ path }) => `'${path}'`),
-  );
-  return onEveryNode(
-    lab,
-    `stat -c '%n %i %z' ${[...new Set(paths)].join(" ")}`,
-  );
+export function fingerprintFiles(lab: Lab, { cluster }: Recording): Promise<Record<string, string>> {
+  const paths = Object.values(cluster.nodes).flatMap(({ files }) => files.map(({ path }) => `'${path}'`));
+  return onEveryNode(lab, `stat -c '%n %i %z' ${[...new Set(paths)].join(" ")}`);
 }
