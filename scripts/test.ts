@@ -1,6 +1,7 @@
-// npm test -- [--lanes N] [fast | cluster | PART_OF_A_PATH...]
-// npm run test:all -- [--lanes N] [--restart] [fast | cluster | PART_OF_A_PATH...]
+// npm test -- [--lanes N] [--suite NAME] [fast | cluster | PART_OF_A_PATH...]
+// npm run test:all -- [--lanes N] [--suite NAME] [--restart] [fast | cluster | PART_OF_A_PATH...]
 import { parseArgs } from "node:util";
+import { suites } from "../lab";
 import { cacheRoot, REPO } from "./cli/places";
 import { prepareCluster, withLanes } from "./testing/cluster";
 import { cleanCommit, hasPassed, Progress } from "./testing/progress";
@@ -13,13 +14,13 @@ import { isCI } from "./testing/tally";
 const FAST_TIMEOUT = 15 * 60_000;
 const CLUSTER_TIMEOUT = 40 * 60_000;
 
-function openProgress(restart: boolean): Progress | undefined {
+function openProgress(restart: boolean, suite: string | undefined): Progress | undefined {
   const commit = cleanCommit(REPO);
   if (commit === undefined) {
     console.log("The working tree is not a clean commit, so this run cannot be resumed.");
     return undefined;
   }
-  const progress = new Progress(REPO, commit, cacheRoot());
+  const progress = new Progress(REPO, commit, cacheRoot(), suite);
   if (restart) progress.forget();
   console.log(`The results of commit ${commit} are kept in ${progress.path}.`);
   return progress;
@@ -39,17 +40,25 @@ function abortOnSignals(): AbortSignal {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
-    options: { all: { type: "boolean" }, restart: { type: "boolean" }, lanes: { type: "string", default: "2" } },
+    options: {
+      all: { type: "boolean" },
+      restart: { type: "boolean" },
+      suite: { type: "string" },
+      lanes: { type: "string", default: "2" },
+    },
     allowPositionals: true,
   });
-  const { all = false, restart = false } = values;
+  const { all = false, restart = false, suite } = values;
+  if (suite !== undefined && !suites.some((name) => name === suite))
+    throw new Error(`--suite needs one of ${suites.join(", ")}.`);
   if (!/^[1-9]\d*$/.test(values.lanes)) throw new Error("--lanes needs the number of files that run at a time.");
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = all ? "1" : "0";
+  process.env.PACEMAKER_TEST_SUITE = suite ?? "";
   const selection = select(findTests(REPO), positionals, all);
   const files = [...selection.fast, ...selection.cluster];
 
-  const progress = all ? openProgress(restart) : undefined;
+  const progress = all ? openProgress(restart, suite) : undefined;
   const results = (progress?.history() ?? []).filter(({ file }) => files.includes(file));
   const isPending = (file: string): boolean => !results.some((result) => result.file === file && hasPassed(result));
   const fast = selection.fast.filter(isPending);

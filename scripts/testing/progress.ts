@@ -23,12 +23,14 @@ export function cleanCommit(repo: string): string | undefined {
 export class Progress {
   readonly path: string;
 
+  /** @param suite the release of `--suite`, whose results are kept apart from those of a usual run */
   constructor(
     private readonly repo: string,
     readonly commit: string,
     cache: string,
+    suite?: string,
   ) {
-    this.path = join(cache, "test-results", `${commit}.jsonl`);
+    this.path = join(cache, "test-results", `${commit}${suite ? `-${suite}` : ""}.jsonl`);
   }
 
   /** Every recorded result, oldest first. A file has several if it was run again after a failure. */

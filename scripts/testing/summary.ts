@@ -28,7 +28,7 @@ export function summarize({ files, results, labsLeft, ci }: RunOutcome): { lines
   const tally = ci ? withSkipsAsFailures(counted) : counted;
   const slowest = [...latest].sort((a, b) => b.seconds - a.seconds);
   const lines = [
-    ...section("The slowest files:", slowest.slice(0, 15).map(describe)),
+    ...section("Each file, slowest first:", slowest.map(describe)),
     ...section("Earlier results on this commit that a later run has replaced:", repeated.map(describe)),
     ...section("Files with failed or skipped tests:", latest.filter((result) => !hasPassed(result)).map(describe)),
     ...section("Files that did not run, counted as skipped:", notRun),

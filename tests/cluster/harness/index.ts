@@ -3,7 +3,7 @@ export { linesInLogs, watchArguments } from "./arguments";
 export * from "./cluster";
 export { fenceAgent, fenceAgentText, installFenceAgent } from "./fenceAgent";
 export { hotUnits, servesHot } from "./hot";
-export { bringUp, freshLab, freshMachines, isFullRun, onFileCluster, onLab, suitesOr } from "./labs";
+export { bringUp, freshFileCluster, freshLab, freshMachines, isFullRun, onFileCluster, onLab, suitesOr } from "./labs";
 export { copyModules, workspaceModules } from "./modules";
 export { banner, Prober, type Answer } from "./prober";
 export {
@@ -18,5 +18,6 @@ export { failedWith, nameOf, nothingChanged, succeeded, type Outcome } from "./p
 export { Sampler, type Misplacement, type Sample, type Watched } from "./sampler";
 export { shareFolder } from "./share";
 export { smtpStack } from "./stack";
+export { bothSuites, oneSuite, onlyOn } from "./suites";
 export { during, eventually } from "./wait";
 export { wholeLife } from "./wholeLife";

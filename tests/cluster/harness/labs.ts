@@ -55,14 +55,23 @@ async function bringUpTimed(suite: Suite): Promise<{ lab: Lab; printTimes: () =>
 async function useLab(suite: Suite): Promise<LabInUse> {
   const { lab, printTimes } = await bringUpTimed(suite);
   const reset = (): Promise<void> => timed("lab reset", () => labReset(lab));
-  return { lab, reset, finish: () => reset().then(printTimes) };
+  const inProcess = new InProcessHost(lab, { keepsConnections: false });
+  return {
+    lab: { ...lab, inProcess },
+    reset,
+    finish: async () => {
+      await inProcess.stop();
+      await reset();
+      printTimes();
+    },
+  };
 }
 
 async function useFileCluster(suite: Suite): Promise<LabInUse> {
   const { lab, printTimes } = await bringUpTimed(suite);
   await timed("lab reset", () => labReset(lab));
   const cluster = await FileCluster.start(lab);
-  const inProcess = InProcessHost.start(lab);
+  const inProcess = new InProcessHost(lab, { keepsConnections: true });
   return {
     lab: { ...lab, inProcess },
     reset: () => timed("lab reset", () => cluster.reset()),
@@ -84,8 +93,7 @@ export function onLab(suite: Suite, what: string, tests: (lab: () => Lab) => voi
 }
 
 /**
- * Like `onLab`, for tests of configuration logic. The cluster is file-backed (see fileCluster/index.ts), and one process
- * runs the program and the provider of all Pulumi commands (see inProcess/index.ts).
+ * Like `onLab`, for tests of configuration logic. The cluster is file-backed (see fileCluster/index.ts).
  */
 export function onFileCluster(suite: Suite, what: string, tests: (lab: () => Lab) => void): void {
   describeOn(useFileCluster, suite, what, tests);
@@ -126,15 +134,25 @@ export async function freshLab(t: TestContext, suite: Suite): Promise<Lab> {
   return lab;
 }
 
+/** Like `freshLab`, on the file-backed cluster. */
+export async function freshFileCluster(t: TestContext, suite: Suite): Promise<Lab> {
+  const { lab, finish } = await useFileCluster(suite);
+  t.after(finish);
+  return lab;
+}
+
 /** New machines that form no cluster. They cannot be reset, so each test gets its own, which end with it. */
 export async function freshMachines(
   t: TestContext,
   suite: Suite,
   stage: Exclude<Stage, "cluster">,
   nodes: number,
-): Promise<Lab> {
+): Promise<TestLab> {
   const name = testLabName("machines");
   await labDown(name);
   t.after(() => labDown(name));
-  return timed("lab boot", () => labUp({ suite, name, nodes, stage }, console.log));
+  const lab = await timed("lab boot", () => labUp({ suite, name, nodes, stage }, console.log));
+  const inProcess = new InProcessHost(lab, { keepsConnections: false });
+  t.after(() => inProcess.stop());
+  return { ...lab, inProcess };
 }

@@ -46,10 +46,13 @@ export interface ProjectOptions {
   connection?: LabConnection;
   /** Further environment of the CLI. */
   env?: Record<string, string>;
+  /** Gives the program and the provider processes of their own, as a user has them. `nodeModules` implies this. */
+  ownProcesses?: boolean;
 }
 
 export interface RunSettings {
   timeoutSeconds?: number;
+  /** For a test that signals the CLI. Such a command has processes of its own. */
   onStart?: (pid: number) => void;
   onOutput?: (output: string) => void;
 }
@@ -135,7 +138,13 @@ export async function makeProject(test: TestContext, lab: TestLab, options: Proj
     }),
     ...options.env,
   };
-  const project = new Project(lab, dir, env, options.language ?? "javascript");
+  const ownProcesses = options.ownProcesses ?? options.nodeModules !== undefined;
+  const project = new Project(
+    ownProcesses ? { ...lab, inProcess: undefined } : lab,
+    dir,
+    env,
+    options.language ?? "javascript",
+  );
   if (typeof options.program === "string") {
     project.writeSettings(options.name ?? "scenario");
     project.writeProgram(options.program);
@@ -198,8 +207,8 @@ export class Project {
       });
     const command = { args, cwd: this.dir, env: this.env };
     const isOperation = eventLog !== undefined;
-    const host = isOperation && this.isScript() && this.lab.inProcess;
-    return timed("Pulumi", () => (host ? host.run(command, execute) : execute(command)));
+    const host = isOperation && this.isScript() && !settings.onStart ? this.lab.inProcess : undefined;
+    return timed("Pulumi", () => (host && !host.isBusy ? host.run(command, execute) : execute(command)));
   }
 
   /** Whether the program is one that `writeProgram` wrote in JavaScript. */

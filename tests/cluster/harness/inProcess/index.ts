@@ -22,51 +22,68 @@ export interface Ports {
   readonly provider: number;
 }
 
+/** The command whose program and provider the worker is to run. Without one, the previous command has ended. */
+export interface Request {
+  readonly command?: Command;
+  readonly keepsConnections: boolean;
+}
+
 export class InProcessHost {
-  private isBusy = false;
+  private worker?: ChildProcess;
+  private isServing = false;
 
-  private constructor(private readonly worker: ChildProcess) {}
+  /** @param options `keepsConnections` is for a lab whose nodes never fail: all commands share their SSH connections */
+  constructor(
+    private readonly lab: Lab,
+    private readonly options: { readonly keepsConnections: boolean },
+  ) {}
 
-  /** The worker runs in the lab's network namespace, because the provider connects to the nodes. */
-  static start(lab: Lab): InProcessHost {
-    const [program = "", ...args] = inNamespace(lab.namespace, [
-      ...[process.execPath, "--import", "tsx", join(__dirname, "worker.ts")],
-    ]);
-    return new InProcessHost(spawn(program, args, { cwd: REPO, stdio: ["ignore", "ignore", "inherit", "ipc"] }));
+  /** The worker serves one Pulumi command at a time. */
+  get isBusy(): boolean {
+    return this.isServing;
   }
 
   /** @param execute starts the CLI with the arguments and the environment that direct it to the worker */
   async run<Result>(command: Command, execute: (command: Command) => Promise<Result>): Promise<Result> {
-    if (this.isBusy) throw new Error("The worker serves one Pulumi command at a time.");
-    this.isBusy = true;
+    this.isServing = true;
     try {
-      const { language, provider } = await this.ask(command);
-      return await execute({
+      const { language, provider } = await this.ask({ ...this.options, command });
+      const result = await execute({
         ...command,
         args: [...command.args, `--client=127.0.0.1:${language}`],
         env: { ...command.env, PULUMI_DEBUG_PROVIDERS: `pulumi-nodejs:${provider}` },
       });
+      await this.ask(this.options);
+      return result;
     } finally {
-      this.isBusy = false;
+      this.isServing = false;
     }
   }
 
   async stop(): Promise<void> {
-    if (!this.worker.connected) return;
+    if (!this.worker?.connected) return;
     const exited = once(this.worker, "exit");
     this.worker.disconnect();
     await exited;
   }
 
-  private ask(command: Command): Promise<Ports> {
+  /** The worker runs in the lab's network namespace, because the provider connects to the nodes. */
+  private startWorker(): ChildProcess {
+    const argv = [process.execPath, "--import", "tsx", join(__dirname, "worker.ts")];
+    const [program = "", ...args] = inNamespace(this.lab.namespace, argv);
+    return spawn(program, args, { cwd: REPO, stdio: ["ignore", "ignore", "inherit", "ipc"] });
+  }
+
+  private ask(request: Request): Promise<Ports> {
+    const worker = (this.worker ??= this.startWorker());
     return new Promise((resolve, reject) => {
       const onExit = (code: number | null): void => reject(new Error(`The worker exited with code ${code}.`));
-      this.worker.once("exit", onExit);
-      this.worker.once("message", (ports: Ports) => {
-        this.worker.off("exit", onExit);
+      worker.once("exit", onExit);
+      worker.once("message", (ports: Ports) => {
+        worker.off("exit", onExit);
         resolve(ports);
       });
-      this.worker.send(command, (error) => error && reject(error));
+      worker.send(request, (error) => error && reject(error));
     });
   }
 }

@@ -9,7 +9,7 @@ import { createHandlers, type Handlers } from "../../../../provider/src/lifecycl
 import { resourceTypes } from "../../../../provider/src/resources/registry";
 import { Deployment, type Transport } from "../../../../provider/src/session/deployment";
 import { createPool } from "../../../../provider/src/ssh/pool";
-import type { Command, Ports } from "./index";
+import type { Command, Ports, Request } from "./index";
 import { connectLog, serveProgram, serveProvider } from "./servers";
 
 const requestUrn = new AsyncLocalStorage<string | undefined>();
@@ -30,7 +30,7 @@ class Run {
         cliArguments: () => command.args,
         isUpdating: () => command.args[0] !== "preview",
         urnOf: () => requestUrn.getStore(),
-        log: (message) => this.log!.send(message),
+        log: (message) => this.log?.send(message) ?? Promise.resolve(),
       },
     });
     // All runs share the process that has pcs loaded on a node, because its start takes most of a second.
@@ -48,12 +48,13 @@ class Run {
 
   end(): void {
     this.log?.close();
+    this.log = undefined;
   }
 }
 
 async function main(): Promise<void> {
   const ownEnvironment = { ...process.env };
-  const pool = createPool();
+  let pool = createPool();
   let run: Run | undefined;
 
   provide(
@@ -69,17 +70,26 @@ async function main(): Promise<void> {
     }),
   ]).then(([language, provider]): Ports => ({ language, provider }));
 
-  const begin = async (command: Command): Promise<void> => {
-    run?.end();
+  const begin = (command: Command): void => {
     process.env = { ...ownEnvironment, ...command.env };
     run = new Run(command, pool);
     process.stderr.write = (text): boolean => {
       run!.show(String(text));
       return true;
     };
+  };
+  const end = async (keepsConnections: boolean): Promise<void> => {
+    run!.end();
+    if (keepsConnections) return;
+    await pool.closeAll();
+    pool = createPool();
+  };
+  const serve = async ({ command, keepsConnections }: Request): Promise<void> => {
+    if (command) begin(command);
+    else await end(keepsConnections);
     process.send!(await ports);
   };
-  process.on("message", (command: Command) => void begin(command));
+  process.on("message", (request: Request) => void serve(request));
   process.on("disconnect", () => process.exit(0));
 }
 
