@@ -1,7 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { parseCib, type Cib } from "../../provider/src/model/cib";
-import { holdStoppedCommands } from "../../provider/src/model/staging";
+import { holdStoppedCommands } from "../../provider/src/marks/staged";
 import { canEditWithPcs, setAttributes } from "../../provider/src/model/cibEdits";
 import { cibWith } from "./fixtures";
 

@@ -9,7 +9,7 @@ import {
   parseCib,
   parseCibHeader,
 } from "../../provider/src/model/cib";
-import { isDisabled, hasStagedMark } from "../../provider/src/model/staging";
+import { isDisabled, hasStagedMark } from "../../provider/src/marks/staged";
 import { cibWith, fixture, suites } from "./fixtures";
 
 /** Asserts that the parsed resource has a `source` field, and returns the resource without it. */

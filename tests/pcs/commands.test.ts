@@ -15,7 +15,7 @@ import {
   formatCommand,
   withSecrets,
 } from "../../provider/src/pcs/commands";
-import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../provider/src/model/staging";
+import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../provider/src/marks/staged";
 import { parseXml } from "../../provider/src/model/xml";
 
 const table: [argv: readonly string[], words: string][] = [

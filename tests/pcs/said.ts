@@ -5,13 +5,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFencingDevice, parseCib, type Cib, type Primitive } from "../../provider/src/model/cib";
-import { restoreGroupPosition } from "../../provider/src/model/groupPosition";
+import { restoreGroupPosition } from "../../provider/src/marks/groupPosition";
 import {
   clearHotToColdCommands,
   hotToColdMeta,
   holdStoppedCommands,
   releaseHeldStoppedCommands,
-} from "../../provider/src/model/staging";
+} from "../../provider/src/marks/staged";
 import {
   ungroupCommands,
   deleteReferencesCommands,

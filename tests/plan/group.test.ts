@@ -1,7 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { releaseHeldStoppedCommands } from "../../provider/src/model/staging";
+import { releaseHeldStoppedCommands } from "../../provider/src/marks/staged";
 import { parseCib } from "../../provider/src/model/cib";
 import { planGroup } from "../../provider/src/plan/group";
 import { cibWith, fixture, suites } from "../model/fixtures";

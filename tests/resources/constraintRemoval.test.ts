@@ -3,7 +3,7 @@ import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import test from "node:test";
 import assert from "node:assert/strict";
-import { holdsIn } from "../../provider/src/model/holds";
+import { holdsIn } from "../../provider/src/marks/holds";
 import { parseCib } from "../../provider/src/model/cib";
 import { locationConstraint, primitive } from "../support/provider";
 import { encodeManifest } from "../../provider/src/manifest/codec";

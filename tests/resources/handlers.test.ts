@@ -1,4 +1,4 @@
-import { releaseHeldStoppedCommands } from "../../provider/src/model/staging";
+import { releaseHeldStoppedCommands } from "../../provider/src/marks/staged";
 import { newCluster } from "./fakeSsh";
 import { listen } from "./person";
 import { failed } from "../transaction/fakeCluster";

@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
-import { markDependentsDirty } from "../../provider/src/operations/restore";
+import { markDependentsDirty } from "../../provider/src/marks/operations/restore";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
 import type { Connection } from "../../provider/src/common/connection";

@@ -18,7 +18,7 @@ import type { MessageSink } from "../common/reporter";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
-import { isDisabled } from "../model/staging";
+import { isDisabled } from "../marks/staged";
 import { shortAgentName } from "../model/unit";
 import { dryRun, type Operation, type DryRunResult } from "../preview/dryRun";
 import { trustedHostKeys } from "../ssh/knownKeys";

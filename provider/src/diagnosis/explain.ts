@@ -1,5 +1,5 @@
 /** Collects the diagnostics that explain why resources have not started or stopped. */
-import { isDisabled } from "../model/staging";
+import { isDisabled } from "../marks/staged";
 import { isFencingDevice, type Cib } from "../model/cib";
 import { indexByResource } from "../model/lookup";
 import { parsePlacement } from "../model/placement";

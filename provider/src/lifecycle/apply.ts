@@ -3,15 +3,15 @@ import { tolerateCheckIfHeld } from "../cluster/await/operatorHold";
 import { findStoppedMembers, findCommonStartedNode } from "../cluster/await/start";
 import { observe } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
-import { leaveAbandonedGroup } from "../operations/abandonedGroup";
+import { leaveAbandonedGroup } from "../marks/operations/abandonedGroup";
 import { confirmNodeSetup } from "../operations/nodeSetup";
 import { providerText } from "../sdk/providerText";
 import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, toJson } from "./boundary";
 import { incomplete } from "./changedInputs";
 import { setupKey, type HandlerContext } from "./context";
-import { waitsField } from "./orphanedWaits";
-import { reapplyDependents } from "./reapplyDependents";
+import { waitsField } from "../marks/operations/droppedConstraints";
+import { reapplyDependents } from "../marks/operations/reapplyDependents";
 import {
   IncompleteChangeError,
   type Applied,

@@ -7,7 +7,7 @@ import type { ClusterSession } from "../session/clusterSession";
 import type { Deployment } from "../session/deployment";
 import { withoutHiddenInputs } from "./boundary";
 import { asInputs, setupKey, type HandlerContext } from "./context";
-import { holdDependentsOnReplace } from "./holdDependents";
+import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
 import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
 import { objectKey, type Properties } from "./resourceType";

@@ -7,7 +7,7 @@ import { errorWithoutStack, messageOf, withoutHiddenInputs } from "./boundary";
 import { changedInputs, isUnfinished, touchesCluster } from "./changedInputs";
 import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
 import { hasKeptChanged, warnOfUnrecordedKept } from "./keptResources";
-import { hasDroppedConstraints } from "./orphanedWaits";
+import { hasDroppedConstraints } from "../marks/operations/droppedConstraints";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { previewFormation, runPreflight } from "./preflight";
 import { confirmOwner } from "./renames";
@@ -127,7 +127,7 @@ function warnOfOutdatedState({ deployment, type }: HandlerContext, previous: Inp
 }
 
 /**
- * Records a group, a clone or a constraint that Pulumi will not update. See reapplyDependents.ts.
+ * Records a group, a clone or a constraint that Pulumi will not update. See marks/operations/reapplyDependents.ts.
  *
  * @param previous the state if the diff is empty, and otherwise undefined
  */

@@ -1,6 +1,6 @@
 /** Reasons to update a resource that its inputs do not show. `diff` and `update` must agree on them. */
 import { hasMoved } from "../cluster/await/activeNode";
-import { isDirty } from "../operations/restore";
+import { isDirty } from "../marks/operations/restore";
 import type { ClusterSession } from "../session/clusterSession";
 import { referenceNames, type Inputs, type ResourceType } from "./resourceType";
 

@@ -6,7 +6,7 @@ import { connectionSchema } from "../common/connectionSchema";
 import { disruptions } from "../preview/effects";
 import type { StandbyKind } from "../sdk/args";
 import { isPcsDuration, parseDuration } from "../model/duration";
-import { movingMark, stagedMark } from "../model/staging";
+import { movingMark, stagedMark } from "../marks/staged";
 
 /**
  * Pulumi's placeholder for a value that is unknown during a preview (`pulumi.runtime.unknownValue`). It is part of

@@ -1,15 +1,15 @@
 /** Pulumi's `update`: changes the object in place, and waits until it is ready. */
 import { HalfAppliedError } from "../cluster/files/rollout";
 import { recordChangeStart } from "../cluster/transaction/batchWindow";
-import { markClean } from "../operations/restore";
+import { markClean } from "../marks/operations/restore";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import { applyChange, awaitReady, finishChange, partialError } from "./apply";
 import { isPartialError, messageOf, toJson, withoutHiddenInputs } from "./boundary";
 import { changedInputs, hasNewNodes, incomplete, isUnfinished, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, type HandlerContext } from "./context";
-import { releaseDroppedHolds } from "./holdDependents";
-import { waitsField } from "./orphanedWaits";
+import { releaseDroppedHolds } from "../marks/operations/replacementHolds";
+import { waitsField } from "../marks/operations/droppedConstraints";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { referenceNames, type Inputs, type Properties, type ResourceType } from "./resourceType";
 

@@ -4,7 +4,7 @@ import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { claim, claimId } from "../manifest/claims";
 import type { KnownProgram } from "../manifest/knownProgram";
-import { hasStagedMark } from "../model/staging";
+import { hasStagedMark } from "../marks/staged";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "./context";
 import { checkNodeNames } from "./namedNodes";

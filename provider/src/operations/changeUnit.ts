@@ -1,6 +1,6 @@
 /** Hands a systemd unit over to Pacemaker, and changes the unit of an existing systemd resource. */
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
-import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
+import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import { changeAgentType } from "../pcs/commands";
 import { PacemakerError } from "../common/errors";
 import { formatChangedUnits, restoreUnits, formatRestoreCommands, type UnitChange } from "../cluster/systemd/restore";

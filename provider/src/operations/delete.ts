@@ -3,7 +3,7 @@ import { PacemakerError } from "../common/errors";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import { assertNotInCloneOrBundle, assertNoSharedParts } from "../model/unsupported";
 import { removeFromTagsCommands, deletePrimitiveCommand, deletePrimitiveByXPathCommands } from "../model/removal";
-import { isTargetRoleStopped, stagedMark, releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
+import { isTargetRoleStopped, stagedMark, releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import { findHotStandby } from "../model/hotStandby";
 import { asResourceDeletion } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
@@ -15,12 +15,17 @@ import {
   warnAboutEmptiedGroup,
   warnAboutLostReferences,
 } from "./references";
-import { holdDependents } from "./holdDependents";
+import { holdDependents } from "../marks/operations/holdDependents";
 import { hasStopped, withStoppedResourcesInError, stopResources, stopTimeoutSeconds, waitUntilStopped } from "./stop";
 import { waitForDependentDeletes } from "./deleteOrder";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import { membersCreatedInBatch, markDependentsDirty, recordPosition, snapshotHotStandby } from "./restore";
+import {
+  membersCreatedInBatch,
+  markDependentsDirty,
+  recordPosition,
+  snapshotHotStandby,
+} from "../marks/operations/restore";
 import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 

@@ -2,7 +2,7 @@
 import type { Cib, Group } from "../model/cib";
 import { removeMembersCommands } from "../model/removal";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
-import { formatWaitingMark } from "../model/waitingMark";
+import { formatWaitingMark } from "../marks/waiting";
 import { hasMarksSet, setAttributes, setMarks } from "../model/cibEdits";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
 import {
@@ -13,7 +13,7 @@ import {
   stagedMark,
   holdStoppedCommands,
   releaseHeldStoppedCommands,
-} from "../model/staging";
+} from "../marks/staged";
 import { observe, observeRecent } from "../cluster/cibReader";
 import { untagEmptiedGroupCommands, assertNoDisabledGroupEmptied, warnAboutEmptiedGroup } from "./references";
 import { waitForStart } from "../cluster/await/start";

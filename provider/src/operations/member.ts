@@ -3,13 +3,13 @@
  * failures.
  */
 import type { Cib } from "../model/cib";
-import { hasStagedMark, movingMark } from "../model/staging";
+import { hasStagedMark, movingMark } from "../marks/staged";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { normalizeRole } from "../model/values";
 import { cleanUpResource, observeRecent, observeShared } from "../cluster/cibReader";
 import { leaveGroup, startStandalone } from "./leaveGroup";
 import { recordFailedFollowers } from "../cluster/await/start";
-import { hasRecordedPosition } from "./restore";
+import { hasRecordedPosition } from "../marks/operations/restore";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** A primitive and its declared group, if any. */

@@ -4,7 +4,7 @@
  * leave the old address on the interface.
  */
 import { parseOperationHistory } from "../model/history";
-import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
+import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import type { DeclaredPrimitive } from "../plan/primitive";
 import type { Plan } from "../cluster/transaction/changes";
 import type { Observation } from "../cluster/cibReader";

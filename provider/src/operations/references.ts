@@ -5,11 +5,11 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib, Constraint } from "../model/cib";
 import { isHold } from "../model/constraints";
-import { deferredConstraints } from "../model/holds";
+import { deferredConstraints } from "../marks/holds";
 import { directResourceIds } from "../model/references";
 import type { PcsCommand } from "../pcs/commands";
 import { removeFromTagsCommands, tagsEmptiedBy } from "../model/removal";
-import { isDisabled } from "../model/staging";
+import { isDisabled } from "../marks/staged";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**

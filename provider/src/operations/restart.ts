@@ -1,6 +1,6 @@
 /** Restarts a resource through Pacemaker, and resumes a restart that was interrupted. */
 import { withLaterGroupMembers } from "../model/cib";
-import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../model/staging";
+import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import { waitForStart } from "../cluster/await/start";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";

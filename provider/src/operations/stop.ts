@@ -6,7 +6,7 @@ import { findOperatorHold, type OperatorHold, diagnoseNotStopped } from "../diag
 import { findDisablingResource } from "../cluster/await/start";
 import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
 import { resourceAndAncestors, parsePlacement } from "../model/placement";
-import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../model/staging";
+import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../marks/staged";
 import type { ClusterStatus } from "../model/status";
 import { observe, type Observation } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";

@@ -1,10 +1,10 @@
 /** Plans the creation, update and deletion of a clone. */
 import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, elementNameOf, type Cib } from "../model/cib";
-import { stagedMark, releaseHeldStoppedCommands } from "../model/staging";
+import { stagedMark, releaseHeldStoppedCommands } from "../marks/staged";
 import { deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
-import { releaseWaitersCommands, formatWaitingMark } from "../model/waitingMark";
+import { releaseWaitersCommands, formatWaitingMark } from "../marks/waiting";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { sameValue } from "../model/values";
 import { indexBy, indexById, type Lookup } from "../model/lookup";

@@ -10,7 +10,7 @@ import { mapResourceIds as renamed } from "../model/references";
 import { parseRule, sameRule, withRuleIds } from "../model/ruleLanguage";
 import { formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
-import { releaseWaitersCommands } from "../model/waitingMark";
+import { releaseWaitersCommands } from "../marks/waiting";
 import { parseBoolean, normalizeRole } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { child, children, descendants, renderXml, type XmlElement } from "../model/xml";

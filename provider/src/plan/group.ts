@@ -2,10 +2,10 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib, Group } from "../model/cib";
 import { cloneOrBundleProblem } from "../model/unsupported";
-import { formatWaitingMark } from "../model/waitingMark";
+import { formatWaitingMark } from "../marks/waiting";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { addToGroup, removeFromGroup, setMeta, type PcsCommand } from "../pcs/commands";
-import { finishMoveCommands, hasStagedMark, movingMark, stagedMark } from "../model/staging";
+import { finishMoveCommands, hasStagedMark, movingMark, stagedMark } from "../marks/staged";
 import { diffAttributes } from "./primitive";
 
 /** A group as a program declares it. */

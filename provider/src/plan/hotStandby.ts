@@ -5,14 +5,14 @@
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
-import { holdsWaitingFor, removeHolds } from "../model/holds";
+import { holdsWaitingFor, removeHolds } from "../marks/holds";
 import {
   findStandbyConstraints,
   desiredStandbyConstraints,
   hotStandbyCloneId,
   matchesStandbyConstraint,
 } from "../model/hotStandby";
-import { finishMoveCommands, isDisabled, hotToColdMeta } from "../model/staging";
+import { finishMoveCommands, isDisabled, hotToColdMeta } from "../marks/staged";
 import { ungroupCommands, deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { sameValue } from "../model/values";

@@ -6,7 +6,7 @@ import { respelledOptions, sameOption } from "../model/options";
 import { sameText, sameValue, type ValueComparison } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { clearMeta, createPrimitive, setUtilization, withSecrets, type PcsCommand } from "../pcs/commands";
-import { formatWaitingMark } from "../model/waitingMark";
+import { formatWaitingMark } from "../marks/waiting";
 import { children, type XmlElement } from "../model/xml";
 import { planOperations, operationDifferences, operationsToCreate, type Operations } from "./operations";
 import {
@@ -17,7 +17,7 @@ import {
   heldStoppedMeta,
   releaseHeldStoppedCommands,
   idsWaitingOnlyFor,
-} from "../model/staging";
+} from "../marks/staged";
 import { assertIdUnused } from "./refusals";
 
 /** A primitive as a program declares it. */

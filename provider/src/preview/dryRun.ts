@@ -2,7 +2,7 @@
  * The dry run: calls the real resource handlers on a shadow cluster, in the order that Pulumi would use, to find out
  * what a program's changes would do.
  */
-import { isDirty, markClean } from "../operations/restore";
+import { isDirty, markClean } from "../marks/operations/restore";
 import { parseRestartDurations, computeEffects, type Disruption, type Effect } from "./effects";
 import { isClusterUnreachableError } from "../cluster/preflight/preflight";
 import { createShadowCluster, type ShadowState, type ShadowCluster } from "./shadow/cluster";
@@ -14,7 +14,7 @@ import { child, descendants, parseXml, renderXml, type XmlElement } from "../mod
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { secretPlaceholder } from "./secrets";
 import { claim } from "../manifest/claims";
-import { holdDependentsOnReplace } from "../lifecycle/holdDependents";
+import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
 import { changedInputs, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
 import { describeResource, buildManifest } from "../manifest/manifest";

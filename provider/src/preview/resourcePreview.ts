@@ -2,7 +2,7 @@
 import { previewChange, type PendingChange, type ChangeStep } from "./changePreview";
 import type { Cib } from "../model/cib";
 import { createPlaceholderPrimitive, removeFromGroup, type PcsCommand } from "../pcs/commands";
-import { holdStoppedCommands } from "../model/staging";
+import { holdStoppedCommands } from "../marks/staged";
 import { removeMembersCommands } from "../model/removal";
 import { departingMembers, type DeclaredGroup } from "../plan/group";
 import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../plan/hotStandby";

@@ -2,10 +2,10 @@
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import { cleanUpFailures, cleanUpFailedInstances, cleanUpBlocked } from "../operations/member";
-import { abandonContainer, reclaimContainer } from "../operations/abandonedGroup";
+import { abandonContainer, reclaimContainer } from "../marks/operations/abandonedGroup";
 import { convertToDisabledCommands } from "../operations/leaveGroup";
-import { restoreContainerCommands, markDependentsDirty } from "../operations/restore";
-import { holdDependents } from "../operations/holdDependents";
+import { restoreContainerCommands, markDependentsDirty } from "../marks/operations/restore";
+import { holdDependents } from "../marks/operations/holdDependents";
 import { warnAboutLostReferences } from "../operations/references";
 import { withStoppedResourcesInError, stopResources } from "../operations/stop";
 import { waitForDependentDeletes } from "../operations/deleteOrder";
@@ -17,8 +17,8 @@ import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
 import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, type Cib } from "../model/cib";
-import { isDisabled, hasStagedMark, releaseHeldStoppedCommands } from "../model/staging";
-import { idsWaitingFor } from "../model/waitingMark";
+import { isDisabled, hasStagedMark, releaseHeldStoppedCommands } from "../marks/staged";
+import { idsWaitingFor } from "../marks/waiting";
 import { setAttributes } from "../model/cibEdits";
 import type { PcsCommand } from "../pcs/commands";
 import { planClone, planCloneDeletion, assertNoCloneConflict, type DeclaredClone } from "../plan/clone";
@@ -31,7 +31,7 @@ import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } fr
 import { dependencyTimeoutSeconds, waitForDependencies } from "../operations/dependencies";
 import type { ClusterSession } from "../session/clusterSession";
 import { keptResourcesOf } from "../lifecycle/keptResources";
-import { recordStartBlockers } from "../operations/startBlockers";
+import { recordStartBlockers } from "../marks/operations/startBlockers";
 import { isDeclared, isOwnOn } from "../manifest/queries";
 import { cloneTraits } from "../manifest/traits";
 

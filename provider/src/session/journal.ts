@@ -5,12 +5,12 @@
  */
 import type { CreatingChange } from "../cluster/transaction/replay";
 import type { PreCommitHook } from "../cluster/transaction/preCommit";
-import type { UnchangedDependent } from "../lifecycle/reapplyDependents";
+import type { UnchangedDependent } from "../marks/operations/reapplyDependents";
 import type { Properties } from "../lifecycle/resourceType";
-import type { GroupSnapshot } from "../model/groupPosition";
+import type { GroupSnapshot } from "../marks/groupPosition";
 import type { ClusterStatus } from "../model/status";
 import type { XmlElement } from "../model/xml";
-import type { HotStandbySnapshot, ReplacementPlan } from "../operations/restore";
+import type { HotStandbySnapshot, ReplacementPlan } from "../marks/operations/restore";
 
 /** Resources that Pulumi replaces in this run. */
 class Replacements {
@@ -69,7 +69,7 @@ class Reconciliation {
   readonly startBlockers = new Set<string>();
   /** By constraint: the resources that were waiting for it when it was written. */
   readonly released = new Map<string, readonly string[]>();
-  /** By id: groups, clones and constraints whose diff was empty. See lifecycle/reapplyDependents.ts. */
+  /** By id: groups, clones and constraints whose diff was empty. See marks/operations/reapplyDependents.ts. */
   readonly unchangedDependents = new Map<string, UnchangedDependent>();
 }
 

@@ -17,7 +17,7 @@ import {
   setOptions,
   type PcsCommand,
 } from "../../../provider/src/pcs/commands";
-import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/model/staging";
+import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/marks/staged";
 import { cibText, eventually, onLab, onNode, suitesOr } from "../harness";
 import { differenceOf, stageOn } from "./staging";
 

@@ -1,7 +1,7 @@
 /** Waits for the instances of a clone to start, and reports where they run. */
 import { PacemakerError } from "../../common/errors";
 import { clonedPrimitives } from "../../model/cib";
-import { isDisabled } from "../../model/staging";
+import { isDisabled } from "../../marks/staged";
 import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { observeRecent } from "../cibReader";
 import { collectEvidence } from "../../diagnosis/collectEvidence";

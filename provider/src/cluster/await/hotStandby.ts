@@ -1,7 +1,7 @@
 /** Waits for a service in hot standby, which runs as a clone on every node while its addresses run on one. */
 import { hotStandbyCloneId, findHotStandby } from "../../model/hotStandby";
 import { isTrue } from "../../model/placement";
-import { isDisabled, hasStagedMark } from "../../model/staging";
+import { isDisabled, hasStagedMark } from "../../marks/staged";
 import type { Cib } from "../../model/cib";
 import type { ClusterStatus, NodeStatus } from "../../model/status";
 import { PacemakerError } from "../../common/errors";

@@ -1,9 +1,9 @@
 /** Distinguishes a resource that is stopped on purpose from a resource that cannot start. */
 import { PacemakerError } from "../../common/errors";
-import { holdsIn } from "../../model/holds";
+import { holdsIn } from "../../marks/holds";
 import { clonedPrimitives, type Cib } from "../../model/cib";
 import { isTrue } from "../../model/placement";
-import { hasStagedMark } from "../../model/staging";
+import { hasStagedMark } from "../../marks/staged";
 import type { ClusterStatus } from "../../model/status";
 import { parseScore } from "../../model/score";
 import { parseSimulatedActions } from "../../model/simulatedActions";

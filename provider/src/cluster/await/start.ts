@@ -6,7 +6,7 @@ import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { enableResourceCommand, explainNotStarted, diagnoseNotStarted } from "../../diagnosis/explain";
 import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
-import { isDisabled, hasStagedMark } from "../../model/staging";
+import { isDisabled, hasStagedMark } from "../../marks/staged";
 import type { ClusterStatus } from "../../model/status";
 import { observe, observeRecent, type Observation } from "../cibReader";
 import { waitFor } from "./wait";

@@ -4,7 +4,7 @@
  */
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
-import { isTargetRoleStopped } from "../../model/staging";
+import { isTargetRoleStopped } from "../../marks/staged";
 import type { ClusterStatus, FailureStatus } from "../../model/status";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { explainNotStarted } from "../../diagnosis/explain";

@@ -2,7 +2,7 @@
 import type { Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { healthCheckDefaults, healthCheckOf } from "../../model/healthCheck";
-import { isDisabled } from "../../model/staging";
+import { isDisabled } from "../../marks/staged";
 import { findPostfixStacks, type PostfixStack } from "../../postfix/stacks";
 import type { LintEvidence, LintRule } from "../evidence";
 import { findMonitor } from "../../plan/monitors";

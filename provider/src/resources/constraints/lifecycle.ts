@@ -14,10 +14,10 @@ import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib, Constraint } from "../../model/cib";
 import { parsePlacement, primitivesIn, resolveResourceIds, type Placement } from "../../model/placement";
-import { deferredConstraints, holdsWaitingFor, removeHolds } from "../../model/holds";
-import { isDisabled, hasStagedMark } from "../../model/staging";
+import { deferredConstraints, holdsWaitingFor, removeHolds } from "../../marks/holds";
+import { isDisabled, hasStagedMark } from "../../marks/staged";
 import { parseBoolean } from "../../model/values";
-import { releaseWaitersCommands, idsWaitingFor } from "../../model/waitingMark";
+import { releaseWaitersCommands, idsWaitingFor } from "../../marks/waiting";
 import {
   adoptedConstraintBaseline,
   missingConstraintResources,
@@ -32,7 +32,11 @@ import {
 } from "../../plan/constraint";
 import { constraintInputs, declaredConstraint, setInputs } from "./inputs";
 import { predictResourceFate, isOwnershipOutdated, computeOwnership, type Ownership } from "./ownership";
-import { planHoldsOnWrite, planConstraintRemoval, type ConstraintRemoval } from "./removal";
+import {
+  planHoldsOnWrite,
+  planConstraintRemoval,
+  type ConstraintRemoval,
+} from "../../marks/operations/constraintRemoval";
 import { adopt, connection, flag, id, wrong } from "../../lifecycle/schema";
 import { previousIfSameObject, withoutReplaced, successorOf } from "../../lifecycle/replacements";
 import { dependencyTimeoutSeconds, transactWithDependencies } from "../../operations/dependencies";

@@ -23,7 +23,7 @@ import {
   hotToColdMark,
   heldStoppedMeta,
   releaseHeldStoppedCommands,
-} from "../../model/staging";
+} from "../../marks/staged";
 import { sameValue } from "../../model/values";
 import type { DeclaredGroup } from "../../plan/group";
 import type { PcsCommand } from "../../pcs/commands";
@@ -32,7 +32,7 @@ import {
   restoreContainerCommands,
   findHotStandbySnapshot,
   restoreConstraintsCommands,
-} from "../../operations/restore";
+} from "../../marks/operations/restore";
 import {
   hotStandbyParts,
   planGroupOrHotStandby,

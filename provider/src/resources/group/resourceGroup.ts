@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
-import { abandonContainer, isAbandoned, reclaimContainer } from "../../operations/abandonedGroup";
+import { abandonContainer, isAbandoned, reclaimContainer } from "../../marks/operations/abandonedGroup";
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import {
   hasRecordedPosition,
@@ -12,7 +12,7 @@ import {
   restoreContainerCommands,
   markGroupReconciled,
   markDependentsDirty,
-} from "../../operations/restore";
+} from "../../marks/operations/restore";
 import {
   keepDisabledCommands,
   convertToDisabledCommands,
@@ -22,7 +22,7 @@ import {
   type FindStartBlockers,
 } from "../../operations/leaveGroup";
 import { checkAddresses, checkPorts, recheckEndpoints } from "../../cluster/await/serviceCheck";
-import { holdDependents } from "../../operations/holdDependents";
+import { holdDependents } from "../../marks/operations/holdDependents";
 import { expectedRemovalPredicate, warnAboutLostReferences } from "../../operations/references";
 import { findActiveNode } from "../../cluster/await/activeNode";
 import { waitForClone } from "../../cluster/await/clone";
@@ -34,7 +34,7 @@ import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
 import { ungroupCommands, removeFromTagsCommands, removeMembersCommands } from "../../model/removal";
-import { holdsWaitingForGroup, removeHolds } from "../../model/holds";
+import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
 import { assertNotInCloneOrBundle, assertNoSharedParts } from "../../model/unsupported";
 import { isInNetworkNamespace } from "../../model/addresses";
 import { parsePrefix } from "../../model/values";
@@ -45,7 +45,7 @@ import {
   movingMark,
   stagedMark,
   releaseHeldStoppedCommands,
-} from "../../model/staging";
+} from "../../marks/staged";
 import type { ResourceGroupArgs, ResourceGroupOutputs } from "../../sdk/resourceGroup";
 import { maxDisruptionSchema, resourceSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -77,12 +77,12 @@ import { findSurvivors } from "./survivors";
 import { verifyOnRefresh, verifyStarted } from "../primitives/verify";
 import { assertGroupStopStrandsNoMail, assertHotToColdStrandsNoMail } from "../primitives/mailQueues";
 import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
-import { reapplyDependents } from "../../lifecycle/reapplyDependents";
+import { reapplyDependents } from "../../marks/operations/reapplyDependents";
 import { readAttributes } from "../../plan/primitive";
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Properties } from "../../lifecycle/resourceType";
-import { recordStartBlockers } from "../../operations/startBlockers";
+import { recordStartBlockers } from "../../marks/operations/startBlockers";
 import { heldElsewhere, isDeclared, ownClone, standsAlone, withClone } from "../../manifest/queries";
 import { groupTraits } from "../../manifest/traits";
 

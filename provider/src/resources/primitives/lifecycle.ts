@@ -8,8 +8,8 @@ import { awaitHandover, withoutReleasingResources, type HandoverRequest } from "
 import { assertAddressChangeable } from "../../operations/heldAddress";
 import { withProbedAddressStopped } from "../../operations/probedAddress";
 import { restoreOrphan } from "../../operations/orphans";
-import { removeMember } from "../../operations/abandonedGroup";
-import { hasRecordedPosition, restorePrimitiveCommands } from "../../operations/restore";
+import { removeMember } from "../../marks/operations/abandonedGroup";
+import { hasRecordedPosition, restorePrimitiveCommands } from "../../marks/operations/restore";
 import { waitForClone } from "../../cluster/await/clone";
 import { waitForStart, type StartedResources } from "../../cluster/await/start";
 import { waitForMember } from "../../cluster/await/hotStandby";
@@ -32,7 +32,7 @@ import { restoreHotStandbyCommands } from "../group/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
 import { ownClone, withClone } from "../../manifest/queries";
-import { withStartBlockers } from "../../operations/startBlockers";
+import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { primitiveTraits } from "../../manifest/traits";
 
 export interface PrimitiveInputs extends CommonInputs, HandoverRequest {

@@ -9,7 +9,7 @@ import { changeUnit, stopAndDisableUnitHook, checkUnitTakeover } from "../../ope
 import type { ChangeStep } from "../../preview/changePreview";
 import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
 import { awaitHandover, withoutReleasingResources } from "../../operations/handover";
-import { restorePrimitiveCommands } from "../../operations/restore";
+import { restorePrimitiveCommands } from "../../marks/operations/restore";
 import { ignoreWarning } from "../../common/reporter";
 import { waitForStart } from "../../cluster/await/start";
 import { waitForMember } from "../../cluster/await/hotStandby";
@@ -28,7 +28,7 @@ import {
 } from "../../postfix/remote/strandedMail";
 import { withLaterGroupMembers } from "../../model/cib";
 import { hotStandbyCloneId } from "../../model/hotStandby";
-import { holdStoppedCommands } from "../../model/staging";
+import { holdStoppedCommands } from "../../marks/staged";
 import type { ClusterStatus } from "../../model/status";
 import { defaultPostfixInstance } from "../../postfix/instance";
 import { fullUnitName, shortUnitName } from "../../model/unit";
@@ -81,7 +81,7 @@ import {
 import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, Properties } from "../../lifecycle/resourceType";
-import { withStartBlockers } from "../../operations/startBlockers";
+import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
 

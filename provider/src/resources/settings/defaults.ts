@@ -5,7 +5,7 @@ import { observe, observeShared } from "../../cluster/cibReader";
 import { validateOperationAttributes, validateResourceMeta } from "../../model/metaNames";
 import { isRuleNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
 import { parseScore } from "../../model/score";
-import { movingMark, stagedMark } from "../../model/staging";
+import { movingMark, stagedMark } from "../../marks/staged";
 import {
   originalDefaultValues,
   findDefaultsSet,

@@ -1,6 +1,6 @@
 /** Restores a replaced member to its previous position in its group. */
-import type { Cib } from "./cib";
-import { isDisabled, stagedMark, releaseHeldStoppedCommands } from "./staging";
+import type { Cib } from "../model/cib";
+import { isDisabled, stagedMark, releaseHeldStoppedCommands } from "./staged";
 import { addToGroup, clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
 
 /** A snapshot of a group, taken when the first of its members was deleted. */

@@ -1,11 +1,11 @@
 /** Removes a constraint, or a resource from a constraint, without releasing a resource that is about to be deleted. */
-import { constrainedObjects, holdInPlace } from "../../operations/holdInPlace";
+import { constrainedObjects, holdInPlace } from "./holdInPlace";
 import type { Observation } from "../../cluster/cibReader";
 import type { Cib } from "../../model/cib";
-import { holdsIn, holdsWaitingFor, removeHolds } from "../../model/holds";
+import { holdsIn, holdsWaitingFor, removeHolds } from "../holds";
 import type { PcsCommand } from "../../pcs/commands";
 import { constraintResourceIds, planConstraintDeletion, type DeclaredConstraint } from "../../plan/constraint";
-import type { ResourceFate, Ownership } from "./ownership";
+import type { ResourceFate, Ownership } from "../../resources/constraints/ownership";
 import type { ClusterSession } from "../../session/clusterSession";
 import { hasLeftProgram } from "../../manifest/queries";
 

@@ -5,10 +5,10 @@
  */
 import { createHash } from "node:crypto";
 import { addConstraint, deleteByXPath, type PcsCommand } from "../pcs/commands";
-import type { Cib } from "./cib";
-import { holdIdPattern } from "./constraints";
-import { roleNameTranslator } from "./cibEdits";
-import { renderXml, type XmlElement } from "./xml";
+import type { Cib } from "../model/cib";
+import { holdIdPattern } from "../model/constraints";
+import { roleNameTranslator } from "../model/cibEdits";
+import { renderXml, type XmlElement } from "../model/xml";
 
 /**
  * "deleting": the resource is about to be deleted, and the hold is removed with it.

@@ -3,18 +3,18 @@
  * resource that may have to keep running. They carry the `pulumi-deleted` mark, and are removed together with their
  * last resource.
  */
-import type { Cib, Clone, Group } from "../model/cib";
-import { holdsIn, removeHolds } from "../model/holds";
-import { hasStagedMark, movingMark } from "../model/staging";
-import { findHotStandby } from "../model/hotStandby";
-import { setAttributes } from "../model/cibEdits";
-import { observeRecent } from "../cluster/cibReader";
-import { transact } from "../cluster/transaction/transact";
-import { leaveGroup, startStandalone } from "./leaveGroup";
-import { removePrimitive } from "./delete";
-import { stopResources } from "./stop";
-import { waitForDependentDeletes } from "./deleteOrder";
-import type { ClusterSession } from "../session/clusterSession";
+import type { Cib, Clone, Group } from "../../model/cib";
+import { holdsIn, removeHolds } from "../holds";
+import { hasStagedMark, movingMark } from "../staged";
+import { findHotStandby } from "../../model/hotStandby";
+import { setAttributes } from "../../model/cibEdits";
+import { observeRecent } from "../../cluster/cibReader";
+import { transact } from "../../cluster/transaction/transact";
+import { leaveGroup, startStandalone } from "../../operations/leaveGroup";
+import { removePrimitive } from "../../operations/delete";
+import { stopResources } from "../../operations/stop";
+import { waitForDependentDeletes } from "../../operations/deleteOrder";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /**
  * The meta attribute that marks an abandoned group or clone. Its value is a comma-separated list: the id of the deleted

@@ -3,24 +3,24 @@
  * position in its group, its constraints and its disabled state. Pulumi replaces a resource with a delete and a create,
  * tells neither call about the other, and does not update a group whose inputs are unchanged.
  */
-import type { Cib } from "../model/cib";
-import { holdsWaitingFor, holdsWaitingForGroup, removeHolds } from "../model/holds";
-import { directResourceIds } from "../model/references";
-import { renderXml } from "../model/xml";
-import { addConstraint, clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
-import { isDisabled, hasStagedMark, stagedMark } from "../model/staging";
-import { tagsEmptiedBy } from "../model/removal";
-import { setAttributes } from "../model/cibEdits";
+import type { Cib } from "../../model/cib";
+import { holdsWaitingFor, holdsWaitingForGroup, removeHolds } from "../holds";
+import { directResourceIds } from "../../model/references";
+import { renderXml } from "../../model/xml";
+import { addConstraint, clearMeta, setMeta, type PcsCommand } from "../../pcs/commands";
+import { isDisabled, hasStagedMark, stagedMark } from "../staged";
+import { tagsEmptiedBy } from "../../model/removal";
+import { setAttributes } from "../../model/cibEdits";
 import {
   desiredStandbyConstraints,
   hotStandbyCloneId,
   matchesStandbyConstraint,
   findHotStandby,
   type StandbyConstraint,
-} from "../model/hotStandby";
-import { snapshotGroup, restoreGroupPosition, type GroupSnapshot } from "../model/groupPosition";
-import { findEmptiedGroup, constraintsRemovedWith, expectedRemovalPredicate } from "./references";
-import type { ClusterSession } from "../session/clusterSession";
+} from "../../model/hotStandby";
+import { snapshotGroup, restoreGroupPosition, type GroupSnapshot } from "../groupPosition";
+import { findEmptiedGroup, constraintsRemovedWith, expectedRemovalPredicate } from "../../operations/references";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** How the dependents of a resource are held while it is replaced. */
 export interface ReplacementPlan {

@@ -2,15 +2,15 @@
  * Removing a resource from the CIB also removes the constraints that name it. This module keeps its dependents from
  * starting without it.
  */
-import { clonedPrimitives } from "../model/cib";
-import { holdBanningAllExcept, holdsIn, type NewHold } from "../model/holds";
-import { isFalse, parsePlacement, resolveResourceIds } from "../model/placement";
-import { infinityScore } from "../model/score";
-import type { PcsCommand } from "../pcs/commands";
-import { listColocations, listMandatoryOrders } from "../diagnosis/causes/dependencies";
-import type { Observation } from "../cluster/cibReader";
+import { clonedPrimitives } from "../../model/cib";
+import { holdBanningAllExcept, holdsIn, type NewHold } from "../holds";
+import { isFalse, parsePlacement, resolveResourceIds } from "../../model/placement";
+import { infinityScore } from "../../model/score";
+import type { PcsCommand } from "../../pcs/commands";
+import { listColocations, listMandatoryOrders } from "../../diagnosis/causes/dependencies";
+import type { Observation } from "../../cluster/cibReader";
 import { objectsRemovedWith } from "./restore";
-import type { ClusterSession } from "../session/clusterSession";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A resource that cannot start, or cannot be promoted, without another one. */
 interface Dependent {

@@ -1,13 +1,13 @@
 /** Decides what the dependents of a replaced resource wait for, and ends holds that the program no longer calls for. */
-import { transact } from "../cluster/transaction/transact";
-import type { Cib } from "../model/cib";
-import { deferredConstraints, holdsIn, removeHolds } from "../model/holds";
-import { directResourceIds } from "../model/references";
-import { deleteByXPath } from "../pcs/commands";
-import { droppedConstraints, resourceAndMemberIds } from "./orphanedWaits";
-import type { ClusterSession } from "../session/clusterSession";
-import type { Properties } from "./resourceType";
-import { declaredOn, isDeclared } from "../manifest/queries";
+import { transact } from "../../cluster/transaction/transact";
+import type { Cib } from "../../model/cib";
+import { deferredConstraints, holdsIn, removeHolds } from "../holds";
+import { directResourceIds } from "../../model/references";
+import { deleteByXPath } from "../../pcs/commands";
+import { droppedConstraints, resourceAndMemberIds } from "./droppedConstraints";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Properties } from "../../lifecycle/resourceType";
+import { declaredOn, isDeclared } from "../../manifest/queries";
 
 /**
  * Records that a resource is deleted in order to be replaced, so that its dependents are held until their constraints

@@ -1,12 +1,12 @@
 /** Keeps resources that are about to be deleted from starting, moving or being promoted. */
-import { clonedPrimitives, type Cib } from "../model/cib";
-import { holdBanningAllExcept, holdOnNode, type NewHold } from "../model/holds";
-import { indexById } from "../model/lookup";
-import type { Reference } from "../model/references";
-import { isTrue } from "../model/placement";
-import type { PcsCommand } from "../pcs/commands";
-import { findCloneInstances } from "../cluster/await/clone";
-import type { Observation } from "../cluster/cibReader";
+import { clonedPrimitives, type Cib } from "../../model/cib";
+import { holdBanningAllExcept, holdOnNode, type NewHold } from "../holds";
+import { indexById } from "../../model/lookup";
+import type { Reference } from "../../model/references";
+import { isTrue } from "../../model/placement";
+import type { PcsCommand } from "../../pcs/commands";
+import { findCloneInstances } from "../../cluster/await/clone";
+import type { Observation } from "../../cluster/cibReader";
 
 /**
  * Returns the commands that keep resources in their current state. A running resource gets a preference for its current

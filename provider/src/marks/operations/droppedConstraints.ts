@@ -3,11 +3,11 @@
  * constraint fails and is then removed from the program, nothing would start the resource. The state field `waits`
  * lists the declared constraints so that this case can be detected.
  */
-import { observeShared } from "../cluster/cibReader";
-import { idsWaitingFor } from "../model/waitingMark";
-import type { ClusterSession } from "../session/clusterSession";
-import type { Properties, ResourceType } from "./resourceType";
-import { declaredOn, isDeclared } from "../manifest/queries";
+import { observeShared } from "../../cluster/cibReader";
+import { idsWaitingFor } from "../waiting";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Properties, ResourceType } from "../../lifecycle/resourceType";
+import { declaredOn, isDeclared } from "../../manifest/queries";
 
 /** Returns the id of a resource and the ids of its members. */
 export const resourceAndMemberIds = ({ resourceId, members }: Properties): string[] =>

@@ -4,11 +4,11 @@
  * the object that is written last starts the resource.
  */
 import type { PcsCommand } from "../pcs/commands";
-import type { Cib } from "./cib";
+import type { Cib } from "../model/cib";
 import { holdsWaitingFor, removeHolds } from "./holds";
-import { indexById } from "./lookup";
-import type { Reference } from "./references";
-import { primitivesWaitingFor, stagedMark, releaseHeldStoppedCommands } from "./staging";
+import { indexById } from "../model/lookup";
+import type { Reference } from "../model/references";
+import { primitivesWaitingFor, stagedMark, releaseHeldStoppedCommands } from "./staged";
 
 /**
  * Returns the value of the `pulumi-staged` mark for a resource that waits for these objects. Ids cannot contain commas.

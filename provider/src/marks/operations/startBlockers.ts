@@ -1,8 +1,8 @@
 /** A new resource is created stopped until the constraints and the clone that the program declares for it are in the CIB. */
-import { declaredOn, withClone } from "../manifest/queries";
-import type { Cib } from "../model/cib";
-import { isAwaitedObjectPresent } from "../model/waitingMark";
-import type { ClusterSession } from "../session/clusterSession";
+import { declaredOn, withClone } from "../../manifest/queries";
+import type { Cib } from "../../model/cib";
+import { isAwaitedObjectPresent } from "../waiting";
+import type { ClusterSession } from "../../session/clusterSession";
 import { findRestorableConstraints } from "./restore";
 
 /**

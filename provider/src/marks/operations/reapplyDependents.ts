@@ -3,10 +3,10 @@
  * resource by a plain string, Pulumi may diff them before it recreates that missing resource. The recreated resource
  * waits for them in the stopped state, and nothing else would start it.
  */
-import { observeRecent } from "../cluster/cibReader";
-import type { Cib } from "../model/cib";
-import { hasStagedMark, stagedMark } from "../model/staging";
-import type { ClusterSession } from "../session/clusterSession";
+import { observeRecent } from "../../cluster/cibReader";
+import type { Cib } from "../../model/cib";
+import { hasStagedMark, stagedMark } from "../staged";
+import type { ClusterSession } from "../../session/clusterSession";
 
 /** A group, clone or constraint whose diff was empty. */
 export interface UnchangedDependent {

@@ -2,10 +2,10 @@
  * Defines the marks (our own meta attributes) that record unfinished changes to a primitive in the CIB, and builds the
  * commands that set and clear them.
  */
-import type { Cib, Primitive } from "./cib";
+import type { Cib, Primitive } from "../model/cib";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
-import { indexBy, type Lookup } from "./lookup";
-import { setMarks } from "./cibEdits";
+import { indexBy, type Lookup } from "../model/lookup";
+import { setMarks } from "../model/cibEdits";
 
 /**
  * The meta attribute that marks a resource as held stopped by this provider, which will start it later. The provider
@@ -13,7 +13,7 @@ import { setMarks } from "./cibEdits";
  * apart.
  *
  * The value is the id of the object that the resource waits for: its group, or a resource (itself or an earlier group
- * member) that was stopped briefly for a change. It can also be a comma-separated list of ids: see waitingMark.ts.
+ * member) that was stopped briefly for a change. It can also be a comma-separated list of ids: see waiting.ts.
  */
 export const stagedMark = "pulumi-staged";
 
