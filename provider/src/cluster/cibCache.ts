@@ -1,4 +1,4 @@
-/** What a session remembers of the CIB and the cluster status between reads. cibReader.ts fills and uses it. */
+/** What a session remembers of the CIB and the cluster status between reads. The readers beside this file fill it. */
 import type { SchedulerSnapshot } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
 import type { Observation } from "./cibReader";

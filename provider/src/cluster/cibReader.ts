@@ -1,20 +1,9 @@
-/** Reads the CIB and the cluster status, stages pcs commands on a copy of the CIB, and pushes the resulting patch. */
-import { randomBytes } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
-import { deferred } from "../common/deferred";
-import { PacemakerError } from "../common/errors";
-import { isFencingDevice, parseCib, parseCibHeader, type Cib } from "../model/cib";
-import { toStonithCommand, type PcsCommand } from "../pcs/commands";
-import { dropOrphanHistory } from "../model/resourceHistory";
-import { versionedPatch } from "../model/patch";
-import { parseSchedulerSnapshot, type SchedulerSnapshot } from "../model/simulatedActions";
+/** Reads the CIB and the cluster status, and shares recent reads between callers. */
+import { parseCib, type Cib } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
 import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type ClusterNode } from "./nodes/nodeSet";
-import { commandError } from "./nodes/refusal";
-import { parseStagingOutput, buildStagingScript, buildWarmUpScript, type StagingResult } from "./transaction/stage";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
-import { simulate } from "./simulate";
 
 /** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
 export interface Observation {
@@ -26,18 +15,7 @@ export interface Observation {
   readonly fullXml: string;
 }
 
-const cibadmin = "/usr/sbin/cibadmin";
-const crmAdmin = "/usr/sbin/crmadmin";
-const crmResource = "/usr/sbin/crm_resource";
-
-/** CRM_EX_OLD: the exit code of cibadmin if a patch was computed for another version of the CIB. */
-const exitOldCib = 103;
-
-/**
- * Exit codes of cibadmin that leave the outcome of a patch unknown: no connection to the CIB daemon (102), a timeout
- * (124), SIGKILL (137) and SIGTERM (143).
- */
-const unknownOutcomeExitCodes = [102, 124, 137, 143];
+export const cibadmin = "/usr/sbin/cibadmin";
 
 /** The maximum age of a cached observation for `observeRecent` and for `observeShared`. */
 const recentMaxAgeMs = 300;
@@ -106,30 +84,6 @@ function isFresh(session: ClusterSession, { read }: Snapshot, maxAgeMs: number):
   return Math.abs(Date.now() - read.at) < Math.max(maxAgeMs, maxAgeForSizeMs);
 }
 
-/**
- * Waits until this session pushes a change to the CIB, so that the caller does not have to poll.
- *
- * @param knownPushCount the push count that the caller last saw. The wait ends immediately if the count has changed.
- * @param timeoutMs the maximum time to wait
- * @param signal ends the wait when it is aborted
- */
-export async function waitForPush(
-  session: ClusterSession,
-  knownPushCount: number,
-  timeoutMs: number,
-  signal: AbortSignal = new AbortController().signal,
-): Promise<void> {
-  if (session.cibCache.pushCount !== knownPushCount) return;
-  const timerAbort = new AbortController();
-  const { promise, resolve } = deferred();
-  session.cibCache.pushWaiters.push(resolve);
-  await Promise.race([
-    promise,
-    sleep(timeoutMs, undefined, { signal: AbortSignal.any([signal, timerAbort.signal]) }).catch(() => undefined),
-  ]);
-  timerAbort.abort();
-}
-
 /** Reads the status and the DC's copy of the CIB. To save a round trip, the last known DC is queried in parallel. */
 async function readObservation(session: ClusterSession): Promise<Observation> {
   return withNodeFailover(session, async (member, freshStatus) => {
@@ -156,7 +110,7 @@ const dcTimeoutSeconds = 10;
  * partition has healed, another node may still have its own version, and a patch for that version would change only
  * that node's copy.
  */
-function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: string | undefined }): string[] {
+export function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: string | undefined }): string[] {
   return dc === undefined || dc === member.node ? [] : ["--node", dc, "--timeout", `${dcTimeoutSeconds}`];
 }
 
@@ -164,188 +118,4 @@ function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: string | un
 export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
   const { cibCache } = session;
   return cibCache.statusReads.run(async () => (cibCache.lastStatus = await withNodeFailover(session, readStatus)));
-}
-
-/**
- * Returns the actions that the scheduler would still run if nothing else changed. They are computed from the DC's copy
- * of the CIB, because another node may not have received our change yet.
- */
-export const observeScheduledActions = (session: ClusterSession, status: ClusterStatus): Promise<SchedulerSnapshot> =>
-  session.cibCache.scheduledActionReads.run(() =>
-    withNodeFailover(session, async (member, freshStatus) => {
-      const stdin = await runClusterCommand(member, [
-        cibadmin,
-        "--query",
-        // If a new node had to be chosen, use its status: the DC may have changed when the previous node was lost.
-        ...dcQueryOptions(member, freshStatus ?? status),
-      ]);
-      return readScheduledActions(member, stdin);
-    }),
-  );
-
-/** Returns the actions that the scheduler plans for the observed CIB. The result is cached per observation. */
-export function scheduledActionsFor(session: ClusterSession, observation: Observation): Promise<SchedulerSnapshot> {
-  const actions =
-    session.cibCache.scheduledActions.get(observation) ??
-    withNodeFailover(session, (member) => readScheduledActions(member, observation.fullXml));
-  session.cibCache.scheduledActions.set(observation, actions);
-  return actions;
-}
-
-/** Runs crm_simulate on the given CIB XML and parses the scheduled actions. */
-async function readScheduledActions(member: ClusterNode, cibXml: string): Promise<SchedulerSnapshot> {
-  // Only acting out the transition shows the pending removal of deleted resources' history. That takes a minute of CPU
-  // time for 300 starts, so it is done only if such history exists.
-  const execute = dropOrphanHistory(cibXml) !== cibXml;
-  const text = await simulate(member, cibXml, { execute, rights: "none" });
-  return parseToolOutput(member, "crm_simulate", text, parseSchedulerSnapshot);
-}
-
-/** Whether the DC has finished its transition (state S_IDLE). Returns false if there is no DC or it does not answer. */
-export const isDcIdle = (session: ClusterSession, status: ClusterStatus): Promise<boolean> =>
-  session.cibCache.idleReads.run(() =>
-    withNodeFailover(session, async (member, freshStatus) => {
-      const { dc } = freshStatus ?? status;
-      if (dc === undefined) return false;
-      const { code, stdout } = await member.host.exec([crmAdmin, "--status", dc], { rights: "cluster", reads: true });
-      return code === 0 && stdout.includes("S_IDLE");
-    }),
-  );
-
-/**
- * How long to wait for the pcs runner to start. After this timeout, the runner continues to start in the background.
- */
-const warmUpTimeoutSeconds = 10;
-
-/** Starts the pcs runner (runner.py) on the node in advance. Its startup is most of the cost of the first staging. */
-export async function warmUpPcsRunner(session: ClusterSession): Promise<void> {
-  const { member } = await observeShared(session);
-  const boundary = `warm-${randomBytes(12).toString("hex")}`;
-  await session.deployment.pcsRunner.lock.run(member.host.label, () =>
-    member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildWarmUpScript(boundary, session.deployment.pcsRunner.id),
-      timeoutSeconds: warmUpTimeoutSeconds,
-      reads: true,
-    }),
-  );
-}
-
-/** Applies pcs commands to a copy of the observed CIB on the node. The live cluster is not changed. */
-export async function stage(
-  session: ClusterSession,
-  { member, cib }: Observation,
-  commands: readonly PcsCommand[],
-): Promise<StagingResult> {
-  return runStagingScript(session, member, cib.text, withStonithCommands(cib, commands), false);
-}
-
-/** Like `stage`, but also simulates the cluster's actions with and without the commands. */
-export async function stageAndSimulate(
-  session: ClusterSession,
-  { member, cib, fullXml: whole }: Observation,
-  commands: readonly PcsCommand[],
-): Promise<StagingResult> {
-  return runStagingScript(session, member, whole, withStonithCommands(cib, commands), true);
-}
-
-/** Rewrites `pcs resource` commands that refer to fencing devices as `pcs stonith` commands. */
-function withStonithCommands(cib: Cib, commands: readonly PcsCommand[]): PcsCommand[] {
-  return commands.map((command) => toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))));
-}
-
-/** Runs the staging script on a node and parses its output. Only one script at a time uses a node's pcs runner. */
-async function runStagingScript(
-  session: ClusterSession,
-  member: ClusterNode,
-  cibXml: string,
-  commands: readonly PcsCommand[],
-  shouldSimulate: boolean,
-): Promise<StagingResult> {
-  const boundary = `stage-${randomBytes(12).toString("hex")}`;
-  const result = await session.deployment.pcsRunner.lock.run(member.host.label, () =>
-    member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildStagingScript(cibXml, commands, boundary, session.deployment.pcsRunner.id, shouldSimulate),
-      timeoutSeconds: 40 + 2 * commands.length,
-      reads: true,
-    }),
-  );
-  return parseStagingOutput(
-    result.stdout + result.stderr,
-    commands,
-    boundary,
-    member.node,
-    cibXml.includes("<primitive "),
-  );
-}
-
-/**
- * Applies a CIB diff as a compare-and-swap: the patch applies only to the CIB version that was observed.
- *
- * @returns false if the CIB version has changed since the observation. Nothing was changed in that case.
- */
-export async function push(session: ClusterSession, { member, cib }: Observation, diff: string): Promise<boolean> {
-  const patch = versionedPatch(diff, cib.version);
-  if (patch === undefined) return true;
-  const result = await member.host
-    .exec([cibadmin, "--patch", "--xml-pipe"], { stdin: patch, rights: "cluster" })
-    .catch((error: unknown) => {
-      session.cibCache.recordPush();
-      throw isTimeout(error) ? new PacemakerError("unknown-outcome", error.message, error.host) : error;
-    })
-    .finally(() => session.cibCache.invalidate());
-  // A patch that was rejected as outdated changed nothing, so it does not wake the callers of `waitForPush`.
-  if (result.code !== exitOldCib) session.cibCache.recordPush();
-  if (result.code === 0) return true;
-  if (result.code === exitOldCib) return false;
-  const { kind, message, host } = await commandError(member, "cibadmin --patch", result);
-  throw new PacemakerError(
-    // With these exit codes, the patch may have been applied although cibadmin failed.
-    unknownOutcomeExitCodes.includes(result.code) ? "unknown-outcome" : kind,
-    message,
-    host,
-  );
-}
-
-function isTimeout(error: unknown): error is PacemakerError {
-  return error instanceof PacemakerError && error.kind === "timeout";
-}
-
-/**
- * Returns the observation with the current CIB version if only the status section has changed since. Returns undefined
- * if the configuration has changed or quorum is lost.
- *
- * Only the CIB's root element is read. The shorter the time between this read and the push, the less likely it is that
- * a status update on a busy cluster changes the version again.
- */
-export async function refreshCibVersion(observation: Observation): Promise<Observation | undefined> {
-  const { member, status, cib } = observation;
-  const text = await runClusterCommand(member, [
-    cibadmin,
-    "--query",
-    "--no-children",
-    ...dcQueryOptions(member, status),
-  ]);
-  const { version, quorate } = parseToolOutput(member, "cibadmin", text, parseCibHeader);
-  const hasConfigurationChanged = version.adminEpoch !== cib.version.adminEpoch || version.epoch !== cib.version.epoch;
-  return hasConfigurationChanged || !quorate ? undefined : { ...observation, cib: { ...cib, version } };
-}
-
-/** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
-export async function cleanUpResource(session: ClusterSession, id: string, node?: string): Promise<void> {
-  const { cib } = await observeRecent(session);
-  const primitive = cib.primitives.get(id);
-  // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
-  // another member has failed.
-  const isGroupMember = primitive?.group !== undefined && primitive.parent === undefined;
-  await withNodeFailover(session, (member) =>
-    runClusterCommand(
-      member,
-      [
-        ...[crmResource, "--cleanup", "--resource", id],
-        ...(node === undefined ? [] : ["--node", node]),
-        ...(isGroupMember ? ["--force"] : []),
-      ],
-      { reads: false },
-    ),
-  ).finally(() => session.cibCache.invalidate());
 }

@@ -3,7 +3,8 @@
  * concurrently.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { observeRecent, observeShared, waitForPush, type Observation } from "../cluster/cibReader";
+import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
+import { waitForPush } from "../cluster/transaction/push";
 import type { ChangeOptions, Plan } from "../cluster/transaction/changes";
 import { replayLostCreates, transactBlocked } from "../cluster/transaction/transact";
 import type { PacemakerError } from "../common/errors";

@@ -5,7 +5,8 @@ import { findOperatorHold } from "../diagnosis/explain";
 import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
 import { describeChange, actionsCausedByChange, type TransitionDiff } from "./transitionDiff";
 import { findFailedResources, findBlockedResources } from "../operations/member";
-import { stageAndSimulate, observeShared, type Observation } from "../cluster/cibReader";
+import { stageAndSimulate } from "../cluster/transaction/stageOnNode";
+import { observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** The pcs commands that represent a change in a single simulated step. */

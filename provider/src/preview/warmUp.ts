@@ -1,7 +1,7 @@
 /** Starts slow work in the background early in a preview, so that later checks take less time. */
 import { connectToAllHosts } from "../cluster/nodes/nodeSet";
 import { startBaselineSimulation } from "./shadow/cluster";
-import { warmUpPcsRunner } from "../cluster/cibReader";
+import { warmUpPcsRunner } from "../cluster/transaction/stageOnNode";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** Opens the connections to all nodes in parallel, because the checks of a new resource will query every node. */

@@ -4,7 +4,8 @@ import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { assertNoResourceLost } from "./startFailures";
 import { startTimeoutSeconds } from "./start";
 import { waitFor } from "./wait";
-import { observeScheduledActions, observeRecent, observeStatus } from "../cibReader";
+import { observeScheduledActions } from "../schedulerReader";
+import { observeRecent, observeStatus } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /**

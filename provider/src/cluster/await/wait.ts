@@ -2,7 +2,8 @@
 import { PacemakerError } from "../../common/errors";
 import type { SchedulerSnapshot } from "../../model/simulatedActions";
 import { hasOperationInProgress, withoutPendingMonitors, type ClusterStatus } from "../../model/status";
-import { isDcIdle, observeScheduledActions, observeStatus, scheduledActionsFor, type Observation } from "../cibReader";
+import { isDcIdle, observeScheduledActions, scheduledActionsFor } from "../schedulerReader";
+import { observeStatus, type Observation } from "../cibReader";
 import { isNodeLostError } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import { type Diagnostic, formatDiagnostics } from "../../diagnosis/diagnostic";

@@ -1,6 +1,6 @@
 /** Lets a change that is still being prepared reserve a slot in the next transaction. */
 import { deferred, withTimeoutFallback } from "../../common/deferred";
-import { warmUpPcsRunner } from "../cibReader";
+import { warmUpPcsRunner } from "./stageOnNode";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** A reservation for a change that will be submitted once its preparatory work is done. */

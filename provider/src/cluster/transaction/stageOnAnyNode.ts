@@ -2,7 +2,8 @@
 import { PacemakerError } from "../../common/errors";
 import type { PcsCommand } from "../../pcs/commands";
 import { isNodeLostError, deprioritizeNode } from "../nodes/nodeSet";
-import { observe, stage, type Observation } from "../cibReader";
+import { observe, type Observation } from "../cibReader";
+import { stage } from "./stageOnNode";
 import type { StagingResult } from "./stage";
 import type { ClusterSession } from "../../session/clusterSession";
 

@@ -1,7 +1,8 @@
 /** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
 import { deferred } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
-import { type Observation, observe, observeRecent, push, refreshCibVersion } from "../cibReader";
+import { type Observation, observe, observeRecent } from "../cibReader";
+import { push, refreshCibVersion } from "./push";
 import { deprioritizeNode } from "../nodes/nodeSet";
 import { sectionsRelevantToDiff } from "../../model/cib";
 import { findResourcesRecordedOn } from "../await/activeNode";

@@ -6,7 +6,7 @@ import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { deprioritizeNode } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";
-import { cleanUpResource } from "../../cluster/cibReader";
+import { cleanUpResource } from "../../cluster/cleanUp";
 import { startDrillClient, type DrillClientOptions } from "./client";
 import { endFaultScript, injectFaultScript } from "./fault";
 import {

@@ -7,7 +7,8 @@ import { warnAboutLostReferences } from "../../operations/references";
 import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../operations/stop";
 import { nodesRunningService, waitForHotStandby } from "../../cluster/await/hotStandby";
 import { findCommonStartedNode, type StartedResources } from "../../cluster/await/start";
-import { cleanUpResource, observeRecent, type Observation } from "../../cluster/cibReader";
+import { cleanUpResource } from "../../cluster/cleanUp";
+import { observeRecent, type Observation } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import {
