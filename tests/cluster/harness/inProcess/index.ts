@@ -51,7 +51,8 @@ export class InProcessHost {
       const result = await execute({
         ...command,
         args: [...command.args, `--client=127.0.0.1:${language}`],
-        env: { ...command.env, PULUMI_DEBUG_PROVIDERS: `pulumi-nodejs:${provider}` },
+        // The CLI lives for seconds, and would spend a fifth of its time on collecting garbage.
+        env: { ...command.env, GOGC: "800", PULUMI_DEBUG_PROVIDERS: `pulumi-nodejs:${provider}` },
       });
       await this.ask(this.options);
       return result;
