@@ -35,7 +35,7 @@ require("node:child_process").execFileSync(process.execPath, rest.length > 0 ? [
  * @param between the command lines of its ancestor processes, starting with the Pulumi CLI
  * @param script the script that the provider process runs, and its arguments
  */
-function learnt(between: string[][], [script = "", ...words]: string[], env: NodeJS.ProcessEnv = {}): unknown {
+function detectedRun(between: string[][], [script = "", ...words]: string[], env: NodeJS.ProcessEnv = {}): unknown {
   const path = written(
     script,
     `require(${JSON.stringify(require.resolve("tsx/cjs"))});
@@ -70,7 +70,7 @@ const ways: Record<string, [between: string[][], script: string[]]> = {
 
 for (const [way, [between, script]] of Object.entries(ways))
   test(`detects the engine address and a targeted preview: ${way}`, () => {
-    assert.deepEqual(learnt([[...preview, "-t", "**::db"], ...between], script), {
+    assert.deepEqual(detectedRun([[...preview, "-t", "**::db"], ...between], script), {
       address,
       isPreview: true,
       asksAboutAll: false,
@@ -78,7 +78,7 @@ for (const [way, [between, script]] of Object.entries(ways))
   });
 
 test("detects a Pulumi CLI whose executable has a version suffix", () => {
-  assert.deepEqual(learnt([["/opt/pulumi-3.259", "preview"]], dynamic), {
+  assert.deepEqual(detectedRun([["/opt/pulumi-3.259", "preview"]], dynamic), {
     address,
     isPreview: true,
     asksAboutAll: true,
@@ -86,16 +86,16 @@ test("detects a Pulumi CLI whose executable has a version suffix", () => {
 });
 
 test("does not assume that all resources are checked if the CLI's command line is not found", () => {
-  assert.deepEqual(learnt([preview, ["sandbox"]], dynamic), { address, isPreview: false, asksAboutAll: false });
+  assert.deepEqual(detectedRun([preview, ["sandbox"]], dynamic), { address, isPreview: false, asksAboutAll: false });
 });
 
 test("a process that is not a provider detects neither an engine address nor a preview", () => {
-  assert.deepEqual(learnt([preview], ["index.js", address]), { isPreview: false, asksAboutAll: true });
+  assert.deepEqual(detectedRun([preview], ["index.js", address]), { isPreview: false, asksAboutAll: true });
 });
 
 test("does not assume that all resources are checked if PULUMI_ENABLE_LEGACY_DIFF is true", () => {
   for (const value of ["true", ""])
-    assert.deepEqual(learnt([preview], dynamic, { PULUMI_ENABLE_LEGACY_DIFF: value }), {
+    assert.deepEqual(detectedRun([preview], dynamic, { PULUMI_ENABLE_LEGACY_DIFF: value }), {
       address,
       isPreview: true,
       asksAboutAll: value === "",

@@ -11,8 +11,8 @@ import type { Connection } from "../../provider/src/common/connection";
 const secret = { key: "key", id: "power", name: "passwd", isOption: true };
 
 /** The command that sets the secret. */
-const commandFor = (connection: Connection, told?: HeaderOptions): string =>
-  programHeader(connection, [secret], () => ({}), told)
+const commandFor = (connection: Connection, headerOptions?: HeaderOptions): string =>
+  programHeader(connection, [secret], () => ({}), headerOptions)
     .split("\n")
     .at(-1)!
     .trim();
@@ -27,7 +27,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
  * @param ssh what the shell does in its place
  * @returns what ssh was given, a line each, and the secret that is set then; undefined: none
  */
-function run(connection: Connection, ssh: string, told?: HeaderOptions) {
+function run(connection: Connection, ssh: string, headerOptions?: HeaderOptions) {
   const set = join(folder, "set");
   const given = join(folder, "given");
   for (const file of [set, given]) rmSync(file, { force: true });
@@ -38,7 +38,7 @@ function run(connection: Connection, ssh: string, told?: HeaderOptions) {
   }
   let hasFailed = false;
   try {
-    execFileSync("/bin/sh", ["-ec", `${commandFor(connection, told)}\ntrue`], {
+    execFileSync("/bin/sh", ["-ec", `${commandFor(connection, headerOptions)}\ntrue`], {
       env: { PATH: folder + delimiter + process.env.PATH, HOME: "/home/me" },
     });
   } catch {
@@ -52,15 +52,15 @@ function run(connection: Connection, ssh: string, told?: HeaderOptions) {
   };
 }
 
-const asked = [...["/usr/sbin/crm_resource", "--resource", "power"], ...["--get-parameter", "passwd"]];
+const query = [...["/usr/sbin/crm_resource", "--resource", "power"], ...["--get-parameter", "passwd"]];
 
 test("reads the secret from a node, and sets no secret if that fails", () => {
   const connection = { hosts: ["192.0.2.11"] };
-  const said = `it's "$HOME" \\n %s`;
-  assert.deepEqual(run(connection, `cat <<'end'\n${said}\nend`), {
+  const secretText = `it's "$HOME" \\n %s`;
+  assert.deepEqual(run(connection, `cat <<'end'\n${secretText}\nend`), {
     hasFailed: false,
-    words: ["root@192.0.2.11", ...asked],
-    secret: said,
+    words: ["root@192.0.2.11", ...query],
+    secret: secretText,
   });
   const { hasFailed, secret } = run(connection, "exit 255");
   assert.deepEqual({ hasFailed, secret }, { hasFailed: true, secret: undefined });
@@ -74,28 +74,29 @@ test("reads the secret through each jump host, and as root if necessary", () => 
     "-J",
     "root@outer.example.org:22,jump@[2001:db8::1]:2222",
     "pulumi@2001:db8::11",
-    ...["sudo", "-n", ...asked],
+    ...["sudo", "-n", ...query],
   ]);
   assert.deepEqual(words({ hosts, user: "pulumi" }), [
     "pulumi@2001:db8::11",
-    `${asked.join(" ")} 2>/dev/null || sudo -n ${asked.join(" ")}`,
+    `${query.join(" ")} 2>/dev/null || sudo -n ${query.join(" ")}`,
   ]);
-  assert.deepEqual(words({ hosts, user: "pulumi", sudo: false }), ["pulumi@2001:db8::11", ...asked]);
+  assert.deepEqual(words({ hosts, user: "pulumi", sudo: false }), ["pulumi@2001:db8::11", ...query]);
 });
 
 test("reads the secret with the identity and known_hosts files that adopt was given", () => {
   const connection = { hosts: ["192.0.2.11"] };
-  const words = (told: HeaderOptions) => run(connection, "echo x", told).words;
+  const words = (headerOptions: HeaderOptions) => run(connection, "echo x", headerOptions).words;
   assert.deepEqual(words({ identity: "~/my keys/one", knownHosts: "~/.ssh/lab" }), [
     ...["-i", "/home/me/my keys/one"],
     ...["-o", "UserKnownHostsFile=~/.ssh/lab"],
-    ...["root@192.0.2.11", ...asked],
+    ...["root@192.0.2.11", ...query],
   ]);
   assert.deepEqual(words({ knownHosts: "/my keys/hosts" }).slice(0, 2), ["-o", 'UserKnownHostsFile="/my keys/hosts"']);
 });
 
 test("promises that nothing changes only if adopt has verified it", () => {
-  const head = (told?: HeaderOptions) => programHeader({ hosts: ["192.0.2.11"] }, [], () => ({}), told);
+  const head = (headerOptions?: HeaderOptions) =>
+    programHeader({ hosts: ["192.0.2.11"] }, [], () => ({}), headerOptions);
   assert.match(head(), /adopts everything declared here, and changes nothing/);
   const warned = head({ hasChanges: true });
   assert.doesNotMatch(warned, /changes nothing/);

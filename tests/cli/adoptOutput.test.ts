@@ -65,10 +65,10 @@ describe("adopt --out", () => {
       [["--out", ""], /--out needs the name of a file/],
       [["--force"], /--force needs --out FILE/],
     ] as const) {
-      let said = "";
-      const output = { out() {}, err: (text: string) => (said += text) };
+      let errorOutput = "";
+      const output = { out() {}, err: (text: string) => (errorOutput += text) };
       assert.equal(await run(["adopt", ...node.args, ...args], output), 2);
-      assert.match(said, message);
+      assert.match(errorOutput, message);
     }
     assert.equal(node.connections(), 0);
     assert.equal(fs.readFileSync(file, "utf8"), "mine");

@@ -16,7 +16,7 @@ import { createCli } from "../support/cli";
 const connection = { hosts: ["192.0.2.11"], user: "pulumi" };
 
 /** @param answers by the words that a call begins with; any other call fails */
-function pulumiSays(t: TestContext, answers: Record<string, unknown>): void {
+function stubPulumi(t: TestContext, answers: Record<string, unknown>): void {
   const dir = mkdtempSync(join(tmpdir(), "pacemaker-cli-"));
   const cases = Object.entries(answers).map(
     ([words, answer]) => `"${words}"*) cat <<'END'\n${JSON.stringify(answer)}\nEND\n;;`,
@@ -33,24 +33,24 @@ function pulumiSays(t: TestContext, answers: Record<string, unknown>): void {
 }
 
 test("reads a connection that is configured as a single string, such as a secret", async (t) => {
-  pulumiSays(t, { "config get pacemaker:connection": { value: JSON.stringify(connection), secret: true } });
+  stubPulumi(t, { "config get pacemaker:connection": { value: JSON.stringify(connection), secret: true } });
   assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
 test("reads pacemaker:ignore when it is configured as a single string", async (t) => {
-  pulumiSays(t, { "config get pacemaker:ignore": { value: `["sticky"]`, secret: false } });
-  let said = "";
-  const output = { out: () => undefined, err: (text: string) => (said += text) };
+  stubPulumi(t, { "config get pacemaker:ignore": { value: `["sticky"]`, secret: false } });
+  let errorOutput = "";
+  const output = { out: () => undefined, err: (text: string) => (errorOutput += text) };
   assert.equal(await run(["lint"], output), 2);
-  assert.match(said, /^pulumi-pacemaker: pacemaker:ignore sticky: there is no /);
+  assert.match(errorOutput, /^pulumi-pacemaker: pacemaker:ignore sticky: there is no /);
 });
 
 test("reads and validates pacemaker:longestOutage", async (t) => {
-  pulumiSays(t, { "config get pacemaker:longestOutage": { value: "soon", secret: false } });
-  let said = "";
-  const output = { out: () => undefined, err: (text: string) => (said += text) };
+  stubPulumi(t, { "config get pacemaker:longestOutage": { value: "soon", secret: false } });
+  let errorOutput = "";
+  const output = { out: () => undefined, err: (text: string) => (errorOutput += text) };
   assert.equal(await run(["lint"], output), 2);
-  assert.match(said, /^pulumi-pacemaker: pacemaker:longestOutage soon: must /);
+  assert.match(errorOutput, /^pulumi-pacemaker: pacemaker:longestOutage soon: must /);
 });
 
 test("options take precedence over the connection from a stack or a file", async (t) => {
@@ -62,7 +62,7 @@ test("options take precedence over the connection from a stack or a file", async
     hostKeys: { "192.0.2.11": `SHA256:${"A".repeat(43)}` },
     sudo: true,
   };
-  pulumiSays(t, { "config get pacemaker:connection": { value: JSON.stringify(whole) } });
+  stubPulumi(t, { "config get pacemaker:connection": { value: JSON.stringify(whole) } });
   const dir = mkdtempSync(join(tmpdir(), "pacemaker-cli-"));
   t.after(() => rmSync(dir, { recursive: true }));
   const file = (name: string, text: string) => {
@@ -102,7 +102,7 @@ for (const type of ["pulumi-nodejs:dynamic/pacemaker:Tag", "pacemaker:index:Tag"
         resource(type, { connection, resourceId: "a" }),
       ],
     };
-    pulumiSays(t, { "stack export": { deployment } });
+    stubPulumi(t, { "stack export": { deployment } });
     assert.deepEqual(await findConnection(createCli(), {}), connection);
     assert.deepEqual(
       parseClusterResources(JSON.stringify({ deployment }), connection).map(({ kind, name }) => [kind, name]),
@@ -111,7 +111,7 @@ for (const type of ["pulumi-nodejs:dynamic/pacemaker:Tag", "pacemaker:index:Tag"
   });
 
 test("reports an invalid connection with this package's messages instead of zod's", async (t) => {
-  pulumiSays(t, { "config get": { value: JSON.stringify({ host: ["a"] }) } });
+  stubPulumi(t, { "config get": { value: JSON.stringify({ host: ["a"] }) } });
   await assert.rejects(findConnection(createCli(), {}), ({ message }) => {
     assert.match(message, /connection hosts: is missing: it must be a list/);
     assert.doesNotMatch(message, /Invalid input|Unrecognized/);
@@ -120,7 +120,7 @@ test("reports an invalid connection with this package's messages instead of zod'
 });
 
 test("reports a missing folder once, and not as a missing program", async (t) => {
-  pulumiSays(t, {});
+  stubPulumi(t, {});
   await assert.rejects(findConnection(createCli(), { cwd: "/no/such" }), ({ message }) => {
     assert.equal(message.split("there is no folder /no/such").length, 2);
     assert.doesNotMatch(message, /ENOENT/);
@@ -134,14 +134,14 @@ test("refuses to choose a connection if the stack has resources in two clusters"
     deployment: { resources: connections.map((one) => resource("pacemaker:index:Tag", { connection: one })) },
   });
   const further = { hosts: ["192.0.2.12", ...connection.hosts] };
-  pulumiSays(t, { "stack export": stack(connection, other, further) });
+  stubPulumi(t, { "stack export": stack(connection, other, further) });
   await assert.rejects(findConnection(createCli(), {}), {
     message:
       "the stack has resources in 2 clusters: one with the hosts 192.0.2.11, and one with the hosts 192.0.2.21, 192.0.2.22. " +
       "Choose one: give its nodes with --host",
   });
   // A resource that was made before a node was added leads to the same one.
-  pulumiSays(t, { "stack export": stack(connection, further) });
+  stubPulumi(t, { "stack export": stack(connection, further) });
   assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
@@ -163,16 +163,16 @@ test("status --watch compares with the current state of the stack", async (t) =>
   const fake = new FakeCluster();
   const stack = (...resources: object[]) => ({ "stack export": { deployment: { resources } } });
   const gone = { connection: fake.connection, resourceId: "gone" };
-  pulumiSays(t, stack(resource("pacemaker:index:Tag", gone)));
+  stubPulumi(t, stack(resource("pacemaker:index:Tag", gone)));
   const look = createStatusReader(sessionFor(fake.connection, fake.open), {});
   assert.equal((await look()).drift?.length, 1);
-  pulumiSays(t, stack());
+  stubPulumi(t, stack());
   t.mock.timers.tick(11_000);
   assert.equal((await look()).drift, undefined);
 });
 
 test("a failed preview reports its error in the requested format", async (t) => {
-  pulumiSays(t, {});
+  stubPulumi(t, {});
   const printed = async (...words: string[]) => {
     let text = "";
     const out = (more: string) => void (text += more);

@@ -8,6 +8,6 @@ for (const closed of ["stdout", "stderr"] as const)
     const words = closed === "stdout" ? ["--help"] : ["nothing"];
     const { child, ended } = start(words);
     child[closed].destroy();
-    const { code, [other]: said } = await ended;
-    assert.deepEqual([code, said], [closed === "stdout" ? 0 : 2, ""]);
+    const { code, [other]: otherOutput } = await ended;
+    assert.deepEqual([code, otherOutput], [closed === "stdout" ? 0 : 2, ""]);
   });

@@ -101,7 +101,7 @@ export function startProgram({ preview = false, config = {} as Record<string, un
   };
 }
 
-/** Waits until Pulumi has sent all that the program said: nothing of it may reach the next program's engine. */
+/** Waits until Pulumi has sent all of the program's messages, so that none can reach the next program's engine. */
 export function endProgram(): Promise<void> {
   return pulumi.runtime.disconnect();
 }

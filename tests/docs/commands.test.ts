@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import type { Said } from "../pcs/said";
-import type { Heard, Recorded } from "../pcs/versions";
+import type { CommandCase } from "../pcs/commandCases";
+import type { CommandResult, Recorded } from "../pcs/versions";
 
 const page = readFileSync(join(__dirname, "../../docs/commands.md"), "utf8");
 const [rowsText = "", versionsText = ""] = page.split("\n## Versions of pcs\n");
@@ -27,13 +27,13 @@ function tableRows(text: string): string[][] {
 
 const spans = (text = ""): string[] => [...text.matchAll(/`([^`]+)`/g)].map(([, span]) => span!);
 
-/** Wraps the command builders to record which of them tests/pcs/said.ts calls. */
+/** Wraps the command builders to record which of them tests/pcs/commandCases.ts calls. */
 const load = createRequire(__filename);
 const path = load.resolve("../../provider/src/pcs/commands");
 const used = new Set<string>();
-const makers = Object.entries(load(path) as Record<string, unknown>);
+const builders = Object.entries(load(path) as Record<string, unknown>);
 load.cache[path]!.exports = Object.fromEntries(
-  makers.map(([name, value]) => [
+  builders.map(([name, value]) => [
     name,
     typeof value !== "function"
       ? value
@@ -43,24 +43,24 @@ load.cache[path]!.exports = Object.fromEntries(
         },
   ]),
 );
-const { said, formOf } = load("../pcs/said") as {
-  said: Readonly<Record<string, Said>>;
+const { commandCases, formOf } = load("../pcs/commandCases") as {
+  commandCases: Readonly<Record<string, CommandCase>>;
   formOf: (command: readonly string[]) => string;
 };
-const { asked, notSaid, recorded } = load("../pcs/versions") as {
-  asked: typeof said;
-  notSaid: typeof said;
+const { recordedCases, unusedCommands, recorded } = load("../pcs/versions") as {
+  recordedCases: typeof commandCases;
+  unusedCommands: typeof commandCases;
   recorded: () => Recorded;
 };
 
 describe("docs/commands.md", () => {
   const rows = new Map(tableRows(rowsText).map(([what = "", ...cells]) => [what, cells]));
 
-  test("has a row for each change in tests/pcs/said.ts, and no other rows", () => {
-    assert.deepEqual([...rows.keys()].sort(), Object.keys(said).sort());
+  test("has a row for each change in tests/pcs/commandCases.ts, and no other rows", () => {
+    assert.deepEqual([...rows.keys()].sort(), Object.keys(commandCases).sort());
   });
 
-  for (const [what, { commands }] of Object.entries(said))
+  for (const [what, { commands }] of Object.entries(commandCases))
     test(`${what}: the row lists the commands used, and gives a reason only if one is cibadmin`, () => {
       const [words, why = ""] = rows.get(what) ?? [];
       const forms = new Set(commands.map(formOf));
@@ -74,13 +74,13 @@ describe("docs/commands.md", () => {
     const others = ["asResourceDeletion", "formatCommand", "withSecrets"];
     // Only a Cluster uses this one. It has no recording of older versions, and the page says so.
     others.push("createPropertySet");
-    const missing = makers.filter(
+    const missing = builders.filter(
       ([name, value]) => typeof value === "function" && !used.has(name) && !others.includes(name),
     );
     assert.deepEqual(
       missing.map(([name]) => name),
       [],
-      "give tests/pcs/said.ts a row that uses them, record it (tests/pcs/record.ts), and add it to the page",
+      "give tests/pcs/commandCases.ts a row that uses them, record it (tests/pcs/record.ts), and add it to the page",
     );
   });
 });
@@ -88,11 +88,11 @@ describe("docs/commands.md", () => {
 describe("the recorded results of each pcs version", () => {
   const { versions, rows } = recorded();
   const all = Object.keys(versions).sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
-  const heardIn = (row: string): (Heard & { command: string })[] =>
-    rows[row]!.flatMap(({ command, heard }) => heard.map((one) => ({ ...one, command })));
+  const resultsOf = (row: string): (CommandResult & { command: string })[] =>
+    rows[row]!.flatMap(({ command, results }) => results.map((one) => ({ ...one, command })));
 
   /** cibadmin does not depend on pcs, so one recording for each Pacemaker version is enough for its commands. */
-  const heardByAll = (command: string, by: readonly string[]): boolean => {
+  const coversAllVersions = (command: string, by: readonly string[]): boolean => {
     const pacemakers = new Set(by.map((pcs) => versions[pcs]));
     return command.startsWith("cibadmin")
       ? Object.values(versions).every((one) => pacemakers.has(one))
@@ -100,31 +100,31 @@ describe("the recorded results of each pcs version", () => {
   };
 
   test("cover every current command on every version", () => {
-    for (const [what, { commands }] of Object.entries(asked)) {
+    for (const [what, { commands }] of Object.entries(recordedCases)) {
       assert.deepEqual(
         rows[what]?.map(({ command }) => command),
         commands.map((command) => command.join(" ")),
         `record "${what}" anew (tests/pcs/record.ts)`,
       );
-      for (const { command, heard } of rows[what] ?? []) {
-        const by = heard.flatMap((one) => one.by);
-        assert.ok(heardByAll(command, by), `${command}: by ${by.join()} alone`);
+      for (const { command, results } of rows[what] ?? []) {
+        const by = results.flatMap((one) => one.by);
+        assert.ok(coversAllVersions(command, by), `${command}: by ${by.join()} alone`);
       }
     }
-    assert.deepEqual(Object.keys(rows).sort(), Object.keys(asked).sort());
+    assert.deepEqual(Object.keys(rows).sort(), Object.keys(recordedCases).sort());
   });
 
   test("show that every version accepts every command that the provider uses", () => {
-    for (const what of Object.keys(said))
-      for (const { command, code, by, says } of heardIn(what))
-        assert.equal(code, 0, `${by.join()}: ${command}: ${says.join(" ")}`);
+    for (const what of Object.keys(commandCases))
+      for (const { command, code, by, messages } of resultsOf(what))
+        assert.equal(code, 0, `${by.join()}: ${command}: ${messages.join(" ")}`);
   });
 
   test("show that each row's commands change the configuration on every version", () => {
-    for (const what of Object.keys(said)) {
-      const heard = all.filter((version) => heardIn(what).some(({ by }) => by.includes(version)));
-      const changes = heard.map((version) =>
-        heardIn(what)
+    for (const what of Object.keys(commandCases)) {
+      const recordedVersions = all.filter((version) => resultsOf(what).some(({ by }) => by.includes(version)));
+      const changes = recordedVersions.map((version) =>
+        resultsOf(what)
           .filter(({ by }) => by.includes(version))
           .flatMap((one) => one.changes),
       );
@@ -143,11 +143,11 @@ describe("the recorded results of each pcs version", () => {
   });
 
   test("differ between versions for exactly the commands that docs/commands.md lists", () => {
-    const differing = Object.keys(said).flatMap((what) =>
-      said[what]!.commands.filter((_, index) => {
-        const { heard } = rows[what]![index]!;
-        const results = heard.map(({ changes }) => changes.join("\n"));
-        return new Set(results).size > 1;
+    const differing = Object.keys(commandCases).flatMap((what) =>
+      commandCases[what]!.commands.filter((_, index) => {
+        const { results } = rows[what]![index]!;
+        const changeTexts = results.map(({ changes }) => changes.join("\n"));
+        return new Set(changeTexts).size > 1;
       }),
     );
     assert.deepEqual(
@@ -160,14 +160,14 @@ describe("the recorded results of each pcs version", () => {
 
   test("match the table in docs/commands.md of unused commands and the versions that refuse them", () => {
     const by = (what: string, takes: boolean): string =>
-      heardIn(what)
+      resultsOf(what)
         .filter(({ code }) => (code === 0) === takes)
         .flatMap((one) => one.by)
         .sort((one, other) => all.indexOf(one) - all.indexOf(other))
         .join(", ");
     assert.deepEqual(
-      section("### What is not said").map(([words, refused]) => [...spans(words), refused]),
-      Object.keys(notSaid).map((what) => [`pcs ${what}`, by(what, false)]),
+      section("### Commands that are not used").map(([words, refused]) => [...spans(words), refused]),
+      Object.keys(unusedCommands).map((what) => [`pcs ${what}`, by(what, false)]),
     );
   });
 });

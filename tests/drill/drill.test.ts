@@ -155,9 +155,9 @@ test("a report names what limits the detection of a hang, and of a crash that sy
     lastLine("hang", { healthCheck }),
     "detected within 14.00 s: the health check (healthCheck: interval 5 s, timeout 3 s, failures 3)",
   );
-  const seldom = { ...healthCheck, intervalMs: 30_000 };
-  assert.match(lastLine("hang", { healthCheck: seldom }), /within 39.00 s/);
-  assert.match(lastLine("hang", { healthCheck: { ...seldom, isHot: true } }), /within 63.00 s/);
+  const longInterval = { ...healthCheck, intervalMs: 30_000 };
+  assert.match(lastLine("hang", { healthCheck: longInterval }), /within 39.00 s/);
+  assert.match(lastLine("hang", { healthCheck: { ...longInterval, isHot: true } }), /within 63.00 s/);
   assert.equal(
     lastLine("hang", {}),
     "detected not by Pacemaker: systemd counts a hung service as active, and no health check runs (healthCheck)",

@@ -142,17 +142,17 @@ test("refuses to kill a service whose failure would fence the node", async (t) =
 });
 
 test("refuses to kill a service whose failure no monitor would detect in time", async (t) => {
-  const seldom = await setting(t, {
+  const longInterval = await setting(t, {
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=10min",
   });
-  await assert.rejects(seldom.run("kill"), /runs every 600 s: set --seconds to more/);
+  await assert.rejects(longInterval.run("kill"), /runs every 600 s: set --seconds to more/);
   const never = await setting(t, {
     ...{ nodes: 3, policy: "stop" },
     fenced: "resource update smtp_service op monitor interval=0s",
   });
   await assert.rejects(never.run("kill"), /has no enabled monitor/);
-  assert.deepEqual([...seldom.faults, ...never.faults], []);
+  assert.deepEqual([...longInterval.faults, ...never.faults], []);
 });
 
 const healthCheck = [
@@ -182,12 +182,12 @@ test("a hang is refused if the check cannot notice it in time, or the stop of th
   const { run } = await setting(t, { nodes: 3, edits: healthCheck });
   await assert.rejects(run("hang"), /needs up to 14 s to detect a hang/);
   await assert.rejects(run("hang", { seconds: 60 }), /was interrupted/);
-  const hasty = await setting(t, {
+  const shortLimit = await setting(t, {
     nodes: 3,
     edits: [...healthCheck, "resource update smtp_service op stop timeout=5s"],
   });
   await assert.rejects(
-    hasty.run("hang", { seconds: 60 }),
+    shortLimit.run("hang", { seconds: 60 }),
     /the stop of smtp_service times out after 5 s, .* Set timeouts.stop to 10 s or more/,
   );
 });
@@ -202,13 +202,13 @@ test("where systemd reports crashes, a kill does not depend on the monitor's int
 });
 
 test("a hang is refused for a client that waits for no greeting", async () => {
-  let said = "";
+  let errorOutput = "";
   const code = await runCommand(["drill", "--kind", "hang", "--no-greeting"], {
     out: assert.fail,
-    err: (text) => (said += text),
+    err: (text) => (errorOutput += text),
   });
   assert.equal(code, 2);
-  assert.match(said, /a hung service still accepts connections/);
+  assert.match(errorOutput, /a hung service still accepts connections/);
 });
 
 test("refuses a kill if on-fail=fence is an operation default, and stop-node if shutdown-lock is set", async (t) => {

@@ -227,7 +227,7 @@ test("does not require the files on a remote node", async () => {
 });
 
 /** What a script on a node was asked to do. */
-function asked(stdin: unknown): string {
+function requestOf(stdin: unknown): string {
   const [, text] = /b64decode\("([^"]*)"\)/.exec(String(stdin)) ?? [];
   if (text === undefined) return "find Python";
   const request: unknown = JSON.parse(Buffer.from(text, "base64").toString());
@@ -251,7 +251,7 @@ function losing(step: string, folder: string, other: string) {
   const cluster = newCluster({
     "192.0.2.11": execHere,
     "192.0.2.12": (argv, options = {}) =>
-      asked(options.stdin) === step && isLost ? away(argv) : inFolder(other, folder)(argv, options),
+      requestOf(options.stdin) === step && isLost ? away(argv) : inFolder(other, folder)(argv, options),
   });
   const comesBack = (): void => {
     isLost = false;
@@ -276,7 +276,8 @@ test("remembers that a service has not loaded its new file, even after another i
 test("inspects a node again if it was lost before its rollout finished", async (t) => {
   const { path } = newFile(t, "old\n");
   const cluster = newCluster({
-    "192.0.2.11": (argv, options = {}) => (asked(options.stdin) === "finish" ? away(argv) : execHere(argv, options)),
+    "192.0.2.11": (argv, options = {}) =>
+      requestOf(options.stdin) === "finish" ? away(argv) : execHere(argv, options),
   });
   const declared = edited(cluster, "web", path, () => "new\n");
   const { outputs } = await apply(declared);

@@ -24,18 +24,18 @@ test("a program that fails in time is not called late", async () => {
   });
 });
 
-test("long work says how long it has been, and what it said last", async () => {
-  const said: string[] = [];
+test("a long command reports its elapsed time and its last line of output", async () => {
+  const logged: string[] = [];
   await withProgress(
     "apt-get update",
-    (line) => said.push(line),
+    (line) => logged.push(line),
     (onLine) => run(["sh", "-c", "echo Get:1; echo 'Get:2 bookworm'; sleep 1"], { onLine }),
     300,
   );
-  const before = said.length;
-  assert.match(said[0] ?? "", /^ {2}apt-get update: \d s, Get:2 bookworm$/);
+  const before = logged.length;
+  assert.match(logged[0] ?? "", /^ {2}apt-get update: \d s, Get:2 bookworm$/);
   await new Promise((resolve) => setTimeout(resolve, 400));
-  assert.equal(said.length, before);
+  assert.equal(logged.length, before);
 });
 
 test("a node does not get the umask of whoever boots it", async () => {

@@ -33,7 +33,7 @@ test("what apt can install is no obstacle", () => {
   assert.deepEqual(labObstacles(bare), []);
 });
 
-test("another system is told so, and nothing else", () => {
+test("an unsupported system is the only obstacle that is reported for it", () => {
   assert.deepEqual(labObstacles({ ...good, platform: "darwin", uid: 501 }), ["it needs Linux, and this is darwin"]);
 });
 
@@ -63,7 +63,7 @@ test("a machine that is a container itself learns what to set", () => {
   assert.match(labObstacles({ ...good, stateOnOverlay: () => true }).join(), /set PACEMAKER_LAB_STATE/);
 });
 
-test("a container without rights is told so", () => {
+test("a container without privileges is reported as an obstacle", () => {
   const [obstacle] = labObstacles({ ...good, isPrivileged: () => false });
   assert.match(obstacle!, /CAP_SYS_ADMIN/);
   assert.equal(hasAdminRights("CapEff:\t000001ffffffffff\n"), true);
@@ -93,10 +93,10 @@ echo "$*" >>${folder}/done
 `;
   writeFileSync(join(folder, "apt-get"), apt, { mode: 0o755 });
   process.env.PATH = `${folder}:${path}`;
-  const said: string[] = [];
-  await aptInstall(["mmdebstrap"], (line) => said.push(line));
+  const logged: string[] = [];
+  await aptInstall(["mmdebstrap"], (line) => logged.push(line));
   assert.match(readFileSync(join(folder, "done"), "utf8"), /install.*mmdeb/);
-  assert.deepEqual(said, [
+  assert.deepEqual(logged, [
     "going on without this: apt-get -o DPkg::Lock::Timeout=300 update ... ended with code 100: E: no Release file",
   ]);
   await assert.rejects(

@@ -4,7 +4,7 @@ import test from "node:test";
 import { planLab } from "../../lab/plan";
 import { mismatch } from "../../lab/up";
 
-test("a lab is three nodes of bookworm unless told", () => {
+test("a lab has three nodes of bookworm by default", () => {
   assert.deepEqual(planLab(), {
     name: "bookworm",
     suite: "bookworm",

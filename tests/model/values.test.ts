@@ -60,7 +60,7 @@ test("a prefix is bits, or a netmask without holes", () => {
   assert.equal(parsePrefix("eth0"), undefined);
 });
 
-test("a period of ISO 8601 is a duration, one of months is none that can be told", () => {
+test("an ISO 8601 period is a duration, unless it counts months", () => {
   assert.equal(parseDuration("PT1H30M"), 5_400_000);
   assert.equal(parseDuration("P1W"), 604_800_000);
   assert.equal(parseDuration("P1M"), undefined);

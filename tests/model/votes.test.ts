@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 import { explainQuorumLoss, parseVotes } from "../../provider/src/model/votes";
 
-const said = (total: number, quorum: number, flags: string, rows: string[]) =>
+const quorumtoolOutput = (total: number, quorum: number, flags: string, rows: string[]) =>
   `Quorum information
 ------------------
 Nodes:            ${rows.length}
@@ -21,14 +21,17 @@ Membership information
 ${rows.join("\n")}
 `;
 
-const three = said(3, 2, "Quorate", [
+const three = quorumtoolOutput(3, 2, "Quorate", [
   "    Nodeid      Votes Name",
   "         1          1 node-01 (local)",
   "         2          1 node-02",
   "         3          1 node-03",
 ]);
-const two = said(2, 1, "2Node Quorate WaitForAll", ["         1          1 one (local)", "         2          1 two"]);
-const withDevice = said(3, 2, "Quorate Qdevice", [
+const two = quorumtoolOutput(2, 1, "2Node Quorate WaitForAll", [
+  "         1          1 one (local)",
+  "         2          1 two",
+]);
+const withDevice = quorumtoolOutput(3, 2, "Quorate Qdevice", [
   "    Nodeid      Votes    Qdevice Name",
   "         1          1    A,V,NMW one (local)",
   "         2          1    A,V,NMW two",
@@ -57,7 +60,7 @@ suite("votes", () => {
   });
 
   test("mentions the options that may keep quorum only if they apply", () => {
-    const four = parseVotes(said(4, 3, "Quorate LastManStanding AutoTieBreaker", []));
+    const four = parseVotes(quorumtoolOutput(4, 3, "Quorate LastManStanding AutoTieBreaker", []));
     assert.equal(explainQuorumLoss(four, ["a"]), undefined);
     assert.equal(
       explainQuorumLoss(four, ["a", "b"]),
@@ -76,7 +79,7 @@ suite("votes", () => {
     const heavy = three.replace("2          1 node-02", "2          2 node-02");
     assert.equal(without(heavy, "node-02"), "quorum needs 2 of 3 votes, and 2 would be lost");
     assert.equal(
-      without(said(2, 2, "Quorate", []), "known by another name"),
+      without(quorumtoolOutput(2, 2, "Quorate", []), "known by another name"),
       "quorum needs 2 of 2 votes, and one would be lost",
     );
     assert.match(without("", "one")!, /cannot be read/);

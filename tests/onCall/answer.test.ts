@@ -493,10 +493,10 @@ test("reports an unmanaged resource while another node is in maintenance", () =>
       .replace(/(name="node-01" id="1"[^>]*) maintenance="false"/g, '$1 maintenance="true"')
       .replace(/(<resource id="(?:web_ip|web|db|mail_ip|mail_service)"[^>]*) managed="true"/g, '$1 managed="false"'),
   );
-  const told = explainAsJson(kept).remarks.map(({ why }) => why);
+  const reasons = explainAsJson(kept).remarks.map(({ why }) => why);
   assert.ok(
-    told.some((why) => /mail_service.* is unmanaged/.test(why)),
-    told.join("\n"),
+    reasons.some((why) => /mail_service.* is unmanaged/.test(why)),
+    reasons.join("\n"),
   );
 });
 
@@ -513,6 +513,6 @@ test("notes a leftover ban that keeps a clone instance from running", () => {
   const { answers, remarks } = explainAsJson(banned);
   const clone = answers.find(({ id }) => id === "web-clone")!;
   assert.deepEqual([clone.state, clone.nodes], ["runs", ["node-01"]]);
-  const ways = remarks.flatMap(({ commands }) => commands);
-  assert.ok(ways.includes("pcs constraint delete cli-ban-web-clone-on-node-02"), JSON.stringify(remarks));
+  const remedies = remarks.flatMap(({ commands }) => commands);
+  assert.ok(remedies.includes("pcs constraint delete cli-ban-web-clone-on-node-02"), JSON.stringify(remarks));
 });

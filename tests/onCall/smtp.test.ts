@@ -68,15 +68,15 @@ test("an inconclusive SMTP probe adds a remark, and the stack is still reported 
 });
 
 test("reports each health check result other than passed", () => {
-  const told = (...results: string[]) =>
+  const outputFor = (...results: string[]) =>
     explainAsJson(withVerdicts(...results), ["mail"])
       .remarks.map(({ why }) => why)
       .filter((why) => why.includes("health check"));
-  assert.deepEqual(told("passed", "passed"), []);
-  assert.deepEqual(told("passed", "failing"), [
+  assert.deepEqual(outputFor("passed", "passed"), []);
+  assert.deepEqual(outputFor("passed", "failing"), [
     "the health check check is failing on node-02: if that continues, the address moves to a node where mail_service answers",
   ]);
-  assert.deepEqual(told("failed", "failed"), [
+  assert.deepEqual(outputFor("failed", "failed"), [
     "the health check check has failed on node-01 and node-02, and no other node is better: mail_service stays where it is",
   ]);
 });

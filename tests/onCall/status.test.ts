@@ -168,7 +168,7 @@ for (const suite of suites)
         cib.replaceAll(/<lrm_rsc_op id="mail_service_last_failure_0"[^>]*>/g, ""),
       );
       assert.equal(moves(situation)[0]!.cause, undefined);
-      const liked = nightOn(suite, (cib) =>
+      const withPreference = nightOn(suite, (cib) =>
         cib
           .replaceAll(/<lrm_rsc_op id="mail_service_last_failure_0"[^>]*>/g, "")
           .replace(
@@ -176,7 +176,7 @@ for (const suite of suites)
             `<rsc_location id="cli-prefer-mail" rsc="mail" node="node-02" score="INFINITY"/></constraints>`,
           ),
       );
-      assert.equal(moves(liked)[0]!.cause, "cli-prefer-mail prefers node-02");
+      assert.equal(moves(withPreference)[0]!.cause, "cli-prefer-mail prefers node-02");
     });
   });
 

@@ -22,7 +22,7 @@ const material = { key: key!, cert: cert! };
 /** Thirty days before it ends. */
 const now = new Date(Date.parse(new X509Certificate(material.cert).validTo) - 30.5 * 86_400_000);
 
-interface Manner {
+interface ServerBehavior {
   greeting?: string;
   extensions?: string[];
   answers?: Record<string, string>;
@@ -33,20 +33,20 @@ interface Manner {
 }
 
 /** A mail service on loopback that says what it is told to. */
-async function service(t: test.TestContext, manner: Manner): Promise<number> {
+async function service(t: test.TestContext, behavior: ServerBehavior): Promise<number> {
   const open = new Set<Socket>();
   const server: Server = createServer((socket) => {
     open.add(socket);
     socket.on("error", () => undefined);
-    socket.write(manner.greeting ?? "220 mail.example.org ESMTP Postfix\r\n");
-    if (manner.leaves) return void socket.end();
+    socket.write(behavior.greeting ?? "220 mail.example.org ESMTP Postfix\r\n");
+    if (behavior.leaves) return void socket.end();
     speak(socket);
   });
   const speak = (socket: Socket): void => {
     socket.on("data", (data) => {
       const [word = ""] = data.toString().trim().split(" ");
-      const extensions = manner.extensions ?? ["PIPELINING", "SIZE 1", "STARTTLS"];
-      const answer = manner.answers?.[word];
+      const extensions = behavior.extensions ?? ["PIPELINING", "SIZE 1", "STARTTLS"];
+      const answer = behavior.answers?.[word];
       if (answer !== undefined) return void socket.write(answer);
       if (word === "EHLO")
         return void socket.write(
@@ -60,7 +60,7 @@ async function service(t: test.TestContext, manner: Manner): Promise<number> {
         const wrapped = new TLSSocket(socket, {
           ...{ isServer: true, ...material },
           SNICallback(name, done) {
-            manner.asked?.push(name);
+            behavior.asked?.push(name);
             done(null);
           },
         });
@@ -78,7 +78,7 @@ async function service(t: test.TestContext, manner: Manner): Promise<number> {
   return (server.address() as { port: number }).port;
 }
 
-async function talkByPython(address: string, expected: SmtpExpectations): Promise<Dialogue> {
+async function runDialogueByPython(address: string, expected: SmtpExpectations): Promise<Dialogue> {
   const child = spawn("python3", ["-", dialogueRequest(address, expected)]);
   child.stdin.end(smtpDialogueScript());
   let output = "";
@@ -86,12 +86,12 @@ async function talkByPython(address: string, expected: SmtpExpectations): Promis
   return JSON.parse(output) as Dialogue;
 }
 
-const ways = { "this machine": runLocalSmtpDialogue, "a node, by Python": talkByPython };
+const clients = { "this machine": runLocalSmtpDialogue, "a node, by Python": runDialogueByPython };
 
-for (const [name, talk] of Object.entries(ways))
+for (const [name, runDialogue] of Object.entries(clients))
   describe(`a dialogue from ${name}`, () => {
     const look = async (port: number, expected: Omit<SmtpExpectations, "port">) => {
-      const dialogue = await talk("127.0.0.1", { port, ...expected });
+      const dialogue = await runDialogue("127.0.0.1", { port, ...expected });
       return findDialogueProblems(dialogue, { port, ...expected }, now);
     };
 
@@ -103,7 +103,7 @@ for (const [name, talk] of Object.entries(ways))
         ...{ starttls: true, certificate },
       };
       assert.deepEqual(await look(port, expected), []);
-      const { wire, isEncrypted } = await talk("127.0.0.1", { port, ...expected });
+      const { wire, isEncrypted } = await runDialogue("127.0.0.1", { port, ...expected });
       assert.equal(isEncrypted, true);
       assert.deepEqual(
         wire.map((line) => line.replace(/(EHLO) .*/, "$1")),
@@ -130,7 +130,7 @@ for (const [name, talk] of Object.entries(ways))
       assert.match(wrong[1]!, /^the certificate expires in 30 days: .*; at least 60 are expected$/);
       assert.equal(wrong.length, 2);
       const certificate = { name: "mail.example.org", days: 1 };
-      const dialogue = await talk("127.0.0.1", { port, certificate });
+      const dialogue = await runDialogue("127.0.0.1", { port, certificate });
       const later = new Date(now.getTime() + 40 * 86_400_000);
       assert.match(
         findDialogueProblems(dialogue, { port, certificate }, later).join(),

@@ -48,7 +48,7 @@ for (const suite of suites)
 
     test("reports lost quorum with the effect of no-quorum-policy", () => {
       const lost = { ...status("mon-stopped.xml"), quorate: false };
-      for (const [found, policy, does] of [
+      for (const [found, policy, effect] of [
         [lost, "stop", "runs nothing"],
         [{ ...lost, quorumPolicy: "freeze" }, ...["freeze", "starts nothing that ran on the other nodes"]],
         [{ ...lost, quorumPolicy: "demote" }, ...["demote", "runs only unpromoted instances"]],
@@ -57,7 +57,7 @@ for (const suite of suites)
           explainNotStarted(found, cib, ["smtp_ip"]),
           lines(
             "smtp_ip is Stopped",
-            `the remaining nodes have no quorum, and without it the cluster ${does} (no-quorum-policy is ${policy})`,
+            `the remaining nodes have no quorum, and without it the cluster ${effect} (no-quorum-policy is ${policy})`,
           ),
         );
       assert.equal(
@@ -69,8 +69,8 @@ for (const suite of suites)
     test("reports that a node of a two-node cluster waits for the other at startup", () => {
       const seen = status("mon-stopped.xml");
       const nodes = seen.nodes.slice(0, 2).map((node, at) => ({ ...node, online: at === 0 }));
-      const said = explainNotStarted({ ...seen, nodes, quorate: false }, cib, ["smtp_ip"]);
-      assert.match(said, /start node-02; or, .*"pcs quorum unblock"/);
+      const explanation = explainNotStarted({ ...seen, nodes, quorate: false }, cib, ["smtp_ip"]);
+      assert.match(explanation, /start node-02; or, .*"pcs quorum unblock"/);
     });
 
     test("does not report a node that has not joined as in standby", () => {

@@ -1,13 +1,12 @@
 /**
- * Records what versions of pcs make of the words that are said to them. On a machine with that pcs and Pacemaker's tools, or in
- * a chroot of one, as root, with the agent fixtures/fence_lab as /usr/sbin/fence_lab; no cluster is needed, and none is
- * touched:
+ * Records the result of each command with one version of pcs. Run the script as root on a machine, or in a chroot, that
+ * has that pcs, Pacemaker's tools, and fixtures/fence_lab as /usr/sbin/fence_lab. It needs no cluster and changes none:
  *
  *     npx tsx tests/pcs/record.ts script >record.sh        # here
  *     sh record.sh >recorded                               # there
  *     npx tsx tests/pcs/record.ts keep <recorded           # here: into fixtures/versions.json
  *
- * With a further word, both take those rows alone that hold it.
+ * A further argument limits both commands to the rows whose name contains it.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,12 +14,12 @@ import { format } from "prettier";
 import { parseXml, type XmlElement } from "../../provider/src/model/xml";
 import { cibadminWord, type PcsCommand } from "../../provider/src/pcs/commands";
 import { quoteArgv } from "../../provider/src/ssh";
-import { asked, recorded, type Heard, type Recorded } from "./versions";
+import { recordedCases, recorded, type CommandResult, type Recorded } from "./versions";
 
 const path = join(__dirname, "fixtures/versions.json");
 const boundary = "-----8<-----";
 
-const rows = Object.entries(asked).filter(([what]) => what.includes(process.argv[3] ?? ""));
+const rows = Object.entries(recordedCases).filter(([what]) => what.includes(process.argv[3] ?? ""));
 
 function script(): string {
   const run = (command: PcsCommand) =>
@@ -58,8 +57,8 @@ function configuration(text: string): string[] {
   return [`<cib validate-with="${attributes["validate-with"]}">`, ...lines(found)];
 }
 
-/** Lines that say what is wrong, and none of a text on how to use it. */
-const words = (text: string): string[] =>
+/** The error and warning lines, without the usage text. */
+const messagesIn = (text: string): string[] =>
   text.split("\n").filter((line) => /^([A-Z]\w+ )?(Error|Warning): |not recognized$/.test(line));
 
 async function keep(output: string): Promise<void> {
@@ -70,12 +69,12 @@ async function keep(output: string): Promise<void> {
   const now = rows.map(([what, { to, commands }]) => {
     let was = configuration(to);
     const row = commands.map((one, index) => {
-      const [says = "", code = "", text = ""] = parts.slice(position);
+      const [messages = "", code = "", text = ""] = parts.slice(position);
       position += 3;
       const is = configuration(text);
-      const heard: Omit<Heard, "by"> = {
+      const result: Omit<CommandResult, "by"> = {
         code: Number(code),
-        says: words(says),
+        messages: messagesIn(messages),
         changes: [
           ...was.filter((line) => !is.includes(line)).map((line) => `- ${line}`),
           ...is.filter((line) => !was.includes(line)).map((line) => `+ ${line}`),
@@ -84,8 +83,8 @@ async function keep(output: string): Promise<void> {
       was = is;
       const command = one.join(" ");
       const known = before.rows[what]?.[index];
-      const others = known?.command === command ? known.heard : [];
-      return { command, heard: added(others, pcs, heard) };
+      const others = known?.command === command ? known.results : [];
+      return { command, results: withResult(others, pcs, result) };
     });
     return [what, row] as const;
   });
@@ -94,7 +93,7 @@ async function keep(output: string): Promise<void> {
     versions: { ...before.versions, [pcs]: pacemaker.replace(/^Pacemaker /, "") },
     // In the order of the rows, and without those that are gone.
     rows: Object.fromEntries(
-      Object.keys(asked).flatMap((what) => {
+      Object.keys(recordedCases).flatMap((what) => {
         const row = known[what];
         return row ? [[what, row] as const] : [];
       }),
@@ -103,18 +102,22 @@ async function keep(output: string): Promise<void> {
   writeFileSync(path, await format(JSON.stringify(all), { parser: "json" }));
 }
 
-/** What was heard, with one version's answer in the place of what it said before. */
-function added(others: readonly Heard[], version: string, heard: Omit<Heard, "by">): Heard[] {
-  const textOf = ({ code, says, changes }: Omit<Heard, "by">) => JSON.stringify([code, says, changes]);
+/** Replaces one version's earlier result with its new one. */
+function withResult(
+  others: readonly CommandResult[],
+  version: string,
+  result: Omit<CommandResult, "by">,
+): CommandResult[] {
+  const textOf = ({ code, messages, changes }: Omit<CommandResult, "by">) => JSON.stringify([code, messages, changes]);
   const left = others
     .map((one) => ({ ...one, by: one.by.filter((by) => by !== version) }))
     .filter(({ by }) => by.length > 0);
-  const same = left.find((one) => textOf(one) === textOf(heard));
+  const same = left.find((one) => textOf(one) === textOf(result));
   return same
     ? left.map((one) => (one === same ? { ...one, by: [...one.by, version].sort() } : one))
-    : [...left, { by: [version], ...heard }];
+    : [...left, { by: [version], ...result }];
 }
 
 if (process.argv[2] === "script") process.stdout.write(script());
 else if (process.argv[2] === "keep") void keep(readFileSync(0, "utf8"));
-else throw new Error("say script or keep");
+else throw new Error("The first argument must be script or keep.");

@@ -1,29 +1,31 @@
-/** What several versions of pcs have been told, and what they made of it: recorded by record.ts. */
+/** The results of the commands with several versions of pcs, as record.ts has recorded them. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { said, startText, type Said } from "./said";
+import { commandCases, startText, type CommandCase } from "./commandCases";
 
-/** What one or several versions made of a command. */
-export interface Heard {
+/** The result of a command, and the versions that gave it. */
+export interface CommandResult {
   readonly by: readonly string[];
   readonly code: number;
   /** The errors and warnings that it printed. */
-  readonly says: readonly string[];
-  /** What it took out of the configuration, and what it put in, a line for each element. */
+  readonly messages: readonly string[];
+  /** The elements that it removed from the configuration and added to it, one on each line. */
   readonly changes: readonly string[];
 }
 
 export interface Recorded {
   /** By version of pcs: that of Pacemaker. */
   readonly versions: Readonly<Record<string, string>>;
-  /** By what is said: each command, as it was heard. */
-  readonly rows: Readonly<Record<string, readonly { readonly command: string; readonly heard: readonly Heard[] }[]>>;
+  /** By case: each command with its results. */
+  readonly rows: Readonly<
+    Record<string, readonly { readonly command: string; readonly results: readonly CommandResult[] }[]>
+  >;
 }
 
-const one = (words: string): Said => ({ to: startText, commands: [words.split(" ")] });
+const one = (words: string): CommandCase => ({ to: startText, commands: [words.split(" ")] });
 
-/** What the package does not say, because not all versions understand it. */
-export const notSaid: Readonly<Record<string, Said>> = Object.fromEntries(
+/** Commands that the package does not use, because some versions refuse them. */
+export const unusedCommands: Readonly<Record<string, CommandCase>> = Object.fromEntries(
   [
     "resource update device-1 switch=b",
     "resource meta device-1 priority=1",
@@ -39,7 +41,7 @@ export const notSaid: Readonly<Record<string, Said>> = Object.fromEntries(
 );
 
 /** All that is recorded. */
-export const asked: Readonly<Record<string, Said>> = { ...said, ...notSaid };
+export const recordedCases: Readonly<Record<string, CommandCase>> = { ...commandCases, ...unusedCommands };
 
 export function recorded(): Recorded {
   const path = join(__dirname, "fixtures/versions.json");

@@ -162,11 +162,11 @@ describe("a constraint", () => {
     };
     const start = { ...promoted, attributes: { ...promoted.attributes, "then-action": "start" } };
     const found = `<rsc_order id="o" first="a" then="b" first-action="promote"/>`;
-    const said = found.replace("/>", ` then-action="start"/>`);
+    const explicit = found.replace("/>", ` then-action="start"/>`);
     assert.match(refusal(cib(found), start), /- its then-action is promote, but the program declares start\n/);
-    assert.deepEqual(plan(cib(found), start, promoted), [replaced("o", said)]);
-    assert.deepEqual(plan(cib(said), promoted, start), [replaced("o", found)]);
-    assert.deepEqual(plan(cib(found.replace("promote", "stop")), start, start), [replaced("o", said)]);
+    assert.deepEqual(plan(cib(found), start, promoted), [replaced("o", explicit)]);
+    assert.deepEqual(plan(cib(explicit), promoted, start), [replaced("o", found)]);
+    assert.deepEqual(plan(cib(found.replace("promote", "stop")), start, start), [replaced("o", explicit)]);
     assert.equal(readConstraint(cib(found).constraints[0]!, start).attributes["then-action"], "promote");
     const role: DeclaredConstraint = {
       ...{ kind: "ticket", id: "t" },

@@ -169,7 +169,7 @@ function applied(
       for (const id of words) {
         assert.ok(members.includes(id), `${id} is no member`);
         members.splice(members.indexOf(id), 1);
-        // pcs takes an empty group away, and all that was said about it.
+        // pcs removes an empty group, with everything that refers to it.
         assert.ok(members.length > 0, "the group was empty in between");
       }
       continue;

@@ -1,5 +1,5 @@
 import { newCluster } from "../resources/fakeSsh";
-import { listen } from "../resources/person";
+import { captureStderr } from "../resources/captureStderr";
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ const declared: readonly (readonly [string, string, Properties])[] = [
   ["FloatingIp", "alone", { ip: "192.0.2.41", nic: "eth0" }],
 ];
 
-listen();
+captureStderr();
 before(() => patchProviderService(config));
 
 test("imported inputs match the program", async () => {
@@ -176,7 +176,7 @@ test("treats the previous value of a secret as a secret", async () => {
 
 test("explains why an id cannot be imported, and lists the alternatives", async () => {
   wholeCluster(`<rsc_location id="cli-ban-web-on-node-01" rsc="web" node="node-01" score="-INFINITY"/>`);
-  const said = {
+  const expectedMessages = {
     "Tag none": "the cluster's configuration has no Tag none. Existing ids of that type: night.",
     "StonithLevel fl-node-01-1":
       "the cluster's configuration has no StonithLevel fl-node-01-1. Existing ids of that type: node-01-1, node-02-1.",
@@ -191,7 +191,7 @@ test("explains why an id cannot be imported, and lists the alternatives", async 
       "proxy: resources of the type SynchronizedFiles cannot be imported. Their files are on the nodes, and the cluster's configuration " +
       `does not list them. Declare the files in the program with the content that they have on the nodes, and "pulumi up" adopts them.`,
   };
-  for (const [what, message] of Object.entries(said)) {
+  for (const [what, message] of Object.entries(expectedMessages)) {
     const [type = "", id = ""] = what.split(" ");
     await assert.rejects(provider.read!(id, urnOf(type, id), {}), { message: `[validation] ${message}` });
   }

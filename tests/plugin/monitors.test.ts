@@ -1,6 +1,6 @@
 /** The plugin's input `monitors`, which stands for the list in `operations.monitor`. */
 import { newCluster } from "../resources/fakeSsh";
-import { listen } from "../resources/person";
+import { captureStderr } from "../resources/captureStderr";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
@@ -13,7 +13,7 @@ import { provider } from "./provider";
 
 type Properties = Record<string, unknown>;
 
-listen();
+captureStderr();
 
 const urnOf = (type: string) => `urn:pulumi:test::infra::pacemaker:index:${type}::db`;
 const urn = urnOf("Primitive");

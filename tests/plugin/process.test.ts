@@ -46,14 +46,14 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
   describe(`the plugin's process, ${way}`, () => {
     let child: ChildProcess;
     let client: InstanceType<typeof ResourceProviderClient>;
-    let said = "";
+    let errorOutput = "";
 
     before(async () => {
       child = spawn(program, [...words, "--logtostderr", "127.0.0.1:1"], {
         env: { ...process.env, SSH_AUTH_SOCK: "" },
         stdio: ["ignore", "pipe", "pipe"],
       });
-      child.stderr!.setEncoding("utf8").on("data", (text) => (said += text));
+      child.stderr!.setEncoding("utf8").on("data", (text) => (errorOutput += text));
       const [port] = (await once(child.stdout!, "data")) as [Buffer];
       client = new ResourceProviderClient(`127.0.0.1:${port.toString().trim()}`, grpc.credentials.createInsecure());
     });
@@ -185,6 +185,6 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
     });
 
     test("no secret is written to its output", () => {
-      assert.doesNotMatch(said, /SECRET/);
+      assert.doesNotMatch(errorOutput, /SECRET/);
     });
   });

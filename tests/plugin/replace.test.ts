@@ -1,5 +1,5 @@
 import { newCluster } from "../resources/fakeSsh";
-import { listen } from "../resources/person";
+import { captureStderr } from "../resources/captureStderr";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
@@ -7,7 +7,7 @@ import { patchProviderService, encodeChangedInputs } from "../../provider/src/pl
 import { configure } from "./configure";
 import { config, provider } from "./provider";
 
-const person = listen();
+const stderr = captureStderr();
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
 
 test("a forced replacement that creates before it deletes leaves the resource unchanged", async () => {
@@ -23,7 +23,7 @@ test("a forced replacement that creates before it deletes leaves the resource un
   await make("web_ip", "192.0.2.31");
   await provider.delete!("web_ip", urn, first.outs);
   assert.deepEqual(ids(), ["web_ip"]);
-  assert.match(person.said, /web_ip: it was not replaced and is unchanged/);
+  assert.match(stderr.text, /web_ip: it was not replaced and is unchanged/);
 
   // What has got another id is another object.
   await make("web_address", "192.0.2.32");

@@ -71,24 +71,24 @@ describe("the folder of an instance on a node", () => {
       ["-c", `${instanceShellFunctions}\nconfigOf "$1"`, "ask", name],
       { env: { PATH: `${bin}:${process.env.PATH ?? ""}` }, encoding: "utf8" },
     );
-    return { said: stdout.trim(), stderr, status };
+    return { printed: stdout.trim(), stderr, status };
   };
 
   test("is the unit's MAIL_CONFIG, or the matching entry of multi_instance_directories", () => {
     const mx = join(root, "postfix-mx");
-    assert.equal(ask("none", "-").said, "/etc/postfix");
+    assert.equal(ask("none", "-").printed, "/etc/postfix");
     // Debian 13: the unit names the folder.
-    assert.equal(ask("postfix@mx.service", "mx").said, mx);
+    assert.equal(ask("postfix@mx.service", "mx").printed, mx);
     // Debian 12: the unit names the instance.
-    for (const name of ["mx", "postfix-mx"]) assert.equal(ask("none", name).said, mx, name);
+    for (const name of ["mx", "postfix-mx"]) assert.equal(ask("none", name).printed, mx, name);
     // An instance matches by its multi_instance_name, or by the name of its folder.
     for (const name of ["second", "postfix-second", "out"])
-      assert.equal(ask("none", name).said, join(root, "out"), name);
+      assert.equal(ask("none", name).printed, join(root, "out"), name);
   });
 
   test("is not found by a prefix of the instance's name", () => {
-    const { said, status, stderr } = ask("none", "m");
-    assert.deepEqual([said, status], ["", 1]);
+    const { printed, status, stderr } = ask("none", "m");
+    assert.deepEqual([printed, status], ["", 1]);
     assert.match(stderr, /There is no instance m of Postfix here: "postmulti -l"/);
   });
 });
@@ -126,13 +126,13 @@ describe("restarting a Postfix instance", () => {
   });
 
   test("starts an inactive service, restarts an active one whose Postfix has exited, and leaves a running Postfix alone", () => {
-    const said = (runs: boolean, isActive: boolean): string =>
+    const printed = (runs: boolean, isActive: boolean): string =>
       run(ensurePostfixRunningCommand("-", "postfix@-.service"), {
         postfix: `exit ${runs ? 0 : 1}`,
         systemctl: `case "$1" in is-active) exit ${isActive ? 0 : 3};; reset-failed) ;; *) echo "$*";; esac`,
       });
-    assert.equal(said(true, true), "");
-    assert.equal(said(false, false), "start postfix@-.service");
-    assert.equal(said(false, true), "restart postfix@-.service");
+    assert.equal(printed(true, true), "");
+    assert.equal(printed(false, false), "start postfix@-.service");
+    assert.equal(printed(false, true), "restart postfix@-.service");
   });
 });

@@ -45,7 +45,7 @@ describe("the queue count", () => {
 
   test("reports a running drain to a user other than root", (t) => {
     const [, , script = ""] = countQueueCommand("mx", false);
-    const says = (active: string) =>
+    const outputFor = (active: string) =>
       onNode(t, script, {
         id: "echo 1000",
         systemctl: `case "$*" in
@@ -56,9 +56,9 @@ describe("the queue count", () => {
 esac`,
       });
     const drain = "pulumi-pacemaker-drain-mx.service";
-    assert.equal(parseQueue(says(drain)).runs, true);
-    assert.equal(parseQueue(says("postfix@mx.service")).runs, true);
-    assert.equal(parseQueue(says("postfix@out.service")).runs, false);
+    assert.equal(parseQueue(outputFor(drain)).runs, true);
+    assert.equal(parseQueue(outputFor("postfix@mx.service")).runs, true);
+    assert.equal(parseQueue(outputFor("postfix@out.service")).runs, false);
   });
 
   test("takes the age from the messages if the file system has no birth times", () => {
@@ -75,18 +75,18 @@ esac`,
 
   test("treats output from sudo as a denial only if the queue was not read", (t) => {
     const [, , script = ""] = countQueueCommand("-");
-    const says = (sudo: string) => onNode(t, script, { id: "echo 1000", systemctl: "exit 3", sudo });
+    const outputFor = (sudo: string) => onNode(t, script, { id: "echo 1000", systemctl: "exit 3", sudo });
     const warning = `echo "sudo: unable to resolve host node-01" >&2`;
-    const warned = says(`${warning}; echo "deferred/A/B 990.5 990.5"`);
+    const warned = outputFor(`${warning}; echo "deferred/A/B 990.5 990.5"`);
     assert.equal(parseQueueDenial(warned), undefined);
     assert.equal(parseQueue(warned).deferred, 1);
-    assert.equal(parseQueueDenial(says(warning)), undefined);
+    assert.equal(parseQueueDenial(outputFor(warning)), undefined);
     for (const words of [
       "Sorry, user pulumi is not allowed to execute 'x' as root on node-01.",
       "/bin/sh: 1: sudo: not found",
       "sudo: a password is required",
     ])
-      assert.equal(parseQueueDenial(says(`${warning}; echo "${words}" >&2; exit 1`)), words);
+      assert.equal(parseQueueDenial(outputFor(`${warning}; echo "${words}" >&2; exit 1`)), words);
   });
 
   test("reports the node's message if access is denied", () => {
@@ -167,14 +167,14 @@ test("a drain counts expired mail as bounced", (t) => {
 
 test("a drain sends from the address that Postfix would send from, of each family", (t) => {
   const boundWhere = (interfaces: string): string[] => {
-    const said = onNode(t, startDrainScript("-", 60), {
+    const commandLog = onNode(t, startDrainScript("-", 60), {
       ...{ "main.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
       systemctl: "echo inactive; exit 3",
       mkdir: 'exec /bin/mkdir -p "$3"',
       postconf: `case "$*" in *" -e "*) echo "$*";; *smtp_bind_address|*smtp_bind_address6) ;;
 *inet_interfaces) echo "${interfaces}";; *) dirname "$0";; esac`,
     });
-    return [...said.matchAll(/smtp_bind_address(6?=\S+)$/gm)].map(([, found]) => found!);
+    return [...commandLog.matchAll(/smtp_bind_address(6?=\S+)$/gm)].map(([, found]) => found!);
   };
   const both = ["=192.0.2.25", "6=2001:db8::25"];
   assert.deepEqual(boundWhere("192.0.2.25, [2001:db8::25]"), both);
@@ -187,7 +187,7 @@ test("a drain sends from the address that Postfix would send from, of each famil
 });
 
 test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Postfix's SELinux type", (t) => {
-  const said = onNode(t, startDrainScript("-", 60), {
+  const commandLog = onNode(t, startDrainScript("-", 60), {
     ...{ "main.cf": "", postqueue: "", "systemd-run": "" },
     systemctl: "echo inactive; exit 3",
     chcon: 'echo "chcon $*"',
@@ -195,9 +195,9 @@ test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Post
     postconf: `case "$*" in *" -e "*) echo "$*";; "-d smtp_bind"*|*smtp_bind_address) ;;
 *inet_interfaces) echo 192.0.2.25;; *) dirname "$0";; esac`,
   });
-  assert.match(said, /-e smtp_bind_address=192\.0\.2\.25$/m);
-  assert.match(said, /soft_bounce=yes/);
+  assert.match(commandLog, /-e smtp_bind_address=192\.0\.2\.25$/m);
+  assert.match(commandLog, /soft_bounce=yes/);
   // What a filter hands back by sendmail goes by the usual configuration.
-  assert.match(said, /export_environment=.* MAIL_CONFIG=\/(?!run)/);
-  assert.match(said, /^chcon --reference=/m);
+  assert.match(commandLog, /export_environment=.* MAIL_CONFIG=\/(?!run)/);
+  assert.match(commandLog, /^chcon --reference=/m);
 });

@@ -70,9 +70,9 @@ test("a static table in main.cf is not shown, because it may hold a password", (
 test("a password in master.cf is not shown, and a value that happens to contain a node's name is no difference", () => {
   const relay = "relay unix - - n - - smtp -o smtp_sasl_password_maps=static:user:canary";
   const master = { ...setup("node-01").master, "relay/unix": relay };
-  const said = found({ master }).join("\n");
-  assert.match(said, /master\.cf, relay\/unix: another value on node-01/);
-  assert.doesNotMatch(said, /canary/);
+  const differences = found({ master }).join("\n");
+  assert.match(differences, /master\.cf, relay\/unix: another value on node-01/);
+  assert.doesNotMatch(differences, /canary/);
   const main = { virtual_transport: "lmtp:unix:private/mail" };
   const alike = ["mail", "mail2"].map((node) => [node, setup(node, { main })] as const);
   assert.deepEqual(describeSetupDifferences(new Map(alike)), []);

@@ -27,7 +27,11 @@ const action = (words: string, more: Partial<SimulatedAction> = {}): SimulatedAc
   return { ...{ resource, action: name, blocked: false }, ...(node === undefined ? {} : { node }), ...more };
 };
 
-const said = (before: Record<string, string[]>, after: Record<string, string[]>, ...actions: SimulatedAction[]) =>
+const effectLines = (
+  before: Record<string, string[]>,
+  after: Record<string, string[]>,
+  ...actions: SimulatedAction[]
+) =>
   computeEffects(resources(before), resources(after), actions).map(
     (effect) => `${effect.resource} ${formatEffect(effect)}`,
   );
@@ -35,7 +39,7 @@ const said = (before: Record<string, string[]>, after: Record<string, string[]>,
 suite("the effects on each resource", () => {
   test("combines several transitions", () => {
     assert.deepEqual(
-      said(
+      effectLines(
         { a: ["one"], b: ["one"], c: ["two"], e: [] },
         { a: ["one"], b: ["two"], d: ["one"], e: [] },
         ...[action("a stop one"), action("a start one")],
@@ -49,7 +53,7 @@ suite("the effects on each resource", () => {
   test("ignores a blocked start, and reports a blocked stop", () => {
     const blocked = { blocked: true };
     assert.deepEqual(
-      said(
+      effectLines(
         { a: [], b: ["one"], c: ["one"] },
         { a: [], b: ["two"], c: ["one"] },
         ...[action("a start one", blocked), action("b stop one")],
@@ -62,7 +66,7 @@ suite("the effects on each resource", () => {
 
   test("reports a resource that returns to its node as restarted, with the number of stops", () => {
     assert.deepEqual(
-      said(
+      effectLines(
         { a: ["one"] },
         { a: ["one"] },
         ...[action("a stop one"), action("a start two")],
@@ -74,11 +78,15 @@ suite("the effects on each resource", () => {
 
   test("reports only the nodes on which a clone changes", () => {
     assert.deepEqual(
-      said({ web: ["one", "two"] }, { web: ["three", "two"] }, ...[action("web stop one"), action("web start three")]),
+      effectLines(
+        { web: ["one", "two"] },
+        { web: ["three", "two"] },
+        ...[action("web stop one"), action("web start three")],
+      ),
       ["web stops on one", "web starts on three"],
     );
     assert.deepEqual(
-      said(
+      effectLines(
         { web: ["one", "two"] },
         { web: ["one", "two"] },
         { ...action("web restart"), ...{ source: "two", target: "two" } },
@@ -90,13 +98,13 @@ suite("the effects on each resource", () => {
   test("reports a demotion when another instance is promoted", () => {
     const both = { db: ["one", "two"] };
     const [demoted, promoted] = [action("db demote", { source: "one" }), action("db promote", { source: "two" })];
-    assert.deepEqual(said(both, both, demoted, promoted), ["db is demoted on one", "db is promoted on two"]);
-    assert.deepEqual(said(both, both, promoted), ["db is promoted on two"]);
+    assert.deepEqual(effectLines(both, both, demoted, promoted), ["db is demoted on one", "db is promoted on two"]);
+    assert.deepEqual(effectLines(both, both, promoted), ["db is promoted on two"]);
   });
 
   test("reports a demotion when a newly started instance is promoted", () => {
     assert.deepEqual(
-      said(
+      effectLines(
         { db: ["two", "three"] },
         { db: ["one", "two", "three"] },
         action("db promote", { node: "one" }),
@@ -108,21 +116,21 @@ suite("the effects on each resource", () => {
 
   test("reports a temporary demotion and a recovery as disruptions", () => {
     const places = { db: ["one"] };
-    assert.deepEqual(said(places, places, action("db re-promote", { source: "one" })), [
+    assert.deepEqual(effectLines(places, places, action("db re-promote", { source: "one" })), [
       "db is demoted on one",
       "db is promoted on one",
     ]);
-    assert.deepEqual(said(places, places, action("db recover one")), ["db restarts on one"]);
+    assert.deepEqual(effectLines(places, places, action("db recover one")), ["db restarts on one"]);
   });
 
   test("reports an action that Pacemaker cannot run as blocked", () => {
-    assert.deepEqual(said({ a: ["one"] }, { a: ["one"] }, action("a stop one", { blocked: true })), [
+    assert.deepEqual(effectLines({ a: ["one"] }, { a: ["one"] }, action("a stop one", { blocked: true })), [
       "a is blocked on one",
     ]);
   });
 
   test("distinguishes a reload from a restart", () => {
-    assert.deepEqual(said({ a: ["one"] }, { a: ["one"] }, action("a reload one")), ["a reloads on one"]);
+    assert.deepEqual(effectLines({ a: ["one"] }, { a: ["one"] }, action("a reload one")), ["a reloads on one"]);
   });
 
   test("maps each effect to its disruption level", () => {

@@ -7,11 +7,11 @@ import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
 /** The losses that are tried where corosync says this: which nodes, and whether the others have a quorum. */
-async function tried(said: string): Promise<[string, boolean][]> {
+async function tried(quorumtoolOutput: string): Promise<[string, boolean][]> {
   const fake = new FakeCluster();
   for (const node of fake.nodes)
     node.answer = (argv) =>
-      argv[0]?.endsWith("corosync-quorumtool") ? { code: 0, stdout: said, stderr: "" } : undefined;
+      argv[0]?.endsWith("corosync-quorumtool") ? { code: 0, stdout: quorumtoolOutput, stderr: "" } : undefined;
   const lost: [string, boolean][] = [];
   const shadow = {
     session: sessionFor(fake.connection, fake.open),

@@ -208,11 +208,11 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
   });
 
   test("shows what each node loss would stop, if requested", () => {
-    const rehearsal = { shadow, results: [], stopped: new Map() };
+    const dryRun = { shadow, results: [], stopped: new Map() };
     const lost = (...stopped: string[]) =>
       buildPreviewReport(
         [],
-        rehearsal,
+        dryRun,
         [],
         [
           { lost: ["one"], stopped: new Map(stopped.map((id) => [id, ["so", "it | is"]])) },
@@ -235,7 +235,7 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
     const kept = (...nodes: string[][]) =>
       buildPreviewReport(
         [],
-        rehearsal,
+        dryRun,
         [],
         nodes.map((one) => ({ lost: one, stopped: new Map() })),
       );

@@ -1,6 +1,6 @@
 /** Deleting a group or a clone does not stop a resource in it that the run might not delete. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { clone, floatingIp, resourceGroup, systemdResource } from "../support/provider";
@@ -9,7 +9,7 @@ import { sessionFor } from "../support/deployment";
 
 type Properties = Record<string, unknown>;
 
-const person = listen();
+const stderr = captureStderr();
 
 /** Makes this a provider process whose CLI cannot be found, so that any resource may be left out of the run. */
 function hideCommandLine(): void {
@@ -55,7 +55,7 @@ describe("a deleted group", () => {
     await resourceGroup.delete("web", web.outs);
     assert.deepEqual(running(), ["a", "b"]);
     assert.deepEqual(cluster.commits, [["resource meta web pulumi-deleted=web,a,b"]]);
-    assert.match(person.said, /web: stays in the cluster, because removing it would stop a, b/);
+    assert.match(stderr.text, /web: stays in the cluster, because removing it would stop a, b/);
     await resourceGroup.create(web.inputs);
     assert.deepEqual(cluster.group("web")?.meta, {});
   });
@@ -76,7 +76,7 @@ describe("a deleted group", () => {
     await resourceGroup.delete("web", web.outs);
     await floatingIp.delete("a", a.outs);
     assert.deepEqual(running(), []);
-    assert.match(person.said, /a: b depended on it and had to stop/);
+    assert.match(stderr.text, /a: b depended on it and had to stop/);
     await floatingIp.delete("b", b.outs);
     assert.deepEqual(cluster.resources, []);
   });
@@ -87,7 +87,7 @@ describe("a deleted group", () => {
     await resourceGroup.delete("web", web.outs);
     await Promise.all([floatingIp.delete("a", a.outs), floatingIp.delete("b", b.outs)]);
     assert.deepEqual(cluster.resources, []);
-    assert.doesNotMatch(person.said, /had to stop/);
+    assert.doesNotMatch(stderr.text, /had to stop/);
   });
 
   test("leaves a protected member running when the one before it is deleted", async () => {
@@ -156,7 +156,7 @@ test("a new member whose group may be left out of the run gets a warning and is 
   hideCommandLine();
   const inputs = { connection, resourceId: "a", ip: "192.0.2.31", monitorInterval: "30s", group: "web" };
   const { outs } = await floatingIp.create(inputs);
-  assert.match(person.said, /a: stays stopped until its group web starts it/);
+  assert.match(stderr.text, /a: stays stopped until its group web starts it/);
   assert.equal(outs.incomplete, true);
 });
 
@@ -177,6 +177,6 @@ describe("the record of retained members", () => {
     const { web } = await createGroup();
     const { inputs } = await resourceGroup.check(web.inputs, { ...web.inputs, ...retained });
     assert.equal((await resourceGroup.diff("web", web.outs, inputs)).changes, false);
-    assert.match(person.said, /web: its state does not record retainOnDelete on a/);
+    assert.match(stderr.text, /web: its state does not record retainOnDelete on a/);
   });
 });

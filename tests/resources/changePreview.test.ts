@@ -7,11 +7,11 @@ import { PacemakerError } from "../../provider/src/common/errors";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
 /** What was written to the person during the test. */
-let told: string[];
+let messages: string[];
 beforeEach(() => {
-  told = [];
+  messages = [];
   mock.method(process.stderr, "write", (text: string) => {
-    told.push(...text.split("\n").filter(Boolean));
+    messages.push(...text.split("\n").filter(Boolean));
     return true;
   });
 });
@@ -50,7 +50,7 @@ async function stack() {
   for (const one of [...Object.values(inputs), ...made.map(({ outs }) => outs)]) one.connection = later;
   const [ip, service, group] = made as [Made, Made, Made];
   cluster.lookedAt.length = 0;
-  told = [];
+  messages = [];
   const { epoch } = cluster.version;
   return {
     cluster,
@@ -65,13 +65,13 @@ async function stack() {
 describe("the preview of a change", () => {
   test("reports all effects on the cluster, and changes nothing", async () => {
     const { cluster, ip, untouched } = await stack();
-    const anyhow = action("Start", "theirs");
-    cluster.foreseen = {
-      before: anyhow,
-      after: anyhow + action("Restart", "web_ip") + action("Restart", "web_service"),
+    const alreadyPending = action("Start", "theirs");
+    cluster.simulatedActions = {
+      before: alreadyPending,
+      after: alreadyPending + action("Restart", "web_ip") + action("Restart", "web_service"),
     };
     await ip({ ip: "192.0.2.32" });
-    assert.deepEqual(told, ["expected: web_ip: this change will restart web_ip and web_service on node-01."]);
+    assert.deepEqual(messages, ["expected: web_ip: this change will restart web_ip and web_service on node-01."]);
     assert.deepEqual(cluster.lookedAt, [["resource update web_ip ip=192.0.2.32"]]);
     untouched();
   });
@@ -79,14 +79,14 @@ describe("the preview of a change", () => {
   test("reports that a change has no effects", async () => {
     const { ip } = await stack();
     await ip({ monitorInterval: "20s" });
-    assert.deepEqual(told, ["expected: web_ip: this change will not stop, restart or move anything."]);
+    assert.deepEqual(messages, ["expected: web_ip: this change will not stop, restart or move anything."]);
   });
 
   test("simulates concurrent changes together", async () => {
     const { cluster, ip, service } = await stack();
-    cluster.foreseen.after = action("Restart", "web_ip");
+    cluster.simulatedActions.after = action("Restart", "web_ip");
     await Promise.all([ip({ ip: "192.0.2.32" }), service({ monitorInterval: "20s" })]);
-    assert.deepEqual(told, ["expected: web_ip, web_service: these changes will restart web_ip on node-01."]);
+    assert.deepEqual(messages, ["expected: web_ip, web_service: these changes will restart web_ip on node-01."]);
     assert.equal(cluster.lookedAt.length, 1);
     assert.equal(cluster.lookedAt[0]?.length, 2);
   });
@@ -103,7 +103,7 @@ describe("the preview of a change", () => {
     await ip({ ip: "192.0.2.32" });
     assert.equal(cluster.lookedAt.length, 1);
     await Promise.all(started);
-    assert.deepEqual(told, [
+    assert.deepEqual(messages, [
       "expected: web_ip: this change will not stop, restart or move anything.",
       "expected: web_service, web: these changes will not stop, restart or move anything.",
     ]);
@@ -114,14 +114,14 @@ describe("the preview of a change", () => {
     const { ip } = await stack();
     await ip({ ip: "192.0.2.32" });
     await ip({ ip: "192.0.2.32" });
-    assert.equal(told.length, 1, told.join("\n"));
+    assert.equal(messages.length, 1, messages.join("\n"));
   });
 
   test("includes the later group members in a change of unit", async () => {
     const { cluster, service } = await stack();
-    cluster.foreseen.after = action("Stop", "web_service") + action("Stop", "theirs", "node-02");
+    cluster.simulatedActions.after = action("Stop", "web_service") + action("Stop", "theirs", "node-02");
     await service({ unit: "apache2" });
-    assert.deepEqual(told, [
+    assert.deepEqual(messages, [
       "expected: web_service: this change will restart web_service on node-01 and restart theirs on node-02.",
     ]);
     assert.match(cluster.lookedAt.flat().join(), /^resource meta web_service target-role=Stopped/);
@@ -129,13 +129,13 @@ describe("the preview of a change", () => {
 
   test("reports that a replacement stops the old resource", async () => {
     const { cluster, ip, group } = await stack();
-    cluster.foreseen.after = action("Stop", "web_ip");
+    cluster.simulatedActions.after = action("Stop", "web_ip");
     const { replaces } = await ip({ resourceId: "web_address" });
     assert.deepEqual(replaces, ["resourceId"]);
     await group({ resourceId: "web_two" });
     const words =
       "this change will stop web_ip on node-01; the replacement then starts, along with any resources that had to stop.";
-    assert.deepEqual(told, [`expected: web_ip: ${words}`, `expected: web: ${words}`]);
+    assert.deepEqual(messages, [`expected: web_ip: ${words}`, `expected: web: ${words}`]);
   });
 
   test("simulates new and removed group members in their final state", async () => {
@@ -196,10 +196,10 @@ describe("the preview of a change that will be refused", () => {
     cluster.refuses = { words: "web_ip", code: 1, text: "Error: no such thing" };
     await Promise.all([ip({ options: { no_such: 1 } }), service({ monitorInterval: "20s" })]);
     assert.match(
-      told[0] ?? "",
+      messages[0] ?? "",
       /^expected: web_ip: in the cluster's current state, this change will be refused: node-01 refused "pcs resource update web_ip no_such=1"/,
     );
-    assert.match(told.at(-1) ?? "", /^expected: web_service: this change will not/);
+    assert.match(messages.at(-1) ?? "", /^expected: web_service: this change will not/);
   });
 
   test("reports a unit that is missing on a node", async () => {
@@ -207,7 +207,7 @@ describe("the preview of a change that will be refused", () => {
     cluster.node("node-02").units.delete("apache2");
     await service({ unit: "apache2" });
     assert.match(
-      told.join(" "),
+      messages.join(" "),
       /this change will be refused: web_service: there is no usable unit "apache2" on node-02/,
     );
   });
@@ -219,7 +219,7 @@ describe("a preview without predicted effects", () => {
     cluster.maintenance = true;
     await ip({ options: { arp_count: 3 } });
     await ip({ ip: "192.0.2.32" });
-    assert.deepEqual(told, [
+    assert.deepEqual(messages, [
       "expected: web_ip: this change will not stop, restart or move anything as long as the cluster is in maintenance mode.",
       "expected: web_ip: in the cluster's current state, this change will be refused: web_ip: its address cannot be changed, because the cluster is " +
         `in maintenance mode: the old address would stay on node-01. Nothing was changed. Run "pcs property set maintenance-mode=false" ` +
@@ -236,14 +236,14 @@ describe("a preview without predicted effects", () => {
     const { changes } = await ip({ ip: "192.0.2.32" });
     await service({ monitorInterval: "20s" });
     assert.equal(changes, true);
-    assert.equal(told.filter((line) => line.startsWith("warning")).length, 1);
-    assert.match(told[0] ?? "", /^warning: web_ip: the effects of the change on the cluster cannot be predicted: /);
+    assert.equal(messages.filter((line) => line.startsWith("warning")).length, 1);
+    assert.match(messages[0] ?? "", /^warning: web_ip: the effects of the change on the cluster cannot be predicted: /);
   });
 
   test("skips a change with an unknown value", async () => {
     const { cluster, ip } = await stack();
     await ip({ ip: unknown });
-    assert.deepEqual(told, []);
+    assert.deepEqual(messages, []);
     assert.deepEqual(cluster.lookedAt, []);
   });
 
@@ -251,10 +251,10 @@ describe("a preview without predicted effects", () => {
     const { cluster, ip, inputs } = await stack();
     const other = { resourceId: "other", group: "o", ip: "192.0.2.77" };
     await floatingIp.create({ ...inputs.ip, ...other });
-    told = [];
+    messages = [];
     const { changes } = await ip({ ip: "192.0.2.32" });
     assert.equal(changes, true);
-    assert.deepEqual(told, []);
+    assert.deepEqual(messages, []);
     assert.deepEqual(cluster.lookedAt, []);
   });
 
@@ -271,7 +271,7 @@ describe("a preview without predicted effects", () => {
     await ip({ ip: "192.0.2.32" });
     await service({ monitorInterval: "20s" });
     await Promise.all([ip({ ip: "192.0.2.33" }), service({ monitorInterval: "20s" })]);
-    assert.deepEqual(told, [
+    assert.deepEqual(messages, [
       "expected: web_ip: this change will not stop, restart or move anything.",
       "expected: web_ip: simulating individual changes has taken 25 s. " +
         `Run "npx pulumi-pacemaker preview" to see the effects of the remaining changes.`,
@@ -283,7 +283,7 @@ describe("a preview without predicted effects", () => {
     const { cluster, ip } = await stack();
     await ip({});
     await ip({ rollback: true });
-    assert.deepEqual(told, []);
+    assert.deepEqual(messages, []);
     assert.deepEqual(cluster.lookedAt, []);
   });
 });
@@ -312,5 +312,5 @@ test("does not predict a refusal for a constraint that is replaced under the sam
   await locationConstraint.check(olds, { ...news, __resource: { replaceOnChanges: ["score"] } });
   const { replaces } = await locationConstraint.diff("ban", olds, news);
   assert.deepEqual(replaces, ["score"]);
-  assert.doesNotMatch(told.join("\n"), /will be refused/);
+  assert.doesNotMatch(messages.join("\n"), /will be refused/);
 });

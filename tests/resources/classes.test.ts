@@ -110,6 +110,9 @@ test("a constraint on a tag is listed in the manifest for each tagged resource",
   const away = { node: "node-03", score: "-INFINITY" };
   new LocationConstraint("away", { connection, resource: tag, ...away });
   await pulumi.runtime.disconnect();
-  const told = manifestOf(registered.get("named")!).constraints!;
-  assert.deepEqual([told.named, told.theirs, told.other], [["away"], ["away"], undefined]);
+  const manifestConstraints = manifestOf(registered.get("named")!).constraints!;
+  assert.deepEqual(
+    [manifestConstraints.named, manifestConstraints.theirs, manifestConstraints.other],
+    [["away"], ["away"], undefined],
+  );
 });

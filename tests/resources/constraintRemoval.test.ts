@@ -1,6 +1,6 @@
 /** What the handlers of a constraint do, depending on what happens to the constraint's resources. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { holdsIn } from "../../provider/src/marks/holds";
@@ -8,7 +8,7 @@ import { parseCib } from "../../provider/src/model/cib";
 import { locationConstraint, primitive } from "../support/provider";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
-const person = listen();
+const stderr = captureStderr();
 
 /** A running resource with a ban, and the state that release 0.1 stored for the ban. */
 function banned() {
@@ -35,7 +35,7 @@ test("a constraint stays until its own resource is deleted, and the resource pre
   assert.match(cluster.constraints, new RegExp(`node="${cluster.runsOn("a")}" score="INFINITY"`));
   await primitive.delete("a", resource);
   assert.equal(cluster.constraints, "");
-  assert.equal(person.said, "");
+  assert.equal(stderr.text, "");
 });
 
 test("a constraint is removed at once if the program still declares its resource", async () => {
@@ -56,7 +56,7 @@ test("without a record of ownership the constraint stays, with a warning and wit
   await locationConstraint.delete("ban", state);
   assert.ok(isInCib());
   assert.deepEqual(holds(), []);
-  assert.match(person.said, /ban: stays in the cluster until a is deleted.*"pcs constraint delete ban"/);
+  assert.match(stderr.text, /ban: stays in the cluster until a is deleted.*"pcs constraint delete ban"/);
 });
 
 test("a state of release 0.1 shows no change if the program owns the resource", async () => {

@@ -5,14 +5,14 @@ import { test } from "node:test";
 import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { dryRun, type Operation } from "../../provider/src/preview/dryRun";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 import { maxDeclaredNodeLosses } from "../../provider/src/preview/stoppedResources";
 import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
 
-const person = listen();
+const stderr = captureStderr();
 
 function simulatedCluster() {
   const { cluster, connection } = newCluster();
@@ -50,7 +50,7 @@ test("does not check survives for a replaced group", async () => {
     __resource: { resourceCount: 1, displayName: `"g"` },
   });
   await resourceGroup.diff("g", outs!, inputs);
-  assert.match(person.said, /^expected: g2?: /m);
+  assert.match(stderr.text, /^expected: g2?: /m);
   assert.doesNotMatch(cluster.log.join("\n"), /corosync-quorumtool/);
 });
 

@@ -29,7 +29,7 @@ const change = (resourceId: string, inputs: object = {}, more: Partial<Operation
   ...more,
 });
 
-const unasked = () => assert.fail("no further simulation is expected");
+const notCalled = () => assert.fail("no further simulation is expected");
 
 afterEach(() => delete process.env.PACEMAKER_MAX_DISRUPTION);
 
@@ -78,7 +78,7 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
   test("counts effects on the resource and its members, whichever change causes them", async () => {
     const effects = [effect("web_ip", "restarts")];
     const group = { members: ["web_ip"], maxDisruption: "reload" };
-    const found = await findViolations([change("other"), change("web", group, { verb: "same" })], effects, unasked);
+    const found = await findViolations([change("other"), change("web", group, { verb: "same" })], effects, notCalled);
     assert.deepEqual(found, [{ ids: ["web"], limit: "reload", effects }]);
   });
 
@@ -91,7 +91,7 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
         change("grp-clone", { resource: "grp", maxDisruption: "none" }, { verb: "same" }),
       ],
       effects,
-      unasked,
+      notCalled,
     );
     assert.deepEqual(found, [{ ids: ["grp-clone"], limit: "none", effects }]);
   });
@@ -100,7 +100,7 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
     const effects = [effect("theirs", "moves")];
     const gated = { maxDisruption: "reload" };
     // It alone changes.
-    assert.deepEqual(await findViolations([change("a", gated)], effects, unasked), [
+    assert.deepEqual(await findViolations([change("a", gated)], effects, notCalled), [
       { ids: ["a"], limit: "reload", effects },
     ]);
     const asked: string[][] = [];

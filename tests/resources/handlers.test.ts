@@ -1,6 +1,6 @@
 import { releaseHeldStoppedCommands } from "../../provider/src/marks/staged";
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import { failed } from "../transaction/fakeCluster";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
@@ -19,7 +19,7 @@ type Setting = ReturnType<typeof newCluster>;
 /** In milliseconds, longer than one read of the cluster serves those that come after it. */
 const observationAge = 500;
 
-const person = listen();
+const stderr = captureStderr();
 
 /** Three nodes, each with Debian 13's Postfix as its installation left it: enabled and running. */
 function mailCluster(): Setting {
@@ -286,7 +286,7 @@ describe("create", () => {
     const { outs } = await resourceGroup.create({ ...group, listeningPorts: undefined });
     assert.equal(cluster.primitive("smtp_service")?.meta["target-role"], "Stopped");
     assert.equal(cluster.runsOn("smtp_ip"), "node-01");
-    assert.match(person.said, /smtp_service is disabled by an operator/);
+    assert.match(stderr.text, /smtp_service is disabled by an operator/);
     assert.equal(outs.activeNode, "node-01");
   });
 
@@ -295,11 +295,11 @@ describe("create", () => {
     const { cluster } = setting;
     const { service, group } = await createAll(setting);
     cluster.edit("resource meta smtp_ip target-role=Stopped");
-    person.said = "";
+    stderr.text = "";
     const inputs = { ...inputsOf(setting).service, monitorInterval: "15s" };
     await systemdResource.update("smtp_service", service.outs, inputs);
     assert.match(
-      person.said,
+      stderr.text,
       /smtp_service: smtp_service is not started: smtp_ip is disabled by an operator \(target-role=Stopped\); it was left stopped/,
     );
     const meta = { ...inputsOf(setting).group, meta: { priority: 1 } };
@@ -431,7 +431,7 @@ describe("a node that is offline when its unit is to be stopped", () => {
     const { outs } = await createWithout(setting);
     assert.deepEqual(outs, { ...inputsOf(setting).service, registeredUnit: "postfix", pendingNodes: ["node-03"] });
     assert.match(
-      person.said,
+      stderr.text,
       /smtp_service: its unit could not be stopped and disabled on node-03: offline\. Run "pulumi up" again when it is back\./,
     );
     assert.ok(setting.cluster.primitive("smtp_service"));
@@ -643,7 +643,7 @@ describe("delete", () => {
     const { group } = await createAll(setting);
     cluster.edit("resource create theirs systemd:chrony", "resource group add smtp-stack --before smtp_ip theirs");
     cluster.constraints = `<rsc_location id="away" rsc="smtp-stack" node="node-03" score="-5"/>`;
-    person.said = "";
+    stderr.text = "";
     await resourceGroup.delete(group.id, group.outs);
     assert.deepEqual(
       cluster.group("smtp-stack")?.members.map((member) => member.id),
@@ -651,10 +651,10 @@ describe("delete", () => {
     );
     assert.equal(cluster.runsOn("theirs"), "node-01");
     assert.match(
-      person.said,
+      stderr.text,
       /smtp-stack: is left in the cluster, because it contains theirs, which this program did not declare\. The constraints on it are also left: away\./,
     );
-    assert.doesNotMatch(person.said, /is referenced by/);
+    assert.doesNotMatch(stderr.text, /is referenced by/);
   });
 
   // Pacemaker's daemons were killed on a node, and the restarted daemons have not probed its resources yet.
@@ -785,7 +785,7 @@ test("no secret is in any command line, warning or error", async () => {
   setting.cluster.stopFails.add("smtp_service");
   const error = await errorOf(resourceGroup.delete(group.id, group.outs));
   await floatingIp.read(ip.id, ip.outs);
-  for (const text of [...setting.cluster.log, person.said, error.message]) assert.doesNotMatch(text, /SECRET/);
+  for (const text of [...setting.cluster.log, stderr.text, error.message]) assert.doesNotMatch(text, /SECRET/);
 });
 
 test("retries a failed resource only after it changes", async () => {

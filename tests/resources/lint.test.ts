@@ -6,11 +6,11 @@ import { reportAddressesInUse } from "../../provider/src/preview/lintFindings";
 import { sessionFor } from "../support/deployment";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
-let told: string[];
+let messages: string[];
 beforeEach(() => {
-  told = [];
+  messages = [];
   mock.method(process.stderr, "write", (text: string) => {
-    told.push(...text.split("\n").filter(Boolean));
+    messages.push(...text.split("\n").filter(Boolean));
     return true;
   });
 });
@@ -29,7 +29,7 @@ async function change(ignored?: string[], longestOutage?: string) {
   // The next run is another process.
   const later = { ...connection, user: `${connection.user}-later` };
   const [old, asked] = [outs, { ...group, meta: { priority: 5 } }].map((one) => ({ ...one, connection: later }));
-  told = [];
+  messages = [];
   const { inputs, failures } = await resourceGroup.check(old!, {
     ...asked,
     __manifest: encodeManifest({ ignoredFindings: ignored, longestOutage }),
@@ -39,7 +39,7 @@ async function change(ignored?: string[], longestOutage?: string) {
   await resourceGroup.diff("web", old!, inputs);
   // Pulumi checks a replaced member twice.
   await resourceGroup.diff("web", old!, inputs);
-  return told.filter((line) => !line.startsWith("expected: "));
+  return messages.filter((line) => !line.startsWith("expected: "));
 }
 
 test("reports lint findings for a resource that changes", async () => {
@@ -92,7 +92,7 @@ test("reports a new address that another machine uses, unless the stack ignores 
   ]);
   await reportAddressesInUse(cluster, addresses);
   assert.deepEqual(pinged, [["192.0.2.81", "2001:db8::82", "192.0.2.83"]]);
-  assert.deepEqual(told, [
+  assert.deepEqual(messages, [
     "lint: c: 2001:db8::82 responds, although the cluster does not run it on any node: another machine has this address, and starting it would cause an address conflict. " +
       `Remove it from that machine ("ip neighbour show 2001:db8::82" on a node shows its MAC address), or correct "ip". (address-elsewhere)`,
   ]);

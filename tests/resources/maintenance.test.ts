@@ -3,13 +3,13 @@
  * and takes effect later.
  */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
 
-const person = listen();
+const stderr = captureStderr();
 
 const inMaintenanceMode = `the cluster is in maintenance mode, so Pacemaker neither starts nor stops it. The change is in the CIB, and takes effect after you run "pcs property set maintenance-mode=false".`;
 
@@ -21,7 +21,7 @@ async function running(more: object = {}) {
   const inputs = { ...common, resourceId: "vip", ip: "192.0.2.31", ...more };
   const { outs } = await floatingIp.create(inputs);
   sessionFor(connection).cibCache.invalidate();
-  person.said = "";
+  stderr.text = "";
   const update = (changes: object) => floatingIp.update("vip", outs!, { ...inputs, ...changes });
   return { cluster, common, update };
 }
@@ -58,8 +58,8 @@ for (const [why, wayOut, hold] of [
       assert.equal(cluster.primitive("vip")?.options.arp_count, "3");
       assert.equal(outs!.activeNode, "node-01");
       assert.ok(
-        person.said.includes(`The change is in the CIB, and takes effect after you run "${wayOut}".`),
-        person.said,
+        stderr.text.includes(`The change is in the CIB, and takes effect after you run "${wayOut}".`),
+        stderr.text,
       );
     });
   });
@@ -81,7 +81,7 @@ describe("in maintenance mode", () => {
     const { outs } = await floatingIp.create(inputs);
     assert.equal(outs!.activeNode, undefined);
     assert.equal(outs!.incomplete, undefined);
-    assert.ok(person.said.includes(`next: ${inMaintenanceMode}`), person.said);
+    assert.ok(stderr.text.includes(`next: ${inMaintenanceMode}`), stderr.text);
     await floatingIp.update("next", outs!, { ...inputs, ip: "192.0.2.42" });
     cluster.maintenance = false;
     cluster.settle();
@@ -99,7 +99,7 @@ describe("in maintenance mode", () => {
         ...{ connection: common.connection, resourceId: "web", members: ["a", "s"] },
         ...(standby && { standby }),
       });
-      assert.ok(person.said.includes(`web: ${inMaintenanceMode}`), person.said);
+      assert.ok(stderr.text.includes(`web: ${inMaintenanceMode}`), stderr.text);
       cluster.maintenance = false;
       cluster.settle();
       assert.ok(cluster.runsOn("a") && cluster.runsOn("s"));
@@ -114,7 +114,7 @@ describe("in maintenance mode", () => {
     const { outs } = await update({ monitorInterval: "10s" });
     assert.equal(outs!.activeNode, "node-01");
     assert.match(
-      person.said,
+      stderr.text,
       /vip: is not yet in the declared state, and the cluster is in maintenance mode\. Once Pacemaker manages it again, run "pulumi refresh" to recheck:\n +vip is Started on node-01, but 192\.0\.2\.31 is not on any interface/,
     );
   });

@@ -1,5 +1,5 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, locationConstraint, resourceGroup, systemdResource } from "../support/provider";
@@ -9,7 +9,7 @@ import { encodeManifest } from "../../provider/src/manifest/codec";
 type Properties = Record<string, unknown>;
 type State = { id: string; outs: Properties };
 
-const person = listen();
+const stderr = captureStderr();
 
 async function messageOf(work: Promise<unknown>): Promise<string> {
   const error = await work.then(
@@ -270,7 +270,7 @@ describe("a member that is Postfix, with mail in its queue", () => {
     await resourceGroup.delete("web", { ...web.outs, strandedMail: "leave" });
     await systemdResource.delete("s", s.outs);
     assert.equal(here.cluster.primitive("s"), undefined);
-    assert.match(person.said, /s: leaves mail queued on node-01/);
+    assert.match(stderr.text, /s: leaves mail queued on node-01/);
   });
 });
 
@@ -285,7 +285,7 @@ describe("a resource that was not running before", () => {
     const { outs } = await systemdResource.create(inputs);
     assert.equal((outs as Properties).incomplete, undefined);
     assert.match(
-      person.said,
+      stderr.text,
       /a: is adopted although it is not fully started: a did not run before the adoption either\.\n/,
     );
   });
@@ -361,7 +361,7 @@ describe("a change of a member", () => {
     await floatingIp.create(here.address("c2"));
     await resourceGroup.update("web", web.outs, here.group("web", ["a", "c2", "b"]));
     for (const id of ["a", "c2", "b"]) assert.equal(here.cluster.runsOn(id), here.cluster.runsOn("a"), id);
-    assert.match(person.said, /c: removing it stops the members that follow it in the group web: b\./);
+    assert.match(stderr.text, /c: removing it stops the members that follow it in the group web: b\./);
   });
 
   test("that is permanently deleted restarts the members that had to stop", async () => {
@@ -399,7 +399,7 @@ describe("a change of a member", () => {
     const faster = { ...members.a!.outs, monitorInterval: "10s" };
     await floatingIp.update("a", members.a!.outs, faster);
     assert.match(
-      person.said,
+      stderr.text,
       /a: theirs, a later member of the group web, was not running before the change either, so it is not waited for:\s+- theirs is Stopped/,
     );
     // A failure that the program's own change caused stays an error until it is fixed.
@@ -971,9 +971,9 @@ describe("a group's last member", () => {
     await floatingIp.delete("a", members.a!.outs);
     assert.deepEqual(here.cluster.tags.get("theirs"), ["x"]);
     assert.equal(here.cluster.group("web"), undefined);
-    assert.match(person.said, /web: is referenced by the tag theirs: /);
+    assert.match(stderr.text, /web: is referenced by the tag theirs: /);
     assert.match(
-      person.said,
+      stderr.text,
       /web: is removed together with its last member a\. Its meta attributes \(priority=1\) are lost/,
     );
   });

@@ -1,12 +1,12 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import * as provider from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { declareResource } from "./declare";
 
-const person = listen();
+const stderr = captureStderr();
 
 const nodes = ["node-01.example.net", "node-02.example.net"];
 
@@ -73,7 +73,7 @@ for (const [kind, advice, inputs] of places)
         declareResource(connection, "primitive", declared);
       for (const node of [nodes[0]!, "remote-01", "guest-01", "remote-02", "guest-02"])
         assert.deepEqual(await reasons(kind, { ...inputs(node), adopt: unknownValue }), [], node);
-      assert.equal(person.said, "");
+      assert.equal(stderr.text, "");
     });
   });
 
@@ -97,12 +97,12 @@ describe("an unknown node that the CIB or the state already names", () => {
 
   test("is adopted with a warning", async () => {
     assert.deepEqual(await withBan().reasons("locationConstraint", ban), []);
-    assert.ok(person.said.includes(warning), person.said);
+    assert.ok(stderr.text.includes(warning), stderr.text);
   });
 
   test("gets a warning when another input changes", async () => {
     assert.deepEqual(await withBan().reasons("locationConstraint", { ...ban, score: "-5" }, ban), []);
-    assert.ok(person.said.includes(warning), person.said);
+    assert.ok(stderr.text.includes(warning), stderr.text);
   });
 
   test("does not make check contact the cluster if the inputs are unchanged", async () => {

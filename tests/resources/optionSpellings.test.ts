@@ -1,10 +1,10 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { floatingIp } from "../support/provider";
 
-const person = listen();
+const stderr = captureStderr();
 
 type Properties = Record<string, unknown>;
 
@@ -67,7 +67,7 @@ describe("a format 2 state with an option value that the CIB spells differently"
     const { state } = upgraded();
     const { props } = await floatingIp.read("web", state);
     assert.equal((await floatingIp.diff("web", props!, state)).changes, false);
-    assert.equal(person.said, warning);
+    assert.equal(stderr.text, warning);
   });
 
   test("keeps the CIB's value when other inputs change", async () => {
@@ -76,7 +76,7 @@ describe("a format 2 state with an option value that the CIB spells differently"
     for (const priority of [1, 2])
       ({ outs: last } = await floatingIp.update("web", last, inputs({ flush_routes: "no" }, { meta: { priority } })));
     assert.deepEqual(options(), { ip, flush_routes: "false" });
-    assert.equal(person.said, warning.repeat(2));
+    assert.equal(stderr.text, warning.repeat(2));
   });
 
   test("writes a change of that option, and sets exactOptions", async () => {

@@ -1,5 +1,5 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { clusterProperties, nodeAttributes, resourceDefaults } from "../support/provider";
@@ -8,7 +8,7 @@ type Properties = Record<string, unknown>;
 
 const name = "no-quorum-policy";
 
-const person = listen();
+const stderr = captureStderr();
 
 /** A cluster whose property one resource of a program has set, over what stood there before. */
 async function setBy(resourceId: string, before: Record<string, string>) {
@@ -59,8 +59,8 @@ describe("a property that moves from one resource of the program to another", ()
   });
 });
 
-test("what takes over too early to know what was there is told, where it matters", async () => {
-  for (const [before, isTold] of [
+test("a resource that takes over a value too early to record its original warns if that matters", async () => {
+  for (const [before, isWarned] of [
     [{}, true],
     [{ [name]: "freeze" }, false],
   ] as const) {
@@ -70,10 +70,10 @@ test("what takes over too early to know what was there is told, where it matters
     const next = given("next", "freeze");
     await declare(next);
     const { outs } = await clusterProperties.create(next);
-    person.said = "";
+    stderr.text = "";
     await clusterProperties.delete("one", state);
     const words = `the property ${name} was not set before this program set it`;
-    assert.equal(person.said.includes(words), isTold);
+    assert.equal(stderr.text.includes(words), isWarned);
     await clusterProperties.delete("next", outs!);
     assert.deepEqual(cluster.properties, { [name]: "freeze" });
   }

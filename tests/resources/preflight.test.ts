@@ -1,5 +1,5 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,7 +9,7 @@ import { recordReplacement } from "../../provider/src/lifecycle/replacements";
 import { sessionFor } from "../support/deployment";
 import { declareResource } from "./declare";
 
-const person = listen();
+const stderr = captureStderr();
 
 const address = { resourceId: "web_ip", ip: "192.0.2.80" };
 
@@ -36,7 +36,7 @@ describe("check inspects the cluster", () => {
         return undefined;
       };
     const { failures } = await floatingIp.check({}, { connection, ...address });
-    assert.match(failures[0]?.reason ?? person.said, /^\[conflict\] web_ip exists in the cluster/);
+    assert.match(failures[0]?.reason ?? stderr.text, /^\[conflict\] web_ip exists in the cluster/);
   });
 
   test("a unit that is missing on one node is refused", async () => {
@@ -67,13 +67,13 @@ describe("check inspects the cluster", () => {
     for (const node of cluster.nodes) node.units.set("demo", {});
     const inputs = { connection, unit: "demo", monitorInterval: "30s" };
     const old = { ...inputs, resourceId: "old" };
-    const young = { ...inputs, resourceId: "new" };
-    const before = await systemdResource.check({}, young);
+    const newInputs = { ...inputs, resourceId: "new" };
+    const before = await systemdResource.check({}, newInputs);
     assert.match(before.failures[0]!.reason, /already manages systemd:demo/);
-    await systemdResource.check(old, young);
-    const { replaces } = await systemdResource.diff("old", old, young);
+    await systemdResource.check(old, newInputs);
+    const { replaces } = await systemdResource.diff("old", old, newInputs);
     assert.deepEqual(replaces, ["resourceId"]);
-    const { failures } = await systemdResource.check({}, young);
+    const { failures } = await systemdResource.check({}, newInputs);
     assert.deepEqual(failures, []);
   });
 
@@ -91,8 +91,8 @@ describe("check inspects the cluster", () => {
       const inputs = { connection, ...address, ip };
       assert.deepEqual((await floatingIp.check({}, inputs)).failures, []);
     }
-    assert.match(person.said, /^warning: cluster: could not check the declared resources against the cluster: /);
-    assert.equal(person.said.split("warning:").length, 2, person.said);
+    assert.match(stderr.text, /^warning: cluster: could not check the declared resources against the cluster: /);
+    assert.equal(stderr.text.split("warning:").length, 2, stderr.text);
   });
 });
 
@@ -114,8 +114,8 @@ describe("the agent validates the options on every node", () => {
               stdout: refusal(`Invalid interface name [${nic}]: Device "${nic}" does not exist.`),
             }
           : undefined;
-    const asked = () => made.cluster.log.filter((line) => line.includes("--validate"));
-    return { ...made, asked };
+    const validations = () => made.cluster.log.filter((line) => line.includes("--validate"));
+    return { ...made, validations };
   }
 
   test("and an address that cannot start on a node is refused with the agent's error for each node", async () => {
@@ -134,21 +134,21 @@ describe("the agent validates the options on every node", () => {
   });
 
   test("also when an existing resource changes", async () => {
-    const { cluster, connection, asked } = without("eth9", ["node-03"]);
+    const { cluster, connection, validations } = without("eth9", ["node-03"]);
     cluster.edit("resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth0 op monitor interval=30s");
     const old = { ...{ connection, ...address, nic: "eth0", monitorInterval: "30s" } };
     const { failures } = await floatingIp.check(old, { ...old, nic: "eth9" });
     assert.match(failures[0]!.reason, /would not be able to start it on node-03:/);
-    assert.ok(asked().length > 0);
+    assert.ok(validations().length > 0);
   });
 
   test("but not for an unchanged resource whose interface has since broken", async () => {
-    const { cluster, connection, asked } = without("eth9", ["node-03"]);
+    const { cluster, connection, validations } = without("eth9", ["node-03"]);
     cluster.edit("resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth9 op monitor interval=30s");
     const old = { connection, ...address, nic: "eth9", monitorInterval: "30s" };
     const { failures } = await floatingIp.check(old, { ...old, monitorInterval: "10s" });
     assert.deepEqual(failures, []);
-    assert.deepEqual(asked(), []);
+    assert.deepEqual(validations(), []);
   });
 
   test("but not for an interface that the program creates", async () => {
@@ -186,16 +186,16 @@ describe("the agent validates the options on every node", () => {
   });
 
   test("once for many addresses with the same relevant options", async () => {
-    const { connection, asked } = without("eth9", []);
+    const { connection, validations } = without("eth9", []);
     for (const [index, ip] of ["192.0.2.81", "198.51.100.1"].entries())
       await floatingIp.check(
         {},
         { ...{ connection, resourceId: `ip-${index}`, ip }, ...{ nic: "eth0", cidrNetmask: 24 } },
       );
-    assert.equal(asked().length, 3);
+    assert.equal(validations().length, 3);
     await floatingIp.check({}, { connection, resourceId: "ip-3", ip: "192.0.2.90", cidrNetmask: 24 });
     await floatingIp.check({}, { connection, resourceId: "ip-4", ip: "192.0.2.91", cidrNetmask: 24 });
-    assert.equal(asked().length, 6);
+    assert.equal(validations().length, 6);
   });
 
   test("and an unreachable node causes a warning, not a refusal", async () => {
@@ -203,7 +203,7 @@ describe("the agent validates the options on every node", () => {
     cluster.node("node-03").openFails = new PacemakerError("connect", "nobody is there");
     const inputs = { connection, ...address, nic: "eth9" };
     assert.deepEqual((await floatingIp.check({}, inputs)).failures, []);
-    assert.match(person.said, /web_ip: could not check whether it can start on node-03: no response over SSH/);
+    assert.match(stderr.text, /web_ip: could not check whether it can start on node-03: no response over SSH/);
   });
 });
 
@@ -215,9 +215,12 @@ test("accepts a missing file that the program installs on the nodes", async () =
       program === "/usr/bin/test" ? { code: isThere && flag === "-e" ? 0 : 1, stdout: "", stderr: "" } : undefined;
   const path = "/usr/local/bin/told";
   const reasons = async () => {
-    const told = { connection, resourceId: "told", path };
+    const alertInputs = { connection, resourceId: "told", path };
     const app = { connection, resourceId: "app", unit: "app@one" };
-    const looked = [await alert.check({}, told), await systemdResource.check({}, { ...app, monitorInterval: "30s" })];
+    const looked = [
+      await alert.check({}, alertInputs),
+      await systemdResource.check({}, { ...app, monitorInterval: "30s" }),
+    ];
     return looked.map(({ failures }) => failures[0]?.reason ?? "");
   };
   const refused = [/is missing or not executable on/, /there is no usable unit "app@one"/];
@@ -226,7 +229,7 @@ test("accepts a missing file that the program installs on the nodes", async () =
   const own = { resourceId: "own", files: { [path]: {}, "/etc/systemd/system/app@.service": {} } };
   declareResource(connection, "synchronizedFiles", own);
   assert.deepEqual(await reasons(), ["", ""]);
-  assert.match(person.said, /told: needs \S+told, which own must first copy to the nodes/);
+  assert.match(stderr.text, /told: needs \S+told, which own must first copy to the nodes/);
   // One node was offline when the others got it.
   isThere = true;
   const [, , late] = cluster.nodes;

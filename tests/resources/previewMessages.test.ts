@@ -7,11 +7,11 @@ import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { reportDryRun } from "../../provider/src/preview/messages";
 import type { Operation, Outcome, OperationResult } from "../../provider/src/preview/dryRun";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
-const person = listen();
+const stderr = captureStderr();
 
 const result = (resourceId: string, outcome: Outcome, more: Partial<Operation> = {}): OperationResult => ({
   operation: {
@@ -33,8 +33,8 @@ const on = (resource: string, what: Effect["what"], more: Partial<Effect> = {}):
   ...more,
 });
 
-/** What is said where a, b and c run, line by line. It is said twice, as of a program that declares more later. */
-async function told(
+/** The lines of a preview while a, b and c run. The preview runs twice, as for a program that declares more later. */
+async function previewLines(
   results: readonly OperationResult[],
   effects: readonly Effect[],
   stopped: Record<string, string[]> = {},
@@ -54,7 +54,7 @@ async function told(
   const all = { shadow, results, stopped: new Map(Object.entries(stopped)) };
   await reportDryRun(cluster, all, effects, "");
   await reportDryRun(cluster, all, effects, "");
-  return person.said
+  return stderr.text
     .replace(/^expected: /gm, "")
     .trimEnd()
     .split("\n");
@@ -62,14 +62,17 @@ async function told(
 
 test("reports the effects of a single change in one sentence", async () => {
   assert.deepEqual(
-    await told([result("a", "changed"), same("b")], [on("a", "restarts"), on("b", "restarts"), on("theirs", "moves")]),
+    await previewLines(
+      [result("a", "changed"), same("b")],
+      [on("a", "restarts"), on("b", "restarts"), on("theirs", "moves")],
+    ),
     ["a: this change will restart a and b on node-01 and move theirs from node-01 to node-02."],
   );
 });
 
 test("does not repeat a change that was already simulated individually", async () => {
   const results = [result("a", "changed"), result("n", "created", { verb: "create" })];
-  assert.deepEqual(await told(results, [on("a", "restarts"), on("n", "starts")], {}, false), [
+  assert.deepEqual(await previewLines(results, [on("a", "restarts"), on("n", "starts")], {}, false), [
     "n: is new, and starts on node-01.",
     "in total, not counting deletions: a restarts on node-01; 1 start.",
   ]);
@@ -77,14 +80,15 @@ test("does not repeat a change that was already simulated individually", async (
 
 test("does not count a connection-only update as a second change", async () => {
   const previous = { resourceId: "b", connection: { hosts: ["old"] } };
-  assert.deepEqual(await told([result("a", "changed"), result("b", "unchanged", { previous })], [on("b", "stops")]), [
-    "a: this change will stop b on node-01.",
-  ]);
+  assert.deepEqual(
+    await previewLines([result("a", "changed"), result("b", "unchanged", { previous })], [on("b", "stops")]),
+    ["a: this change will stop b on node-01."],
+  );
 });
 
 test("uses the long form if another node may be chosen", async () => {
   const effect = on("a", "moves", { orTo: ["node-03"] });
-  assert.deepEqual(await told([result("a", "changed")], [effect]), [
+  assert.deepEqual(await previewLines([result("a", "changed")], [effect]), [
     "a: is changed, and moves from node-01 to node-02 (or node-03).",
     "in total, not counting deletions: a moves from node-01 to node-02 (or node-03).",
   ]);
@@ -93,7 +97,7 @@ test("uses the long form if another node may be chosen", async () => {
 test("prints one line per resource for several changes, and includes undeclared resources in the summary", async () => {
   const replaced = { urn: "replaced", isReplacement: true };
   assert.deepEqual(
-    await told(
+    await previewLines(
       [
         ...[result("a", "changed"), result("b", "changed"), same("c")],
         ...[same("d"), result("g", "changed", { type: resourceTypes.get("resourceGroup")! })],
@@ -118,7 +122,7 @@ test("prints one line per resource for several changes, and includes undeclared 
 
 test("the summary counts the program's resources if there are many, and names undeclared ones", async () => {
   const ids = Array.from({ length: 11 }, (_, at) => `r${at}`);
-  const lines = await told(
+  const lines = await previewLines(
     ids.map((id) => result(id, "changed")),
     [...ids, "theirs"].map((id) => on(id, "restarts")),
   );
@@ -129,7 +133,7 @@ test("the summary counts the program's resources if there are many, and names un
 test("does not report a refused or unsimulated change as having no effect", async () => {
   const replaced = { urn: "replaced", isReplacement: true };
   assert.deepEqual(
-    await told(
+    await previewLines(
       [
         result("a", "refused"),
         result("b", "not looked at"),
@@ -151,9 +155,12 @@ test("does not report a refused or unsimulated change as having no effect", asyn
 });
 
 test("warns of a stopped resource only if it changes", async () => {
-  assert.deepEqual(await told([result("a", "changed"), same("b")], [], { a: ["a is banned"], b: ["b is banned"] }), [
-    "a: this change will not stop, restart or move anything.",
-    "warning: a: would not run afterwards:",
-    "    a is banned",
-  ]);
+  assert.deepEqual(
+    await previewLines([result("a", "changed"), same("b")], [], { a: ["a is banned"], b: ["b is banned"] }),
+    [
+      "a: this change will not stop, restart or move anything.",
+      "warning: a: would not run afterwards:",
+      "    a is banned",
+    ],
+  );
 });

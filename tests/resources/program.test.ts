@@ -1,5 +1,5 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
 import {
@@ -17,9 +17,9 @@ import { sessionFor } from "../support/deployment";
 import { isDeclared } from "../../provider/src/manifest/queries";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
-const person = listen();
+const stderr = captureStderr();
 
-const said =
+const notListedWarning =
   `warning: b: its group web does not list it as a member, so it stays stopped. Add its ` +
   `resourceId to the members of web (for an SmtpStack, use its members input).\n`;
 
@@ -44,7 +44,7 @@ for (const order of [
       const { cluster, ...inputs } = declarations();
       await floatingIp.create(inputs.a);
       cluster.log.length = 0;
-      person.said = "";
+      stderr.text = "";
       for (const one of order) {
         const olds = isUnchanged ? inputs[one] : {};
         const kind = one === "b" ? floatingIp : resourceGroup;
@@ -52,7 +52,7 @@ for (const order of [
         assert.deepEqual(failures, []);
       }
       await resourceGroup.check(inputs.web, inputs.web);
-      assert.equal(person.said, said);
+      assert.equal(stderr.text, notListedWarning);
       if (isUnchanged) assert.deepEqual(cluster.log, []);
     }
   });
@@ -62,7 +62,7 @@ test("does not warn of a member that its group lists", async () => {
   await floatingIp.create(a);
   await floatingIp.check(a, a);
   await resourceGroup.check(web, web);
-  assert.equal(person.said, "");
+  assert.equal(stderr.text, "");
 });
 
 const without =
@@ -73,14 +73,14 @@ test("warns in each run of a waiting member whose group is not declared", async 
   const { b, web } = declarations();
   let runs = 0;
   const check = async (isNew: boolean, groups: string[]) => {
-    person.said = "";
+    stderr.text = "";
     // Each run is a process of its own, and looks by itself.
     const connection = { ...b.connection, user: `run-${(runs += 1)}` };
     const wanted = { ...b, connection };
     const given = { ...wanted, __manifest: encodeManifest({ groups }) };
     const { inputs } = await floatingIp.check(isNew ? {} : wanted, given);
     assert.deepEqual(inputs, wanted);
-    return person.said;
+    return stderr.text;
   };
   assert.equal(await check(true, ["web"]), "");
   assert.equal(await check(true, ["other"]), without);
@@ -95,14 +95,14 @@ test("warns in each run of a waiting member whose group is not declared", async 
 test("refuses a clone of a single-node resource, whichever is checked last", async () => {
   const asked = async (...declared: [kind: typeof primitive, inputs: object, olds?: object][]) => {
     const { connection } = newCluster();
-    const said: string[] = [];
+    const reasons: string[] = [];
     for (const [kind, inputs, olds = {}] of declared) {
       const given = { connection, ...inputs };
       const had = { connection, ...olds };
       const { failures } = await kind.check((Object.keys(olds).length > 0 ? had : {}) as never, given as never);
-      said.push(...failures.map(({ reason }) => reason));
+      reasons.push(...failures.map(({ reason }) => reason));
     }
-    return said;
+    return reasons;
   };
   const address = { resourceId: "ip", ip: "192.0.2.31", monitorInterval: "30s" };
   const unit = { resourceId: "web", unit: "nginx", monitorInterval: "30s" };
@@ -202,10 +202,10 @@ test("recreates a new member that another tool removes by overwriting the whole 
   await floatingIp.create(a);
   const someone = sessionFor({ ...a.connection, user: "someone" });
   await transact(someone, "a", () => [["resource", "delete", "a"]]);
-  person.said = "";
+  stderr.text = "";
   await resourceGroup.create(web);
   assert.equal(
-    person.said,
+    stderr.text,
     `warning: a: was removed by someone else's change right after it was created (older pcs commands, for example, overwrite ` +
       `the whole configuration). It was recreated. Run "pulumi up --refresh" to check whether anything else is missing.\n`,
   );

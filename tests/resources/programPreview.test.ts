@@ -2,12 +2,12 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { floatingIp } from "../support/provider";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 
-const person = listen();
+const stderr = captureStderr();
 
 /** The in-memory cluster cannot simulate, so each attempted simulation produces a warning. */
-const rehearsals = () => person.said.match(/the effects of the whole program cannot be predicted/g)?.length ?? 0;
+const dryRunCount = () => stderr.text.match(/the effects of the whole program cannot be predicted/g)?.length ?? 0;
 
 test("simulates the whole program after its last resource is checked, if there is something to report", async () => {
   const { cluster, connection } = newCluster();
@@ -31,11 +31,11 @@ test("simulates the whole program after its last resource is checked, if there i
   const ignoring = inputs[1]!;
   await floatingIp.check(ignoring, ignoring);
   await floatingIp.diff("ip2", ignoring, ignoring);
-  assert.equal(rehearsals(), 0);
+  assert.equal(dryRunCount(), 0);
   await floatingIp.diff("ip1", made.outs, checked);
-  assert.equal(rehearsals(), 0);
+  assert.equal(dryRunCount(), 0);
   assert.deepEqual((await check(2)).failures, []);
-  assert.equal(rehearsals(), 1);
+  assert.equal(dryRunCount(), 1);
   // Whether another machine has the new address is asked then, and once.
   const pings = cluster.log.filter((line) => line.includes("ping -c1"));
   assert.deepEqual(
@@ -44,6 +44,6 @@ test("simulates the whole program after its last resource is checked, if there i
   );
   // What is replaced is asked about twice.
   await check(2);
-  assert.equal(rehearsals(), 1);
+  assert.equal(dryRunCount(), 1);
   assert.equal(cluster.version.epoch, epoch);
 });

@@ -1,6 +1,6 @@
 /** Tests that the cluster properties that Pacemaker 3.0.2 renamed are recognized by both names. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { adoptCib } from "../../provider/src/adopt";
@@ -14,7 +14,7 @@ import { clusterProperties } from "../support/provider";
 import { device, evidence } from "../lint/given";
 import { cibWith } from "../model/fixtures";
 
-const person = listen();
+const stderr = captureStderr();
 
 type Values = Record<string, string>;
 
@@ -104,7 +104,7 @@ describe("ClusterProperties", () => {
     const connection = connect();
     const properties = { "fencing-enabled": false };
     await clusterProperties.check({}, { connection, resourceId: "one", properties });
-    assert.match(person.said, /with fencing-enabled=false, a node that hangs is not fenced/);
+    assert.match(stderr.text, /with fencing-enabled=false, a node that hangs is not fenced/);
   });
 
   test("refuses a property that another resource declares under its other name", async () => {

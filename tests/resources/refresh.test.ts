@@ -1,12 +1,12 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 
 type Properties = Record<string, unknown>;
 
-const person = listen();
+const stderr = captureStderr();
 
 const addressesOnly = (...ips: string[]) =>
   JSON.stringify([{ ifname: "eth0", addr_info: ips.map((local) => ({ local, prefixlen: 24 })) }]);
@@ -57,7 +57,7 @@ test("a refresh without drift returns the same state, and runs one health check 
   const [group, address] = await Promise.all([resourceGroup.read("mail", mail.outs), floatingIp.read("c", alone.outs)]);
   assert.deepEqual(group.props, mail.outs);
   assert.deepEqual(address.props, alone.outs);
-  assert.equal(person.said, "");
+  assert.equal(stderr.text, "");
   const looks = cluster.log.filter((line) => line.includes("/usr/bin/env"));
   const nodes = new Set([cluster.runsOn("a"), cluster.runsOn("c")]);
   assert.equal(looks.length, nodes.size);
@@ -68,7 +68,7 @@ test("a refresh warns of a port that is closed on one of a group's addresses, an
   answer(`${addressesOnly("192.0.2.25", "192.0.2.26", "192.0.2.27")}\n\n${listeners}`);
   const { props } = await resourceGroup.read("mail", { ...mail.outs, listeningPorts: [25, 587] });
   assert.match(
-    person.said,
+    stderr.text,
     /^warning: mail: is Started on node-0\d, but nothing listens on port 25 there at 192\.0\.2\.26: clients are refused\./,
   );
   assert.equal(props?.incomplete, true);
@@ -80,6 +80,6 @@ test("a refresh warns of an address that is missing from its node, and marks the
   const { alone, answer } = await made();
   answer(`${addressesOnly("192.0.2.25")}\n\n${listeners}`);
   const { props } = await floatingIp.read("c", alone.outs);
-  assert.match(person.said, /^warning: c: is Started on node-0\d, but 192\.0\.2\.27 is not on any interface there/);
+  assert.match(stderr.text, /^warning: c: is Started on node-0\d, but 192\.0\.2\.27 is not on any interface there/);
   assert.equal(props?.incomplete, true);
 });

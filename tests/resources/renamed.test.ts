@@ -1,12 +1,12 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test, { mock } from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { floatingIp } from "../support/provider";
 import { startRun, sessionFor, setUrn } from "../support/deployment";
 
-listen();
+captureStderr();
 
 const urnOf = (name: string): string => `urn:pulumi:test::infra::pulumi-nodejs:dynamic/pacemaker:FloatingIp::${name}`;
 

@@ -95,9 +95,9 @@ describe("a member that is deleted and created again", () => {
       await Promise.all(ids.map((id) => floatingIp.delete(id, inputs(id))));
       const { length } = cluster.commits;
       const more = reserveBatchSlot(sessionFor(connection));
-      const making = order.map((id) => floatingIp.create(inputs(id)));
+      const creating = order.map((id) => floatingIp.create(inputs(id)));
       setTimeout(() => more.end(), 200);
-      await Promise.all(making);
+      await Promise.all(creating);
       assert.equal(cluster.commits.length, length + 1);
       assert.deepEqual(membersIn(cluster), ids);
       runs(...ids);
@@ -109,9 +109,9 @@ describe("a member that is deleted and created again", () => {
     await Promise.all(two.map((id) => floatingIp.delete(id, inputs(id))));
     const { length } = cluster.commits;
     const more = reserveBatchSlot(sessionFor(connection));
-    const making = [floatingIp.create({ ...inputs("c"), group: "mail" }), floatingIp.create(inputs("b"))];
+    const creating = [floatingIp.create({ ...inputs("c"), group: "mail" }), floatingIp.create(inputs("b"))];
     setTimeout(() => more.end(), 200);
-    await Promise.all(making);
+    await Promise.all(creating);
     assert.equal(cluster.commits.length, length + 1);
     runs("a", "b");
     assert.deepEqual(membersIn(cluster), ["a", "b"]);
@@ -124,9 +124,9 @@ describe("a member that is deleted and created again", () => {
     for (const id of both) await floatingIp.check({}, inputs(id));
     await Promise.all(both.map((id) => floatingIp.delete(id, inputs(id))));
     const more = reserveBatchSlot(sessionFor(connection));
-    const making = [floatingIp.create(inputs("a")), floatingIp.create({ ...inputs("b"), group: "mail" })];
+    const creating = [floatingIp.create(inputs("a")), floatingIp.create({ ...inputs("b"), group: "mail" })];
     setTimeout(() => more.end(), 200);
-    await Promise.all(making);
+    await Promise.all(creating);
     assert.equal(cluster.constraints.match(/id="cli-ban-web"/g)?.length, 1);
   });
 

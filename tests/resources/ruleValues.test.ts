@@ -1,11 +1,11 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { locationConstraint, resourceDefaults } from "../support/provider";
 
-const person = listen();
+const stderr = captureStderr();
 
 const night = { resourceId: "night", resource: "job", rule: "date-spec hours=22-6", score: "-INFINITY" };
 
@@ -46,7 +46,7 @@ test("a change from one invalid rule to another is refused", async () => {
 test("an invalid rule in the state gets a warning, and no node is contacted", async () => {
   const { cluster, inputs } = setUp(true);
   assert.deepEqual(await reasons(inputs, inputs), []);
-  assert.equal(person.said, warning);
+  assert.equal(stderr.text, warning);
   assert.deepEqual(cluster.log, []);
 });
 
@@ -58,7 +58,7 @@ test("a constraint with an invalid rule accepts a change of its score, and a cor
 
 test("an invalid rule in the CIB is adopted with a warning", async () => {
   assert.deepEqual(await reasons({}, setUp(true).inputs), []);
-  assert.ok(person.said.includes(warning), person.said);
+  assert.ok(stderr.text.includes(warning), stderr.text);
 });
 
 test("a rule nested 5,000 deep is refused with an error that states the nesting limit", async () => {

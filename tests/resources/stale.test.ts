@@ -4,11 +4,11 @@ import test, { afterEach, beforeEach, mock } from "node:test";
 import { floatingIp, resourceGroup } from "../support/provider";
 
 /** What was written to the person during the test. */
-let told: string[];
+let messages: string[];
 beforeEach(() => {
-  told = [];
+  messages = [];
   mock.method(process.stderr, "write", (text: string) => {
-    told.push(...text.split("\n").filter(Boolean));
+    messages.push(...text.split("\n").filter(Boolean));
     return true;
   });
 });
@@ -36,7 +36,7 @@ async function failedOver() {
   for (const one of [...Object.values(inputs), member, web, lone]) one.connection = later;
   cluster.commits.length = 0;
   cluster.log.length = 0;
-  told = [];
+  messages = [];
   return { cluster, inputs, member, web, lone };
 }
 
@@ -57,7 +57,7 @@ test("a failover does not change the answer of diff, so a saved plan stays valid
   await floatingIp.update("web_ip", member, wanted);
   const { changes } = await resourceGroup.diff("web", web, inputs.web);
   assert.equal(changes, false);
-  assert.equal(told.at(-1), 'warning: web: its output activeNode is out of date. "pulumi refresh" updates it.');
+  assert.equal(messages.at(-1), 'warning: web: its output activeNode is out of date. "pulumi refresh" updates it.');
 });
 
 test("an update of the state alone stores the node that the run has seen, and does not touch the cluster", async () => {
@@ -75,7 +75,7 @@ test("names the resources that were diffed before the offline node was noticed",
   const wanted = { ...inputs.web_ip, monitorInterval: "20s" };
   await floatingIp.update("web_ip", member, wanted);
   assert.deepEqual(
-    told.filter((line) => line.startsWith("warning: cluster")),
+    messages.filter((line) => line.startsWith("warning: cluster")),
     [
       'warning: cluster: offline: node-01. Continuing with the other nodes. The outputs of lone are out of date: run "pulumi up --refresh" to update them.',
     ],

@@ -1,5 +1,5 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import { stopsSlowly } from "./slow";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
@@ -7,7 +7,7 @@ import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSl
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 import { sessionFor } from "../support/deployment";
 
-const person = listen();
+const stderr = captureStderr();
 
 async function messageOf(work: Promise<unknown>): Promise<string> {
   const error = await work.then(
@@ -99,10 +99,10 @@ describe("a hot standby group", () => {
     for (const node of cluster.nodes)
       node.answer = async (argv) => {
         if (argv[0] !== "/usr/sbin/crm_mon") return undefined;
-        const said = await cluster.run(node, argv);
-        const stdout = said.stdout.replace(/(<resource id="vip"[^>]*>\s*<node name=")[^"]*/g, `$1${other.name}`);
+        const answer = await cluster.run(node, argv);
+        const stdout = answer.stdout.replace(/(<resource id="vip"[^>]*>\s*<node name=")[^"]*/g, `$1${other.name}`);
         assert.match(stdout, /id="vip"/);
-        return { ...said, stdout };
+        return { ...answer, stdout };
       };
     await systemdResource.update("s", service.outs, { ...{ ...inputs.service, monitorInterval: "20s" } });
     await floatingIp.update("ip", ip.outs as object as typeof inputs.ip, {
@@ -159,11 +159,11 @@ describe("a hot standby group", () => {
     const { cluster, group, inputs } = await made();
     cluster.edit("resource meta s-clone interleave=false");
     cluster.constraints = cluster.constraints.replace(/<rsc_order[^<]*\/>/, "");
-    person.said = "";
+    stderr.text = "";
     const found = await resourceGroup.read("web", group.outs);
     assert.equal(found.props!.incomplete, true);
     assert.match(
-      person.said,
+      stderr.text,
       /web: the hot standby differs from what is declared: the constraint order-s-clone-ip-mandatory is missing; interleave of s-clone is false/,
     );
     const after = await resourceGroup.update("web", found.props!, inputs.group);
@@ -270,9 +270,9 @@ for (const order of [
     const { length } = cluster.commits;
     const more = reserveBatchSlot(sessionFor(inputs.ip.connection));
     const create = (id: string) => (id === "s" ? systemdResource.create(inputs.service) : floatingIp.create(inputs.ip));
-    const making = order.map(create);
+    const creating = order.map(create);
     setTimeout(() => more.end(), 300);
-    await Promise.all(making);
+    await Promise.all(creating);
     assert.equal(cluster.commits.length, length + 1);
     assert.ok(cluster.primitive("s")?.clone);
     assert.ok(cluster.runsOn("ip"));

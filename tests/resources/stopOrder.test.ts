@@ -1,13 +1,13 @@
 /** Tests the order in which resources stop when they are deleted together with their order constraint. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import { stopsSlowly } from "./slow";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { floatingIp, orderConstraint, systemdResource } from "../support/provider";
 
-listen();
+captureStderr();
 
 /** Creates an ungrouped address and service, then creates and deletes the given order constraints between them. */
 async function made(...orders: [first: string, then: string][]) {

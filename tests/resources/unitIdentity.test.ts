@@ -1,12 +1,12 @@
 /** Resolving unit names, detecting other resources that manage a unit, and finding the units that stop with it. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { systemdResource } from "../support/provider";
 import type { FakeUnit } from "../transaction/fakeCluster";
 
-const person = listen();
+const stderr = captureStderr();
 
 function setting(units: Record<string, FakeUnit>, unit: string) {
   const { cluster, connection } = newCluster();
@@ -31,7 +31,7 @@ test("an alias is registered and disabled under the unit's real name, even after
   assert.equal(outs.registeredUnit, "maria");
   assert.equal(cluster.primitive("own")?.agent, "systemd:maria");
   assert.ok(!cluster.log.some((line) => /disable.*mysqldemo/.test(line)));
-  assert.match(person.said, /own: its unit "mysqldemo" is an alias of maria\.service/);
+  assert.match(stderr.text, /own: its unit "mysqldemo" is an alias of maria\.service/);
 
   const read = await systemdResource.read("own", outs);
   assert.equal(read.inputs?.unit, "mysqldemo");
@@ -125,7 +125,7 @@ test("a wrapper with other instances is left running, and is refused if only it 
     assert.equal(units.get("pg")!.ActiveState, "active");
     assert.equal(units.get("pg@a")!.ActiveState, "inactive");
   }
-  assert.match(person.said, /own: pg is left running on node-01, node-02, node-03: pg@b\.service would stop with it/);
+  assert.match(stderr.text, /own: pg is left running on node-01, node-02, node-03: pg@b\.service would stop with it/);
 });
 
 test("refuses a stop that would also stop other running units, directly or indirectly", async () => {
@@ -153,7 +153,7 @@ test("leaves a wrapper running if its helper would not restart with the instance
   );
   await systemdResource.create(inputs);
   for (const { units } of cluster.nodes) assert.equal(units.get("pg")!.ActiveState, "active");
-  assert.match(person.said, /pg is left running on .*: helper\.service would stop with it/);
+  assert.match(stderr.text, /pg is left running on .*: helper\.service would stop with it/);
 });
 
 test("accepts a helper that only the unit starts, because it restarts with the unit", async () => {
@@ -182,7 +182,7 @@ test("warns of an agent that may run the same service, and refuses the Postfix a
   cluster.edit("resource create web ocf:heartbeat:nginx");
   await systemdResource.create(inputs);
   assert.match(
-    person.said,
+    stderr.text,
     /own: the cluster's resource web \(ocf:heartbeat:nginx\) may run the same service as nginx\./,
   );
   const mail = setting({ postfix: {} }, "postfix");
@@ -209,5 +209,5 @@ test("warns of an unrelated service that starts the unit, and does not touch it"
   );
   await systemdResource.create(inputs);
   assert.equal(cluster.nodes[0]!.units.get("setup")!.UnitFileState, "enabled");
-  assert.match(person.said, /own: its unit can still be started by setup\.service on node-01, node-02, node-03/);
+  assert.match(stderr.text, /own: its unit can still be started by setup\.service on node-01, node-02, node-03/);
 });

@@ -1,13 +1,13 @@
 /** The nodes on which a systemd unit is stopped and disabled, and the warnings about the other nodes. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import { failed, type FakeNode } from "../transaction/fakeCluster";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { systemdResource } from "../support/provider";
 
-const person = listen();
+const stderr = captureStderr();
 
 function setting(names?: readonly string[]) {
   const { cluster, connection } = newCluster(names);
@@ -34,7 +34,7 @@ test("a partitioned node is not changed, and is processed later", async () => {
   const { outs } = await systemdResource.create(inputs);
   assert.deepEqual(cluster.nodes.map(isOff), [true, true, false]);
   assert.deepEqual(outs.pendingNodes, ["node-03"]);
-  assert.match(person.said, /could not be stopped and disabled on node-03/);
+  assert.match(stderr.text, /could not be stopped and disabled on node-03/);
 });
 
 test("a node whose Pacemaker is down is processed immediately if SSH works", async () => {
@@ -126,7 +126,7 @@ test("a unit that Podman generated is stopped but not disabled", async () => {
   const log = cluster.log.join("\n");
   assert.match(log, /systemctl stop postfix\.service/);
   assert.doesNotMatch(log, /systemctl disable/);
-  assert.match(person.said, /starts on node-01 at every boot/);
+  assert.match(stderr.text, /starts on node-01 at every boot/);
 });
 
 test("does not advise stopping a socket that the service requires", async () => {
@@ -139,11 +139,11 @@ test("does not advise stopping a socket that the service requires", async () => 
       });
       node.units.set("postfix.socket", { ...{ ActiveState: "active", UnitFileState }, RequiredBy: "postfix.service" });
     }
-    const before = person.said.length;
+    const before = stderr.text.length;
     await systemdResource.create(inputs);
-    const said = person.said.slice(before);
-    if (UnitFileState === "enabled") assert.match(said, /"systemctl disable postfix\.socket" there to prevent this/);
-    else assert.doesNotMatch(said, /postfix\.socket/);
+    const printed = stderr.text.slice(before);
+    if (UnitFileState === "enabled") assert.match(printed, /"systemctl disable postfix\.socket" there to prevent this/);
+    else assert.doesNotMatch(printed, /postfix\.socket/);
   }
 });
 
@@ -155,10 +155,10 @@ test("warns of a socket that would start the service outside the cluster's contr
   }
   await systemdResource.create(inputs);
   assert.match(
-    person.said,
+    stderr.text,
     /^warning: mail: its unit can still be started by postfix\.socket on node-01, node-02, outside the cluster's control\. Run "systemctl disable --now postfix\.socket" there to prevent this\.$/m,
   );
-  assert.doesNotMatch(person.said, /other\.timer/);
+  assert.doesNotMatch(stderr.text, /other\.timer/);
 });
 
 test("warns of a service whose stop also stops this one, if that service is in use", async () => {
@@ -171,10 +171,10 @@ test("warns of a service whose stop also stops this one, if that service is in u
   }
   await systemdResource.create({ ...inputs, unit: "web@mx" });
   assert.match(
-    person.said,
+    stderr.text,
     /^warning: mail: systemd stops web@mx\.service whenever web\.service stops \(PartOf= in its \[Unit\] section, on node-01, node-02\), even if Pacemaker or an upgrade stops web\.service\. /m,
   );
-  assert.doesNotMatch(person.said, /idle\.service/);
+  assert.doesNotMatch(stderr.text, /idle\.service/);
 });
 
 test("refuses a wrapper of several instances", async () => {
@@ -207,7 +207,7 @@ test("leaves a unit running on another node while an operator has made the resou
   await systemdResource.update("mail", outs, { ...inputs, group: undefined, monitorInterval: "20s" });
   assert.equal(second!.units.get("postfix")!.ActiveState, "active");
   assert.match(
-    person.said,
+    stderr.text,
     /mail: postfix runs on node-02 outside the cluster's control\. It was left running, because Pacemaker would not start it now \(mail is unmanaged\)\./,
   );
 });
@@ -276,7 +276,7 @@ test("an adopted wrapper is left unchanged, with a warning", async () => {
   await systemdResource.create({ ...inputs, group: undefined, followWrapper: true });
   assert.equal(cluster.primitive("mail")?.agent, "systemd:postfix");
   assert.match(
-    person.said,
+    stderr.text,
     /mail: runs systemd:postfix, which is an empty wrapper: it is reported as running regardless of the state of postfix@-\. It is left unchanged\. Set unit to "postfix@-" to run that unit instead\./,
   );
 });
@@ -292,22 +292,23 @@ test("reports a new unit's effects on other units, and skips those queries once 
     units.set("helper", { UnitFileState: "enabled" });
   }
   const alone = { ...inputs, group: undefined };
-  const asked = (): number =>
+  const queryCount = (): number =>
     cluster.log.filter((line) => /systemctl (cat|show --property=Id,ActiveState) /.test(line)).length;
-  const heard = (): number => person.said.split(/systemd stops rival\.service|disables helper\.service/).length - 1;
+  const warningCount = (): number =>
+    stderr.text.split(/systemd stops rival\.service|disables helper\.service/).length - 1;
 
   const { failures } = await systemdResource.check({}, alone);
   assert.deepEqual(failures, []);
   const { outs } = await systemdResource.create(alone);
-  assert.equal(heard(), 2, person.said);
-  const before = asked();
+  assert.equal(warningCount(), 2, stderr.text);
+  const before = queryCount();
   assert.ok(before >= 6, `${before} questions`);
 
   const changed = { ...alone, monitorInterval: "20s" };
   await systemdResource.check(alone, changed);
   await systemdResource.update("mail", outs, changed);
-  assert.equal(heard(), 2, person.said);
-  assert.equal(asked(), before);
+  assert.equal(warningCount(), 2, stderr.text);
+  assert.equal(queryCount(), before);
 });
 
 test("restores the link of a linked unit, which the cluster needs to start it", async () => {
@@ -327,7 +328,7 @@ test("restores the link of a linked unit, which the cluster needs to start it", 
   await systemdResource.create(inputs);
   const command = "/usr/bin/systemctl link /opt/mail/current/postfix.service";
   assert.deepEqual(links, [command, command]);
-  assert.match(person.said, /postfix is no longer linked .* on node-01, and/);
+  assert.match(stderr.text, /postfix is no longer linked .* on node-01, and/);
 });
 
 test("does not disable a unit whose link cannot be restored", async () => {
@@ -364,7 +365,7 @@ test("warns of a static unit that starts at every boot", async () => {
   for (const node of cluster.nodes)
     node.units.set("postfix", { UnitFileState: "static", ActiveState: "active", WantedBy: "multi-user.target" });
   await systemdResource.check({}, inputs);
-  assert.match(person.said, /postfix starts on node-01 at every boot, outside/);
+  assert.match(stderr.text, /postfix starts on node-01 at every boot, outside/);
 });
 
 test("with one node down, a guest node need not be reached", async () => {
@@ -375,7 +376,7 @@ test("with one node down, a guest node need not be reached", async () => {
   cluster.remotes.push("guest");
   const { outs } = await systemdResource.create(inputs);
   assert.deepEqual(outs.pendingNodes, ["node-03"]);
-  assert.match(person.said, /was not stopped and disabled on guest/);
+  assert.match(stderr.text, /was not stopped and disabled on guest/);
 });
 
 test("advises pcs instead of systemctl to stop a dependent unit that the cluster manages", async () => {
@@ -386,7 +387,7 @@ test("advises pcs instead of systemctl to stop a dependent unit that the cluster
   }
   cluster.edit("resource create mx systemd:postfix@mx op monitor interval=30s");
   const { failures } = await systemdResource.check({}, inputs);
-  const said = failures.map(({ reason }) => reason).join("\n");
-  assert.match(said, /"pcs resource disable mx" until this is done/);
-  assert.doesNotMatch(said, /systemctl stop/);
+  const printed = failures.map(({ reason }) => reason).join("\n");
+  assert.match(printed, /"pcs resource disable mx" until this is done/);
+  assert.doesNotMatch(printed, /systemctl stop/);
 });

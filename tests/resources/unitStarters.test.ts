@@ -1,11 +1,11 @@
 /** The warnings of preview and up about other units that start a service. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { systemdResource } from "../support/provider";
 
-const person = listen();
+const stderr = captureStderr();
 const active = { ActiveState: "active" };
 const enabled = { UnitFileState: "enabled" };
 
@@ -18,7 +18,7 @@ function inputsWith(units: Record<string, object>, unit = "demo") {
   return { connection, resourceId: "web", unit, monitorInterval: "30s" };
 }
 
-const warnings = () => person.said.split("\n").filter((line) => line.includes("outside the cluster's control"));
+const warnings = () => stderr.text.split("\n").filter((line) => line.includes("outside the cluster's control"));
 
 const start = "warning: web: systemd can still start its unit on node-01, node-02, outside the cluster's control: ";
 
@@ -45,8 +45,8 @@ for (const [property, name, state, expected] of [
 ] as const)
   test(`${property}=${name} gets a warning with ${expected}`, async () => {
     await systemdResource.create(inputsWith({ demo: { [property]: name }, [name.replace(".service", "")]: state }));
-    assert.equal(warnings().length, 1, person.said);
-    assert.ok(warnings()[0]!.includes(expected), person.said);
+    assert.equal(warnings().length, 1, stderr.text);
+    assert.ok(warnings()[0]!.includes(expected), stderr.text);
   });
 
 test("a unit that upholds the wrapper of the service gets a warning", async () => {
@@ -57,7 +57,7 @@ test("a unit that upholds the wrapper of the service gets a warning", async () =
     keeper: active,
   };
   await systemdResource.create(inputsWith(units, "pg@main"));
-  assert.equal(warnings().length, 1, person.said);
+  assert.equal(warnings().length, 1, stderr.text);
   assert.ok(warnings()[0]!.startsWith(`${start}keeper.service starts pg.service again`));
 });
 

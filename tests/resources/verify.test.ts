@@ -1,10 +1,10 @@
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { floatingIp, resourceGroup } from "../support/provider";
 
-const person = listen();
+const stderr = captureStderr();
 
 const dialogue = (greeting: string) => ({
   ...{ isConnected: true, isEncrypted: false },
@@ -28,17 +28,18 @@ async function setting(greeting: string) {
   const verify = { banner: "mail.example.org", from: ["passive"] };
   const group = { ...{ connection, resourceId: "smtp", members: ["smtp_ip"], verify } };
   await floatingIp.create(address);
-  const talks = () => cluster.log.filter((line) => line.includes("python3")).length;
-  return { cluster, says, address, group, talks };
+  const dialogueCount = () => cluster.log.filter((line) => line.includes("python3")).length;
+  return { cluster, says, address, group, dialogueCount };
 }
 
 describe("verify", () => {
   test("checks the address of a started group from a passive node", async () => {
     const { cluster, group } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
-    const [talk, ...more] = cluster.log.filter((line) => line.includes("python3"));
+    const [dialogueCommand, ...more] = cluster.log.filter((line) => line.includes("python3"));
     assert.deepEqual(more, []);
-    const { node, given } = /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(talk ?? "")?.groups ?? assert.fail(talk);
+    const { node, given } =
+      /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(dialogueCommand ?? "")?.groups ?? assert.fail(dialogueCommand);
     assert.notEqual(node, cluster.runsOn("smtp_ip"));
     assert.deepEqual(JSON.parse(given!), {
       ...{ address: "192.0.2.25", port: 25 },
@@ -56,9 +57,9 @@ describe("verify", () => {
   });
 
   test("checks again after a member changes, although the group is unchanged", async () => {
-    const { address, group, says, talks } = await setting("220 mail.example.org ESMTP");
+    const { address, group, says, dialogueCount } = await setting("220 mail.example.org ESMTP");
     await resourceGroup.create(group);
-    const before = talks();
+    const before = dialogueCount();
     says.greeting = "220 other.example.org ESMTP";
     const old = { ...address, verify: group.verify };
     const change = { ...old, ip: "192.0.2.26" };
@@ -66,7 +67,7 @@ describe("verify", () => {
       floatingIp.update("smtp_ip", old, change),
       /smtp_ip is Started .* 192\.0\.2\.26, port 25, seen from/s,
     );
-    assert.equal(talks(), before + 1);
+    assert.equal(dialogueCount(), before + 1);
   });
 
   test("a refresh warns of a failed check, and the next update checks again", async () => {
@@ -77,6 +78,6 @@ describe("verify", () => {
     says.greeting = "220 other.example.org ESMTP";
     const { props } = await resourceGroup.read("smtp", outs);
     assert.equal(props!.incomplete, true);
-    assert.match(person.said, /warning: smtp: is Started on node-01, but does not respond to an SMTP client/);
+    assert.match(stderr.text, /warning: smtp: is Started on node-01, but does not respond to an SMTP client/);
   });
 });

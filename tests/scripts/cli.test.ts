@@ -77,12 +77,12 @@ test("Go's temporary files lie beside what it builds, and are gone afterwards", 
     if (asItWas !== undefined) process.env.GOTMPDIR = asItWas;
   });
   const go = join(folder, "go");
-  const body = `touch "$GOTMPDIR/left" && dirname "$GOTMPDIR" >"${folder}/said"`;
+  const body = `touch "$GOTMPDIR/left" && dirname "$GOTMPDIR" >"${folder}/printed"`;
   writeFileSync(go, `#!/bin/sh\n${body}\n`, { mode: 0o755 });
   const program = { name: "x", module: folder, package: ".", flags: [] };
   await compile(go, program, folder, () => undefined);
-  assert.equal(readFileSync(join(folder, "said"), "utf8"), `${folder}\n`);
-  assert.deepEqual(readdirSync(folder).sort(), ["go", "said"]);
+  assert.equal(readFileSync(join(folder, "printed"), "utf8"), `${folder}\n`);
+  assert.deepEqual(readdirSync(folder).sort(), ["go", "printed"]);
 });
 
 suite("the CLI's places", () => {

@@ -246,9 +246,9 @@ describe("login", () => {
         [...fake.attempts, ...second.attempts].filter((one) => one.startsWith("password")),
         ["password root"],
       );
-      const [told, by] = fake.attempts.includes("password root") ? [other, address] : [first, "127.0.0.2"];
+      const [withheld, by] = fake.attempts.includes("password root") ? [other, address] : [first, "127.0.0.2"];
       assert.match(
-        told.message,
+        withheld.message,
         new RegExp(
           `Note: the password was not sent, since ${by.replaceAll(".", "\\.")}:${fake.port} has refused it\\.`,
         ),

@@ -160,10 +160,10 @@ describe("behaviour that needs a real sshd", () => {
   test("sshd's default MaxStartups, with 25 concurrent logins and the default timeouts", async () => {
     const daily = createPool();
     const connections = Array.from({ length: 25 }, (_, index) => to("plain", { knownHosts: `# ${index}` }));
-    const told = await Promise.allSettled(connections.map((connection) => daily.openHost(connection, address)));
+    const outcomes = await Promise.allSettled(connections.map((connection) => daily.openHost(connection, address)));
     // More are under way at once than any program of ours has; who is dropped three times is told why.
-    for (const one of told) if (one.status === "rejected") assert.match(String(one.reason), /MaxStartups/);
-    const through = told.filter(({ status }) => status === "fulfilled").length;
+    for (const one of outcomes) if (one.status === "rejected") assert.match(String(one.reason), /MaxStartups/);
+    const through = outcomes.filter(({ status }) => status === "fulfilled").length;
     assert.ok(through >= 20, `${through} of 25 came through`);
     await daily.closeAll();
   });

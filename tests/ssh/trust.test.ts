@@ -154,7 +154,7 @@ describe("the default known_hosts files", () => {
       `192.0.2.11:22: cannot verify the host key, because ${file} cannot be read (EISDIR). Make it readable, or set ` +
         "`knownHosts`, or this host's key in `hostKeys`, in the connection.",
     );
-    // A pin needs no file; but the file might have revoked the key, and that is said.
+    // A pin needs no file; but the file might have revoked the key, which a warning mentions.
     const endpoint = endpointOf({ hosts: [address] }, address);
     const hostKeys = { [address]: ed25519.public };
     const warnings: string[] = [];

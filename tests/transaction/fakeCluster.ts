@@ -123,7 +123,7 @@ export class FakeCluster {
   /** crm_verify's verdict on the CIB as it was, and as it would be. */
   verify = { old: { code: 0, text: "" }, new: { code: 0, text: "" } };
   /** What it foresees on a copy, as <rsc_action> elements: without a change, and with one. */
-  foreseen = { before: "", after: "" };
+  simulatedActions = { before: "", after: "" };
   /** The commands by which the copies were changed that it looked at. */
   readonly lookedAt: string[][] = [];
   /** Called before each patch is looked at: another writer's chance. */
@@ -580,7 +580,7 @@ export class FakeCluster {
       `printf '<pacemaker-result><actions>%s</actions></pacemaker-result>\\n' "${actions}"`;
     stub(
       "crm_simulate",
-      `[ "$3 $4" = "--run --output-as=xml" ] || exit 99\ncase "$2" in */old.xml) ${simulation("$FORESEEN_OLD")};; *) cp "$2" "$COPY"; ${simulation("$FORESEEN_NEW")};; esac\necho 'beside the XML' >&2\n`,
+      `[ "$3 $4" = "--run --output-as=xml" ] || exit 99\ncase "$2" in */old.xml) ${simulation("$ACTIONS_OLD")};; *) cp "$2" "$COPY"; ${simulation("$ACTIONS_NEW")};; esac\necho 'beside the XML' >&2\n`,
     );
     stub(
       "crm_diff",
@@ -592,8 +592,8 @@ export class FakeCluster {
     const copy = join(this.stubs, `copy-${randomUUID()}`);
     const result = await runScript(script, this.stubs, {
       COPY: copy,
-      FORESEEN_OLD: this.foreseen.before,
-      FORESEEN_NEW: this.foreseen.after,
+      ACTIONS_OLD: this.simulatedActions.before,
+      ACTIONS_NEW: this.simulatedActions.after,
       REFUSED: this.refuses?.words ?? "no command holds these words",
       REFUSED_CODE: String(this.refuses?.code ?? 1),
       REFUSAL: this.refuses?.text ?? "",

@@ -192,10 +192,10 @@ describe("waiting", { concurrency: true }, () => {
   test("a long wait prints progress with the current state", async (t) => {
     const fake = withResource();
     fake.idle = false;
-    const told: string[] = [];
-    t.mock.method(process.stderr, "write", (text: string) => told.push(text));
+    const messages: string[] = [];
+    t.mock.method(process.stderr, "write", (text: string) => messages.push(text));
     await assert.rejects(waitFor(handle(fake), { ...wait, timeoutSeconds: 10.5 }));
-    assert.deepEqual(told, ["still waiting for a to start (10 s of at most 10.5 s): a is Stopped\n"]);
+    assert.deepEqual(messages, ["still waiting for a to start (10 s of at most 10.5 s): a is Stopped\n"]);
   });
 
   test("ends long before the timeout if the cluster is idle", async () => {

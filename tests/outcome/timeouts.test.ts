@@ -9,7 +9,7 @@ import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
 /** The factor by which the mocked clock runs faster than real time. */
-const haste = 100;
+const speedup = 100;
 
 test("the start timeout covers the sum of the resources' start timeouts", async () => {
   const fake = new FakeCluster();
@@ -36,17 +36,17 @@ test("the waits for start and stop last longer for a resource with long operatio
   fake.idle = false;
   const now = Date.now.bind(Date);
   const begun = now();
-  mock.method(Date, "now", () => begun + haste * (now() - begun));
+  mock.method(Date, "now", () => begun + speedup * (now() - begun));
 
   for (const { name } of fake.nodes) fake.standby.add(name);
   fake.settle();
   setTimeout(() => {
     fake.standby.clear();
     fake.settle();
-  }, 500_000 / haste);
+  }, 500_000 / speedup);
   assert.ok(await waitForStart(cluster, "a", ["a"]));
 
   const { cib } = await observe(cluster);
-  setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 280_000 / haste);
+  setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 280_000 / speedup);
   await waitUntilStopped(cluster, cib, ["a"]);
 });

@@ -12,11 +12,11 @@ const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 const agent = "ocf:heartbeat:Dummy";
 
-/** Returns a plan that creates the resource if it is missing, and records in `told` the ids that its batch creates. */
-const making =
-  (id: string, told: string[][] = []): Plan =>
+/** Returns a plan that creates the resource if it is missing, and records in `seenIds` the ids that its batch creates. */
+const creating =
+  (id: string, seenIds: string[][] = []): Plan =>
   ({ cib }, coming) => {
-    told.push([...coming].sort());
+    seenIds.push([...coming].sort());
     return cib.primitives.has(id) ? [] : [["resource", "create", id, agent]];
   };
 
@@ -24,7 +24,7 @@ const making =
  * Submits a change that depends on the resource `id`. Its plan throws if `id` is neither in the CIB nor created in the
  * same batch.
  */
-function namer(fake: FakeCluster, id: string, makes = `on-${id}`) {
+function dependentChange(fake: FakeCluster, id: string, makes = `on-${id}`) {
   return transactBlocked(
     handle(fake),
     makes,
@@ -36,25 +36,25 @@ function namer(fake: FakeCluster, id: string, makes = `on-${id}`) {
   );
 }
 
-const make = (fake: FakeCluster, id: string, told: string[][] = []) =>
-  transact(handle(fake), id, making(id, told), { makes: id });
+const make = (fake: FakeCluster, id: string, seenIds: string[][] = []) =>
+  transact(handle(fake), id, creating(id, seenIds), { makes: id });
 
 test("a blocked change follows its dependency in the same transaction, and the plans see the ids that the batch creates", async () => {
   const fake = new FakeCluster();
-  const told: string[][] = [];
-  const { applied: made } = namer(fake, "b");
-  await Promise.all([make(fake, "b", told), made]);
+  const seenIds: string[][] = [];
+  const { applied: made } = dependentChange(fake, "b");
+  await Promise.all([make(fake, "b", seenIds), made]);
   assert.deepEqual(fake.commits, [[`resource create b ${agent}`, "resource meta b named=1"]]);
-  assert.deepEqual(told, [["b", "on-b"]]);
+  assert.deepEqual(seenIds, [["b", "on-b"]]);
 });
 
 test("a transitively blocked change joins the transaction, and a change with another dependency stays blocked", async () => {
   const fake = new FakeCluster();
-  const other = namer(fake, "z");
+  const other = dependentChange(fake, "z");
   const on = transactBlocked(handle(fake), "later", () => [["resource", "meta", "b", "later=1"]], {
     needs: ({ ids }) => ["on-b"].filter((id) => !ids.has(id)),
   });
-  const first = namer(fake, "b");
+  const first = dependentChange(fake, "b");
   await Promise.all([make(fake, "b"), first.applied, on.applied]);
   assert.deepEqual(fake.commits, [
     [`resource create b ${agent}`, "resource meta b named=1", "resource meta b later=1"],
@@ -66,7 +66,7 @@ test("a transitively blocked change joins the transaction, and a change with ano
 test("if pcs rejects a dependency, unrelated changes are committed, and the blocked change joins the next attempt", async () => {
   const fake = new FakeCluster();
   fake.refuses = { words: "create b", code: 1, text: "Error: not b" };
-  const { applied: made } = namer(fake, "b");
+  const { applied: made } = dependentChange(fake, "b");
   const [refused] = await Promise.allSettled([make(fake, "b"), make(fake, "c")]);
   assert.equal(refused.status, "rejected");
   assert.deepEqual(fake.commits, [[`resource create c ${agent}`]]);
@@ -77,8 +77,8 @@ test("if pcs rejects a dependency, unrelated changes are committed, and the bloc
 
 test("if the plan of a dependency throws, other plans see neither it nor the blocked change in the batch", async () => {
   const fake = new FakeCluster();
-  const told: string[][] = [];
-  const waiting = namer(fake, "b");
+  const seenIds: string[][] = [];
+  const waiting = dependentChange(fake, "b");
   const refused = transact(
     handle(fake),
     "b",
@@ -87,8 +87,8 @@ test("if the plan of a dependency throws, other plans see neither it nor the blo
     },
     { makes: "b" },
   );
-  await Promise.allSettled([refused, make(fake, "c", told)]);
-  assert.deepEqual(told.at(-1), ["c"]);
+  await Promise.allSettled([refused, make(fake, "c", seenIds)]);
+  assert.deepEqual(seenIds.at(-1), ["c"]);
   assert.deepEqual(fake.commits, [[`resource create c ${agent}`]]);
   waiting.begin();
   await assert.rejects(waiting.applied, { message: "on-b names b" });
@@ -97,7 +97,7 @@ test("if the plan of a dependency throws, other plans see neither it nor the blo
 test("a blocked change whose dependency exists is committed in its own transaction by begin()", async () => {
   const fake = new FakeCluster();
   await make(fake, "b");
-  const { applied: made, begin } = namer(fake, "b");
+  const { applied: made, begin } = dependentChange(fake, "b");
   begin();
   await made;
   assert.deepEqual(fake.commits.slice(1), [["resource meta b named=1"]]);
@@ -108,7 +108,7 @@ test("a blocked change whose dependency exists is committed in its own transacti
 
 test("if every node loses its connection, a blocked change is rejected together with its dependency", async () => {
   const fake = new FakeCluster();
-  const { applied: made } = namer(fake, "b");
+  const { applied: made } = dependentChange(fake, "b");
   for (const node of fake.nodes)
     node.answer = (argv) => {
       if (argv[0] !== "/bin/sh") return undefined;

@@ -1,6 +1,6 @@
 /**
- * Everything that the package says to a cluster's configuration, by what it is for: made by the plans themselves, of
- * configurations as they may be. docs/commands.md has a row for each; pcs's own are recorded in several of its versions.
+ * Every command by which the package changes a configuration, by purpose. The real plans generate them from sample
+ * configurations. docs/commands.md has a row for each case, and record.ts records them with several versions of pcs.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -100,7 +100,7 @@ const alerted = changed(
 
 const tagged = { id: "tag-1", resources: ["named-1", "third-1"] };
 
-const on = (cib: Cib, commands: readonly PcsCommand[]): Said => ({ to: cib.text, commands });
+const on = (cib: Cib, commands: readonly PcsCommand[]): CommandCase => ({ to: cib.text, commands });
 
 const found = (cib: Cib, id: string): Primitive => cib.primitives.get(id)!;
 
@@ -163,8 +163,8 @@ const marked = changed(
     `</meta_attributes></primitive>`,
 );
 
-export interface Said {
-  /** The configuration that it is said to. */
+export interface CommandCase {
+  /** The configuration to which the commands are applied. */
   readonly to: string;
   /** In the words in which they reach a node. */
   readonly commands: readonly PcsCommand[];
@@ -174,8 +174,8 @@ const spelled = (commands: readonly PcsCommand[]): readonly PcsCommand[] =>
   commands.map((command) => toStonithCommand(command, (id) => isFencingDevice(start.primitives.get(id))));
 
 /** By what it is for. */
-export const said: Readonly<Record<string, Said>> = Object.fromEntries(
-  Object.entries<readonly PcsCommand[] | Said>({
+export const commandCases: Readonly<Record<string, CommandCase>> = Object.fromEntries(
+  Object.entries<readonly PcsCommand[] | CommandCase>({
     "a primitive is made": planPrimitive(
       start,
       primitive("new-1", {
@@ -424,7 +424,7 @@ function isWord(word: string): boolean {
   return /^(--)?[a-z]+(-[a-z]+)*$/.test(word) && !operations.includes(word);
 }
 
-/** `<a><b>`: what stands in what, as far as it is said once. */
+/** `<a><b>`: the nesting of the elements, without repetitions. */
 function pathOf(xml: string): string {
   const names = [...xml.matchAll(/<([\w-]+)[^>]*?(\/?)>/g)];
   const end = names.findIndex(([, , slash]) => slash === "/");

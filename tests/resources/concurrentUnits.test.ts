@@ -1,12 +1,12 @@
 /** Tests concurrent changes of the systemd units of services in one group. */
 import { newCluster } from "./fakeSsh";
-import { listen } from "./person";
+import { captureStderr } from "./captureStderr";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 
-listen();
+captureStderr();
 
 const services = ["s1", "s2"];
 

@@ -10,7 +10,7 @@ import { sessionFor } from "../support/deployment";
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 /** The node that was asked. */
-async function asked(fake: FakeCluster): Promise<string> {
+async function queriedNode(fake: FakeCluster): Promise<string> {
   return (await observe(handle(fake))).member.node;
 }
 
@@ -28,7 +28,7 @@ function connectError(node: FakeNode, kind: ErrorKind = "connect") {
 
 test("queries only the first host", async () => {
   const fake = new FakeCluster();
-  assert.equal(await asked(fake), "node-01");
+  assert.equal(await queriedNode(fake), "node-01");
   assert.deepEqual(
     fake.log.filter((line) => !line.startsWith("node-01: ")),
     [],
@@ -45,7 +45,7 @@ test("tries the next host if crm_mon succeeds but finds no configuration", async
     `      <error>Could not connect to the CIB: Transport endpoint is not connected</error>\n` +
     `    </errors>\n  </status>\n</pacemaker-result>\n`;
   answersMon(fake.nodes[0]!, () => text, fake);
-  assert.equal(await asked(fake), "node-02");
+  assert.equal(await queriedNode(fake), "node-02");
   for (const node of fake.nodes) answersMon(node, () => text, fake);
   await assert.rejects(observe(handle(fake)), {
     kind: "quorum",
@@ -55,7 +55,7 @@ test("tries the next host if crm_mon succeeds but finds no configuration", async
 
 test("does not repeat the status query that selected the host", async () => {
   const fake = new FakeCluster();
-  await asked(fake);
+  await queriedNode(fake);
   assert.deepEqual(
     fake.log.map((line) => line.split(" ")[1]),
     ["/usr/sbin/crm_node", "/usr/sbin/crm_mon", "/usr/sbin/cibadmin"],
@@ -64,26 +64,26 @@ test("does not repeat the status query that selected the host", async () => {
 
 test("reads the designated controller's copy of the CIB", async () => {
   const fake = new FakeCluster();
-  await asked(fake);
+  await queriedNode(fake);
   assert.deepEqual(
     fake.log.filter((line) => line.includes("cibadmin")),
     ["node-01: /usr/sbin/cibadmin --query"],
   );
   fake.dc = "node-02";
   fake.log.length = 0;
-  await asked(fake);
+  await queriedNode(fake);
   const queries = () => fake.log.filter((line) => line.includes("cibadmin"));
   const fromDc = "node-01: /usr/sbin/cibadmin --query --node node-02 --timeout 10";
   assert.equal(queries().at(-1), fromDc, "after the one that was expected");
   fake.log.length = 0;
-  await asked(fake);
+  await queriedNode(fake);
   assert.deepEqual(queries(), [fromDc]);
 });
 
 test("does not wait for a lost designated controller once another is known", async () => {
   const fake = new FakeCluster();
   fake.dc = "node-03";
-  await asked(fake);
+  await queriedNode(fake);
   fake.dc = "node-02";
   let asking = false;
   fake.nodes[0]!.answer = (argv) => {
@@ -91,7 +91,7 @@ test("does not wait for a lost designated controller once another is known", asy
     asking = true;
     return new Promise(() => undefined);
   };
-  assert.equal(await asked(fake), "node-01");
+  assert.equal(await queriedNode(fake), "node-01");
   assert.ok(asking);
   assert.match(fake.log.at(-1)!, /--query --node node-02/);
 });
@@ -104,7 +104,7 @@ test("looks up the designated controller again if it is lost during a query", as
     fake.dc = "node-01";
     return failed(124, "cibadmin: Could not query: Timer expired\n");
   };
-  assert.equal(await asked(fake), "node-02");
+  assert.equal(await queriedNode(fake), "node-02");
   assert.match(fake.log.at(-1)!, /--query --node node-01/);
 });
 
@@ -119,7 +119,7 @@ test("skips a host that is down at once", async () => {
   const fake = new FakeCluster();
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!);
   const started = Date.now();
-  assert.equal(await asked(fake), "node-02");
+  assert.equal(await queriedNode(fake), "node-02");
   assert.ok(Date.now() - started < 2000);
 });
 
@@ -142,7 +142,7 @@ for (const [name, change] of partitions)
   test(`a host ${name} is skipped`, async () => {
     const fake = new FakeCluster();
     answersMon(fake.nodes[0]!, change, fake);
-    assert.equal(await asked(fake), "node-02");
+    assert.equal(await queriedNode(fake), "node-02");
   });
 
 test("switches to the next member if the current one is lost", async () => {
@@ -174,7 +174,7 @@ test("one error lists every host in the program's order, each with its own failu
     argv[0] === "/usr/sbin/crm_mon"
       ? failed(102, "crm_mon: Connection to cluster failed: Transport endpoint is not connected\n")
       : undefined;
-  await assert.rejects(asked(fake), {
+  await assert.rejects(queriedNode(fake), {
     name: "PacemakerError",
     kind: "quorum",
     message:
@@ -203,14 +203,18 @@ test("among several kinds of failure, the one that needs manual action determine
     fake.nodes.forEach((node, index) => {
       node.openFails = connectError(node, kinds[index]);
     });
-    await assert.rejects(asked(fake), { kind }, kinds.join());
+    await assert.rejects(queriedNode(fake), { kind }, kinds.join());
   }
 });
 
 test("reports the failure of a single host unchanged", async () => {
   const fake = new FakeCluster(["node-01"]);
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!, "trust");
-  await assert.rejects(asked(fake), { kind: "trust", message: "192.0.2.11:22: trust trouble.", host: "192.0.2.11" });
+  await assert.rejects(queriedNode(fake), {
+    kind: "trust",
+    message: "192.0.2.11:22: trust trouble.",
+    host: "192.0.2.11",
+  });
 });
 
 test("the next query finds hosts that have recovered", async () => {
@@ -248,13 +252,13 @@ for (const [code, stderr, kind, message] of tools)
   test(`a tool that exits with ${code}`, async () => {
     const fake = new FakeCluster(["node-01"]);
     fake.nodes[0]!.answer = () => failed(code, stderr);
-    await assert.rejects(asked(fake), { kind, message });
+    await assert.rejects(queriedNode(fake), { kind, message });
   });
 
 test("reports a login shell that prints extra output", async () => {
   const fake = new FakeCluster(["node-01"]);
   answersMon(fake.nodes[0]!, (text) => `Last login: today\n${text}`, fake);
-  await assert.rejects(asked(fake), (error: PacemakerError) => {
+  await assert.rejects(queriedNode(fake), (error: PacemakerError) => {
     assert.equal(error.kind, "cluster");
     assert.match(
       error.message,
@@ -273,13 +277,13 @@ test("a node is found by its name, and one that no host reaches is not", async (
 
 test("does not wait for a member that hangs during a read, or query it first again", async () => {
   const fake = new FakeCluster();
-  assert.equal(await asked(fake), "node-01");
+  assert.equal(await queriedNode(fake), "node-01");
   fake.nodes[0]!.answer = () => new Promise(() => undefined);
   const started = Date.now();
-  assert.equal(await asked(fake), "node-02");
+  assert.equal(await queriedNode(fake), "node-02");
   assert.ok(Date.now() - started < 8000);
   fake.log.length = 0;
-  assert.equal(await asked(fake), "node-02");
+  assert.equal(await queriedNode(fake), "node-02");
   assert.deepEqual(
     fake.log.filter((line) => line.startsWith("node-01: ")),
     [],
@@ -288,7 +292,7 @@ test("does not wait for a member that hangs during a read, or query it first aga
 
 test("does not mistake a host of another cluster for a lost member", async () => {
   const fake = new FakeCluster();
-  assert.equal(await asked(fake), "node-01");
+  assert.equal(await queriedNode(fake), "node-01");
   const [first, second, third] = fake.nodes;
   first!.answer = () => {
     throw connectError(first!);
@@ -296,7 +300,7 @@ test("does not mistake a host of another cluster for a lost member", async () =>
   third!.openFails = connectError(third!);
   const foreign = new FakeCluster(["db-1", "db-2", "db-3"]);
   second!.answer = (argv, options) => foreign.run(foreign.nodes[0]!, argv, options);
-  await assert.rejects(asked(fake), (error: PacemakerError) => {
+  await assert.rejects(queriedNode(fake), (error: PacemakerError) => {
     assert.equal(error.kind, "configuration");
     assert.match(
       error.message,
@@ -313,7 +317,7 @@ test("queries an unreachable cluster with many hosts only once", async () => {
     node.openFails = connectError(node);
   }
   const started = Date.now();
-  await assert.rejects(asked(fake), { kind: "connect" });
+  await assert.rejects(queriedNode(fake), { kind: "connect" });
   // The last one is asked after at most 10 s.
   assert.ok(Date.now() - started < 14_000);
 });

@@ -57,8 +57,8 @@ async function runOnReturn(...resources: readonly string[]): Promise<readonly (r
   node!.answer = (_, { stdin } = {}) => {
     const [, request] = /b64decode\("([^"]+)"\)/.exec(stdin ?? "") ?? [];
     if (request === undefined) return undefined;
-    const asked = JSON.parse(Buffer.from(request, "base64").toString());
-    const stdout = JSON.stringify(answerTo(asked as Request));
+    const decoded = JSON.parse(Buffer.from(request, "base64").toString());
+    const stdout = JSON.stringify(answerTo(decoded as Request));
     return { code: 0, stdout, stderr: "" };
   };
   const master = { "smtp/inet": "n - y - - smtpd" };

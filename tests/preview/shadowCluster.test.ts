@@ -72,7 +72,7 @@ suite("a shadow cluster", () => {
     assert.match(script, /cibadmin --patch/);
     assert.doesNotMatch(buildSchedulerScript("<cib/>", undefined, "mark"), /--patch/);
     const printed = [
-      "mark patch 0\nsaid\n",
+      "mark patch 0\noutput\n",
       "mark simulation 1\n<one/>\n",
       "mark simulation 2\n<two/>\n",
       "mark cib 0\n<cib/>\n",

@@ -39,10 +39,10 @@ describe("the description of the actions that a change causes", () => {
     });
 
   test("omits actions that are also scheduled without the change", () => {
-    const anyhow = `action="Start" resource="theirs" node="n1"`;
+    const alreadyPending = `action="Start" resource="theirs" node="n1"`;
     const elsewhere = `action="Start" resource="theirs" node="n2"`;
-    const before = simulated(anyhow);
-    assert.equal(describeTransitionDiff({ before, after: simulated(anyhow) }), undefined);
+    const before = simulated(alreadyPending);
+    assert.equal(describeTransitionDiff({ before, after: simulated(alreadyPending) }), undefined);
     assert.equal(describeTransitionDiff({ before, after: simulated(elsewhere) }), "start theirs on n2");
   });
 });

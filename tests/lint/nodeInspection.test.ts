@@ -9,7 +9,7 @@ import {
 import { fixture, unitFixture } from "../model/fixtures";
 import { address, device, evidence, primitive } from "./given";
 
-const said = (stdout: string, code = 0, stderr = "") => ({ ...{ code, stdout, stderr } });
+const commandResult = (stdout: string, code = 0, stderr = "") => ({ ...{ code, stdout, stderr } });
 
 const subjects = findInspectionTargets(
   evidence({
@@ -47,13 +47,13 @@ describe("lint's inspection of the nodes", () => {
       ...{ units: [], addresses: [], routed: new Set(), answering: new Set() },
       ...{ versions: new Map(), postfix: new Map() },
     });
-    const refused = said("", 1, "Failed to connect to bus");
+    const refused = commandResult("", 1, "Failed to connect to bus");
     assert.deepEqual(look({ "unit postfix.service": refused, agents: refused }).versions, new Map());
   });
 
   test("reads units and their stop timeouts", () => {
     const [unit] = look({
-      units: said(`${unitFixture("bookworm", "postfix").trim()}\nTimeoutStopUSec=1min 30s\n`),
+      units: commandResult(`${unitFixture("bookworm", "postfix").trim()}\nTimeoutStopUSec=1min 30s\n`),
     }).units;
     assert.equal(unit?.name, "postfix");
     assert.equal(unit?.stopTimeoutMs, 90_000);
@@ -64,12 +64,12 @@ describe("lint's inspection of the nodes", () => {
 
   test("reads addresses and direct routes, and ignores the kernel's routes for the node's own addresses", () => {
     const { addresses, routed, answering } = look({
-      addresses: said(fixture("bookworm", "ip-address.txt")),
-      "route 192.0.2.25": said(
+      addresses: commandResult(fixture("bookworm", "ip-address.txt")),
+      "route 192.0.2.25": commandResult(
         `[{"dst":"default","gateway":"192.0.2.1","dev":"eth0"},{"dst":"192.0.2.0/24","dev":"eth0","protocol":"kernel"}]`,
       ),
-      "route 2001:db8::25": said(`[{"dst":"2001:db8::/64","dev":"eth1"}]`),
-      "ping 2001:db8::25": said("", 1),
+      "route 2001:db8::25": commandResult(`[{"dst":"2001:db8::/64","dev":"eth1"}]`),
+      "ping 2001:db8::25": commandResult("", 1),
     });
     assert.ok(addresses.length > 0);
     assert.deepEqual([...routed], ["2001:db8::25"]);
@@ -78,31 +78,33 @@ describe("lint's inspection of the nodes", () => {
 
   test("counts a route from a router advertisement as a direct route", () => {
     const { routed } = look({
-      "route 192.0.2.25": said("[]"),
-      "route 2001:db8::25": said(`[{"dst":"2001:db8::/64","dev":"eth0","protocol":"kernel","expires":86000}]`),
+      "route 192.0.2.25": commandResult("[]"),
+      "route 2001:db8::25": commandResult(`[{"dst":"2001:db8::/64","dev":"eth0","protocol":"kernel","expires":86000}]`),
     });
     assert.deepEqual([...routed], ["2001:db8::25"]);
   });
 
   test("does not count a multipath route, or one with a gateway of the other address family, as a direct route", () => {
     const { routed } = look({
-      "route 192.0.2.25": said(
+      "route 192.0.2.25": commandResult(
         `[{"dst":"default","protocol":"static","nexthops":[{"gateway":"192.0.2.1","dev":"eth0"},{"gateway":"192.0.2.2","dev":"eth0"}]}]`,
       ),
-      "route 2001:db8::25": said(`[{"dst":"default","via":{"family":"inet","host":"192.0.2.1"},"dev":"eth0"}]`),
+      "route 2001:db8::25": commandResult(
+        `[{"dst":"default","via":{"family":"inet","host":"192.0.2.1"},"dev":"eth0"}]`,
+      ),
     });
     assert.deepEqual([...routed], []);
   });
 
   test("distinguishes a missing file from an unreadable one", () => {
     const { versions } = look({
-      pacemaker: said("Pacemaker 2.1.5-7\nWritten by others\n"),
-      agents: said(
+      pacemaker: commandResult("Pacemaker 2.1.5-7\nWritten by others\n"),
+      agents: commandResult(
         "0123456789abcdef  /usr/lib/ocf/resource.d/heartbeat/IPaddr2\n",
         1,
         "sha256sum: /usr/sbin/fence_lab: No such file or directory\nsha256sum: /usr/lib/ocf/resource.d/heartbeat/mysql: Permission denied",
       ),
-      "unit postfix@mx.service": said("", 1, "No files found for it."),
+      "unit postfix@mx.service": commandResult("", 1, "No files found for it."),
     });
     assert.deepEqual(
       [...versions],
@@ -120,7 +122,7 @@ describe("lint's inspection of the nodes", () => {
     const [one, other] = [
       `# /lib/systemd/system/postfix.service\n${file}`,
       `# /usr/lib/systemd/system/postfix.service\n${file}\n# /run/systemd/system/postfix.service.d/50-pacemaker.conf\n[Unit]\n`,
-    ].map((text) => look({ "unit postfix.service": said(text) }).versions);
+    ].map((text) => look({ "unit postfix.service": commandResult(text) }).versions);
     assert.deepEqual(one, other);
     assert.match(one?.get("postfix.service") ?? "", /^[0-9a-f]{12}$/);
   });

@@ -1,5 +1,5 @@
 import { newCluster } from "../resources/fakeSsh";
-import { listen } from "../resources/person";
+import { captureStderr } from "../resources/captureStderr";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
@@ -14,7 +14,7 @@ import { ManifestDecoder } from "../../provider/src/manifest/codec";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { config, provider } from "./provider";
 
-listen();
+captureStderr();
 patchProviderService(config);
 const urn = "urn:pulumi:test::infra::pacemaker:index:FloatingIp::web_ip";
 
@@ -80,7 +80,7 @@ test("a component input that depends on another resource may contain a null", as
 test("the manifest lists both addresses of a resourceId that is used in two clusters", () => {
   const plugin = new PluginProgram();
   const type = resourceTypes.get("floatingIp")!;
-  const told = ["192.0.2.61", "192.0.2.62"].map((ip, index) =>
+  const checked = ["192.0.2.61", "192.0.2.62"].map((ip, index) =>
     plugin.declare(
       `${urn}-${index}`,
       type,
@@ -89,6 +89,6 @@ test("the manifest lists both addresses of a resourceId that is used in two clus
       {},
     ),
   );
-  const { exclusiveValues } = new ManifestDecoder().decode(told[1]!.__manifest);
+  const { exclusiveValues } = new ManifestDecoder().decode(checked[1]!.__manifest);
   assert.deepEqual(exclusiveValues?.same_ip, ["192.0.2.61", "192.0.2.62"]);
 });
