@@ -1,9 +1,13 @@
 /** Tests the batch window: a transaction waits for the changes of resources that Pulumi has already checked. */
 import test from "node:test";
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { recordChangeStart, expectChange } from "../../provider/src/cluster/transaction/batchWindow";
+import { reserveBatchSlot, type BatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
+import { trackMemberCheck } from "../../provider/src/cluster/transaction/changes";
+import { warmUpPcsRunner } from "../../provider/src/cluster/transaction/stageOnNode";
 import { transact } from "../../provider/src/cluster/transaction/transact";
+import { deferred } from "../../provider/src/common/deferred";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 
@@ -131,4 +135,36 @@ test("after a batch has stalled at the --parallel limit, the next batch of that 
     fake.commits.map((commands) => commands.length),
     [8, 8, 1],
   );
+});
+
+test("a member waits for the running check of another member of its group, and both share one transaction", async () => {
+  const fake = new FakeCluster();
+  const session = handle(fake);
+  const create = (id: string, announcement?: BatchSlot) =>
+    transact(session, id, () => [["resource", "create", id, "ocf:heartbeat:Dummy"]], { group: "mail", announcement });
+  const check = deferred();
+  trackMemberCheck(session, { resourceId: "service", group: "mail" }, check.promise);
+  const address = create("address");
+  await warmUpPcsRunner(session);
+  await setImmediate();
+  assert.deepEqual(fake.commits, []);
+
+  expectChange(session, "service");
+  check.resolve();
+  await setImmediate();
+  recordChangeStart(session, "service");
+  await Promise.all([address, create("service", reserveBatchSlot(session))]);
+  assert.deepEqual(
+    fake.commits.map((commands) => commands.length),
+    [2],
+  );
+});
+
+test("a check that never ends does not keep another member of its group from being created", async () => {
+  const fake = new FakeCluster();
+  trackMemberCheck(handle(fake), { resourceId: "service", group: "mail" }, deferred().promise);
+  await transact(handle(fake), "address", () => [["resource", "create", "address", "ocf:heartbeat:Dummy"]], {
+    group: "mail",
+  });
+  assert.deepEqual(fake.commits, [["resource create address ocf:heartbeat:Dummy"]]);
 });

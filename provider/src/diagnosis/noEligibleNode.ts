@@ -5,7 +5,6 @@ import { isFalse, isTrue, parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
 import { parseSimulatedActions } from "../model/simulatedActions";
 import { withHypotheticalService, type HypotheticalService } from "../model/hypothetical";
-import { runClusterCommand } from "../cluster/nodes/nodeSet";
 import type { Observation } from "../cluster/cibReader";
 import { optInRemedy } from "./causes/location";
 import { formatDiagnostic, type Diagnostic } from "./diagnostic";
@@ -19,12 +18,11 @@ import { simulate } from "../cluster/simulate";
  * @returns The reasons why the service would not start, one for each line. Empty if it would start.
  */
 export async function explainNoEligibleNode(
-  { member, status, cib }: Observation,
+  { member, status, cib, fullXml }: Observation,
   service: HypotheticalService,
 ): Promise<string[]> {
   const { id } = service;
-  const liveCib = await runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]);
-  const hypotheticalCib = withHypotheticalService(liveCib, service);
+  const hypotheticalCib = withHypotheticalService(fullXml, service);
   const simulation = await simulate(member, hypotheticalCib, { showScores: true });
   const evidence = {
     placement: parsePlacement(hypotheticalCib),

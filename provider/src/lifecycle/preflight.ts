@@ -2,6 +2,7 @@
 import { preflightTimeoutOf, findPreflightError } from "../cluster/preflight/preflight";
 import { asPacemakerError } from "../cluster/nodes/nodeSet";
 import { trackMemberCheck } from "../cluster/transaction/changes";
+import { warmUpPcsRunner } from "../cluster/transaction/stageOnNode";
 import type { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs, type HandlerContext } from "./context";
@@ -23,6 +24,8 @@ export function runPreflight(
 ): Promise<PacemakerError | undefined> {
   const olds = Object.keys(stored).length > 0 ? stored : predecessorOf(session, inputs);
   const previous = olds && asInputs(olds);
+  // In an update the change follows its check, so pcs is loaded on the node while the check runs.
+  if (session.pulumi.engine?.isUpdating() && !type.traits.managesFiles) void warmUpPcsRunner(session);
   const refusal = findPreflightError(
     session,
     () => allowPendingFiles(session, type, inputs, () => type.preflight({ session, inputs, previous })),

@@ -16,6 +16,6 @@ export function warmUpDryRun(session: ClusterSession): void {
   if (session.preview.hasWarmedUpDryRun) return;
   session.preview.hasWarmedUpDryRun = true;
   // Errors are ignored here. The dry run meets the same errors and reports them.
-  warmUpPcsRunner(session).catch(() => undefined);
+  void warmUpPcsRunner(session);
   startBaselineSimulation(session).catch(() => undefined);
 }

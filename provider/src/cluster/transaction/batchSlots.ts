@@ -32,8 +32,8 @@ export function reserveBatchSlot({ queue }: ClusterSession): BatchSlot {
 export async function awaitReservedSlots(session: ClusterSession): Promise<void> {
   const slots = session.queue.reservedSlots;
   if (slots.size === 0) return;
-  // Use the wait to start the pcs runner. A failure is ignored, because staging runs into it again and reports it.
-  await warmUpPcsRunner(session).catch(() => undefined);
+  // Use the wait to start the pcs runner.
+  await warmUpPcsRunner(session);
   const reserved = [...slots];
   // Drop the reservations, so that a slow change delays only this transaction and not every later one.
   slots.clear();

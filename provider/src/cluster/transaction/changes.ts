@@ -70,9 +70,9 @@ export function trackMemberCheck(
   });
 }
 
-/** Waits for the running preflight checks of the members of the change's group. */
-async function awaitMemberChecks({ session, group }: Change): Promise<void> {
-  await Promise.all(session.transactions.memberChecks.get(group ?? "") ?? []);
+/** Returns the running preflight checks of the members of the change's group. */
+export function runningMemberChecks({ session, group }: Change): Promise<unknown>[] {
+  return [...(session.transactions.memberChecks.get(group ?? "") ?? [])];
 }
 
 /** Returns the session's mutable set of rejected members for the change's group. */
@@ -132,7 +132,7 @@ export interface ChangeQueue {
 export async function runPreCommitHooks(changes: readonly Change[], queue: ChangeQueue): Promise<Change[]> {
   const unprepared = changes.filter(({ preparation, hookResult: prepared }) => preparation && !prepared?.isDone);
   const excluded = new Set<Change>();
-  await Promise.all(unprepared.map(awaitMemberChecks));
+  await Promise.all(unprepared.flatMap(runningMemberChecks));
   for (const change of unprepared) {
     const rejectedMember = [...rejectedMembersOf(change)].find((description) => description !== change.what);
     if (rejectedMember === undefined || change.hookRun) continue;

@@ -46,4 +46,10 @@ export class SessionTransactions {
   readonly memberChecks = new Map<string, Set<Promise<unknown>>>();
   /** The comma-separated nodes that were offline at the last transaction. A warning is logged when the list changes. */
   offlineNodes?: string;
+  private warmUp?: Promise<void>;
+
+  /** Calls `start` the first time, and returns its promise every time. */
+  warmUpOnce(start: () => Promise<void>): Promise<void> {
+    return (this.warmUp ??= start());
+  }
 }

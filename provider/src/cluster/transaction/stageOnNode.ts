@@ -12,8 +12,15 @@ import { observeShared, type Observation } from "../cibReader";
  */
 const warmUpTimeoutSeconds = 10;
 
-/** Starts the pcs runner (runner.py) on the node in advance. Its startup is most of the cost of the first staging. */
-export async function warmUpPcsRunner(session: ClusterSession): Promise<void> {
+/**
+ * Starts the pcs runner (runner.py) on the node in advance, once for each session. Its startup is most of the cost of the
+ * first staging. A failure is ignored, because staging runs into it again and reports it.
+ */
+export function warmUpPcsRunner(session: ClusterSession): Promise<void> {
+  return session.transactions.warmUpOnce(() => startPcsRunner(session).catch(() => undefined));
+}
+
+async function startPcsRunner(session: ClusterSession): Promise<void> {
   const { member } = await observeShared(session);
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
   await session.deployment.pcsRunner.lock.run(member.host.label, () =>

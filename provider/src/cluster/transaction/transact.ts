@@ -1,5 +1,5 @@
 /** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
-import { deferred } from "../../common/deferred";
+import { deferred, withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { type Observation, observe, observeRecent } from "../cibReader";
 import { push, refreshCibVersion } from "./push";
@@ -7,7 +7,8 @@ import { deprioritizeNode } from "../nodes/nodeSet";
 import { sectionsRelevantToDiff } from "../../model/cib";
 import { findResourcesRecordedOn } from "../await/activeNode";
 import { recordCreatedObject, claimLostCreates, warnOfReplayedCreate } from "./replay";
-import { awaitReservedSlots } from "./batchSlots";
+import { warmUpPcsRunner } from "./stageOnNode";
+import { awaitReservedSlots, batchWindowMs } from "./batchSlots";
 import { stageOnAnyNode, type StagingAttempt } from "./stageOnAnyNode";
 import {
   resolveChange,
@@ -15,6 +16,7 @@ import {
   runPreCommitHooks,
   compareHooksLast,
   rejectChanges,
+  runningMemberChecks,
   type ChangeQueue,
   type Change,
   type ChangeOptions,
@@ -169,12 +171,29 @@ function changeQueueOf(queue: TransactionQueue): ChangeQueue {
 async function drainQueue(queue: TransactionQueue, pending: Change[]): Promise<void> {
   while (pending.length > 0) {
     const { session } = pending[0]!;
-    await Promise.all([awaitBatchWindow(session), awaitReservedSlots(session)]);
+    await awaitMoreChanges(session, pending);
     const batch = pending.filter((change) => change.session === session);
     pending.splice(0, pending.length, ...pending.filter((change) => !batch.includes(change)));
     await commit(session, batch);
   }
   delete queue.pending;
+}
+
+/**
+ * Waits briefly for the changes that are about to be submitted. Pulumi checks one member of a group while it creates the
+ * previous one. The group cannot start without either of them, so the earlier member loses nothing by waiting.
+ */
+async function awaitMoreChanges(session: ClusterSession, pending: readonly Change[]): Promise<void> {
+  const checks = pending.flatMap(runningMemberChecks);
+  if (checks.length === 0) {
+    await Promise.all([awaitBatchWindow(session), awaitReservedSlots(session)]);
+    return;
+  }
+  await warmUpPcsRunner(session);
+  await withTimeoutFallback(batchWindowMs, Promise.all(checks), () => undefined);
+  await awaitBatchWindow(session);
+  // The member that was checked has started its change by now, and has reserved a slot if it needs one.
+  await awaitReservedSlots(session);
 }
 
 /**
