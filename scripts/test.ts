@@ -7,6 +7,7 @@ import { prepareCluster, withLanes } from "./testing/cluster";
 import { cleanCommit, hasPassed, Progress } from "./testing/progress";
 import { runFiles, type FileResult } from "./testing/run";
 import { findTests, select } from "./testing/select";
+import { abortOnSignals } from "./testing/signals";
 import { ensureSshd } from "./testing/sshd";
 import { summarize } from "./testing/summary";
 import { isCI } from "./testing/tally";
@@ -24,18 +25,6 @@ function openProgress(restart: boolean, suite: string | undefined): Progress | u
   if (restart) progress.forget();
   console.log(`The results of commit ${commit} are kept in ${progress.path}.`);
   return progress;
-}
-
-/** The first signal ends the test files and lets the run clean up. The second ends the run at once. */
-function abortOnSignals(): AbortSignal {
-  const controller = new AbortController();
-  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"])
-    process.on(name, () => {
-      if (controller.signal.aborted) process.exit(130);
-      console.log(`${name}: ending the tests. Send it again to exit at once.`);
-      controller.abort();
-    });
-  return controller.signal;
 }
 
 async function main(): Promise<number> {

@@ -25,6 +25,7 @@ export interface SoakOptions {
 }
 
 export const usage = `Usage: npm run soak -- chaos|properties|preview|mail [OPTIONS]
+       npm run soak -- scenarios [--suite NAME] [PART_OF_A_PATH...]
 
 chaos        changes two stacks by the Pulumi CLI on a lab, under faults, and looks after each round whether all is well
 properties   makes random configurations, has the package work on ours in each, on paper, and looks whether the rest of it,
@@ -34,6 +35,7 @@ preview      changes a random program at random, after an operator's hand on the
              log that no resource starts where the programs forbid it
 mail         has swaks send to the address of a stack, cold and then hot, through one failover of each kind, and looks where
              each message is: accepted ones must be in exactly one mailbox or queue
+scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
   --rounds N     how many (100)
@@ -42,7 +44,7 @@ mail         has swaks send to the address of a stack, cold and then hot, throug
   --messages N   mail: how many at least are sent to each stack (500)
   --path PATH    properties: only what fast-check printed with a failure
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
-  --quick        chaos: one short fault in each round, as in the tests
+  --quick        chaos: one short fault in each round
   --lab NAME     use this lab and leave it up, instead of one of its own
   --keep         leave the lab up
   --log FILE     chaos, preview: where everything that was printed goes, a line of JSON for each round (soak-PART-SEED.log in the

@@ -21,6 +21,7 @@ import { columns, faults, mailThroughFailovers, row, standbys } from "./mail/run
 import { tally } from "./preview/judge";
 import { holds, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
+import { runScenarios } from "./runScenarios";
 
 const started = Date.now();
 
@@ -168,6 +169,11 @@ async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
 }
 
 async function main(): Promise<number> {
+  if (process.argv[2] === "scenarios") {
+    // The harness would end the process at once, before the labs of the scenarios are taken down.
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.removeAllListeners(signal);
+    return runScenarios(process.argv.slice(3));
+  }
   let options: SoakOptions;
   try {
     options = parseArguments(process.argv.slice(2));

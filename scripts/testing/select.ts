@@ -26,12 +26,19 @@ export interface Selection {
   cluster: string[];
 }
 
-/** The paths of all test files, relative to `repo` and sorted. */
-export function findTests(repo: string): string[] {
-  return readdirSync(join(repo, "tests"), { recursive: true, encoding: "utf8" })
+/** The paths of all test files in a folder, relative to `repo` and sorted. */
+export function findTests(repo: string, folder = "tests"): string[] {
+  return readdirSync(join(repo, folder), { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".test.ts"))
-    .map((path) => `tests/${path}`)
+    .map((path) => `${folder}/${path}`)
     .sort();
+}
+
+/** The files whose path contains one of the parts, or all files if there is no part. */
+export function filesNamedBy(files: readonly string[], parts: readonly string[]): string[] {
+  const unknown = parts.find((part) => !files.some((file) => file.includes(part)));
+  if (unknown !== undefined) throw new Error(`No test file has "${unknown}" in its path.`);
+  return files.filter((file) => parts.length === 0 || parts.some((part) => file.includes(part)));
 }
 
 /**
@@ -41,9 +48,7 @@ export function findTests(repo: string): string[] {
 export function select(files: readonly string[], words: readonly string[], all: boolean): Selection {
   const groups = words.filter((word) => word === "fast" || word === "cluster");
   const parts = words.filter((word) => word !== "fast" && word !== "cluster").map((word) => word.replace(/^\.\//, ""));
-  const unknown = parts.find((part) => !files.some((file) => file.includes(part)));
-  if (unknown !== undefined) throw new Error(`No test file has "${unknown}" in its path.`);
-  const named = files.filter((file) => parts.length === 0 || parts.some((part) => file.includes(part)));
+  const named = filesNamedBy(files, parts);
   const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
   const wants = (group: "fast" | "cluster"): boolean => groups.length === 0 || groups.includes(group);
   const cluster =

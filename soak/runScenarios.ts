@@ -1,0 +1,38 @@
+/** Runs the test files of soak/scenarios: cluster tests that are too long or too heavy for `npm run test:all`. */
+import { parseArgs } from "node:util";
+import { suites } from "../lab";
+import { REPO } from "../scripts/cli/places";
+import { prepareCluster, withLanes } from "../scripts/testing/cluster";
+import { runFiles, type FileResult } from "../scripts/testing/run";
+import { findTests, filesNamedBy } from "../scripts/testing/select";
+import { abortOnSignals } from "../scripts/testing/signals";
+import { summarize } from "../scripts/testing/summary";
+
+const timeout = 120 * 60_000;
+
+/** @param args the command line after "scenarios" */
+export async function runScenarios(args: readonly string[]): Promise<number> {
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    options: { suite: { type: "string" } },
+    allowPositionals: true,
+  });
+  const { suite } = values;
+  if (suite !== undefined && !suites.some((name) => name === suite)) throw new Error(`"${suite}" is no suite.`);
+  const files = filesNamedBy(findTests(REPO, "soak/scenarios"), positionals);
+  process.chdir(REPO);
+  process.env.PACEMAKER_EVERY_SUITE = "1";
+  process.env.PACEMAKER_TEST_SUITE = suite ?? "";
+  const obstacles = await prepareCluster(files, console.log);
+  if (obstacles.length > 0) throw new Error(`The scenarios cannot run: ${obstacles.join("; ")}`);
+
+  const results: FileResult[] = [];
+  const signal = abortOnSignals();
+  // A scenario may use every processor, so no second one runs beside it.
+  const labsLeft = await withLanes(console.log, () =>
+    runFiles(files, { concurrency: 1, timeout, signal, onResult: (result) => results.push(result) }),
+  );
+  const { lines, code } = summarize({ files, results, labsLeft, ci: false });
+  console.log(lines.join("\n"));
+  return signal.aborted ? 130 : code;
+}
