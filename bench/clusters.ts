@@ -1,7 +1,7 @@
-/** Many clusters in one program: labs of a single node each, all brought up before the clock runs. */
+/** Many clusters in one program: labs of a single node each, all started before the clock runs. */
 import { readFileSync } from "node:fs";
 import { labDown, labReset, labUp, ownNamespace, relayTo, type Lab, type Relay, type Suite } from "../lab";
-import { inTurns, type Figures } from "./measure";
+import { runInterleaved, type Figures } from "./measure";
 import { watchingProcessors } from "./processors";
 import { BenchProject } from "./project";
 
@@ -49,7 +49,7 @@ export async function measureClusters(
     const outside = { ...reached[0]!.lab, namespace: ownNamespace };
     const one = await BenchProject.make(outside, program(reached.slice(0, 1)), cleanUp);
     const all = await BenchProject.make(outside, program(reached), cleanUp);
-    const way = (name: string, project: BenchProject) => ({
+    const benchmark = (name: string, project: BenchProject) => ({
       name,
       async run() {
         await Promise.all(reached.map(({ lab }) => labReset(lab)));
@@ -63,7 +63,12 @@ export async function measureClusters(
         };
       },
     });
-    return await inTurns([way("1 cluster", one), way(`${count} clusters at once`, all)], rounds, figures, say);
+    return await runInterleaved(
+      [benchmark("1 cluster", one), benchmark(`${count} clusters at once`, all)],
+      rounds,
+      figures,
+      say,
+    );
   } finally {
     for (const { relay } of reached) relay.close();
     for (const name of names) await labDown(name);

@@ -7,7 +7,7 @@ import { labDown, labReset, labUp, type Lab } from "../lab";
 import { REPO } from "../scripts/cli/places";
 import { copyModules, linkDependencies } from "../tests/cluster/harness/modules";
 import { smtpStack } from "../tests/cluster/harness/stack";
-import { Figures, inTurns, shown, type Way } from "./measure";
+import { Figures, runInterleaved, shown, type Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { program } from "./scale";
 
@@ -28,8 +28,12 @@ function build(commit: string, folder: string): void {
 }
 
 /** Returns one way for each job and version. The versions of a job follow each other. */
-async function waysOf(lab: Lab, modulesByVersion: Record<string, string>, cleanUp: (() => void)[]): Promise<Way[]> {
-  const ways: Way[] = [];
+async function benchmarksOf(
+  lab: Lab,
+  modulesByVersion: Record<string, string>,
+  cleanUp: (() => void)[],
+): Promise<Benchmark[]> {
+  const benchmarks: Benchmark[] = [];
   for (const job of jobs)
     for (const [version, modules] of Object.entries(modulesByVersion)) {
       const name = `${job.name}, ${version}`;
@@ -39,9 +43,9 @@ async function waysOf(lab: Lab, modulesByVersion: Record<string, string>, cleanU
         project.forget();
         return { [name]: (await project.run(job.verb)).outcome.seconds };
       };
-      ways.push({ name, run });
+      benchmarks.push({ name, run });
     }
-  return ways;
+  return benchmarks;
 }
 
 async function main(): Promise<number> {
@@ -60,8 +64,8 @@ async function main(): Promise<number> {
     const options = { suite: "bookworm", name: labName } as const;
     const lab = await labUp(options, console.error);
     const figures = new Figures();
-    const ways = await waysOf(lab, versions, cleanUp);
-    const failures = await inTurns(ways, rounds, figures, console.error);
+    const benchmarks = await benchmarksOf(lab, versions, cleanUp);
+    const failures = await runInterleaved(benchmarks, rounds, figures, console.error);
     if (failures.length > 0) return 1;
     for (const { name } of jobs) {
       const [before, now] = [`${name}, before`, `${name}, now`];

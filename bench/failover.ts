@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
 import type { DrillKind } from "../provider/src/commands/drill/report";
 import { ours } from "../tests/cluster/postfix/command";
-import { inTurns, type Figures, type Way } from "./measure";
+import { runInterleaved, type Figures, type Benchmark } from "./measure";
 import {
   noFailoverFigure,
   outageFigure,
@@ -51,7 +51,7 @@ interface OutageRun {
   readonly rounds: number;
   readonly figures: Figures;
   /** The file for the timeline of the median planned failover in cold standby. */
-  readonly picture: string;
+  readonly chartFile: string;
   readonly cleanUp: (() => void)[];
   readonly say: (line: string) => void;
   /** Writes the figures that are known by now. */
@@ -64,8 +64,8 @@ export async function measureOutages(run: OutageRun): Promise<string[]> {
   const stack = new LabStack(lab, await BenchProject.make(lab, "", run.cleanUp));
   const failures: string[] = [];
   for (const setup of setups) {
-    const ways = setup.kinds.map((kind) => outageWay(run, stack, setup, kind));
-    failures.push(...(await inTurns(ways, rounds, figures, say)));
+    const benchmarks = setup.kinds.map((kind) => outageBenchmark(run, stack, setup, kind));
+    failures.push(...(await runInterleaved(benchmarks, rounds, figures, say)));
     await run.save();
   }
   // A reset of the lab alone would leave the files of the health check to the parts that follow.
@@ -74,7 +74,7 @@ export async function measureOutages(run: OutageRun): Promise<string[]> {
 }
 
 /** The planned failover in cold standby, with short timeouts for the start and the stop. */
-export async function shortTimeoutsWay(lab: Lab, cleanUp: (() => void)[]): Promise<Way> {
+export async function shortTimeoutsBenchmark(lab: Lab, cleanUp: (() => void)[]): Promise<Benchmark> {
   const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
   const inputs = { timeouts: { start: "5s", stop: "5s" } };
   return {
@@ -120,10 +120,15 @@ class LabStack {
   }
 }
 
-function outageWay({ lab, figures, picture }: OutageRun, labStack: LabStack, setup: Setup, kind: DrillKind): Way {
+function outageBenchmark(
+  { lab, figures, chartFile }: OutageRun,
+  labStack: LabStack,
+  setup: Setup,
+  kind: DrillKind,
+): Benchmark {
   const { stack, standby, healthCheck } = setup;
   const isDrawn = stack === "cold" && kind === "standby";
-  const options = [...["--seconds", String(secondsFor(setup, kind))], ...(isDrawn ? ["--svg", picture] : [])];
+  const options = [...["--seconds", String(secondsFor(setup, kind))], ...(isDrawn ? ["--svg", chartFile] : [])];
   const drawn: { outageMs: number; svg: string }[] = [];
   return {
     name: `${stack}, ${kind}`,
@@ -132,10 +137,10 @@ function outageWay({ lab, figures, picture }: OutageRun, labStack: LabStack, set
       if (kind === "hang" && figures.values.has(noFailoverFigure(stack))) return {};
       const report = await labStack.with({ standby, healthCheck }, () => drill(lab, kind, options));
       if (isDrawn) {
-        const svg = readFileSync(picture, "utf8");
+        const svg = readFileSync(chartFile, "utf8");
         drawn.push({ outageMs: report.outageMs, svg });
         drawn.sort((one, other) => one.outageMs - other.outageMs);
-        writeFileSync(picture, drawn[Math.floor(drawn.length / 2)]!.svg);
+        writeFileSync(chartFile, drawn[Math.floor(drawn.length / 2)]!.svg);
       }
       return figuresOf(stack, kind, report);
     },

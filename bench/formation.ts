@@ -6,7 +6,7 @@ import { whereAre } from "../tests/cluster/harness/cluster";
 import { snapshotModules } from "../tests/cluster/harness/modules";
 import { smtpStack } from "../tests/cluster/harness/stack";
 import { formationFigures as names } from "./formationFigures";
-import type { Way } from "./measure";
+import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { byHand, timed } from "./smtp";
 import { onAll, ssh, sshUntil } from "./ssh";
@@ -71,7 +71,7 @@ async function cutPower(lab: Lab): Promise<number> {
   }
 }
 
-export function formationWays(suite: Suite, cleanUp: (() => void)[]): Way[] {
+export function formationBenchmarks(suite: Suite, cleanUp: (() => void)[]): Benchmark[] {
   const projectOf = (lab: Lab, inputs: string): Promise<BenchProject> =>
     BenchProject.make(lab, program(inputs), cleanUp, {}, snapshotModules());
   const toGreeting = async (lab: Lab, name: string, work: () => Promise<unknown>): Promise<Record<string, number>> => {
@@ -79,18 +79,18 @@ export function formationWays(suite: Suite, cleanUp: (() => void)[]): Way[] {
     const seconds = await timed(lab, name, async () => void (await work()));
     return { [name]: seconds[name]! };
   };
-  const way = (name: string, run: (lab: Lab) => Promise<Record<string, number>>): Way => ({
+  const benchmark = (name: string, run: (lab: Lab) => Promise<Record<string, number>>): Benchmark => ({
     name,
     run: () => onNewMachines(suite, run),
   });
   return [
-    way(names.ours, async (lab) => {
+    benchmark(names.ours, async (lab) => {
       const project = await projectOf(lab, "");
       const seconds = await toGreeting(lab, names.ours, () => project.run("up"));
       return { ...seconds, [names.defaultToken]: await cutPower(lab) };
     }),
-    way(names.byHand, (lab) => toGreeting(lab, names.byHand, () => formByHand(lab))),
-    way(names.shortToken, async (lab) => {
+    benchmark(names.byHand, (lab) => toGreeting(lab, names.byHand, () => formByHand(lab))),
+    benchmark(names.shortToken, async (lab) => {
       await (await projectOf(lab, "totem: { token: 1000 }")).run("up");
       return { [names.shortToken]: await cutPower(lab) };
     }),

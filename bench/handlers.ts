@@ -56,7 +56,7 @@ export interface Note {
 }
 
 /** Makes the copy; it goes with the process. Returns its node_modules. */
-export function notingModules(): string {
+export function recordingModules(): string {
   const folder = mkdtempSync(join(tmpdir(), "pacemaker-bench-modules-"));
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   const dist = join(copyModules(folder), "dist");

@@ -5,18 +5,18 @@ import { labDown, labDownAtOnce, labNames, labObstacles, labUp, obstaclesMessage
 import { parseArguments, usage, type BenchOptions, type Part } from "./arguments";
 import { endRunning } from "../tests/cluster/harness/pulumi";
 import { measureClusters } from "./clusters";
-import { measureOutages, shortTimeoutsWay } from "./failover";
-import { formationWays } from "./formation";
+import { measureOutages, shortTimeoutsBenchmark } from "./failover";
+import { formationBenchmarks } from "./formation";
 import { describeMachine, thisMachine } from "./machine";
-import { inTurns, load, type Figures } from "./measure";
-import { placementWays } from "./placement";
-import { changeWays, previewWays } from "./preview";
+import { runInterleaved, load, type Figures } from "./measure";
+import { placementBenchmarks } from "./placement";
+import { changeBenchmarks, previewBenchmarks } from "./preview";
 import { publish } from "./publish";
 import { tables } from "./report";
 import { readResults } from "./results";
-import { mostCompared, scaleWays, standingWay } from "./scale";
-import { sizeWays } from "./size/measure";
-import { smtpWays } from "./smtp";
+import { mostCompared, scaleBenchmarks, standingBenchmark } from "./scale";
+import { sizeBenchmarks } from "./size/measure";
+import { smtpBenchmarks } from "./smtp";
 import { measureWriters } from "./writers";
 
 const started = Date.now();
@@ -38,29 +38,34 @@ interface Bench {
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
 const work: Record<Exclude<Part, "clusters" | "formation" | "size">, (bench: Bench) => Promise<string[]>> = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(await smtpWays(lab, cleanUp, say), options.rounds, figures, say),
+    runInterleaved(await smtpBenchmarks(lab, cleanUp, say), options.rounds, figures, say),
   placement: async ({ options, lab, figures, cleanUp }) =>
-    inTurns(await placementWays(lab, cleanUp), options.rounds, figures, say),
+    runInterleaved(await placementBenchmarks(lab, cleanUp), options.rounds, figures, say),
   scale: async ({ options, lab, figures, cleanUp }) => {
     const { sizes, rounds } = options;
     const compared = sizes.filter((size) => size <= mostCompared);
-    const failures = await inTurns(await scaleWays(lab, compared, cleanUp), ...([rounds, figures, say] as const));
+    const failures = await runInterleaved(
+      await scaleBenchmarks(lab, compared, cleanUp),
+      ...([rounds, figures, say] as const),
+    );
     for (const size of sizes.filter((one) => one > mostCompared))
-      failures.push(...(await inTurns([await standingWay(lab, size, cleanUp)], ...([rounds, figures, say] as const))));
+      failures.push(
+        ...(await runInterleaved([await standingBenchmark(lab, size, cleanUp)], ...([rounds, figures, say] as const))),
+      );
     return failures;
   },
   preview: async ({ options: { sizes, rounds }, lab, figures, cleanUp }) => {
-    const ways = await previewWays(lab, Math.max(...sizes), cleanUp);
-    return inTurns(ways, rounds, figures, say);
+    const benchmarks = await previewBenchmarks(lab, Math.max(...sizes), cleanUp);
+    return runInterleaved(benchmarks, rounds, figures, say);
   },
   "preview-changes": async ({ options, lab, figures, cleanUp }) => {
-    const ways = await changeWays(lab, Math.max(...options.sizes), cleanUp);
-    return inTurns(ways, options.rounds, figures, say);
+    const benchmarks = await changeBenchmarks(lab, Math.max(...options.sizes), cleanUp);
+    return runInterleaved(benchmarks, options.rounds, figures, say);
   },
   failover: async ({ options, lab, figures, cleanUp }) =>
-    inTurns([await shortTimeoutsWay(lab, cleanUp)], options.rounds, figures, say),
+    runInterleaved([await shortTimeoutsBenchmark(lab, cleanUp)], options.rounds, figures, say),
   drill: ({ options, ...bench }) =>
-    measureOutages({ ...bench, rounds: options.drillRounds, picture: join(options.out, "failover.svg"), say }),
+    measureOutages({ ...bench, rounds: options.drillRounds, chartFile: join(options.out, "failover.svg"), say }),
   writers: ({ options, lab, figures }) => measureWriters(lab, options.writerRounds, figures, say),
 };
 
@@ -89,7 +94,7 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
     });
     await write(failures);
   };
-  if (options.only.includes("size")) await part("size", () => inTurns(sizeWays(), rounds, figures, say));
+  if (options.only.includes("size")) await part("size", () => runInterleaved(sizeBenchmarks(), rounds, figures, say));
   if (!needsLab(options)) return print(figures);
   const name = `bench-${suite}`;
   // Where only clusters are measured, it tells the versions.
@@ -106,7 +111,7 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
   if (options.only.includes("clusters"))
     await part("clusters", () => measureClusters(...([suite, clusters, rounds, figures, cleanUp, say] as const)));
   if (options.only.includes("formation"))
-    await part("formation", () => inTurns(formationWays(suite, cleanUp), rounds, figures, say));
+    await part("formation", () => runInterleaved(formationBenchmarks(suite, cleanUp), rounds, figures, say));
   print(figures);
 }
 

@@ -3,7 +3,7 @@ import { loadavg } from "node:os";
 import type { Machine } from "./machine";
 
 /** How a part was measured. */
-export interface Circumstances {
+export interface RunConditions {
   /** When it was over, as ISO 8601 has it. */
   date: string;
   /** How often each thing was measured. */
@@ -20,7 +20,7 @@ export class Figures {
   /** By name, in the order of first appearance. */
   readonly values = new Map<string, number[]>();
   readonly partOf = new Map<string, string>();
-  readonly parts = new Map<string, Circumstances>();
+  readonly parts = new Map<string, RunConditions>();
   private part = "";
 
   /** What is added from now on belongs to the part, and what was known of it is forgotten. */
@@ -34,8 +34,8 @@ export class Figures {
       }
   }
 
-  end(circumstances: Circumstances): void {
-    this.parts.set(this.part, circumstances);
+  end(conditions: RunConditions): void {
+    this.parts.set(this.part, conditions);
   }
 
   add(name: string, value: number): void {
@@ -84,25 +84,24 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
-/** One thing that is measured: what it returns are seconds, or whatever unit its names say. */
-export interface Way {
+/** One benchmark. It returns its figures by name, in seconds unless the name has another unit. */
+export interface Benchmark {
   readonly name: string;
   readonly run: () => Promise<Record<string, number>>;
 }
 
 /**
- * Runs every way once, then every way again, and so on. A way that fails once is told and left out from then on; the
- * others go on.
+ * Runs every benchmark once in each round. A benchmark that fails is reported and left out of the later rounds.
  */
-export async function inTurns(
-  ways: readonly Way[],
+export async function runInterleaved(
+  benchmarks: readonly Benchmark[],
   rounds: number,
   figures: Figures,
   say: (line: string) => void,
 ): Promise<string[]> {
   const failed = new Map<string, string>();
   for (let round = 1; round <= rounds; round += 1)
-    for (const { name, run } of ways) {
+    for (const { name, run } of benchmarks) {
       if (failed.has(name)) continue;
       try {
         const measured = Object.entries(await run());

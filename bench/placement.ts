@@ -2,11 +2,11 @@
 import { labReset, type Lab } from "../lab";
 import { Sampler } from "../tests/cluster/harness/sampler";
 import { smtpStack } from "../tests/cluster/harness/stack";
-import type { Way } from "./measure";
+import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { byHand } from "./smtp";
 
-export async function placementWays(lab: Lab, cleanUp: (() => void)[]): Promise<Way[]> {
+export async function placementBenchmarks(lab: Lab, cleanUp: (() => void)[]): Promise<Benchmark[]> {
   const ours = await BenchProject.make(lab, smtpStack.program, cleanUp);
   const watched = (name: string, work: () => Promise<void>) => async (): Promise<Record<string, number>> => {
     await labReset(lab);

@@ -1,11 +1,11 @@
 /** What a preview of addresses in groups of five costs: where all of them are new, and where all of them change. */
 import { labReset, type Lab } from "../lab";
 import { idle } from "./handlers";
-import type { Way } from "./measure";
+import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { patchIn, program, questions, remoteCommands } from "./scale";
 
-export async function previewWays(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Way[]> {
+export async function previewBenchmarks(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Benchmark[]> {
   await labReset(lab);
   const empty = await BenchProject.make(lab, program(0), cleanUp);
   const project = await BenchProject.make(lab, program(size), cleanUp);
@@ -19,7 +19,7 @@ export async function previewWays(lab: Lab, size: number, cleanUp: (() => void)[
 }
 
 /** Makes that many, and has each of them get another interval of its monitor. */
-export async function changeWays(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Way[]> {
+export async function changeBenchmarks(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Benchmark[]> {
   await labReset(lab);
   await patchIn(lab, size);
   // Only the state is to be made, and Pulumi would write all of it after each resource.
@@ -36,7 +36,7 @@ export async function changeWays(lab: Lab, size: number, cleanUp: (() => void)[]
  * A preview and its baseline: the same program, state and provider, whose check and diff return at once. A round counts
  * only if the baseline ran no remote command, and the real preview ran some.
  */
-function withBaseline(name: string, project: BenchProject, text: string): Way[] {
+function withBaseline(name: string, project: BenchProject, text: string): Benchmark[] {
   const preview = (idleHandlers: string) => {
     project.change(text, { [idle]: idleHandlers, PACEMAKER_DEBUG: "1" });
     return project.run("preview");

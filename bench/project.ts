@@ -5,7 +5,7 @@ import type { TestContext } from "node:test";
 import type { Lab } from "../lab";
 import { makeProject, type Project } from "../tests/cluster/harness/project";
 import { succeeded, type Outcome } from "../tests/cluster/harness/pulumi";
-import { notingModules, Notes } from "./handlers";
+import { recordingModules, Notes } from "./handlers";
 
 let modules: string | undefined;
 
@@ -25,7 +25,7 @@ export class BenchProject {
     program: string,
     cleanUp: (() => void)[],
     env: Record<string, string> = {},
-    nodeModules = (modules ??= notingModules()),
+    nodeModules = (modules ??= recordingModules()),
   ): Promise<BenchProject> {
     // The harness asks of a test nothing but what is to be done at its end.
     const context = { after: (work: () => void) => cleanUp.push(work) } as unknown as TestContext;

@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { comparisons, goals } from "./goals";
-import { Figures, median, rounded, type Circumstances } from "./measure";
+import { Figures, median, rounded, type RunConditions } from "./measure";
 
 /** What is read back. The rest of the file is computed from it. */
 interface Stored {
-  parts: Record<string, Circumstances>;
+  parts: Record<string, RunConditions>;
   measured: Record<string, { part: string; values: number[] }>;
 }
 
@@ -19,11 +19,11 @@ export function readResults(folder: string): Figures {
 export function parseResults(text: string): Figures {
   const figures = new Figures();
   const { parts, measured } = JSON.parse(text) as Stored;
-  for (const [part, circumstances] of Object.entries(parts)) {
+  for (const [part, conditions] of Object.entries(parts)) {
     figures.begin(part);
     for (const [name, { part: owner, values }] of Object.entries(measured))
       if (owner === part) for (const value of values) figures.add(name, value);
-    figures.end(circumstances);
+    figures.end(conditions);
   }
   return figures;
 }

@@ -1,6 +1,6 @@
 /** Many primitives: addresses in groups of five. */
 import { labReset, type Lab } from "../lab";
-import type { Way } from "./measure";
+import type { Benchmark } from "./measure";
 import { BenchProject, type Run } from "./project";
 import { ssh, sshUntil } from "./ssh";
 
@@ -133,7 +133,7 @@ async function nothingToDo(project: BenchProject, size: number) {
 export const mostCompared = 100;
 
 /** Made in the first round, and there in all of them. */
-export async function standingWay(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Way> {
+export async function standingBenchmark(lab: Lab, size: number, cleanUp: (() => void)[]): Promise<Benchmark> {
   const project = await projectOf(lab, size, cleanUp);
   let made = false;
   return {
@@ -146,12 +146,16 @@ export async function standingWay(lab: Lab, size: number, cleanUp: (() => void)[
   };
 }
 
-export async function scaleWays(lab: Lab, sizes: readonly number[], cleanUp: (() => void)[]): Promise<Way[]> {
+export async function scaleBenchmarks(
+  lab: Lab,
+  sizes: readonly number[],
+  cleanUp: (() => void)[],
+): Promise<Benchmark[]> {
   const node = lab.nodes[0]!.name;
-  const ways: Way[] = [];
+  const benchmarks: Benchmark[] = [];
   for (const size of new Set([3, ...sizes])) {
     const project = await projectOf(lab, size, cleanUp);
-    ways.push({
+    benchmarks.push({
       name: `${size}: ours`,
       async run() {
         await labReset(lab);
@@ -161,7 +165,7 @@ export async function scaleWays(lab: Lab, sizes: readonly number[], cleanUp: (()
       },
     });
     if (!sizes.includes(size)) continue;
-    const timed = (name: string, command: string, text: string): Way => ({
+    const timed = (name: string, command: string, text: string): Benchmark => ({
       name: `${size}: ${name}`,
       async run() {
         await labReset(lab);
@@ -171,7 +175,7 @@ export async function scaleWays(lab: Lab, sizes: readonly number[], cleanUp: (()
         return { [`${size}: ${name}`]: (Date.now() - started) / 1000 };
       },
     });
-    ways.push(timed("raw patch", patching, patch(size)), timed("pcs -f", "sh -se", oneByOne(size)));
+    benchmarks.push(timed("raw patch", patching, patch(size)), timed("pcs -f", "sh -se", oneByOne(size)));
   }
-  return ways;
+  return benchmarks;
 }

@@ -3,7 +3,7 @@ import { labReset, type Lab } from "../lab";
 import { Prober } from "../tests/cluster/harness/prober";
 import { smtpStack } from "../tests/cluster/harness/stack";
 import { ansible } from "./ansible";
-import type { Way } from "./measure";
+import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { onAll, ssh, sshUntil } from "./ssh";
 
@@ -76,12 +76,19 @@ export async function timed(lab: Lab, name: string, work: () => Promise<void>): 
   }
 }
 
-export async function smtpWays(lab: Lab, cleanUp: (() => void)[], say: (line: string) => void): Promise<Way[]> {
+export async function smtpBenchmarks(
+  lab: Lab,
+  cleanUp: (() => void)[],
+  say: (line: string) => void,
+): Promise<Benchmark[]> {
   const ours = await BenchProject.make(lab, smtpStack.program, cleanUp);
   const empty = await BenchProject.make(lab, "", cleanUp);
   const playbook = await ansible(lab, cleanUp, say);
-  const way = (name: string, work: () => Promise<void>): Way => ({ name, run: () => timed(lab, name, work) });
-  const ways: Way[] = [
+  const benchmark = (name: string, work: () => Promise<void>): Benchmark => ({
+    name,
+    run: () => timed(lab, name, work),
+  });
+  const benchmarks: Benchmark[] = [
     {
       name: "ours",
       async run() {
@@ -115,9 +122,9 @@ export async function smtpWays(lab: Lab, cleanUp: (() => void)[], say: (line: st
         return { "an empty up": outcome.seconds };
       },
     },
-    way("by hand", () => byHand(lab)),
-    way("script", () => byScript(lab)),
-    ...(playbook ? [way("Ansible", playbook.smtp)] : []),
+    benchmark("by hand", () => byHand(lab)),
+    benchmark("script", () => byScript(lab)),
+    ...(playbook ? [benchmark("Ansible", playbook.smtp)] : []),
     {
       name: "raw patch",
       async run() {
@@ -129,7 +136,7 @@ export async function smtpWays(lab: Lab, cleanUp: (() => void)[], say: (line: st
       },
     },
   ];
-  return ways.map(({ name, run }) => ({
+  return benchmarks.map(({ name, run }) => ({
     name,
     async run() {
       if (name !== "an empty up") await labReset(lab);

@@ -30,8 +30,8 @@ export const usage = `Usage: npm run soak -- chaos|properties|preview|mail [OPTI
 chaos        changes two stacks by the Pulumi CLI on a lab, under faults, and looks after each round whether all is well
 properties   makes random configurations, has the package work on ours in each, on paper, and looks whether the rest of it,
              and what runs of it, is as it was
-preview      changes a random program at random, after an operator's hand on the cluster, and compares what
-             "npx pulumi-pacemaker preview" foresees with what Pacemaker then does. Both chaos and preview check in Pacemaker's
+preview      changes a random program at random, after an operator has changed the cluster, and compares what
+             "npx pulumi-pacemaker preview" predicts with what Pacemaker then does. Both chaos and preview check in Pacemaker's
              log that no resource starts where the programs forbid it
 mail         has swaks send to the address of a stack, cold and then hot, through one failover of each kind, and looks where
              each message is: accepted ones must be in exactly one mailbox or queue

@@ -18,7 +18,7 @@ import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { columns, faults, mailThroughFailovers, row, standbys } from "./mail/run";
-import { tally } from "./preview/judge";
+import { tally } from "./preview/verdict";
 import { holds, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
 import { runScenarios } from "./runScenarios";
@@ -93,7 +93,7 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
   const { suite } = lab;
   const log = options.log ?? join(tmpdir(), `soak-preview-${seed}.log`);
   const all: PreviewReport[] = [];
-  say(`${suite}, seed ${seed}; all that was foreseen and done goes to ${log}`);
+  say(`${suite}, seed ${seed}; all that was predicted and done goes to ${log}`);
   const report = (one: PreviewReport): void => {
     all.push(one);
     appendFileSync(log, `${JSON.stringify({ seed, suite, ...one })}\n`);
@@ -102,7 +102,7 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
     say(`  DOES NOT HOLD: seed ${seed}, round ${one.round.number}`);
     for (const text of [...one.wrong, one.programs ?? ""]) console.log(text);
     for (const [what, lines] of Object.entries({
-      foreseen: one.foreseen.map((lines) => lines.join(", or ")),
+      predicted: one.predicted.map((lines) => lines.join(", or ")),
       warned: one.warned,
       "the update failed": one.output?.split("\n") ?? [],
     }))
@@ -113,15 +113,15 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
     await previews(lab, options, say, report);
   } finally {
     const count = all.filter(({ verdict }) => verdict === "agrees").length;
-    console.log(formatTable(["kind of change", "foreseen"], tally(all)));
-    console.log(`${count} of ${all.length} were foreseen (seed ${seed}, ${suite})`);
+    console.log(formatTable(["kind of change", "predicted"], tally(all)));
+    console.log(`${count} of ${all.length} were predicted (seed ${seed}, ${suite})`);
     const others = all.filter(
-      ({ verdict, output, foreseen, happened }) =>
-        verdict === "agrees" && output === undefined && foreseen.some(([first = ""]) => !happened.includes(first)),
+      ({ verdict, output, predicted, happened }) =>
+        verdict === "agrees" && output === undefined && predicted.some(([first = ""]) => !happened.includes(first)),
     );
     console.log(`${others.length} of them went as the preview named second: another node, or back to the same`);
     const blind = all.filter(({ verdict }) => verdict === "blind spot");
-    console.log(`${blind.length} others depended on a promotion, which the preview cannot foresee`);
+    console.log(`${blind.length} others depended on a promotion, which the preview cannot predict`);
     const failed = all.filter((one) => !holds(one));
     const numbers = failed.map(({ round }) => round.number).join(", ");
     console.log(`${all.length - failed.length} rounds hold, ${failed.length} do not${numbers && `: ${numbers}`}`);

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Way } from "../measure";
+import type { Benchmark } from "../measure";
 
 export const sizeCommands = ["lint", "status", "graph", "adopt"] as const;
 
@@ -12,7 +12,7 @@ export const [smallSize, largeSize] = [300, 3000];
 export const sizeFigure = (command: string, size: number): string => `${command} of ${size} primitives, CPU time`;
 
 /** Each command runs in a process of its own, so that none pays for the memory that another one has left. */
-export function sizeWays(): Way[] {
+export function sizeBenchmarks(): Benchmark[] {
   return sizeCommands.map((command) => ({
     name: command,
     async run() {

@@ -63,7 +63,7 @@ export function servicesOf(set: number): Services {
       options: { ip: `10.${set >> 8}.${set & 255}.${host}`, cidr_netmask: "8" },
       ...more,
     });
-  const parts = [webGroup, mailServices, database, looseServices, troubled].map((part) =>
+  const parts = [webGroup, mailServices, database, looseServices, withFailures].map((part) =>
     part({ set, home, other, primitive, address }),
   );
   return {
@@ -162,7 +162,7 @@ function looseServices(context: Context): Services {
 }
 
 /** Resources that do not run, each for another reason. */
-function troubled({ set, primitive }: Context): Services {
+function withFailures({ set, primitive }: Context): Services {
   const stopped = (name: string, more: Partial<GeneratedPrimitive> = {}): GeneratedPrimitive =>
     primitive(`${name}${set}`, dummy, { nodes: [], ...more });
   return {

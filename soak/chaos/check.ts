@@ -11,20 +11,20 @@ const kinds =
   /\[(validation|configuration|connect|auth|trust|rights|quorum|conflict|timeout|unknown-outcome|cluster)\]/;
 
 /** What an error must not show to a person. */
-const insides = /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
+const stackTrace = /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
 
 /** Of a command that failed: each error says its kind, and so which row of docs/errors.md helps. */
-export function wordsOfFailure(outcome: Outcome, wasKilled: boolean): string[] {
+export function checkFailureOutput(outcome: Outcome, wasKilled: boolean): string[] {
   const found: string[] = [];
   if (outcome.output.includes("ended by the test")) found.push(`${outcome.command} did not end by itself`);
   if (outcome.code === 0 || wasKilled) return found;
-  if (insides.test(outcome.output)) found.push(`${outcome.command} failed and shows its insides`);
+  if (stackTrace.test(outcome.output)) found.push(`${outcome.command} failed with a stack trace`);
   if (!kinds.test(outcome.output)) found.push(`${outcome.command} failed and names no kind of error`);
   return found;
 }
 
 /** What a second "up" must be like. */
-export function wordsOfChange(outcome: Outcome): string[] {
+export function checkChangeOutput(outcome: Outcome): string[] {
   const { same = 0, ...others } = outcome.changes;
   if (outcome.code !== 0) return [`${outcome.command} failed`];
   if (Object.keys(others).length > 0 || same === 0)

@@ -6,13 +6,13 @@ import { violations, type Run } from "../constraints/invariant";
 import { readLogs } from "../constraints/log";
 import { emptyProgram } from "../constraints/program";
 import { describePrograms, describeViolation } from "../constraints/report";
-import { settled } from "../preview/hands";
+import { settled } from "../preview/manualChanges";
 import { settles } from "./check";
 import type { Round } from "./plan";
 
 export interface ConstraintChecks {
   /** To be called when the faults are healed, before the next `up`. */
-  healed(hasFault: boolean): Promise<void>;
+  repaired(hasFault: boolean): Promise<void>;
   /** To be called at the end of the round. Returns what does not hold. */
   finish(): Promise<string[]>;
 }
@@ -40,7 +40,7 @@ export async function watchConstraints(lab: Lab, round: Round): Promise<Constrai
     wrong.push(...found.map(describeViolation));
   };
   return {
-    async healed(hasFault) {
+    async repaired(hasFault) {
       run = { ...run, hasFault };
       // The next up completes an interrupted update, so the two are one run. After a destroy it is a run of its own.
       if (isDestroy) {

@@ -28,7 +28,7 @@ export type FaultKind = (typeof faultKinds)[number];
 /** Whether a fault can make Pacemaker stop a resource and start it elsewhere. The others only disturb a run. */
 export const mayCauseFailover = (kind: FaultKind): boolean => !/CLI|provider|ssh|by hand/.test(kind);
 
-export interface Scene {
+export interface FaultContext {
   readonly lab: Lab;
   /** The node that is struck. */
   readonly node: string;
@@ -39,12 +39,12 @@ export interface Scene {
 }
 
 /** Tells, in words, what it did; undefined where there was nothing to strike. It never throws for a node that is off. */
-type Strike = (scene: Scene) => Promise<string | undefined>;
-type Heal = (scene: Omit<Scene, "cli">) => Promise<void>;
+type Inject = (context: FaultContext) => Promise<string | undefined>;
+type Repair = (context: Omit<FaultContext, "cli">) => Promise<void>;
 
 interface Fault {
-  readonly strike: Strike;
-  readonly heal?: Heal;
+  readonly inject: Inject;
+  readonly repair?: Repair;
 }
 
 const shell = async (lab: Lab, node: string, script: string): Promise<string> => {
@@ -54,7 +54,7 @@ const shell = async (lab: Lab, node: string, script: string): Promise<string> =>
 
 /** Ends a daemon of the cluster at once; what watches it may start it again. */
 const killDaemon = (name: string): Fault => ({
-  async strike({ lab, node }) {
+  async inject({ lab, node }) {
     // The node's own processes alone are seen there.
     const pids = await shell(lab, node, `pids=$(pidof ${name}) && kill -KILL $pids && echo $pids`);
     return pids === "" ? undefined : `${name} (${pids}) on ${node}`;
@@ -81,12 +81,12 @@ const filler = "/tmp/chaos-filler";
 const handmade = "hand";
 
 export const faults: Record<FaultKind, Fault> = {
-  "kill CLI": { strike: async ({ cli }) => endFamily(cli, ([program]) => program?.split("/").at(-1) === "pulumi") },
+  "kill CLI": { inject: async ({ cli }) => endFamily(cli, ([program]) => program?.split("/").at(-1) === "pulumi") },
   "kill provider": {
-    strike: async ({ cli }) => endFamily(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
+    inject: async ({ cli }) => endFamily(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
   },
   "kill ssh sessions": {
-    async strike({ lab }) {
+    async inject({ lab }) {
       const established = "ss -Htnp state established '( sport = :22 )'";
       const killed = await Promise.all(
         lab.nodes.map(({ name }) =>
@@ -102,11 +102,11 @@ export const faults: Record<FaultKind, Fault> = {
     },
   },
   "kill sshd": {
-    async strike({ lab, node }) {
+    async inject({ lab, node }) {
       const pids = await shell(lab, node, `${sshds}; kill -KILL $pids && echo $pids`);
       return pids === "" ? undefined : `sshd (${pids}) on ${node}`;
     },
-    async heal({ lab, node }) {
+    async repair({ lab, node }) {
       await shell(lab, node, "systemctl reset-failed ssh; systemctl start ssh");
     },
   },
@@ -116,21 +116,21 @@ export const faults: Record<FaultKind, Fault> = {
   "kill pacemakerd": killDaemon("pacemakerd"),
   "kill corosync": killDaemon("corosync"),
   "power off": {
-    async strike({ lab, node }) {
+    async inject({ lab, node }) {
       await stopNode(lab, node);
       return node;
     },
-    heal: ({ lab, node }) => startNode(lab, node),
+    repair: ({ lab, node }) => startNode(lab, node),
   },
   "cut link": {
-    async strike({ lab, node }) {
+    async inject({ lab, node }) {
       await cutNode(lab, node);
       return node;
     },
-    heal: ({ lab, node }) => healNode(lab, node),
+    repair: ({ lab, node }) => healNode(lab, node),
   },
   "fill /tmp": {
-    async strike({ lab, node }) {
+    async inject({ lab, node }) {
       const left = await shell(
         lab,
         node,
@@ -138,39 +138,39 @@ export const faults: Record<FaultKind, Fault> = {
       );
       return `${node}, ${left} KB left`;
     },
-    async heal({ lab, node }) {
+    async repair({ lab, node }) {
       await shell(lab, node, `rm -f ${filler}`);
     },
   },
   "stop sshd": {
-    async strike({ lab, node }) {
+    async inject({ lab, node }) {
       const pids = await shell(lab, node, `${sshds}; kill -STOP $pids && echo $pids`);
       return pids === "" ? undefined : `sshd (${pids}) on ${node}`;
     },
-    async heal({ lab, node }) {
+    async repair({ lab, node }) {
       await shell(lab, node, `${sshds} && kill -CONT $pids`);
     },
   },
   "stop pacemaker-based": {
-    async strike({ lab, node }) {
+    async inject({ lab, node }) {
       const pid = await shell(lab, node, "pid=$(pidof pacemaker-based) && kill -STOP $pid && echo $pid");
       return pid === "" ? undefined : `pacemaker-based (${pid}) on ${node}`;
     },
-    async heal({ lab, node }) {
+    async repair({ lab, node }) {
       await shell(lab, node, "pid=$(pidof pacemaker-based) && kill -CONT $pid");
     },
   },
   standby: {
-    async strike({ lab, node, other }) {
+    async inject({ lab, node, other }) {
       await shell(lab, other, `pcs node standby ${node}`);
       return node;
     },
-    async heal({ lab, node, other }) {
+    async repair({ lab, node, other }) {
       await shell(lab, other, `pcs node unstandby ${node}`);
     },
   },
   ban: {
-    async strike({ lab, node, other }) {
+    async inject({ lab, node, other }) {
       const text = await cibText(lab, other).catch(() => "");
       const ids = [...text.matchAll(/<(?:primitive|group) id="([^"]+)"/g)]
         .map(([, id]) => id!)
@@ -179,7 +179,7 @@ export const faults: Record<FaultKind, Fault> = {
       await shell(lab, other, ids.map((id) => `crm_resource --ban --resource ${id} --node ${node}`).join("; "));
       return `${ids.join(", ")} from ${node}`;
     },
-    async heal({ lab, node, other }) {
+    async repair({ lab, node, other }) {
       await shell(
         lab,
         other,
@@ -190,7 +190,7 @@ export const faults: Record<FaultKind, Fault> = {
     },
   },
   "write by hand": {
-    async strike({ lab, other }) {
+    async inject({ lab, other }) {
       // Resources that never run, an attribute and a property, by pcs and by cibadmin, for some seconds.
       await shell(
         lab,
@@ -204,7 +204,7 @@ export const faults: Record<FaultKind, Fault> = {
       );
       return `three resources on ${other}`;
     },
-    async heal({ lab, other }) {
+    async repair({ lab, other }) {
       await shell(
         lab,
         other,

@@ -76,7 +76,7 @@ export function planRound(number: number, before: Programs, options: PlanOptions
   const count = isQuick || random.chance(0.7) ? 1 : 2;
   const faults = Array.from({ length: count }, (): PlannedFault => {
     const kind = random.pick(options.kinds ?? faultKinds);
-    const lasting = random.chance(isQuick ? 0 : 0.3) ? undefined : random.between(1, isQuick ? 3 : 12);
+    const duration = random.chance(isQuick ? 0 : 0.3) ? undefined : random.between(1, isQuick ? 3 : 12);
     return {
       kind,
       node: random.between(0, options.nodes - 1),
@@ -84,7 +84,7 @@ export function planRound(number: number, before: Programs, options: PlanOptions
       moment: random.chance(0.6)
         ? { step: random.pick([...["staging", "stopping", "change 1", "change 2", "change 3"]]) }
         : { seconds: random.between(20, 70) / 10 },
-      ...(lasting === undefined ? {} : { seconds: lasting }),
+      ...(duration === undefined ? {} : { seconds: duration }),
     };
   });
   const constrained = planConstrained(

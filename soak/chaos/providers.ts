@@ -5,7 +5,7 @@ import type { Project } from "../../tests/cluster/harness/project";
 import { settles } from "./check";
 
 /** The environment under which `leftProviders` can tell which processes have loaded the provider. */
-export const notingProviders = { NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "noteProvider.cjs"))}` };
+export const recordingProviders = { NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "noteProvider.cjs"))}` };
 
 /** A provider finishes its current change for up to 60 seconds after its CLI has gone, and then closes its connections. */
 const secondsToEnd = 70;

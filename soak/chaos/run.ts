@@ -9,7 +9,7 @@ import { makeUnit } from "../../tests/cluster/life/programs";
 import { changesIn, watched, type Step } from "../../tests/cluster/life/interrupt";
 import { setTickets } from "../constraints/cluster";
 import { ticketNames } from "../constraints/generate";
-import { settled } from "../preview/hands";
+import { settled } from "../preview/manualChanges";
 import {
   clearLeftovers,
   enabledUnits,
@@ -17,14 +17,14 @@ import {
   marks,
   placement,
   verify,
-  wordsOfChange,
-  wordsOfFailure,
+  checkChangeOutput,
+  checkFailureOutput,
 } from "./check";
 import { watchConstraints } from "./constraints";
 import { faults, mayCauseFailover } from "./faults";
 import { foreignConfiguration, makeForeign } from "./foreign";
 import { makeResources } from "./handmade";
-import { heal, sceneOf } from "./heal";
+import { repair, faultContextOf } from "./repair";
 import {
   describe,
   planRound,
@@ -37,7 +37,7 @@ import {
   type Round,
   type Verb,
 } from "./plan";
-import { leftProviders, notingProviders } from "./providers";
+import { leftProviders, recordingProviders } from "./providers";
 import { allUnits, stackNames, type StackName } from "./stacks";
 
 export interface ChaosOptions extends PlanOptions {
@@ -49,7 +49,7 @@ export interface RoundReport {
   readonly round: Round;
   readonly seconds: number;
   /** What the faults struck; undefined where there was nothing to strike. */
-  readonly struck: (string | undefined)[];
+  readonly injected: (string | undefined)[];
   /** How the CLIs ended under the faults. */
   readonly codes: Record<StackName, number>;
   /** What does not hold: none, where all is well. */
@@ -62,11 +62,11 @@ type Projects = Record<StackName, Project>;
 
 /** What is to be done at the end, last things first, in the words of a test. */
 export class Cleanup {
-  private readonly works: (() => unknown)[] = [];
-  readonly context = { after: (work: () => unknown) => this.works.push(work) } as unknown as TestContext;
+  private readonly scriptsByKind: (() => unknown)[] = [];
+  readonly context = { after: (work: () => unknown) => this.scriptsByKind.push(work) } as unknown as TestContext;
 
   async run(): Promise<void> {
-    for (const work of this.works.splice(0).reverse()) await work();
+    for (const work of this.scriptsByKind.splice(0).reverse()) await work();
   }
 }
 
@@ -81,7 +81,7 @@ async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Pr
       const project = await makeProject(cleanup.context, lab, {
         program: sourceFor(stack, programs),
         name: `chaos-${stack}`,
-        env: notingProviders,
+        env: recordingProviders,
       });
       const outcome = await project.up();
       if (outcome.code !== 0) throw new Error(`stack ${stack} cannot be made:\n${outcome.output}`);
@@ -109,10 +109,10 @@ export async function chaos(
 ): Promise<void> {
   const started = Date.now();
   let programs = programsBefore(options.from, options);
-  let scene: { projects: Projects; cleanup: Cleanup } | undefined;
+  let deployed: { projects: Projects; cleanup: Cleanup } | undefined;
   const end = async (): Promise<void> => {
-    const { cleanup } = scene ?? {};
-    scene = undefined;
+    const { cleanup } = deployed ?? {};
+    deployed = undefined;
     if (!cleanup) return;
     await labReset(lab);
     await cleanup.run();
@@ -124,17 +124,17 @@ export async function chaos(
         return;
       }
       const round = planRound(options.from + index, programs, options);
-      if (!scene) {
+      if (!deployed) {
         await labReset(lab);
         const cleanup = new Cleanup();
-        scene = { cleanup, projects: {} as Projects };
-        scene.projects = await setUp(lab, cleanup, programs);
+        deployed = { cleanup, projects: {} as Projects };
+        deployed.projects = await setUp(lab, cleanup, programs);
       }
       say(`round ${round.number}: ${describe(round)}`);
-      const done = await play(lab, scene.projects, round, say).catch((error: Error): RoundReport => ({
+      const done = await runRound(lab, deployed.projects, round, say).catch((error: Error): RoundReport => ({
         round,
         seconds: 0,
-        struck: [],
+        injected: [],
         codes: { a: -1, b: -1 },
         wrong: [`the round broke off: ${error.stack ?? error.message}`],
         outputs: [],
@@ -174,7 +174,7 @@ async function upAgain(project: Project, before: string): Promise<Outcome> {
   return /, interrupted while deleting/.test(outcome.output) ? project.up(["--refresh"]) : outcome;
 }
 
-async function play(lab: Lab, projects: Projects, round: Round, say: (line: string) => void): Promise<RoundReport> {
+async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: string) => void): Promise<RoundReport> {
   const started = Date.now();
   const after = programsAfter(round);
   const wrong: string[] = [];
@@ -184,19 +184,19 @@ async function play(lab: Lab, projects: Projects, round: Round, say: (line: stri
   const foreign = await foreignConfiguration(lab);
   const constraints = await watchConstraints(lab, round);
 
-  const { outcomes, struck } = await underFaults(lab, projects, round, say);
+  const { outcomes, injected } = await underFaults(lab, projects, round, say);
   const killed = (stack: StackName): boolean =>
     round.faults.some(
       (fault, index) =>
-        struck[index] !== undefined && fault.stack === stack && ["kill CLI", "kill provider"].includes(fault.kind),
+        injected[index] !== undefined && fault.stack === stack && ["kill CLI", "kill provider"].includes(fault.kind),
     );
   for (const stack of stackNames) {
     outputs.push(shown(`${stack} under faults`, outcomes[stack]));
-    wrong.push(...wordsOfFailure(outcomes[stack], killed(stack)));
+    wrong.push(...checkFailureOutput(outcomes[stack], killed(stack)));
   }
-  await heal(lab, round.faults);
-  await constraints.healed(
-    round.faults.some(({ kind }, index) => struck[index] !== undefined && mayCauseFailover(kind)),
+  await repair(lab, round.faults);
+  await constraints.repaired(
+    round.faults.some(({ kind }, index) => injected[index] !== undefined && mayCauseFailover(kind)),
   );
   // A CLI that was killed leaves its lock.
   for (const stack of stackNames)
@@ -213,11 +213,11 @@ async function play(lab: Lab, projects: Projects, round: Round, say: (line: stri
   for (const [stack, outcome] of await both((one) => outcomes[one].output)) {
     outputs.push(shown(`${stack}, the next up`, outcome));
     if (outcome.code !== 0) wrong.push(`${stack}: the next up fails`);
-    wrong.push(...wordsOfFailure(outcome, false));
+    wrong.push(...checkFailureOutput(outcome, false));
   }
   for (const [stack, outcome] of await both(() => "")) {
     outputs.push(shown(`${stack}, the one after it`, outcome));
-    wrong.push(...wordsOfChange(outcome).map((line) => `${stack}: ${line}`));
+    wrong.push(...checkChangeOutput(outcome).map((line) => `${stack}: ${line}`));
   }
   wrong.push(
     ...(await placement(lab, after)),
@@ -233,7 +233,7 @@ async function play(lab: Lab, projects: Projects, round: Round, say: (line: stri
     for (const line of await leftProviders(projects[stack])) wrong.push(`${stack}: ${line}`);
   const seconds = (Date.now() - started) / 1000;
   const codes = { a: outcomes.a.code, b: outcomes.b.code };
-  return { round, seconds, struck, codes, wrong, outputs };
+  return { round, seconds, injected, codes, wrong, outputs };
 }
 
 /** What is there before the program says so: resources to take over, and units as an installation leaves them. */
@@ -255,25 +255,25 @@ async function underFaults(
   projects: Projects,
   round: Round,
   say: (line: string) => void,
-): Promise<{ outcomes: Record<StackName, Outcome>; struck: (string | undefined)[] }> {
+): Promise<{ outcomes: Record<StackName, Outcome>; injected: (string | undefined)[] }> {
   const pids: Record<StackName, number> = { a: 0, b: 0 };
-  const struck: (string | undefined)[] = round.faults.map(() => undefined);
+  const injected: (string | undefined)[] = round.faults.map(() => undefined);
   const begun = round.faults.map(() => false);
   const working: Promise<unknown>[] = [];
   let isOver = false;
 
-  const strike = async (fault: PlannedFault, index: number): Promise<void> => {
+  const inject = async (fault: PlannedFault, index: number): Promise<void> => {
     if (isOver || begun[index]) return;
     begun[index] = true;
-    const scene = sceneOf(lab, fault, pids[fault.stack]);
-    struck[index] = await faults[fault.kind].strike(scene);
-    say(`  ${fault.kind}: ${struck[index] ?? "nothing was there"}`);
+    const deployed = faultContextOf(lab, fault, pids[fault.stack]);
+    injected[index] = await faults[fault.kind].inject(deployed);
+    say(`  ${fault.kind}: ${injected[index] ?? "nothing was there"}`);
     if (fault.seconds === undefined) return;
     await sleep(fault.seconds * 1000);
-    await faults[fault.kind].heal?.(scene);
+    await faults[fault.kind].repair?.(deployed);
   };
   const begin = (fault: PlannedFault, index: number): void => {
-    working.push(strike(fault, index).catch((error: Error) => say(`  ${fault.kind} failed: ${error.message}`)));
+    working.push(inject(fault, index).catch((error: Error) => say(`  ${fault.kind} failed: ${error.message}`)));
   };
   const timers = round.faults.map((fault, index) => {
     const { moment } = fault;
@@ -295,7 +295,7 @@ async function underFaults(
   isOver = true;
   for (const timer of timers) clearTimeout(timer);
   await Promise.all(working);
-  return { outcomes, struck };
+  return { outcomes, injected };
 }
 
 function shown(what: string, { code, seconds, output }: Outcome): string {
@@ -304,9 +304,9 @@ function shown(what: string, { code, seconds, output }: Outcome): string {
 
 /** The lines that are only in one of them. */
 function differenceOf(before: string, now: string): string {
-  const [old, young] = [before.split("\n"), now.split("\n")];
+  const [old, current] = [before.split("\n"), now.split("\n")];
   return [
-    ...old.filter((line) => !young.includes(line)).map((line) => `- ${line}`),
-    ...young.filter((line) => !old.includes(line)).map((line) => `+ ${line}`),
+    ...old.filter((line) => !current.includes(line)).map((line) => `- ${line}`),
+    ...current.filter((line) => !old.includes(line)).map((line) => `+ ${line}`),
   ].join("\n");
 }

@@ -35,20 +35,24 @@ export interface Situation {
 }
 
 /** The reasons why the program forbids the action. There are none if it allows it. */
-export function objections(program: Program, action: Action, situation: Situation): string[] {
+export function brokenRules(program: Program, action: Action, situation: Situation): string[] {
   const service = serviceWith(program, action.id);
   if (!service) return [`it has no ${action.id}`];
   return [
-    ...groupObjections(service, action, situation),
+    ...brokenGroupRules(service, action, situation),
     ...program.constraints.flatMap((constraint) => {
       if (!constraint.services.includes(service.name)) return [];
-      const reason = objection(program, constraint, service, action, situation);
+      const reason = brokenRule(program, constraint, service, action, situation);
       return reason === undefined ? [] : [`${reason} (${constraintId(program, constraint)})`];
     }),
   ];
 }
 
-function groupObjections({ primitives, clone }: Service, { task, id, node }: Action, { running }: Situation): string[] {
+function brokenGroupRules(
+  { primitives, clone }: Service,
+  { task, id, node }: Action,
+  { running }: Situation,
+): string[] {
   if (task === "promote") return clone?.promotable ? [] : ["it is not promotable"];
   const previous = primitives[primitives.findIndex((one) => one.id === id) - 1];
   return !previous || running.some((one) => one.id === previous.id && one.node === node)
@@ -56,7 +60,7 @@ function groupObjections({ primitives, clone }: Service, { task, id, node }: Act
     : [`${previous.id}, the member before it, does not run on ${node}`];
 }
 
-function objection(
+function brokenRule(
   program: Program,
   constraint: Constraint,
   service: Service,
@@ -64,7 +68,7 @@ function objection(
   situation: Situation,
 ): string | undefined {
   if (constraint.kind === "order")
-    return action.task === "start" ? orderObjection(program, constraint, service, situation) : undefined;
+    return action.task === "start" ? brokenOrder(program, constraint, service, situation) : undefined;
   if (constraint.role === "Promoted" && action.task !== "promote") return undefined;
   switch (constraint.kind) {
     case "location":
@@ -76,11 +80,11 @@ function objection(
         ? undefined
         : `the ticket ${constraint.ticket} is not granted`;
     case "colocation":
-      return colocationObjection(program, constraint, service, action, situation);
+      return brokenColocation(program, constraint, service, action, situation);
   }
 }
 
-function colocationObjection(
+function brokenColocation(
   program: Program,
   constraint: Colocation,
   service: Service,
@@ -101,7 +105,7 @@ function colocationObjection(
   return score === "INFINITY" && !nodes.includes(node) ? `${name} is not ${state} on ${node}` : undefined;
 }
 
-function orderObjection(
+function brokenOrder(
   program: Program,
   constraint: Order,
   service: Service,

@@ -2,7 +2,7 @@
 import type { Lab } from "../../lab";
 import { cib, onNode } from "../../tests/cluster/harness/cluster";
 import { all, one, parseXml } from "../../tests/cluster/harness/xml";
-import { objections, servicesThatMustRun, type Instance } from "./allowed";
+import { brokenRules, servicesThatMustRun, type Instance } from "./allowed";
 import type { Deployment } from "./evolve";
 import { ticketNames } from "./generate";
 import { relevantLines } from "./log";
@@ -65,7 +65,7 @@ export async function differencesFrom(lab: Lab, { program, tickets }: Deployment
     ...present.filter((id) => !declared.includes(id)).map((id) => `${id} is in the CIB, but not in the program`),
     ...declared.filter((id) => !present.includes(id)).map((id) => `${id} is in the program, but not in the CIB`),
     ...running.flatMap(({ id, node, isPromoted }) =>
-      objections(program, { id, node, task: isPromoted ? "promote" : "start" }, situation).map(
+      brokenRules(program, { id, node, task: isPromoted ? "promote" : "start" }, situation).map(
         (reason) => `${id} runs on ${node}, but ${reason}`,
       ),
     ),

@@ -55,7 +55,7 @@ export function randomConstraint(
   ]),
 ): Constraint | undefined {
   const earlier = program.services.slice(0, program.services.indexOf(service));
-  return makers[kind]({ ...draft, service, earlier });
+  return generators[kind]({ ...draft, service, earlier });
 }
 
 const promotedRole = (service: Service, random: Random, chance: number) =>
@@ -146,4 +146,4 @@ function ticket(draft: Draft): Constraint {
   return { ...common, form: "class", services: [service.name], ...(role && { role }) };
 }
 
-const makers = { location, colocation, order, ticket };
+const generators = { location, colocation, order, ticket };

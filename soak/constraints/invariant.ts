@@ -2,7 +2,7 @@
  * The invariant: during a run, Pacemaker starts or promotes a resource only where the old or the new program allows it,
  * and never starts one that is being deleted.
  */
-import { objections, type Instance } from "./allowed";
+import { brokenRules, type Instance } from "./allowed";
 import type { History, LoggedAction, LoggedChange } from "./log";
 import { constraintId, generatedId, outermost, primitivesOf, serviceWith, type Program } from "./program";
 
@@ -53,7 +53,7 @@ function judge(
   const owners = ownersOf(run, id, changes);
   const forbidden = owners.map((name) => ({
     name: name === "next" ? "new" : name,
-    reasons: objections(run[name], action, situation),
+    reasons: brokenRules(run[name], action, situation),
   }));
   if (forbidden.every(({ reasons }) => reasons.length > 0))
     return {

@@ -20,7 +20,7 @@ export interface Sender {
 }
 
 /** How long a message that nobody takes is sent again once no further ones are begun, in milliseconds. */
-const patience = 120_000;
+const timeoutMs = 120_000;
 
 /** @param run stands in each Message-ID */
 export function startSender(lab: Lab, run: string): Sender {
@@ -41,7 +41,7 @@ export function startSender(lab: Lab, run: string): Sender {
   return {
     accepted: () => messages.filter(({ attempts }) => attempts.includes("accepted")).length,
     async finish() {
-      end = Date.now() + patience;
+      end = Date.now() + timeoutMs;
       await Promise.all(working);
       return messages;
     },

@@ -8,13 +8,13 @@ import { readLogs } from "../constraints/log";
 import { describePrograms, describeViolation } from "../constraints/report";
 import { sourceOf } from "../constraints/source";
 import type { ConstraintRound } from "./constraintPlan";
-import { settled } from "./hands";
-import { foreseenByInstance, happenedByInstance } from "./instances";
-import { judge } from "./judge";
+import { settled } from "./manualChanges";
+import { predictedByInstance, happenedByInstance } from "./instances";
+import { judge } from "./verdict";
 import type { PreviewReport } from "./run";
-import { preview, warningsIn } from "./scene";
+import { preview, warningsIn } from "./project";
 
-export async function playWithConstraints(lab: Lab, project: Project, round: ConstraintRound): Promise<PreviewReport> {
+export async function runConstraintRound(lab: Lab, project: Project, round: ConstraintRound): Promise<PreviewReport> {
   const { number, operations, before, deployment } = round;
   const { program, tickets } = deployment;
   if (tickets.join() !== before.tickets.join()) {
@@ -42,8 +42,8 @@ export async function playWithConstraints(lab: Lab, project: Project, round: Con
     ? ["the update failed, although Pacemaker can place the program"]
     : await differencesFrom(lab, deployment);
   const wrong = [...violations(run, history).map(describeViolation), ...broken];
-  const told = {
-    foreseen: foreseenByInstance(printed),
+  const comparison = {
+    predicted: predictedByInstance(printed),
     happened: happenedByInstance(runningBefore, await runningInstances(lab), history.actions),
     warned: warningsIn(printed),
   };
@@ -54,10 +54,10 @@ export async function playWithConstraints(lab: Lab, project: Project, round: Con
     [...before.program.constraints, ...program.constraints].some((one) =>
       one.kind === "order" ? one.firstAction === "promote" : one.kind === "colocation" && one.withRole === "Promoted",
     );
-  const verdict = judge({ ...told, failed });
+  const verdict = judge({ ...comparison, failed });
   return {
-    round: { number, operations, hands: [] },
-    ...told,
+    round: { number, operations, manualChanges: [] },
+    ...comparison,
     verdict: verdict === "differs" && isBlindSpot ? "blind spot" : verdict,
     wrong,
     isBroken: broken.length > 0,

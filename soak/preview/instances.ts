@@ -1,9 +1,9 @@
-/** What was foreseen and what happened, in the same words, with one line for each instance of a clone. */
+/** What was predicted and what happened, in the same words, with one line for each instance of a clone. */
 import { choices, type Effects } from "../../tests/cluster/life/happened";
 import type { Action, Instance } from "../constraints/allowed";
 
 /** For each instance, the lines of which one must come true. Changes of role are left out. */
-export function foreseenByInstance({ effects }: Effects): string[][] {
+export function predictedByInstance({ effects }: Effects): string[][] {
   const single = effects
     .filter(({ what }) => what !== "is promoted" && what !== "is demoted")
     .flatMap((effect) => {

@@ -3,7 +3,7 @@ import { evolve, idOf, type Handmade, type StackState } from "../chaos/stacks";
 import { Random } from "../random";
 
 /** What somebody does by hand before the program is changed, and undoes after it. */
-export const handKinds = [
+export const manualChangeKinds = [
   "standby",
   "avoids",
   "prefers",
@@ -13,10 +13,10 @@ export const handKinds = [
   "disabled",
   "failed",
 ] as const;
-export type HandKind = (typeof handKinds)[number];
+export type ManualChangeKind = (typeof manualChangeKinds)[number];
 
-export interface Hand {
-  readonly kind: HandKind;
+export interface ManualChange {
+  readonly kind: ManualChangeKind;
   /** The node, by its place in the list. */
   readonly node: number;
   /** A group, or a resource that stands alone, as it is before the change. */
@@ -25,7 +25,7 @@ export interface Hand {
 
 export interface PreviewRound {
   readonly number: number;
-  readonly hands: readonly Hand[];
+  readonly manualChanges: readonly ManualChange[];
   readonly state: StackState;
   /** Each operation with what it is about. */
   readonly operations: readonly string[];
@@ -43,8 +43,8 @@ export function topsOf(state: StackState): string[] {
 export function planRound(seed: number, number: number, before: StackState, nodes: number): PreviewRound {
   const random = new Random(seed, number, "preview");
   const count = random.pick([0, 1, 1, 2]);
-  const hands = random
-    .shuffle(handKinds)
+  const manualChanges = random
+    .shuffle(manualChangeKinds)
     .slice(0, count)
     .map((kind) => ({ kind, node: random.between(0, nodes - 1), resource: random.pick(topsOf(before)) }));
   const groups = Object.keys(before.groups);
@@ -52,12 +52,12 @@ export function planRound(seed: number, number: number, before: StackState, node
     const group = random.pick(groups);
     const state = dissolved(before, group);
     const operations = [`dissolve ${group}`];
-    return { number, hands, state, operations, handmade: [] };
+    return { number, manualChanges, state, operations, handmade: [] };
   }
   // Chance may find nothing to change, and then there is nothing to foresee.
   let evolution = evolve("a", before, random);
   while (evolution.operations.length === 0) evolution = evolve("a", before, random);
-  return { number, hands, ...evolution };
+  return { number, manualChanges, ...evolution };
 }
 
 /** The members stand alone afterwards. */
@@ -69,7 +69,7 @@ function dissolved(before: StackState, group: string): StackState {
 }
 
 /** In a line. */
-export function describe({ hands, operations }: PreviewRound): string {
-  const by = hands.map(({ kind, node, resource }) => `${kind} (${resource}, node ${String(node + 1)})`);
+export function describe({ manualChanges, operations }: PreviewRound): string {
+  const by = manualChanges.map(({ kind, node, resource }) => `${kind} (${resource}, node ${String(node + 1)})`);
   return `${operations.join(", ")}${by.length > 0 ? `; by hand: ${by.join(", ")}` : ""}`;
 }

@@ -1,4 +1,4 @@
-/** Random programs and changes: what the preview foresees, held against what Pacemaker then does. */
+/** Random programs and changes: what the preview predicts, held against what Pacemaker then does. */
 import { labReset, type Lab } from "../../lab";
 import type { Project } from "../../tests/cluster/harness/project";
 import { choices, happenedSince, momentOf } from "../../tests/cluster/life/happened";
@@ -10,11 +10,11 @@ import { setTickets } from "../constraints/cluster";
 import { ticketNames } from "../constraints/generate";
 import { sourceOf } from "../constraints/source";
 import { constraintRounds, hasConstraints } from "./constraintPlan";
-import { playWithConstraints } from "./constraintRun";
-import { byHand, settled, undone } from "./hands";
-import { judge, type Verdict } from "./judge";
+import { runConstraintRound } from "./constraintRun";
+import { applyManualChanges, settled, undoManualChanges } from "./manualChanges";
+import { judge, type Verdict } from "./verdict";
 import { describe, planRound, type PreviewRound } from "./plan";
-import { deploy, preview, warningsIn } from "./scene";
+import { deploy, preview, warningsIn } from "./project";
 
 export interface PreviewOptions {
   readonly seed: number;
@@ -26,9 +26,9 @@ export interface PreviewReport {
   readonly round: Pick<PreviewRound, "number" | "operations" | "hands">;
   readonly verdict: Verdict;
   /** In the same words: "web moves from node-01 to node-02"; by resource, with the other nodes that the preview names. */
-  readonly foreseen: readonly (readonly string[])[];
+  readonly predicted: readonly (readonly string[])[];
   readonly happened: readonly string[];
-  /** What the preview said would be refused, or would not run. */
+  /** What the preview predicted to be refused, or not to run. */
   readonly warned: readonly string[];
   /** What Pacemaker did although the programs forbid it, and how the cluster differs from the new program. */
   readonly wrong: readonly string[];
@@ -48,7 +48,7 @@ interface PlannedRound {
   readonly description: string;
   /** Brings an empty cluster to the state before the round. */
   setUp(cleanup: Cleanup): Promise<Project>;
-  play(project: Project): Promise<PreviewReport>;
+  run(project: Project): Promise<PreviewReport>;
 }
 
 function withConstraints(lab: Lab, seed: number, last: number): PlannedRound[] {
@@ -64,7 +64,7 @@ function withConstraints(lab: Lab, seed: number, last: number): PlannedRound[] {
       await settled(lab);
       return project;
     },
-    play: (project) => playWithConstraints(lab, project, round),
+    run: (project) => runConstraintRound(lab, project, round),
   }));
 }
 
@@ -83,15 +83,15 @@ function withOperator(lab: Lab, seed: number, last: number): PlannedRound[] {
         for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
         return deploy(lab, cleanup, source);
       },
-      play: (project) => play(lab, project, round),
+      run: (project) => run(lab, project, round),
     });
   }
   return rounds;
 }
 
-async function play(lab: Lab, project: Project, round: PreviewRound): Promise<PreviewReport> {
+async function run(lab: Lab, project: Project, round: PreviewRound): Promise<PreviewReport> {
   await makeResources(lab, round.handmade);
-  await byHand(lab, round.hands);
+  await applyManualChanges(lab, round.manualChanges);
   project.writeProgram(programFor(round.state));
   const before = await momentOf(lab);
   const printed = await preview(project);
@@ -101,12 +101,12 @@ async function play(lab: Lab, project: Project, round: PreviewRound): Promise<Pr
   await settled(lab);
   const happened = await happenedSince(lab, before);
   const warned = warningsIn(printed);
-  const told = choices(printed);
+  const prediction = choices(printed);
   const failed = code !== 0;
-  await undone(lab, round.hands);
-  const verdict = judge({ foreseen: told, happened, warned, failed });
+  await undoManualChanges(lab, round.manualChanges);
+  const verdict = judge({ predicted: prediction, happened, warned, failed });
   return {
-    ...{ round, foreseen: told, happened, warned },
+    ...{ round, predicted: prediction, happened, warned },
     verdict,
     wrong: [],
     isBroken: failed || verdict === "differs",
@@ -116,9 +116,9 @@ async function play(lab: Lab, project: Project, round: PreviewRound): Promise<Pr
 
 function abortedRound(number: number, error: Error): PreviewReport {
   return {
-    round: { number, operations: [], hands: [] },
+    round: { number, operations: [], manualChanges: [] },
     verdict: "differs",
-    ...{ foreseen: [], happened: [], warned: [] },
+    ...{ predicted: [], happened: [], warned: [] },
     wrong: [`the round was aborted: ${error.stack ?? error.message}`],
     isBroken: true,
   };
@@ -159,7 +159,7 @@ export async function previews(
         let done: PreviewReport;
         try {
           project ??= await round.setUp(cleanup);
-          done = await round.play(project);
+          done = await round.run(project);
         } catch (error) {
           done = abortedRound(round.number, error as Error);
         }

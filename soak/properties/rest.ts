@@ -63,11 +63,11 @@ export function statesOf(status: string): string {
 }
 
 export function differenceOf(before: string, now: string): string {
-  const [old, young] = [before.split("\n"), now.split("\n")];
+  const [old, current] = [before.split("\n"), now.split("\n")];
   return [
-    ...old.filter((line) => !young.includes(line)).map((line) => `- ${line}`),
-    ...young.filter((line) => !old.includes(line)).map((line) => `+ ${line}`),
-    ...(old.length === young.length && before !== now && [...old].sort().join() === [...young].sort().join()
+    ...old.filter((line) => !current.includes(line)).map((line) => `- ${line}`),
+    ...current.filter((line) => !old.includes(line)).map((line) => `+ ${line}`),
+    ...(old.length === current.length && before !== now && [...old].sort().join() === [...current].sort().join()
       ? ["the order has changed"]
       : []),
   ].join("\n");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { start } from "./process";
 
 for (const closed of ["stdout", "stderr"] as const)
-  test(`a command comes to its own end where nobody reads its ${closed} any more`, async () => {
+  test(`a command finishes normally after its ${closed} has been closed`, async () => {
     const other = closed === "stdout" ? "stderr" : "stdout";
     const words = closed === "stdout" ? ["--help"] : ["nothing"];
     const { child, ended } = start(words);

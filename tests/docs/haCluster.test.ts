@@ -69,7 +69,7 @@ describe("docs/ha_cluster.md", () => {
     }
   });
 
-  test("says why, where there is no input", () => {
+  test("gives a reason for each variable that has no input", () => {
     for (const cells of rows)
       assert.ok(
         cells.slice(1).some((cell) => /[a-zA-Z]/.test(cell)),

@@ -40,7 +40,7 @@ describe("examples/active-active", () => {
     });
   });
 
-  test("an address comes after the clone, and so goes before it", () => {
+  test("an address is created after the clone, and so is deleted before it", () => {
     for (const name of ["www1", "www2", "www3"]) assert.ok(example.registered.get(name)!.after.includes("web"), name);
   });
 

@@ -21,7 +21,7 @@ function neededKeys(example: string): string[] {
 const setKeys = (example: string): string[] =>
   [...read(example, "README.md").matchAll(/^ {4}pulumi config set (?:--\w+ )*'?(\w+)/gm)].map(([, key]) => key!);
 
-test("a command that asks for a secret stands last: a terminal would give it the next line as its answer", () => {
+test("a command that asks for a secret comes last: a terminal would give it the next line as its answer", () => {
   for (const example of readdirSync(folder)) {
     const commands = read(example, "README.md").matchAll(/^ {4}.*--secret \S+\n(?= {4}(?!.*--secret \S+$)\S.*)/gm);
     assert.deepEqual([...commands].map(String), [], example);

@@ -36,7 +36,7 @@ describe("examples/gateway", () => {
     assert.deepEqual(inputs("gateway").members, ["gateway_ip", "gateway_ip6"]);
   });
 
-  test("the key is for root alone, and the backends stand in nginx.conf", () => {
+  test("only root can read the key, and nginx.conf lists the backends", () => {
     const files = inputs("gateway_files").files as Record<string, { content: string; mode: string }>;
     const key = files["/etc/nginx/gateway.key"];
     assert.deepEqual([key?.content, key?.mode], ["the key", "0600"]);

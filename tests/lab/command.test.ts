@@ -12,7 +12,7 @@ test("a program that takes too long is ended, and the error says so", async () =
   });
 });
 
-test("what a program has begun, and holds its streams, is not waited for", async () => {
+test("a program's child that keeps its streams open is not waited for", async () => {
   const late = await capture(["sh", "-c", "sleep 60 & echo $!; wait"], { timeoutMs: 500 });
   assert.equal(late.late, true);
   process.kill(Number(late.stdout));

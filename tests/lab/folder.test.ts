@@ -33,7 +33,7 @@ test("labs lie in a folder of their own, below the one that is named", () => {
   assert.equal(stateRoot(), "/var/lib/pulumi-pacemaker-lab");
 });
 
-test("what lies beside the labs is none", () => {
+test("other files beside the labs are not listed as labs", () => {
   foreign("data");
   foreign("pulumi-pacemaker-lab", "lost+found");
   writeFileSync(join(stateRoot(), ".mine.lock"), "");
@@ -53,7 +53,7 @@ test("a foreign folder is neither taken for a lab's nor removed", () => {
   assert.deepEqual(readdirSync(dir), ["precious"]);
 });
 
-test("a lab's own folder goes, with its mark or with its description alone", () => {
+test("a lab's folder is removed if it has its marker or only its description", () => {
   const dir = makeLabFolder("mine");
   mkdirSync(join(dir, "nodes", "node-01"), { recursive: true });
   removeLabFolder("mine");

@@ -28,7 +28,7 @@ test("nothing is in the way on a good machine", () => {
   assert.deepEqual(labObstacles(good), []);
 });
 
-test("what apt can install is no obstacle", () => {
+test("a missing program that apt can install is not an obstacle", () => {
   const bare: Machine = { ...good, has: (program) => program === "apt-get" };
   assert.deepEqual(labObstacles(bare), []);
 });

@@ -28,7 +28,7 @@ test("a process that ends keeps no command waiting that it waits for", async (t)
   assert.equal(await enter(), "in");
 });
 
-test("whoever waits while the last lab goes gets its turn", async (t) => {
+test("a waiting process gets the lock after the last lab is removed", async (t) => {
   ownState(t);
   const { promise, resolve: end } = withResolvers();
   const first = withLock("x", () => promise);
@@ -47,7 +47,7 @@ function withResolvers(): { promise: Promise<void>; resolve: () => void } {
   return { promise, resolve };
 }
 
-test("a lock without an owner, as a full disk leaves it, holds nobody up for ever", async (t) => {
+test("a lock without an owner, as a full disk leaves it, does not block for ever", async (t) => {
   ownState(t);
   // One that was made just now may be about to get its owner.
   const enter = () => withLock("x", () => Promise.resolve("in"), { timeoutMs: 1000 });

@@ -45,7 +45,7 @@ test("a number of seconds has many spellings, all the same", () => {
   );
 });
 
-test("what is no duration equals only itself", () => {
+test("a value that is not a duration equals only itself", () => {
   assert.ok(sameDuration("soon", "soon"));
   assert.ok(!sameDuration("soon", "later"));
   assert.ok(!sameDuration("soon", "0"));

@@ -23,7 +23,7 @@ for (const suite of suites)
     );
   });
 
-test("what stands around the difference is left out", () => {
+test("the text around the difference is left out", () => {
   const bare = `<diff format="2"><change operation="delete" path="/a"/></diff>`;
   const wanted = `<diff format="2">${header}<change operation="delete" path="/a"/></diff>`;
   for (const text of [bare, `${bare}\n`, `<?xml version="1.0"?>\n${bare}`, `${bare}\nmesg: ttyname failed\n`])

@@ -97,7 +97,7 @@ for (const suite of suites)
       assert.equal(resource("mon-orphan.xml", "smtp_service")?.blocked, true);
     });
 
-    test("the newer word for it", () => {
+    test("removed is read as the newer name of orphaned", () => {
       const renamed = fixture(suite, "mon-orphan.xml").replace(/\borphaned=/g, "removed=");
       assert.equal(parseStatus(renamed).resources.get("smtp_ip")?.orphaned, true);
     });
@@ -205,7 +205,7 @@ test("a joining node is pending", () => {
   assert.deepEqual(nodes, [{ name: "n", online: true, pending: true, standby: false, maintenance: true }]);
 });
 
-test("what is not crm_mon's is refused", () => {
+test("a document that is not the output of crm_mon is refused", () => {
   assert.throws(() => parseStatus(fixture("trixie", "cib-smtp.xml")), {
     message: "expected crm_mon's summary, found <cib>",
   });

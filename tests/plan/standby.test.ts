@@ -201,7 +201,7 @@ describe("switching between cold and hot standby", () => {
   });
 });
 
-describe("what cannot run in hot standby is refused", () => {
+describe("a group that cannot run in hot standby is refused", () => {
   for (const [name, found, members, words] of [
     [
       "a member that is not an address",

@@ -29,14 +29,14 @@ interface Schema {
 const text = readFileSync(schemaPath, "utf8");
 const schema = JSON.parse(text) as Schema;
 
-test("the schema is what the definitions say", async () => {
+test("the schema matches the type definitions", async () => {
   assert.ok(
     text === (await schemaText()),
     "schema.json is not what the definitions say: npm run schema, and look at what has changed",
   );
 });
 
-test("every kind that has handlers is in it, and goes on from what a TypeScript program made", () => {
+test("every type with handlers is in it, and can take over the resource of a TypeScript program", () => {
   const kinds = Object.entries(schema.resources)
     .filter(([, { isComponent }]) => !isComponent)
     .map(([token, { aliases }]) => {
@@ -47,7 +47,7 @@ test("every kind that has handlers is in it, and goes on from what a TypeScript 
   assert.deepEqual(kinds.sort(), Object.keys(providers).sort());
 });
 
-test("it has the words, the defaults, the choices and the secrets", () => {
+test("it has the descriptions, defaults, enumerations and secrets", () => {
   const { inputProperties, description } = schema.resources["pacemaker:index:FloatingIp"]!;
   assert.match(description, /^A floating IP address/);
   assert.equal(inputProperties.monitorInterval?.default, "30s");

@@ -39,7 +39,7 @@ function slow(): FakeCluster {
   return fake;
 }
 
-test("while it travels with what it needs, nobody looks for that", async () => {
+test("a dependency in the same transaction is not polled for", async () => {
   const [alone, together] = [slow(), slow()];
   await Promise.all([make(alone, "b"), make(alone, "c")]);
   await Promise.all([make(together, "b"), name(together, "b")]);
@@ -47,7 +47,7 @@ test("while it travels with what it needs, nobody looks for that", async () => {
   assert.equal(looks(together), looks(alone));
 });
 
-test("what somebody else makes is found", async () => {
+test("a dependency that another process creates is found", async () => {
   const fake = new FakeCluster();
   const made = name(fake, "b");
   await sleep(300);
@@ -57,7 +57,7 @@ test("what somebody else makes is found", async () => {
   assert.deepEqual(fake.commits.slice(1), [["resource meta b named=1"]]);
 });
 
-test("on a copy of the cluster, nobody else makes it", async () => {
+test("on a shadow cluster, a dependency from another process is not waited for", async () => {
   const fake = new FakeCluster();
   const shadow = handle(fake).fork(fake.open, { isMuted: true });
   const begun = Date.now();

@@ -99,7 +99,7 @@ test("an attribute of a node that moves so gets back what it had, too", async ()
   assert.deepEqual(attributes, { rack: "a" });
 });
 
-test("a value that changes together with the resource's id is still ours", async () => {
+test("a value that changes together with the resource's id stays owned", async () => {
   const { cluster, connection } = newCluster();
   // Pacemaker says nothing of its own options.
   for (const node of cluster.nodes)
@@ -142,7 +142,7 @@ test("nor is an attribute of a node refused that changes with it", async () => {
   assert.equal(cluster.node("node-01").attributes.rack, undefined);
 });
 
-test("an attribute goes, also where another resource declares a utilization of its name", async () => {
+test("an attribute is deleted even if another resource declares a utilization with its name", async () => {
   const { cluster, connection } = newCluster();
   const on = (resourceId: string, more: Properties) => ({ ...{ connection, resourceId, node: "node-01", ...more } });
   const one = on("one", { attributes: { memory: "high" } });
@@ -156,7 +156,7 @@ test("an attribute goes, also where another resource declares a utilization of i
 });
 
 // As Pulumi does with what is tainted: no diff is asked for, and the inputs come as if they were new.
-test("a property stays while its resource is made anew, and gets back what it had in the end", async () => {
+test("a property stays while its resource is replaced, and gets its original value back on delete", async () => {
   const cases: Record<string, string>[] = [{}, { [name]: "stop" }];
   for (const before of cases) {
     const { cluster, declare, inputs, state } = await setBy("one", before);
@@ -196,7 +196,7 @@ test("of what is replaced on a change, what is the same stays, and what is not c
   assert.deepEqual(made.outs!.before, {});
 });
 
-test("a node stays in standby while what says so is made anew", async () => {
+test("a node stays in standby while the resource that declares this is replaced", async () => {
   const { cluster, connection } = newCluster();
   const { attributes } = cluster.node("node-01");
   attributes.rack = "a";
@@ -214,7 +214,7 @@ test("a node stays in standby while what says so is made anew", async () => {
   assert.deepEqual(attributes, { rack: "a" });
 });
 
-test("a set of defaults stays while it is made anew as it was", async () => {
+test("a set of defaults stays while it is replaced by an identical one", async () => {
   const { cluster, connection } = newCluster();
   const cib = cluster.cib.bind(cluster);
   cluster.cib = () =>
@@ -231,7 +231,7 @@ test("a set of defaults stays while it is made anew as it was", async () => {
   assert.deepEqual(outs!.before, {});
 });
 
-test("what was there before is known also where what is made again does not settle", async () => {
+test("the original value is kept even if the cluster does not settle after a replacement", async () => {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   cluster.stopFails.add("a");

@@ -66,7 +66,7 @@ const closings: [string, Record<string, string>, string][] = [
   ["a step leaves a file", { "npm run types": "touch left" }, "12 passed, 1 failed"],
 ];
 
-test("what lint says stands under its heading, although it runs beside other steps", () => {
+test("lint's output is printed under its heading, although it runs beside other steps", () => {
   const { lines } = runCi({ "npm run lint": "echo unused >&2; exit 3", "npm run types": "sleep 0.2" });
   const at = lines.indexOf("unused");
   assert.match(lines[at - 1] ?? "", /^== lint: /, lines.join("\n"));

@@ -29,7 +29,7 @@ suite("which Pulumi CLI fits", () => {
   });
 });
 
-suite("where the CLI comes from", () => {
+suite("the source of the CLI", () => {
   const good = { dir: "/opt/pulumi", version: "v3.250.0", languageHost: true };
 
   test("an installed CLI that fits wins", () => {
@@ -109,7 +109,7 @@ suite("the CLI's places", () => {
   });
 });
 
-test("what npm has kept of the demo's options is not left out without a word", () => {
+test("an option of the demo that npm has consumed is not ignored silently", () => {
   assert.throws(() => parseDemo([], { npm_config_down: "true" }), /npm run demo -- --down/);
   assert.deepEqual(parseDemo([], {}), { verb: "tour" });
   assert.throws(() => parseDemo([], { npm_config_from_scratch: "true" }), /-- --from-scratch/);
@@ -120,7 +120,7 @@ test("what npm has kept of the demo's options is not left out without a word", (
   });
 });
 
-test("the demo's stack goes through no proxy: the processes of Pulumi talk with each other", () => {
+test("the demo's stack uses no proxy for the connections between Pulumi's processes", () => {
   const asItWas = process.env.http_proxy;
   process.env.http_proxy = "http://127.0.0.1:9";
   try {

@@ -165,7 +165,7 @@ suite("node scripts/start.mjs", () => {
     assert.deepEqual({ code, stdout }, { code: 0, stdout: "" });
   });
 
-  test("says what is wrong with its arguments", async () => {
+  test("reports wrong arguments", async () => {
     const { code, stderr } = await start("no-such-file.ts");
     assert.equal(code, 2);
     assert.match(stderr, /start: there is no no-such-file\.ts/);

@@ -7,7 +7,7 @@ const seeds = 20;
 const rounds = 100;
 
 describe("the rounds of chaos", () => {
-  test("what is made by hand is what the program then declares, under the same id", () => {
+  test("the program declares each manually created resource under the same id", () => {
     let made = 0;
     for (let seed = 1; seed <= seeds; seed += 1) {
       const options = { seed, nodes: 3 };

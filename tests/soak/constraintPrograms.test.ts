@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { objections, servicesThatMustRun } from "../../soak/constraints/allowed";
+import { brokenRules, servicesThatMustRun } from "../../soak/constraints/allowed";
 import { nodeNames } from "../../soak/constraints/generate";
 import { isPlaceable } from "../../soak/constraints/placeable";
 import { constraintId, generatedId, primitivesOf, type Constraint, type Program } from "../../soak/constraints/program";
@@ -143,7 +143,7 @@ describe("what a program allows on node-01", () => {
       const [name = "", number] = text.split(/[@!]/);
       return { id: name, node: `node-0${number}`, isPromoted: text.endsWith("!") };
     });
-    return objections(program, { task, id, node: "node-01" }, { running, placed: running, tickets: ["west"] });
+    return brokenRules(program, { task, id, node: "node-01" }, { running, placed: running, tickets: ["west"] });
   };
   for (const [what, constraint, action, instances, reason] of cases)
     test(`${what} ${reason ? "forbids" : "allows"} "${action}" beside [${instances.join(", ")}]`, () =>

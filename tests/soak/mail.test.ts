@@ -14,7 +14,7 @@ const sent = `=== Trying 192.0.2.25:25...
  ~> .
 `;
 
-describe("what became of an attempt", () => {
+describe("the outcome of an attempt", () => {
   for (const [what, text, wanted] of [
     ["taken", `${sent}<~  250 2.0.0 Ok: queued as 1A2B\n ~> QUIT\n`, "accepted"],
     ["refused at the end", `${sent}<~* 451 4.3.0 Error\n ~> QUIT\n`, "not taken"],
@@ -25,7 +25,7 @@ describe("what became of an attempt", () => {
     test(`${what}: ${wanted}`, () => assert.equal(outcomeOf(text), wanted));
 });
 
-describe("where the messages are", () => {
+describe("the locations of the messages", () => {
   const place = (messageId: string, node: string, where: Place["where"], queueId = `${node}-${where}`): Place => ({
     messageId,
     node,
@@ -64,7 +64,7 @@ describe("where the messages are", () => {
     });
   });
 
-  test("what is lost, twice without a reason, or never accepted is wrong", () => {
+  test("a message that is lost, duplicated without a reason, or never accepted is an error", () => {
     const { wrong } = judge(
       [
         { messageId: "<lost>", attempts: ["accepted"] },

@@ -51,7 +51,7 @@ test("a shell reads back every argv unchanged", () => {
   }
 });
 
-test("a word in front is never taken as an assignment or an option of the shell's", () => {
+test("the first argument is never taken as an assignment or an option of the shell", () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1 }), (name) => {
       fc.pre(!name.includes("\0"));

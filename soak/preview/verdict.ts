@@ -3,32 +3,35 @@
 /** "blind spot": it differs in a round whose outcome the preview is documented not to know. */
 export type Verdict = "agrees" | "differs" | "blind spot";
 
-export interface Told {
+export interface Comparison {
   /**
-   * For each resource what is said of it; where the preview names several nodes, a line for each, its first choice leading. An empty
-   * line: that nothing may happen to it.
+   * The prediction for each resource. If the preview names several nodes, there is a line for each, with its first
+   * choice first. An empty line means that the resource may also stay as it is.
    */
-  readonly foreseen: readonly (readonly string[])[];
+  readonly predicted: readonly (readonly string[])[];
   readonly happened: readonly string[];
   /** What would be refused, or would not run. */
   readonly warned: readonly string[];
-  /** Whether the update did. */
+  /** Whether the update failed. */
   readonly failed: boolean;
 }
 
-export function judge({ foreseen, happened, warned, failed }: Told): Verdict {
-  // Where the update ends in between depends on what came first: that it would fail is what can be foreseen.
-  const isBlocked = foreseen.flat().some((line) => line.includes("is blocked"));
+export function judge({ predicted, happened, warned, failed }: Comparison): Verdict {
+  // Where the update ends in between depends on what came first: that it would fail is what can be predicted.
+  const isBlocked = predicted.flat().some((line) => line.includes("is blocked"));
   if (failed) return warned.length > 0 || isBlocked ? "agrees" : "differs";
   const isRight =
-    foreseen.every((lines) => lines.some((line) => line === "" || happened.includes(line))) &&
-    happened.every((line) => foreseen.some((lines) => lines.includes(line)));
+    predicted.every((lines) => lines.some((line) => line === "" || happened.includes(line))) &&
+    happened.every((line) => predicted.some((lines) => lines.includes(line)));
   return isRight ? "agrees" : "differs";
 }
 
 interface Judged {
   readonly verdict: Verdict;
-  readonly round: { readonly operations: readonly string[]; readonly hands: readonly { readonly kind: string }[] };
+  readonly round: {
+    readonly operations: readonly string[];
+    readonly manualChanges: readonly { readonly kind: string }[];
+  };
 }
 
 /** By kind of change, and by what had been done by hand: how many there were, and how many were right. */
@@ -37,7 +40,7 @@ export function tally(all: readonly Judged[]): string[][] {
   for (const { round, verdict } of all)
     for (const kind of new Set([
       ...round.operations.map((one) => one.split(" ")[0]!),
-      ...round.hands.map(({ kind }) => `by hand: ${kind}`),
+      ...round.manualChanges.map(({ kind }) => `by hand: ${kind}`),
     ])) {
       const row = rows.get(kind) ?? { all: 0, right: 0 };
       row.all += 1;

@@ -1,61 +1,61 @@
 /** What an operator does by hand, and undoes, with pcs. */
 import type { Lab } from "../../lab";
 import { isControllerIdle, onNode } from "../../tests/cluster/harness/cluster";
-import type { Hand, HandKind } from "./plan";
+import type { ManualChange, ManualChangeKind } from "./plan";
 
-interface Work {
-  readonly does: string;
+interface Scripts {
+  readonly apply: string;
   /** Nothing of it may be left, whatever the program has made of the resource since. */
-  readonly undoes: string;
+  readonly undo: string;
 }
 
-const defaults = (name: string, value: string | number): Work => ({
-  does: `pcs resource defaults update ${name}=${value}`,
-  undoes: `pcs resource defaults update ${name}=`,
+const defaults = (name: string, value: string | number): Scripts => ({
+  apply: `pcs resource defaults update ${name}=${value}`,
+  undo: `pcs resource defaults update ${name}=`,
 });
 
 const prefers = (id: string, score: string) => (resource: string, node: string) => ({
-  does: `pcs constraint location add ${id} ${resource} ${node} ${score}`,
-  undoes: `pcs constraint delete ${id} || true`,
+  apply: `pcs constraint location add ${id} ${resource} ${node} ${score}`,
+  undo: `pcs constraint delete ${id} || true`,
 });
 
-const works: Record<HandKind, (resource: string, node: string) => Work> = {
-  standby: (_, node) => ({ does: `pcs node standby ${node}`, undoes: `pcs node unstandby ${node}` }),
+const scriptsByKind: Record<ManualChangeKind, (resource: string, node: string) => Scripts> = {
+  standby: (_, node) => ({ apply: `pcs node standby ${node}`, undo: `pcs node unstandby ${node}` }),
   avoids: prefers("hand-avoids", "-INFINITY"),
   prefers: prefers("hand-prefers", "500"),
   stickiness: () => defaults("resource-stickiness", 100),
   depends: (resource) => ({
-    does: `pcs resource create theirs ocf:pacemaker:Dummy
+    apply: `pcs resource create theirs ocf:pacemaker:Dummy
       pcs constraint colocation add theirs with ${resource}
       pcs constraint order ${resource} then theirs`,
-    undoes: "pcs resource delete theirs --force",
+    undo: "pcs resource delete theirs --force",
   }),
   // Of a group, pcs does it to each member.
   unmanaged: (resource) => ({
-    does: `pcs resource unmanage ${resource}`,
-    undoes: `for one in $(crm_resource --list-raw); do
+    apply: `pcs resource unmanage ${resource}`,
+    undo: `for one in $(crm_resource --list-raw); do
         crm_resource --resource $one --meta --delete-parameter is-managed || true
       done`,
   }),
   disabled: (resource) => ({
-    does: `pcs resource disable ${resource}`,
-    undoes: `pcs resource enable ${resource} || true`,
+    apply: `pcs resource disable ${resource}`,
+    undo: `pcs resource enable ${resource} || true`,
   }),
   failed: (resource) => {
-    const { does, undoes } = defaults("migration-threshold", 1);
+    const { apply, undo } = defaults("migration-threshold", 1);
     return {
-      does: `${does}
+      apply: `${apply}
         one=$(cibadmin --query --xpath "//group[@id='${resource}']/primitive[1]" 2>/dev/null |
           sed -n 's/.*<primitive[^>]* id="\\([^"]*\\)".*/\\1/p' | head -n 1)
         one=\${one:-${resource}}
         node=$(crm_resource --resource $one --locate --quiet 2>/dev/null | head -n 1)
         crm_resource --fail --resource $one --node $node
-        # It is on its way to the controller: nothing is settled before that has heard of it.
+        # It is on its way to the controller: the cluster cannot settle before the controller has it.
         for turn in $(seq 100); do
           crm_failcount --query --resource $one --node $node | grep -q "value=0" || break
           sleep 0.1
         done`,
-      undoes: `${undoes}
+      undo: `${undo}
         crm_resource --cleanup`,
     };
   },
@@ -80,21 +80,21 @@ export async function settled(lab: Lab): Promise<void> {
   }
 }
 
-const worksOf = (lab: Lab, hands: readonly Hand[]): Work[] =>
-  hands.map(({ kind, resource, node }) => works[kind](resource, lab.nodes[node]!.name));
+const scriptsOf = (lab: Lab, manualChanges: readonly ManualChange[]): Scripts[] =>
+  manualChanges.map(({ kind, resource, node }) => scriptsByKind[kind](resource, lab.nodes[node]!.name));
 
-export function byHand(lab: Lab, hands: readonly Hand[]): Promise<void> {
+export function applyManualChanges(lab: Lab, manualChanges: readonly ManualChange[]): Promise<void> {
   return doAll(
     lab,
-    worksOf(lab, hands).map(({ does }) => does),
+    scriptsOf(lab, manualChanges).map(({ apply }) => apply),
   );
 }
 
-export function undone(lab: Lab, hands: readonly Hand[]): Promise<void> {
+export function undoManualChanges(lab: Lab, manualChanges: readonly ManualChange[]): Promise<void> {
   return doAll(
     lab,
-    worksOf(lab, hands)
-      .map(({ undoes }) => undoes)
+    scriptsOf(lab, manualChanges)
+      .map(({ undo }) => undo)
       .reverse(),
   );
 }

@@ -15,7 +15,7 @@ export interface Printed extends Effects {
 
 /** Makes a project and applies its program. */
 export async function deploy(lab: Lab, cleanup: Cleanup, program: string): Promise<Project> {
-  const project = await makeProject(cleanup.context, lab, { program, name: "foreseen" });
+  const project = await makeProject(cleanup.context, lab, { program, name: "predicted" });
   writeFileSync(join(project.dir, "connection.json"), JSON.stringify(labConnection(lab)));
   const { code, output } = await project.up();
   if (code !== 0) throw new Error(`the stack cannot be made:\n${program}\n${output}`);

@@ -1,10 +1,10 @@
 /** Back to a healthy cluster, by what its operator would do, and nothing more. */
 import { execOnNode, healNode, startNode, waitOnline, type Lab } from "../../lab";
 import { eventually } from "../../tests/cluster/harness/wait";
-import { faults, type Scene } from "./faults";
+import { faults, type FaultContext } from "./faults";
 import type { PlannedFault } from "./plan";
 
-export function sceneOf(lab: Lab, { node }: PlannedFault, cli: number): Scene {
+export function faultContextOf(lab: Lab, { node }: PlannedFault, cli: number): FaultContext {
   const [name, other] = [node, node + 1].map((index) => lab.nodes[index % lab.nodes.length]!.name) as [string, string];
   return { lab, node: name, other, cli };
 }
@@ -26,14 +26,14 @@ async function startDaemons(lab: Lab, node: string): Promise<void> {
 }
 
 /** Everything that the faults of a round have done is undone: every node is on and online. */
-export async function heal(lab: Lab, planned: readonly PlannedFault[]): Promise<void> {
+export async function repair(lab: Lab, planned: readonly PlannedFault[]): Promise<void> {
   // First what gives the nodes back, then what needs them.
   for (const { name } of lab.nodes) {
     await healNode(lab, name);
     await startNode(lab, name);
   }
   const undo = async (fault: PlannedFault): Promise<void> => {
-    await faults[fault.kind].heal?.(sceneOf(lab, fault, 0));
+    await faults[fault.kind].repair?.(faultContextOf(lab, fault, 0));
   };
   const lastly = ["standby", "ban", "write by hand"];
   for (const fault of planned) if (!lastly.includes(fault.kind)) await undo(fault);
