@@ -125,14 +125,15 @@ export function referencePage({ kinds, types }: Declared): string {
     );
 
   const contents = Object.entries(topics).map(
-    ([topic, names]) => `| ${topic} | ${names.map((name) => link(name)).join(", ")} |`,
+    ([topic, names]) => `- ${topic}: ${names.map((name) => link(name)).join(", ")}`,
   );
   return `${paragraphs(
     "<!-- Written by `npm run reference` from the doc comments in provider/src: change those, not this page. -->",
     "# Reference",
     "Every resource of the package, with its inputs and outputs. An editor shows the same text.",
-    ["| what for | resources |", "| --- | --- |", ...contents].join("\n"),
+    contents.join("\n"),
     "Every input takes a plain value or a Pulumi `Output`. Every input is an output too. An input that is not marked as required can be left out.",
+    "The package exports the type of a resource's inputs under its name followed by `Args`, such as `SmtpStackArgs`. `ResourceDefaults` and `OperationDefaults` share `DefaultsArgs`. `Connection` is `ConnectionArgs` with plain values, and `OptionsOf<AGENT>` is the type of an agent's `options`.",
     ...Object.entries(topics).flatMap(([topic, names]) => [
       `## ${topic}`,
       ...names.map((name) => kindSection(kinds.find((kind) => kind.name === name)!)),

@@ -2,10 +2,8 @@ import { join } from "node:path";
 import ts from "typescript";
 import { REPO } from "../cli/places";
 
-export const sources = join(REPO, "provider/src");
-
 /** What a program imports. */
-export const index = join(sources, "index.ts");
+export const index = join(REPO, "provider/src/index.ts");
 
 /** The package's public sources, as the compiler knows them. */
 export function publicProgram(): ts.Program {
@@ -16,8 +14,5 @@ export function publicProgram(): ts.Program {
     module: ts.ModuleKind.Node16,
     moduleResolution: ts.ModuleResolutionKind.Node16,
     types: ["node"],
-    declaration: true,
-    emitDeclarationOnly: true,
-    removeComments: true,
   });
 }

@@ -13,7 +13,7 @@ const kinds =
 /** What an error must not show to a person. */
 const stackTrace = /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
 
-/** Of a command that failed: each error says its kind, and so which row of docs/errors.md helps. */
+/** The error of a failed command must name one of the kinds in docs/errors.md. */
 export function checkFailureOutput(outcome: Outcome, wasKilled: boolean): string[] {
   const found: string[] = [];
   if (outcome.output.includes("ended by the test")) found.push(`${outcome.command} did not end by itself`);

@@ -6,7 +6,7 @@ import test, { describe } from "node:test";
 import type { CommandCase } from "../pcs/commandCases";
 import type { CommandResult, Recorded } from "../pcs/versions";
 
-const page = readFileSync(join(__dirname, "../../docs/commands.md"), "utf8");
+const page = readFileSync(join(__dirname, "../../docs/pcs-commands.md"), "utf8");
 const [rowsText = "", versionsText = ""] = page.split("\n## Versions of pcs\n");
 
 /** Returns the rows of the Markdown tables in a text, without the header rows. */
@@ -53,7 +53,7 @@ const { recordedCases, unusedCommands, recorded } = load("../pcs/versions") as {
   recorded: () => Recorded;
 };
 
-describe("docs/commands.md", () => {
+describe("docs/pcs-commands.md", () => {
   const rows = new Map(tableRows(rowsText).map(([what = "", ...cells]) => [what, cells]));
 
   test("has a row for each change in tests/pcs/commandCases.ts, and no other rows", () => {
@@ -135,14 +135,14 @@ describe("the recorded results of each pcs version", () => {
 
   const section = (head: string): string[][] => tableRows(versionsText.split(head)[1]?.split("\n### ")[0] ?? "");
 
-  test("match the versions that docs/commands.md lists", () => {
+  test("match the versions that docs/pcs-commands.md lists", () => {
     assert.deepEqual(
       section("### What was run").map(([pcs, pacemaker]) => [pcs, pacemaker]),
       all.map((version) => [version, versions[version]!]),
     );
   });
 
-  test("differ between versions for exactly the commands that docs/commands.md lists", () => {
+  test("differ between versions for exactly the commands that docs/pcs-commands.md lists", () => {
     const differing = Object.keys(commandCases).flatMap((what) =>
       commandCases[what]!.commands.filter((_, index) => {
         const { results } = rows[what]![index]!;
@@ -158,7 +158,7 @@ describe("the recorded results of each pcs version", () => {
     );
   });
 
-  test("match the table in docs/commands.md of unused commands and the versions that refuse them", () => {
+  test("match the table in docs/pcs-commands.md of unused commands and the versions that refuse them", () => {
     const by = (what: string, takes: boolean): string =>
       resultsOf(what)
         .filter(({ code }) => (code === 0) === takes)
