@@ -11,7 +11,7 @@ import { changedInputs, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, sessionIfKnown, type HandlerContext } from "./context";
 import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
-import { previewFormation, runPreflight } from "./preflight";
+import { runPreflight, runReview } from "./preflight";
 import { markChecked } from "./renames";
 import { recordReplaceOnChanges, recordReplacement } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
@@ -46,10 +46,10 @@ export async function check(
   const conflict = await findProgramConflict(type, info.displayName, { deployment, session, inputs, previous });
   if (conflict) return refused(conflict);
 
-  if (type.traits.formsCluster) {
-    // An existing Cluster is checked in `diff`, which has its recorded keys and nodes.
+  if (type.reviewChange) {
+    // An existing resource is reviewed in `diff`, which has its stored outputs.
     const isNew = Object.keys(previous).length === 0;
-    const refusal = session && isNew && (await previewFormation(context, session, inputs));
+    const refusal = session && isNew && (await runReview(context, session, inputs));
     return refusal ? refused(refusal) : result([]);
   }
 
@@ -66,8 +66,7 @@ function normalizedInputs(type: ResourceType, news: Properties): Inputs {
   const inputs = withoutNulls(Object.fromEntries(Object.entries(news).filter(([name]) => !name.startsWith("__"))));
   if (isProperties(inputs.connection)) {
     const connection = withoutNulls(inputs.connection);
-    if (connection.membershipId === pendingMembership && !type.traits.formsCluster)
-      connection.membershipId = unknownValue;
+    if (connection.membershipId === pendingMembership && !type.ownsConnection) connection.membershipId = unknownValue;
     inputs.connection = connection;
   }
   return asInputs(type.normalize(inputs));

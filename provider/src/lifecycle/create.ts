@@ -22,13 +22,9 @@ export async function create(context: HandlerContext, news: Properties): Promise
   // For a replacement, the delete has checked the limit.
   if (!predecessorOf(session, inputs)) await enforceMaxDisruption(session, type, { inputs });
 
-  // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it. Files do
-  // not need the CIB, and are delivered even if Pacemaker is not running. A Cluster has no CIB yet.
-  const { managesFiles, formsCluster } = type.traits;
+  // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it.
   const stoppedBefore =
-    inputs.adopt === "update" || managesFiles || formsCluster
-      ? []
-      : findStoppedMembers(await observeShared(session), id);
+    inputs.adopt === "update" || type.outsideCib ? [] : findStoppedMembers(await observeShared(session), id);
   const applied = await applyChange(session, type, inputs, undefined, urn).catch((error: unknown) => {
     // If the object was created, it must get into the state, or no destroy would remove it.
     throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;

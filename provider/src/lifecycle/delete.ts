@@ -15,8 +15,7 @@ import { objectKey, type Properties } from "./resourceType";
 export async function deleteResource(context: HandlerContext, properties: Properties): Promise<void> {
   const { deployment, type, urn } = context;
   const stored = asInputs(withoutHiddenInputs(properties));
-  // The connection of a Cluster has the keys of all its nodes, which that of another resource may lack.
-  const session = type.traits.formsCluster
+  const session = type.ownsConnection
     ? deployment.session(stored.connection)
     : currentSession(deployment, stored.connection);
   const state = { ...stored, connection: session.connection };

@@ -9,7 +9,7 @@ import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
 import { hasKeptChanged, warnOfUnrecordedKept } from "./keptResources";
 import { hasDroppedConstraints } from "../marks/operations/droppedConstraints";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
-import { previewFormation, runPreflight } from "./preflight";
+import { runPreflight, runReview } from "./preflight";
 import { confirmOwner } from "./renames";
 import { isReplacedOn, recordReplacement } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
@@ -84,10 +84,10 @@ async function previewResource(
   const { deployment, type } = context;
   const { pulumi } = deployment;
   if (pulumi.previewWasShown()) return;
-  if (type.traits.formsCluster) {
+  if (type.reviewChange) {
     const isChanged = changed.length > 0 || isUnfinished(type, previous);
     if (!session || !isChanged || isRefresh(session)) return;
-    const refusal = await previewFormation(context, session, inputs, previous);
+    const refusal = await runReview(context, session, inputs, previous);
     if (refusal) throw errorWithoutStack(messageOf(refusal));
     return;
   }

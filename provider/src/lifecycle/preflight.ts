@@ -36,17 +36,16 @@ export function runPreflight(
 }
 
 /**
- * Runs the preflight check of a type that forms the cluster. It has its own time limits, and does not need a cluster that
- * answers. An update skips it, because `apply` starts with the same checks.
+ * Runs the type's `reviewChange`, and returns its refusal. An update skips it, because `apply` starts with the same checks.
  *
  * @param previous the state, or undefined for a new resource
  */
-export async function previewFormation(
+export async function runReview(
   { type, urn }: HandlerContext,
   session: ClusterSession,
   inputs: Inputs,
   previous?: Inputs,
 ): Promise<PacemakerError | undefined> {
   if (holdsUnknown(inputs) || session.pulumi.engine?.isUpdating()) return undefined;
-  return type.preflight({ session, inputs, previous, urn }).then(() => undefined, asPacemakerError);
+  return type.reviewChange?.({ session, inputs, previous, urn }).then(() => undefined, asPacemakerError);
 }

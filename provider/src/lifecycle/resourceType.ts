@@ -5,7 +5,7 @@ import type { PacemakerError } from "../common/errors";
 import type { Traits } from "../manifest/traits";
 import type { Cib, Primitive } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
-import type { Disruption } from "../preview/effects";
+import type { Operation, OperationResult } from "../preview/dryRun";
 import type { ClusterSession } from "../session/clusterSession";
 
 /** A property bag as Pulumi passes it. */
@@ -94,6 +94,15 @@ export interface Lifecycle<Given, Outputs> {
 
   /** How long `preflight` may take before the preview continues without it. The default is 30. */
   readonly preflightSeconds?: number;
+  /**
+   * Checks a change and describes it in one step, for a type whose checks need the stored outputs or no running cluster.
+   * It takes the place of `preflight`, of `previewChange` and of the dry run in `pulumi preview`, and has its own time
+   * limits. It runs in `check` for a new resource, and in `diff` for a changed one. An update skips it, so `apply` must
+   * make the same checks.
+   *
+   * @throws PacemakerError if the change is not possible.
+   */
+  readonly reviewChange?: (request: ChangeRequest<Given, (Given & Outputs) | undefined>) => Promise<void>;
   /** Checks that the schema cannot make. Unlike `preflight`, it also runs for unchanged and partly unknown inputs. */
   readonly validate?: (request: ValidateRequest) => Promise<PacemakerError | undefined>;
   /** Reports warnings in every preview, even without a change. `mayQueryNodes` allows optional queries. It never throws. */
@@ -127,10 +136,37 @@ export interface NodeInputs {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
+/** What a type without anything in the CIB answers in place of the code that reads or simulates the CIB. */
+export interface OutsideCib {
+  /** Returns the outcome of an operation in a dry run, which cannot call the handlers. */
+  readonly predict: (request: PredictionRequest) => Omit<OperationResult, "operation">;
+  /** Returns why `pulumi import` is refused, and what to do instead. */
+  readonly importRefusal: (className: string) => string;
+}
+
+export interface PredictionRequest {
+  readonly verb: Operation["verb"];
+  /** Whether the operation would at most change the state. */
+  readonly isUnchanged: boolean;
+  /** The status of the shadow cluster at this point of the dry run. */
+  readonly status: ClusterStatus;
+  readonly inputs: Properties;
+  readonly previous: Properties | undefined;
+}
+
 /** Facts about a type that checks, dry runs and imports use. Functions that take `Properties` may see unknown values. */
 export interface TypeFacts<Given> {
   /** False if `resourceId` is not an id in the CIB, so that a resource of another type may have the same one. */
   readonly hasCibId?: false;
+  /** Set if the type keeps nothing in the CIB. The generic code then needs no running Pacemaker to change it. */
+  readonly outsideCib?: OutsideCib;
+  /**
+   * Whether `connection` is a part of what the resource manages, and not only the way to a cluster. It is then used exactly
+   * as it is declared or stored.
+   */
+  readonly ownsConnection?: boolean;
+  /** Whether every update calls `apply`, also if only inputs that control the provider have changed. */
+  readonly appliesEveryUpdate?: boolean;
   /** For a type with outputs that extend the inputs of the same name: returns the state with the inputs as declared. */
   readonly declaredInputs?: (state: Properties) => Properties;
   /** The section of the CIB that holds the settings, if the resource has no element of its own. */
@@ -150,12 +186,6 @@ export interface TypeFacts<Given> {
   readonly networkAddress?: (inputs: Properties) => string | undefined;
   /** Returns the assumption under which the preview of a new resource holds. */
   readonly previewProviso?: (inputs: Properties) => string | undefined;
-  /** For a type that manages files, which a dry run cannot simulate: returns the worst effect of a change. */
-  readonly estimateDisruption?: (
-    status: ClusterStatus,
-    inputs: Properties,
-    previous: Properties | undefined,
-  ) => Disruption;
   /** Whether the CIB has the resource as several objects, none of which has its id. */
   readonly isSpreadOverCib?: (cib: Cib, inputs: Properties) => boolean;
   /** Whether the object starts and stops nothing, and Pacemaker accepts it before its files exist. */

@@ -25,7 +25,7 @@ export async function update(
   recordChangeStart(session, changeKey(type, inputs));
   await releaseDroppedHolds(session, previous, inputs);
   const hasWork =
-    type.traits.formsCluster === true ||
+    type.appliesEveryUpdate === true ||
     hasNewNodes(type, previous, inputs) ||
     isUnfinished(type, previous) ||
     needsReconcile(session, type, inputs) ||

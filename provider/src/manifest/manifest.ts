@@ -92,8 +92,7 @@ const hasId = (declaration: Declaration): declaration is Identified => declarati
  */
 export function buildManifest(local: readonly Declaration[], all: readonly Declaration[] = local): Manifest {
   const inCluster = local.filter(hasId);
-  // The name of a Cluster is no id, and may equal that of a group.
-  const inProgram = all.filter(hasId).filter(({ traits }) => !traits.formsCluster);
+  const inProgram = all.filter(hasId).filter(({ traits }) => !traits.isUnlisted);
   const types = new Map(inProgram.map(({ id, type }) => [id, type]));
   const inCib = inProgram.filter(({ traits }) => !traits.managesFiles);
   const groups = all.filter(({ traits }) => traits.container === "group");

@@ -9,8 +9,8 @@ export type TraitInputs = Readonly<Record<string, unknown>>;
 export interface Traits {
   /** Whether the resource manages files on the nodes instead of an object in the CIB. */
   readonly managesFiles?: boolean;
-  /** Whether it manages the cluster itself, which may not exist yet. It is not simulated, and every input is a change. */
-  readonly formsCluster?: boolean;
+  /** Whether the program's list of ids leaves it out, because no resource can refer to it by its name. */
+  readonly isUnlisted?: boolean;
   /** Whether it changes each node, so that a node which joins a Cluster must run nothing until it has been applied there. */
   readonly setsUpNodes?: boolean;
   /** Whether it stays stopped until the constraints and the clone that the program declares for it exist. */
@@ -39,7 +39,8 @@ export const settingsTraits: Traits = {};
 
 export const filesTraits: Traits = { managesFiles: true, setsUpNodes: true };
 
-export const clusterTraits: Traits = { formsCluster: true };
+/** The name of a Cluster is no id, and may equal that of a group. */
+export const clusterTraits: Traits = { isUnlisted: true };
 
 export const primitiveTraits: Traits = { waitsForConstraints: true };
 

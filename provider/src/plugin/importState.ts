@@ -23,18 +23,8 @@ import type { ClusterSession } from "../session/clusterSession";
  *   the plugin.
  */
 export async function readImportedState(session: ClusterSession, className: string, id: string): Promise<Properties> {
-  const { traits, normalize, importPrimitive, importedOutputs } = resourceTypeFor(className).type;
-  if (traits.formsCluster)
-    throw new PacemakerError(
-      "validation",
-      `${id}: a ${className} cannot be imported. Declare it as it is, and "pulumi up" adopts it. "npx pulumi-pacemaker adopt --cluster" shows its inputs.`,
-    );
-  if (traits.managesFiles)
-    throw new PacemakerError(
-      "validation",
-      `${id}: resources of the type ${className} cannot be imported. Their files are on the nodes, and the cluster's configuration does not ` +
-        `list them. Declare the files in the program with the content that they have on the nodes, and "pulumi up" adopts them.`,
-    );
+  const { outsideCib, normalize, importPrimitive, importedOutputs } = resourceTypeFor(className).type;
+  if (outsideCib) throw new PacemakerError("validation", `${id}: ${outsideCib.importRefusal(className)}`);
   const { cib } = await observeShared(session);
   const primitive = cib.primitives.get(id);
   const inputs = primitive && importPrimitive?.(primitive);

@@ -282,25 +282,8 @@ async function simulateOperation(
       ...(verb === "same" ? {} : { elsewhere: hostsOf(given) ?? [] }),
     };
   const isUnchanged = !hasWork({ type, verb, inputs, previous });
-  if (type.traits.formsCluster)
-    return verb === "same"
-      ? { outcome: "unchanged" }
-      : {
-          outcome: "not looked at",
-          why: 'it changes the nodes of the cluster, which "pulumi preview" describes',
-          unseen: "stop",
-        };
-  if (type.traits.managesFiles)
-    return isUnchanged
-      ? { outcome: "unchanged" }
-      : // Deleting the resource leaves its files on the nodes.
-        verb === "delete"
-        ? { outcome: "deleted" }
-        : {
-            outcome: "not looked at",
-            why: "it manages files on the nodes, and its effects on the cluster are known only when it is applied",
-            unseen: type.estimateDisruption?.(now().status, given, previous) ?? "stop",
-          };
+  if (type.outsideCib)
+    return type.outsideCib.predict({ verb, isUnchanged, status: now().status, inputs: given, previous });
   const unknown = Object.entries(inputs).find(([, value]) => holdsUnknown(value));
   const hasHiddenList = [inputs, previous].some((values) =>
     type.secretLists?.some((name) => values?.[name] === secretPlaceholder),

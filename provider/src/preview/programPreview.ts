@@ -105,7 +105,7 @@ export async function recordDiff(
 /** Starts preparing the dry run in the background if this resource will need one. */
 function warmUpIfNeeded(deployment: Deployment, checked: CheckedResource): void {
   const { connection } = checked.inputs;
-  const isWork = !checked.type.traits.formsCluster && toOperations([checked]).some(changesCluster);
+  const isWork = !checked.type.reviewChange && toOperations([checked]).some(changesCluster);
   if (
     deployment.expectedResourceCount > 0 &&
     isWork &&
@@ -130,7 +130,7 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
   const clusters = new Map<string, { session: ClusterSession; here: CheckedResource[] }>();
   for (const resource of checked) {
     const session = sessionIfKnown(deployment, resource.inputs);
-    if (!session || resource.type.traits.formsCluster) continue;
+    if (!session || resource.type.reviewChange) continue;
     const here = clusters.get(session.nodes.key)?.here ?? [];
     here.push(resource);
     clusters.set(session.nodes.key, { session, here });

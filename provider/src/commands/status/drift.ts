@@ -61,8 +61,7 @@ async function compareResource(
     ...(hasUnfinishedWork ? { unfinishedOn: unfinishedNodes(stored) } : {}),
   };
   // Files and machines are compared by `pulumi refresh`, which records the differences in the state.
-  if (resourceType.traits.managesFiles || resourceType.traits.formsCluster)
-    return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
+  if (resourceType.outsideCib) return hasUnfinishedWork ? [{ ...summary, inputs: [] }] : [];
   try {
     const read = await resourceType.read({ session: deployment.session(stored.connection), state: stored });
     if (!read) return [{ ...summary, isGone: true, inputs: [] }];

@@ -56,7 +56,7 @@ export async function enforceMaxDisruption(
   const operations = toOperations(type, resourceChange);
   const { resourceId } = resourceChange.inputs;
   const isLimited = hasDisruptionLimit(operations) || limitsOfOtherResources(session, [resourceId]).length > 0;
-  if (!isLimited || type.traits.managesFiles || type.traits.formsCluster) return;
+  if (!isLimited || type.outsideCib) return;
   const batch = session.preview.gateBatch ?? openBatch(session);
   const change: BatchedChange = { resourceChange, operations };
   batch.changes.push(change);

@@ -28,6 +28,22 @@ export const cluster = define<Properties>()({
   traits: clusterTraits,
   hasCibId: false,
   declaredInputs: withDeclaredInputs,
+  // The stored connection has the keys of all nodes, which that of another resource may lack.
+  ownsConnection: true,
+  appliesEveryUpdate: true,
+
+  outsideCib: {
+    predict: ({ verb }) =>
+      verb === "same"
+        ? { outcome: "unchanged" }
+        : {
+            outcome: "not looked at",
+            why: 'it changes the nodes of the cluster, which "pulumi preview" describes',
+            unseen: "stop",
+          },
+    importRefusal: (className) =>
+      `a ${className} cannot be imported. Declare it as it is, and "pulumi up" adopts it. "npx pulumi-pacemaker adopt --cluster" shows its inputs.`,
+  },
 
   // The id follows the cluster's name. A new Pulumi name with the old `clusterName` therefore replaces nothing.
   normalize(inputs: Properties): Properties {
@@ -51,7 +67,7 @@ export const cluster = define<Properties>()({
     );
   },
 
-  async preflight({ session, inputs, previous, urn }) {
+  async reviewChange({ session, inputs, previous, urn }) {
     const survey = await surveyCluster(toRequest(session, urn, inputs, previous), { isForChange: true });
     const { clusterName } = survey.spec;
     const failure = findBlockingFailure(survey);
@@ -64,7 +80,8 @@ export const cluster = define<Properties>()({
     for (const action of actions) session.reporter.preview(clusterName, `this change will ${action}.`);
   },
 
-  // `preflight` describes the change.
+  // `reviewChange` takes the place of these two.
+  preflight: () => Promise.resolve(),
   previewChange: () => Promise.resolve(),
 
   isUnfinished: ({ pendingNodes, drift }) => pendingNodes !== undefined || drift !== undefined,

@@ -3,11 +3,11 @@ import { deleteFilesOnAllNodes, type FileDeletion } from "../../cluster/files/de
 import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../cluster/files/inspect";
 import { rollOut, checkRollout, type NodeRollout, type Rollout } from "../../cluster/files/rollout";
 import { assertNoFileProblems, type FileInspectionRequest } from "../../cluster/files/script";
-import { exceedsLimit } from "../../preview/effects";
+import { exceedsLimit, type Disruption } from "../../preview/effects";
 import { disruptionError, effectiveDisruptionLimit } from "../../preview/disruption/error";
 import { checkCommandsForPlan, isFilesPlanEmpty, planFiles, type FilesPlan, type DesiredFiles } from "../../plan/files";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
+import type { CommonInputs, OutsideCib, Properties, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
 
@@ -257,12 +257,35 @@ function warnOfPendingNodes(session: ClusterSession, resource: string, nodes: re
   );
 }
 
+/** Returns the worst effect that a change of the files may have on their service. */
+type EstimateDisruption = (status: ClusterStatus, inputs: Properties, previous: Properties | undefined) => Disruption;
+
+function filesOutsideCib(estimateDisruption: EstimateDisruption): OutsideCib {
+  return {
+    predict({ verb, isUnchanged, status, inputs, previous }) {
+      if (isUnchanged) return { outcome: "unchanged" };
+      // Deleting the resource leaves its files on the nodes.
+      if (verb === "delete") return { outcome: "deleted" };
+      return {
+        outcome: "not looked at",
+        why: "it manages files on the nodes, and its effects on the cluster are known only when it is applied",
+        unseen: estimateDisruption(status, inputs, previous),
+      };
+    },
+    importRefusal: (className) =>
+      `resources of the type ${className} cannot be imported. Their files are on the nodes, and the cluster's configuration does not ` +
+      `list them. Declare the files in the program with the content that they have on the nodes, and "pulumi up" adopts them.`,
+  };
+}
+
 /** Returns the handlers for a resource type that manages files. `declareFiles` converts its inputs. */
 export function filesLifecycle<Inputs extends CommonInputs>(
   declareFiles: (session: ClusterSession, inputs: Inputs) => DeclaredFiles,
+  estimateDisruption: EstimateDisruption = () => "stop",
 ): Omit<ResourceType<Inputs, FilesOutputs>, "name" | "schema" | "inputNames" | "normalize"> {
   return {
     traits: filesTraits,
+    outsideCib: filesOutsideCib(estimateDisruption),
     preflight: ({ session, inputs, previous }) => preflightFiles(session, declareFiles(session, inputs), !previous),
     previewChange: ({ session, inputs }) => previewFiles(declareFiles(session, inputs)),
     isUnfinished: hasUnfinishedWork,

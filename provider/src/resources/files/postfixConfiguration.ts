@@ -78,7 +78,6 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",
   schema,
   hasCibId: false,
-  estimateDisruption,
   normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
@@ -86,7 +85,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     ...(maps === undefined ? {} : { maps: withPaddedModes(maps) }),
     ...(files === undefined ? {} : { files: withPaddedModes(files) }),
   }),
-  ...filesLifecycle(declareFiles),
+  ...filesLifecycle(declareFiles, estimateDisruption),
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
 });

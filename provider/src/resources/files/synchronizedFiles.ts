@@ -22,15 +22,15 @@ const schema = inputsOf<SynchronizedFilesArgs>()({
 
 type Inputs = z.output<typeof schema>;
 
-const lifecycle = filesLifecycle(declareFiles);
+const lifecycle = filesLifecycle(declareFiles, (status, { activate, service }) =>
+  isServiceStopped(status, service) || activate === undefined ? "none" : "reload",
+);
 
 export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   name: "synchronizedFiles",
   schema,
   hasCibId: false,
   providedFiles: ({ files }) => Object.keys(files ?? {}),
-  estimateDisruption: (status, { activate, service }) =>
-    isServiceStopped(status, service) || activate === undefined ? "none" : "reload",
   normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
   ...lifecycle,
   async apply({ session, inputs, previous }) {
