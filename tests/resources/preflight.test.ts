@@ -5,7 +5,6 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { alert, floatingIp, primitive, stonithDevice, systemdResource, tag } from "../support/provider";
-import { recordReplacement } from "../../provider/src/lifecycle/replacements";
 import { sessionFor } from "../support/deployment";
 import { declareResource } from "./declare";
 
@@ -262,7 +261,7 @@ test("validates all options of a recreated resource, regardless of the cluster's
   const inputs = { ...{ connection, resourceId: "old", agent: "ocf:heartbeat:Some" }, options: { gone: "1" } };
   const refused = async () => (await primitive.check({}, inputs)).failures.map(({ reason }) => reason);
   assert.deepEqual(await refused(), []);
-  recordReplacement(sessionFor(connection), inputs, inputs);
+  sessionFor(connection).journal.replacements.record(inputs, inputs);
   assert.match((await refused())[0] ?? "", /gone is not a parameter/);
 });
 

@@ -115,7 +115,7 @@ test("a resource that is removed in the run that changes the private key is dele
 test("a delete uses a checked connection only if its hosts, proxy and port match those in the state", async () => {
   const old = { hosts: ["10.9.0.1", "10.9.0.2", "10.9.0.3"], user: "moved" };
   const opened = new Set<object>();
-  const { checkedSessions } = startRun((connection) => {
+  const deployment = startRun((connection) => {
     opened.add(connection);
     throw new PacemakerError("auth", "refused");
   });
@@ -131,10 +131,10 @@ test("a delete uses a checked connection only if its hosts, proxy and port match
     { ...old, proxy: { hosts: ["bastion.branch.example"] } },
     { ...old, port: 2202 },
   ]) {
-    checkedSessions.add(sessionFor(other));
+    deployment.recordCheckedSession(sessionFor(other));
     assert.deepEqual(await usedByDelete(), [old]);
   }
   const renewed = { ...old, privateKey: "new" };
-  checkedSessions.add(sessionFor(renewed));
+  deployment.recordCheckedSession(sessionFor(renewed));
   assert.deepEqual(await usedByDelete(), [renewed]);
 });

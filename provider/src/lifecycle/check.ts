@@ -13,7 +13,7 @@ import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
 import { runPreflight, runReview } from "./preflight";
 import { markChecked } from "./renames";
-import { recordReplaceOnChanges, recordReplacement } from "./replacements";
+import { recordReplaceOnChanges } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
 import { schemaFailures, holdsUnknown, unknownValue, type CheckFailure } from "./schema";
 import { findProgramConflict, warnOfUndeclaredGroup, warnOfUnlistedMembers } from "./validate";
@@ -97,7 +97,7 @@ async function recordResource(
   const manifest = deployment.manifestDecoder.decode(holdsUnknown(news.__manifest) ? undefined : news.__manifest);
   const isNew = Object.keys(previous).length === 0;
 
-  deployment.checkedSessions.add(session);
+  deployment.recordCheckedSession(session);
   program.merge(manifest);
   readLintSettings(session, manifest);
   // With `--target` or `--exclude` the count is never reached, so each resource keeps its own preview.
@@ -118,6 +118,6 @@ async function recordResource(
     program.memberOrders.set(String(inputs.group), manifest.memberOrder);
 
   if (!isNew) return;
-  if (pulumi.replaces(type.name, urn)) recordReplacement(session, inputs, inputs);
-  else journal.replacements.pendingCreates.set(inputs.resourceId, inputs);
+  if (pulumi.replaces(type.name, urn)) journal.replacements.record(inputs, inputs);
+  else journal.replacements.expectCreate(inputs);
 }

@@ -17,7 +17,7 @@ export async function create(context: HandlerContext, news: Properties): Promise
   const session = deployment.session(inputs.connection);
   const { journal } = session;
   recordChangeStart(session, changeKey(type, inputs));
-  journal.replacements.pendingCreates.delete(id);
+  journal.replacements.beginCreate(id);
   session.program.declaredIds.add(id);
   // For a replacement, the delete has checked the limit.
   if (!predecessorOf(session, inputs)) await enforceMaxDisruption(session, type, { inputs });
@@ -32,8 +32,7 @@ export async function create(context: HandlerContext, news: Properties): Promise
   confirmOwner(context, inputs);
 
   const rollBack = async (): Promise<string> => {
-    journal.created.delete(id);
-    journal.replacements.sameId.delete(id);
+    journal.recordRollback(id);
     const state = { ...inputs, ...applied.outputs };
     await type.delete({ session, state, isRollback: true });
     return "no longer in the cluster";

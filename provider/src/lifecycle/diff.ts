@@ -11,7 +11,7 @@ import { hasDroppedConstraints } from "../marks/operations/droppedConstraints";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { runPreflight, runReview } from "./preflight";
 import { confirmOwner } from "./renames";
-import { isReplacedOn, recordReplacement } from "./replacements";
+import { isReplacedOn } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
 import { holdsUnknown } from "./schema";
 
@@ -37,7 +37,7 @@ export async function diff(
       (identityInputs.includes(name) || (session && isReplacedOn(session, olds, news, key, name))) &&
       !holdsUnknown(news[name]),
   );
-  if (session && replaces.length > 0) recordReplacement(session, previous, news);
+  if (session && replaces.length > 0) session.journal.replacements.record(previous, news);
   // An interrupted rename can leave two URNs for one CIB object. With this URN as the owner, the pending delete of the
   // old one does nothing.
   else if (session && !holdsUnknown(inputs.resourceId)) confirmOwner(context, inputs);
@@ -113,7 +113,7 @@ async function previewResource(
 
 /** Whether this diff belongs to a refresh. A refresh diffs the state before Pulumi has checked any resource. */
 function isRefresh(session: ClusterSession): boolean {
-  return session.pulumi.engine !== undefined && !session.deployment.checkedSessions.has(session);
+  return session.pulumi.engine !== undefined && !session.deployment.isCheckedSession(session);
 }
 
 /** Warns about a state that is out of date in ways that must not count as a change. */
@@ -137,10 +137,10 @@ function trackUnchanged(
   inputs: Inputs,
   previous: Inputs | undefined,
 ): void {
-  const { unchangedDependents } = session.journal.reconcile;
-  if (!previous) return void unchangedDependents.delete(inputs.resourceId);
+  const { updates } = session.journal;
+  if (!previous) return updates.recordChanged(inputs.resourceId);
   const { contents, constrains } = describeResource(type, inputs);
-  unchangedDependents.set(inputs.resourceId, {
+  updates.recordUnchanged(inputs.resourceId, {
     referencedIds: [...contents, ...constrains],
     reapply: () => type.apply({ session, inputs, previous }),
   });

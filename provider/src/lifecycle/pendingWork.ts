@@ -1,12 +1,13 @@
 /** Reasons to update a resource that its inputs do not show. `diff` and `update` must agree on them. */
 import { hasMoved } from "../cluster/await/activeNode";
-import { isDirty } from "../marks/operations/restore";
 import type { ClusterSession } from "../session/clusterSession";
 import { referenceNames, type Inputs, type ResourceType } from "./resourceType";
 
 /** Whether another change in this run has damaged the object, or has left a stopped resource that waits for it. */
 export function needsReconcile(session: ClusterSession, type: ResourceType, inputs: Inputs): boolean {
-  return isDirty(session, referenceNames(type, inputs)) || type.blocksStart?.({ session, inputs }) === true;
+  return (
+    session.journal.updates.isDirty(referenceNames(type, inputs)) || type.blocksStart?.({ session, inputs }) === true
+  );
 }
 
 /** Whether this run has seen the resource on another node than its `activeNode` output. It does not query the cluster. */

@@ -7,11 +7,6 @@ import type { Cib, ParentResource } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import type { CommonInputs, Properties } from "./resourceType";
 
-/** Records a replacement. Pulumi checks the resource again as a new one, and does not say what it replaces. */
-export function recordReplacement(session: ClusterSession, olds: Properties, news: Properties): void {
-  session.journal.replacements.byNewId.set(news.resourceId, { olds, news });
-}
-
 /**
  * Records the paths of a resource's `replaceOnChanges` option, so that `diff` can apply them.
  *
@@ -44,7 +39,7 @@ function valueAt(value: unknown, [first, ...rest]: readonly string[]): unknown {
 
 /** Returns the old state of the resource that these inputs replace, or undefined if no replacement was recorded. */
 export function predecessorOf(session: ClusterSession, inputs: CommonInputs): Properties | undefined {
-  return session.journal.replacements.byNewId.get(inputs.resourceId)?.olds;
+  return session.journal.replacements.predecessorOf(inputs.resourceId);
 }
 
 /** Returns the id of the resource that these inputs replace, or their own id if they replace nothing. */
@@ -55,13 +50,7 @@ export function replacedId(session: ClusterSession, inputs: CommonInputs): strin
 
 /** Whether `diff` has recorded a replacement for the resource with this id. */
 export function hasRecordedReplacement(session: ClusterSession, state: CommonInputs): boolean {
-  return replacementOf(session, state) !== undefined;
-}
-
-/** Returns the inputs of the replacement that `diff` has recorded for this resource, if any. */
-export function replacementOf(session: ClusterSession, state: CommonInputs): Properties | undefined {
-  return [...session.journal.replacements.byNewId.values()].find(({ olds }) => olds.resourceId === state.resourceId)
-    ?.news;
+  return session.journal.replacements.replacementOf(state.resourceId) !== undefined;
 }
 
 /**
@@ -69,7 +58,7 @@ export function replacementOf(session: ClusterSession, state: CommonInputs): Pro
  * whose replacement another resource has triggered; the pending create with the same id is the replacement then.
  */
 export function successorOf(session: ClusterSession, state: CommonInputs): Properties | undefined {
-  return replacementOf(session, state) ?? session.journal.replacements.pendingCreates.get(state.resourceId);
+  return session.journal.replacements.successorOf(state.resourceId);
 }
 
 /** Returns the inputs of the replacement if the resource is deleted in order to be recreated with the same id. */

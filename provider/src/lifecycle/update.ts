@@ -1,7 +1,6 @@
 /** Pulumi's `update`: changes the object in place, and waits until it is ready. */
 import { HalfAppliedError } from "../cluster/files/rollout";
 import { recordChangeStart } from "../cluster/transaction/batchWindow";
-import { markClean } from "../marks/operations/restore";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import { applyChange, awaitReady, finishChange, partialError } from "./apply";
@@ -39,7 +38,7 @@ export async function update(
     // The old state is marked incomplete, so that the next update finishes the change or reverts it.
     throw isPartlyDone && !isPartialError(error) ? partialError(type, previous, messageOf(error)) : error;
   });
-  markClean(session, referenceNames(type, inputs));
+  session.journal.updates.markClean(referenceNames(type, inputs));
 
   const rollBack = async (): Promise<string> => {
     const request = { session: deployment.session(previous.connection), inputs: previous };

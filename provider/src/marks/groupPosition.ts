@@ -1,5 +1,12 @@
-/** Restores a replaced member to its previous position in its group. */
+/** Takes snapshots of groups and hot standbys, and restores a replaced member to its previous position in its group. */
 import type { Cib } from "../model/cib";
+import {
+  desiredStandbyConstraints,
+  hotStandbyCloneId,
+  matchesStandbyConstraint,
+  type findHotStandby,
+  type StandbyConstraint,
+} from "../model/hotStandby";
 import { isDisabled, stagedMark, releaseHeldStoppedCommands } from "./staged";
 import { addToGroup, clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
 
@@ -26,6 +33,39 @@ export function snapshotGroup(
   if (!group || previous?.members.includes(member)) return previous;
   const disabled = group.members.filter((id) => isDisabled(cib.primitives.get(id) ?? { meta: {} }));
   return { id: group.id, members: group.members, meta: group.meta, disabled };
+}
+
+/** A hot standby as it was before its first member was deleted. */
+export interface HotStandbySnapshot {
+  /** The ids of the addresses, followed by the id of the service. */
+  readonly members: readonly string[];
+  /** Addresses that follow the same service but belong to other groups. */
+  readonly otherAddresses: readonly string[];
+  /** The meta attributes of the service's clone. */
+  readonly meta: Readonly<Record<string, string>>;
+}
+
+/**
+ * Returns a snapshot of a hot standby, which separates the group's own addresses from others that follow the same
+ * service.
+ */
+export function snapshotHotStandby(
+  cib: Cib,
+  { service, addresses }: NonNullable<ReturnType<typeof findHotStandby>>,
+): HotStandbySnapshot {
+  const clone = hotStandbyCloneId(service);
+  const isInCib = (expected: StandbyConstraint): boolean =>
+    cib.constraints.some((constraint) => matchesStandbyConstraint(constraint, expected));
+  // An address is the group's own if it has all of the standby constraints. Other addresses may follow the service too.
+  const ownAddresses = addresses.filter((address) => desiredStandbyConstraints([address], clone).every(isInCib));
+  const [first = "", ...others] = ownAddresses.length > 0 ? ownAddresses : addresses;
+  const boundToFirst = others.filter((address) => isInCib(desiredStandbyConstraints([first, address], clone).at(-1)!));
+  const members = [first, ...boundToFirst];
+  return {
+    members: [...members, service],
+    otherAddresses: addresses.filter((address) => !members.includes(address)),
+    meta: cib.clones.get(clone)?.meta ?? {},
+  };
 }
 
 /** The changes to other members of the group that are in progress while a member is restored. */

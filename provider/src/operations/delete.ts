@@ -20,12 +20,8 @@ import { hasStopped, withStoppedResourcesInError, stopResources, stopTimeoutSeco
 import { waitForDependentDeletes } from "./deleteOrder";
 import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import {
-  membersCreatedInBatch,
-  markDependentsDirty,
-  recordPosition,
-  snapshotHotStandby,
-} from "../marks/operations/restore";
+import { markDependentsDirty, recordPosition } from "../marks/operations/restore";
+import { snapshotHotStandby } from "../marks/groupPosition";
 import { waitFor } from "../cluster/await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 
@@ -45,32 +41,22 @@ export async function removePrimitive(
   ownClone?: string,
   isBeingReplaced = false,
 ): Promise<void> {
-  const deleting = session.journal.removed.deleting.add(id);
-  let hadLaterMembers: boolean;
-  try {
+  const hadLaterMembers = await session.journal.removed.whileDeleting(id, async () => {
     await waitForDependentDeletes(session, id);
-    hadLaterMembers = await stopAndRemove(session, id, ownGroup, ownClone, isBeingReplaced);
-  } finally {
-    deleting.delete(id);
-  }
-  if (ownGroup !== undefined && hadLaterMembers && !isBeingReplaced)
-    await startLaterMembers(session, id, ownGroup, deleting);
+    return stopAndRemove(session, id, ownGroup, ownClone, isBeingReplaced);
+  });
+  if (ownGroup !== undefined && hadLaterMembers && !isBeingReplaced) await startLaterMembers(session, id, ownGroup);
 }
 
 /**
  * Starts the group members that were stopped for the removal of an earlier member. Members that come after another
  * member that is still being deleted stay stopped.
  */
-async function startLaterMembers(
-  session: ClusterSession,
-  id: string,
-  group: string,
-  deleting: ReadonlySet<string>,
-): Promise<void> {
+async function startLaterMembers(session: ClusterSession, id: string, group: string): Promise<void> {
   await transact(session, `start the group members after ${id}`, ({ cib }) => {
     const members = cib.groups.get(group)?.members ?? [];
     const isWaiting = (member: string) => cib.primitives.get(member)?.meta[stagedMark] === group;
-    const firstDeletingIndex = members.findIndex((member) => deleting.has(member));
+    const firstDeletingIndex = members.findIndex((member) => session.journal.removed.isDeleting(member));
     return releaseHeldStoppedCommands(
       members.slice(0, firstDeletingIndex < 0 ? members.length : firstDeletingIndex).filter(isWaiting),
     );
@@ -186,7 +172,7 @@ function isGroupGainingMember(
   return (
     group !== undefined &&
     cib.groups.get(group)?.members.length === 1 &&
-    membersCreatedInBatch(session, group, createdInBatch).some((member) => !cib.primitives.has(member))
+    session.journal.groups.membersCreatedInBatch(group, createdInBatch).some((member) => !cib.primitives.has(member))
   );
 }
 

@@ -48,7 +48,7 @@ export async function leaveGroup(
       assertNoDisabledGroupEmptied(current, [id]);
       // The member has no destination yet. Its own update may declare it as standalone a moment later.
       const hasNoDestination = targetGroup === undefined && !current.primitives.get(id)?.meta[movingMark];
-      if (hasNoDestination && isDisabled(currentGroup)) session.journal.removed.disabled.add(id);
+      if (hasNoDestination && isDisabled(currentGroup)) session.journal.removed.recordDisabled(id);
       return [
         ...untagEmptiedGroupCommands(current, [id]),
         ...removeMembersCommands(current, currentGroup, [id]),

@@ -10,14 +10,8 @@ import { cleanUpResource } from "../cluster/cleanUp";
 import { observeRecent, observeShared } from "../cluster/cibReader";
 import { leaveGroup, startStandalone } from "./leaveGroup";
 import { recordFailedFollowers } from "../cluster/await/start";
-import { hasRecordedPosition } from "../marks/operations/restore";
 import type { ClusterSession } from "../session/clusterSession";
-
-/** A primitive and its declared group, if any. */
-interface Membership {
-  readonly resourceId: string;
-  readonly group?: string;
-}
+import type { Membership } from "../session/journal/groupMembers";
 
 /**
  * Runs after the checks and before a primitive is changed. It records the declared group and earlier failures in the
@@ -28,7 +22,7 @@ export async function prepareMember(
   member: Membership,
   previous: Membership | undefined,
 ): Promise<void> {
-  session.journal.reconcile.declaredGroups.set(member.resourceId, member.group);
+  session.journal.groups.recordDeclared(member);
   const isRetry = previous !== undefined && "incomplete" in previous;
   const observation = await (previous ? observeRecent : observeShared)(session);
   recordFailedFollowers(session, observation, member.resourceId, isRetry);
@@ -49,10 +43,10 @@ export async function recordAppliedMember(
   const { resourceId, group } = member;
   const existed = before.primitives.has(resourceId);
   const hasStarted =
-    hasRecordedPosition(session, member) && !isStagedIn((await observeRecent(session)).cib, resourceId);
+    session.journal.groups.hasPosition(member) && !isStagedIn((await observeRecent(session)).cib, resourceId);
   // An existing member also counts as new if an interrupted run created it and never added it to its group.
   const isNewMember = group !== undefined && !hasStarted && (!existed || isStagedOutsideGroup(before, resourceId));
-  if (isNewMember) session.journal.reconcile.stagedMembers.set(resourceId, group);
+  if (isNewMember) session.journal.groups.recordWaiting(resourceId, group);
   // A standalone resource may be held stopped until its declared constraints or clone exist.
   const isStaged = isNewMember || (group === undefined && isStagedIn((await observeRecent(session)).cib, resourceId));
   // Prefetch the CIB for the group's handler, which runs next. That handler reports any read error itself.

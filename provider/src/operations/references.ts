@@ -28,7 +28,7 @@ export const constraintsRemovedWith = (cib: Cib, ids: readonly string[]): Constr
  */
 export function expectedRemovalPredicate(session: ClusterSession, cib: Cib): (constraint: string) => boolean {
   const deferred = deferredConstraints(cib);
-  return (id) => isHold(id) || deferred.has(id) || session.journal.removed.deferredConstraints.has(id);
+  return (id) => isHold(id) || deferred.has(id) || session.journal.removed.isDeferred(id);
 }
 
 /**
@@ -38,7 +38,7 @@ export function expectedRemovalPredicate(session: ClusterSession, cib: Cib): (co
 export function warnAboutLostReferences(session: ClusterSession, cib: Cib, id: string): void {
   const removedIds = [id, ...tagsEmptiedBy(cib, id)];
   const isExpectedRemoval = expectedRemovalPredicate(session, cib);
-  const restoredLater = session.journal.replacements.sameId.has(id) ? constraintsRemovedWith(cib, [id]) : [];
+  const restoredLater = session.journal.replacements.returnsWithSameId(id) ? constraintsRemovedWith(cib, [id]) : [];
   const references = cib.references.filter(
     (reference) =>
       reference.resources.some((resource) => removedIds.includes(resource)) &&

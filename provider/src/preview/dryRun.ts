@@ -2,7 +2,6 @@
  * The dry run: calls the real resource handlers on a shadow cluster, in the order that Pulumi would use, to find out
  * what a program's changes would do.
  */
-import { isDirty, markClean } from "../marks/operations/restore";
 import { parseRestartDurations, computeEffects, type Disruption, type Effect } from "./effects";
 import { isClusterUnreachableError } from "../cluster/preflight/preflight";
 import { createShadowCluster, type ShadowState, type ShadowCluster } from "./shadow/cluster";
@@ -18,7 +17,6 @@ import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
 import { changedInputs, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
 import { describeResource, buildManifest } from "../manifest/manifest";
-import { recordReplacement } from "../lifecycle/replacements";
 import { type Properties, type ResourceType, type Inputs, objectKey, referenceNames } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
@@ -243,9 +241,7 @@ function declareProgram({ session }: ShadowCluster, prepared: readonly PreparedO
     if (!operation.isReplacement) continue;
     const deletion = prepared.find(({ operation: other }) => other.verb === "delete" && other.urn === operation.urn);
     if (!deletion) continue;
-    recordReplacement(session, deletion.inputs, inputs);
-    if (deletion.inputs.resourceId === inputs.resourceId)
-      session.journal.replacements.sameId.add(String(inputs.resourceId));
+    session.journal.replacements.record(deletion.inputs, inputs);
     holdDependentsOnReplace(session, deletion.inputs, inputs);
   }
 }
@@ -312,15 +308,19 @@ async function simulateOperation(
   const allTargetsExist = describeResource(type, inputs).constrains.every((id) =>
     firstCib.memo(indexElements, now()).byId.has(id),
   );
-  if (isUnchanged && !(allTargetsExist && isDirty(session, names)) && type.blocksStart?.({ session, inputs }) !== true)
+  if (
+    isUnchanged &&
+    !(allTargetsExist && session.journal.updates.isDirty(names)) &&
+    type.blocksStart?.({ session, inputs }) !== true
+  )
     return { outcome: "unchanged" };
   const isSpread = verb === "create" && type.isSpreadOverCib?.(firstCib, inputs);
   const renderCurrentXml = () =>
     isSpread ? renderConfigurationXml(now(), firstCib) : renderObjectXml(now(), firstCib, type, inputs.resourceId);
   const before = renderCurrentXml();
   await type.apply({ session, inputs, previous: verb === "same" ? (previous ?? inputs) : previous });
-  markClean(session, names);
-  const isNew = before === undefined || session.journal.replacements.createdDuringDelete.has(inputs.resourceId);
+  session.journal.updates.markClean(names);
+  const isNew = before === undefined || session.journal.startBlockers.wasWrittenByDelete(inputs.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };
   const after = renderCurrentXml();
   // A resource without a CIB element cannot be compared, so it counts as changed.

@@ -95,7 +95,7 @@ export const clone = define<CloneState>()({
     // Plan again: another process may have created a related object, such as a constraint on the clone, at the same
     // time. Neither transaction would then have seen the other and started the content.
     await transact(session, `start the resources waiting for ${resourceId}`, plan);
-    session.journal.reconcile.startBlockers.delete(resourceId);
+    session.journal.startBlockers.recordWritten(resourceId);
     const { cib } = await observeRecent(session);
     await reclaimContainer(session, cib.clones.get(resourceId));
     const content = clonedPrimitives(cib, resource);
@@ -128,7 +128,7 @@ export const clone = define<CloneState>()({
     );
   },
 
-  blocksStart: ({ session, inputs: { resourceId } }) => session.journal.reconcile.startBlockers.has(resourceId),
+  blocksStart: ({ session, inputs: { resourceId } }) => session.journal.startBlockers.blocksStart(resourceId),
 
   async awaitReady({ session, inputs, applied }) {
     const { resourceId } = inputs;
@@ -177,7 +177,7 @@ export const clone = define<CloneState>()({
     warnAboutLostReferences(session, { ...initialCib, references }, resourceId);
     // If an operator has disabled the clone, its content stays stopped after the delete.
     const wasDisabled = isDisabled(configured);
-    if (wasDisabled) session.journal.removed.disabled.add(resourceId);
+    if (wasDisabled) session.journal.removed.recordDisabled(resourceId);
     const content = (cib: Cib) => clonedPrimitives(cib, cib.clones.get(resourceId)?.content ?? "");
     // Stop all instances first. Otherwise it would be a matter of chance which instance becomes the uncloned resource.
     await withStoppedResourcesInError(session, content(initialCib), async () => {

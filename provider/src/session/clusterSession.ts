@@ -11,7 +11,7 @@ import type { AgentMetadata } from "../model/metadata";
 import type { CachedNetworkState } from "../cluster/await/serviceCheck";
 import type { PulumiHost } from "../pulumi/host";
 import type { Deployment } from "./deployment";
-import { RunJournal } from "./journal";
+import { RunJournal } from "./journal/runJournal";
 import { PreviewState } from "./previewState";
 
 /** The state that all sessions to the same nodes share, whatever their credentials. */

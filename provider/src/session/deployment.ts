@@ -2,17 +2,17 @@
 import { randomBytes } from "node:crypto";
 import { TransactionQueue } from "../cluster/transaction/queue";
 import { clusterKey, NodeSet } from "../cluster/nodes/nodeSet";
-import type { Connection } from "../common/connection";
+import { isSameCluster, userOf, type Connection } from "../common/connection";
 import { KeyedMutex } from "../common/keyedMutex";
 import { MessageLog, Reporter, type MessageSink } from "../common/reporter";
 import type { ResourceTypes } from "../lifecycle/resourceType";
-import type { Owner } from "../lifecycle/renames";
 import { ManifestDecoder } from "../manifest/codec";
 import type { CheckedResource } from "../preview/programPreview";
 import type { Engine } from "../pulumi/engine";
 import { PulumiHost } from "../pulumi/host";
 import type { Pool } from "../ssh/pool";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
+import { ObjectOwners } from "./objectOwners";
 
 /** How a deployment reaches the nodes: an SSH connection pool, or a fake in tests. */
 export type Transport = Pick<Pool, "openHost" | "presentedKey" | "readInSessions">;
@@ -37,10 +37,7 @@ export class Deployment {
   readonly log: MessageLog;
   readonly manifestDecoder = new ManifestDecoder();
 
-  /** By object key: the resources of the program that own a CIB object, one for each cluster. See lifecycle/renames.ts. */
-  readonly owners = new Map<string, readonly Owner[]>();
-  /** The sessions for which Pulumi has checked a resource, and which therefore have the program's current connection. */
-  readonly checkedSessions = new Set<ClusterSession>();
+  readonly owners = new ObjectOwners();
   /** By type and display name: the resources that Pulumi has checked, for the preview of the whole program. */
   readonly checkedResources = new Map<string, CheckedResource>();
   /** How many resources the program declares. The program sends this only in a preview; otherwise it is 0. */
@@ -53,6 +50,8 @@ export class Deployment {
   readonly pcsRunner = { id: randomBytes(12).toString("hex"), lock: new KeyedMutex() };
 
   private readonly sessions = new Map<string, ClusterSession>();
+  /** The sessions for which Pulumi has checked a resource, and which therefore have the program's current connection. */
+  private readonly checkedSessions = new Set<ClusterSession>();
   private readonly sharedStates = new Map<string, SharedClusterState>();
 
   constructor(options: DeploymentOptions) {
@@ -80,6 +79,28 @@ export class Deployment {
       );
     this.sessions.set(identity, session);
     return session;
+  }
+
+  /** Records that Pulumi has checked a resource with this session's connection. */
+  recordCheckedSession(session: ClusterSession): void {
+    this.checkedSessions.add(session);
+  }
+
+  isCheckedSession(session: ClusterSession): boolean {
+    return this.checkedSessions.has(session);
+  }
+
+  /**
+   * Returns the session for a stored connection. It prefers the program's current connection, if both lead to the same
+   * cluster as the same user. The stored SSH key may have been revoked, and only the current session knows the manifest.
+   */
+  currentSession(stored: Connection): ClusterSession {
+    const session = this.session(stored);
+    if (this.checkedSessions.has(session)) return session;
+    const current = [...this.checkedSessions].find(
+      ({ connection }) => userOf(connection) === userOf(stored) && isSameCluster(stored, connection),
+    );
+    return current ?? session;
   }
 
   private sharedState(key: string): SharedClusterState {

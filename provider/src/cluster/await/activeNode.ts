@@ -30,9 +30,7 @@ export function findActiveNode(
 export function hasMoved(session: ClusterSession, location: StoredLocation): boolean {
   const status = session.cibCache.lastStatus;
   const moved = status !== undefined && isStoredNodeStale(status, location);
-  const storedNodes = session.journal.checks.storedActiveNodes;
-  if (location.node === undefined || moved) storedNodes.delete(location.id);
-  else storedNodes.set(location.id, location.node);
+  session.journal.checks.recordStoredActiveNode(location.id, moved ? undefined : location.node);
   return moved;
 }
 
@@ -48,5 +46,5 @@ function isStoredNodeStale(status: ClusterStatus, { node, resources }: StoredLoc
  * Returns the ids of the resources that this run does not update, and whose `activeNode` output is one of the nodes.
  */
 export function findResourcesRecordedOn(session: ClusterSession, nodes: readonly string[]): string[] {
-  return [...session.journal.checks.storedActiveNodes].filter(([, node]) => nodes.includes(node)).map(([id]) => id);
+  return session.journal.checks.resourcesStoredOn(nodes);
 }

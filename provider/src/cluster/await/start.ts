@@ -143,11 +143,10 @@ export async function waitForGroupMember(
   id: string,
   group: string,
 ): Promise<StartedResources | undefined> {
-  const failedFollowers = session.journal.checks.failedFollowers.get(id);
-  const isExcluded = (primitive: Primitive): boolean =>
-    hasStagedMark(primitive) || failedFollowers?.has(primitive.id) === true;
+  const failedFollowers = session.journal.checks.followersFailedBefore(id);
+  const isExcluded = (primitive: Primitive): boolean => hasStagedMark(primitive) || failedFollowers.has(primitive.id);
   const { cib, status } = await observeRecent(session);
-  const failedMember = withLaterGroupMembers(cib, id).find((member) => failedFollowers?.has(member));
+  const failedMember = withLaterGroupMembers(cib, id).find((member) => failedFollowers.has(member));
   if (failedMember !== undefined && status.resources.get(failedMember)?.role !== "Started")
     session.reporter.warn(
       id,
@@ -184,7 +183,7 @@ export function recordFailedFollowers(
       status.resources.get(member)?.role !== "Started" &&
       status.failures.some(({ resource }) => resource === member),
   );
-  session.journal.checks.failedFollowers.set(id, new Set(failed));
+  session.journal.checks.recordFailedFollowers(id, failed);
 }
 
 /**

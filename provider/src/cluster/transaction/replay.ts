@@ -15,7 +15,7 @@ export interface CreatingChange extends Change {
 export function recordCreatedObject(change: Change, before: Cib): void {
   const { session, makes } = change;
   if (makes === undefined || before.ids.has(makes)) return;
-  session.journal.created.set(makes, { ...change, makes });
+  session.journal.created.record({ ...change, makes });
 }
 
 /**
@@ -23,10 +23,7 @@ export function recordCreatedObject(change: Change, before: Cib): void {
  * replays them.
  */
 export function claimLostCreates(session: ClusterSession, missingIds: readonly string[]): CreatingChange[] {
-  const created = session.journal.created;
-  const changes = missingIds.flatMap((id) => created.get(id) ?? []);
-  for (const { makes } of changes) created.delete(makes);
-  return changes;
+  return session.journal.created.claimLost(missingIds);
 }
 
 /** Warns that another writer removed an object, and that it was created again. */

@@ -121,7 +121,7 @@ export async function removeMember(
   const { cib: cibAfter } = await observeRecent(session);
   const stopped = dependents.filter((dependent) => {
     const primitive = cibAfter.primitives.get(dependent);
-    return primitive && hasStagedMark(primitive) && !session.journal.removed.deleting.has(dependent);
+    return primitive && hasStagedMark(primitive) && !session.journal.removed.isDeleting(dependent);
   });
   if (stopped.length > 0)
     session.reporter.warn(

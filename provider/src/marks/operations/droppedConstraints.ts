@@ -49,7 +49,7 @@ export async function hasDroppedConstraints(
   const isWaiting = dropped.some(
     (id) => observation && idsWaitingFor(observation.cib, id).some((waitingId) => ids.includes(waitingId)),
   );
-  if (isWaiting) session.journal.reconcile.dirty.add(String(inputs.resourceId));
+  if (isWaiting) session.journal.updates.markDirty([String(inputs.resourceId)]);
   // With the plugin for other languages, the program is only partly known, so a missing constraint alone is not a
   // change.
   return isWaiting || !session.program.isPartial;

@@ -34,7 +34,7 @@ export function holdDependents(
   createdInBatch: ReadonlySet<string>,
 ): PcsCommand[] {
   const { cib } = observation;
-  const replacement = session.journal.replacements.plans.get(id);
+  const replacement = session.journal.replacements.planFor(id);
   const deleting = new Set(
     holdsIn(cib)
       .filter(({ purpose }) => purpose === "deleting")

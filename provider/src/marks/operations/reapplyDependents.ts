@@ -8,16 +8,6 @@ import type { Cib } from "../../model/cib";
 import { hasStagedMark, stagedMark } from "../staged";
 import type { ClusterSession } from "../../session/clusterSession";
 
-/** A group, clone or constraint whose diff was empty. */
-export interface UnchangedDependent {
-  /** The ids that it refers to. It can be applied only when all of them are in the CIB. */
-  readonly referencedIds: readonly string[];
-  /** Applies its declared inputs to the cluster. */
-  readonly reapply: () => Promise<unknown>;
-  /** The running call of `reapply`, if any. */
-  inProgress?: Promise<unknown> | undefined;
-}
-
 /**
  * Reapplies the unchanged dependents that a stopped resource waits for, if all objects that they refer to exist.
  *
@@ -27,25 +17,21 @@ export async function reapplyDependents(
   session: ClusterSession,
   { resourceId, group }: { readonly resourceId: string; readonly group?: string },
 ): Promise<boolean> {
-  const unchangedDependents = session.journal.reconcile.unchangedDependents;
+  const { updates, removed } = session.journal;
   // Without unchanged dependents, as in a first deployment, the CIB need not be read.
-  if (unchangedDependents.size === 0 || (group !== undefined && !unchangedDependents.has(group))) return false;
+  if (!updates.mayWaitForUnchanged(group)) return false;
   const { cib } = await observeRecent(session);
   const waitsFor = group === undefined ? awaitedIds(cib, resourceId) : [group];
-  const deleting = session.journal.removed.deleting;
   const ready = waitsFor.flatMap((id) => {
-    const dependent = unchangedDependents.get(id);
+    const dependent = updates.unchangedDependent(id);
     const isReady =
       dependent?.referencedIds.some(
         (referencedId) => referencedId === resourceId || cib.ids.get(referencedId) === "tag",
       ) === true &&
-      dependent.referencedIds.every((referencedId) => cib.ids.has(referencedId) && !deleting.has(referencedId));
+      dependent.referencedIds.every((referencedId) => cib.ids.has(referencedId) && !removed.isDeleting(referencedId));
     return isReady ? [dependent] : [];
   });
-  for (const dependent of ready) {
-    dependent.inProgress ??= dependent.reapply().finally(() => (dependent.inProgress = undefined));
-    await dependent.inProgress;
-  }
+  for (const dependent of ready) await dependent.reapply();
   return ready.length > 0 && awaitedIds((await observeRecent(session)).cib, resourceId).length === 0;
 }
 

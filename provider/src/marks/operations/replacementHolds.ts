@@ -23,7 +23,7 @@ export function holdDependentsOnReplace(session: ClusterSession, state: Properti
     const constraint = cib.constraints.find((candidate) => candidate.id === lostId);
     // A constraint without sets is restored with a resource of the same id, even if the program does not declare it.
     const isRestored =
-      session.journal.replacements.sameId.has(id) &&
+      session.journal.replacements.returnsWithSameId(id) &&
       isInSameGroup &&
       constraint !== undefined &&
       directResourceIds(constraint.element).length > 0;
@@ -34,9 +34,7 @@ export function holdDependentsOnReplace(session: ClusterSession, state: Properti
     if (missing.length > 0) return missing;
     return stored.includes(lostId) || isDeclared(session.program, lostId) ? [lostId] : [];
   };
-  // A rollback removes the replacement again.
-  for (const resourceId of [id, String(next.resourceId)])
-    session.journal.replacements.plans.set(resourceId, { isInSameGroup, constraintsToAwait });
+  session.journal.replacements.beginDelete(id, String(next.resourceId), { isInSameGroup, constraintsToAwait });
 }
 
 /** The ids by which the program's constraints can name an object: the CIB names a clone in place of its content. */

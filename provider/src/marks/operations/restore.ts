@@ -11,38 +11,11 @@ import { addConstraint, clearMeta, setMeta, type PcsCommand } from "../../pcs/co
 import { isDisabled, hasStagedMark, stagedMark } from "../staged";
 import { tagsEmptiedBy } from "../../model/removal";
 import { setAttributes } from "../../model/cibEdits";
-import {
-  desiredStandbyConstraints,
-  hotStandbyCloneId,
-  matchesStandbyConstraint,
-  findHotStandby,
-  type StandbyConstraint,
-} from "../../model/hotStandby";
-import { snapshotGroup, restoreGroupPosition, type GroupSnapshot } from "../groupPosition";
+import { desiredStandbyConstraints, hotStandbyCloneId, findHotStandby } from "../../model/hotStandby";
+import { restoreGroupPosition, type GroupSnapshot } from "../groupPosition";
 import { findEmptiedGroup, constraintsRemovedWith, expectedRemovalPredicate } from "../../operations/references";
 import type { ClusterSession } from "../../session/clusterSession";
-
-/** How the dependents of a resource are held while it is replaced. */
-export interface ReplacementPlan {
-  /** Whether the new resource is declared for the same group as the old one. */
-  readonly isInSameGroup: boolean;
-  /**
-   * Returns the constraints that must be written before a dependent may start again.
-   *
-   * @param lost the constraint that ties the dependent to the replaced resource
-   */
-  readonly constraintsToAwait: (cib: Cib, dependent: string, lost: string) => readonly string[];
-}
-
-/** A hot standby as it was before its first member was deleted. */
-export interface HotStandbySnapshot {
-  /** The ids of the addresses, followed by the id of the service. */
-  readonly members: readonly string[];
-  /** Addresses that follow the same service but belong to other groups. */
-  readonly otherAddresses: readonly string[];
-  /** The meta attributes of the service's clone. */
-  readonly meta: Readonly<Record<string, string>>;
-}
+import type { LostConstraint } from "../../session/journal/removals";
 
 /**
  * Returns the declared order of a group's members. A new member whose position is not known yet is assumed to come
@@ -50,22 +23,11 @@ export interface HotStandbySnapshot {
  */
 function declaredOrder(session: ClusterSession, snapshot: GroupSnapshot): string[] {
   const { memberOrders } = session.program;
-  const { declaredGroups } = session.journal.reconcile;
   const order = memberOrders.get(snapshot.id) ?? snapshot.members;
-  const unplaced = [...declaredGroups.keys()].filter(
-    (id) => declaredGroups.get(id) === snapshot.id && !order.includes(id) && !snapshot.members.includes(id),
-  );
+  const unplaced = session.journal.groups
+    .declaredFor(snapshot.id)
+    .filter((id) => !order.includes(id) && !snapshot.members.includes(id));
   return [...unplaced, ...order];
-}
-
-/** Returns the members that the current transaction creates for a group, in the order of their creation. */
-export function membersCreatedInBatch(
-  session: ClusterSession,
-  group: string | undefined,
-  createdInBatch: ReadonlySet<string>,
-): string[] {
-  const { declaredGroups } = session.journal.reconcile;
-  return [...createdInBatch].filter((id) => declaredGroups.get(id) === group);
 }
 
 /**
@@ -73,39 +35,10 @@ export function membersCreatedInBatch(
  * replacement restores both.
  */
 export function recordPosition(session: ClusterSession, cib: Cib, id: string, ownGroup?: string): void {
-  const { groups, hotStandbys } = session.journal.removed;
+  const { groups, removed } = session.journal;
+  groups.recordPosition(cib, id, ownGroup);
   const primitive = cib.primitives.get(id);
-  // A member of a group element is in cold standby, even if it is colocated with a clone.
-  const hotStandby = primitive?.group === undefined ? findHotStandby(cib, id) : undefined;
-  if (hotStandby && ownGroup !== undefined && !hotStandbys.has(ownGroup))
-    hotStandbys.set(ownGroup, snapshotHotStandby(cib, hotStandby));
-  if (primitive?.isAlone && isDisabled(primitive)) session.journal.removed.disabled.add(id);
-  const group = primitive?.group ?? "";
-  const snapshot = snapshotGroup(cib, id, groups.get(group));
-  if (snapshot) groups.set(group, snapshot);
-}
-
-/**
- * Returns a snapshot of a hot standby, which separates the group's own addresses from others that follow the same
- * service.
- */
-export function snapshotHotStandby(
-  cib: Cib,
-  { service, addresses }: NonNullable<ReturnType<typeof findHotStandby>>,
-): HotStandbySnapshot {
-  const clone = hotStandbyCloneId(service);
-  const isInCib = (expected: StandbyConstraint): boolean =>
-    cib.constraints.some((constraint) => matchesStandbyConstraint(constraint, expected));
-  // An address is the group's own if it has all of the standby constraints. Other addresses may follow the service too.
-  const ownAddresses = addresses.filter((address) => desiredStandbyConstraints([address], clone).every(isInCib));
-  const [first = "", ...others] = ownAddresses.length > 0 ? ownAddresses : addresses;
-  const boundToFirst = others.filter((address) => isInCib(desiredStandbyConstraints([first, address], clone).at(-1)!));
-  const members = [first, ...boundToFirst];
-  return {
-    members: [...members, service],
-    otherAddresses: addresses.filter((address) => !members.includes(address)),
-    meta: cib.clones.get(clone)?.meta ?? {},
-  };
+  if (primitive?.isAlone && isDisabled(primitive)) removed.recordDisabled(id);
 }
 
 /**
@@ -123,7 +56,7 @@ export function restoreContainerCommands(
 ): PcsCommand[] {
   if (cib.ids.has(id)) return [];
   return [
-    ...(session.journal.removed.disabled.has(replacedId) ? [setMeta(id, { "target-role": "Stopped" })] : []),
+    ...(session.journal.removed.wasDisabled(replacedId) ? [setMeta(id, { "target-role": "Stopped" })] : []),
     ...restoreConstraintsCommands(session, cib, [id], createdInBatch),
   ];
 }
@@ -141,15 +74,14 @@ export function restoreConstraintsCommands(
   createdInBatch: ReadonlySet<string>,
   incompleteGroup?: string,
 ): PcsCommand[] {
-  return findRestorableConstraints(session, cib, created, createdInBatch).flatMap((id) => {
-    const element = session.journal.removed.lostConstraints.get(id)!;
+  return findRestorableConstraints(session, cib, created, createdInBatch).flatMap(({ id, element }) => {
     const staysHeld = directResourceIds(element).some((resource) => resource === incompleteGroup);
     return [addConstraint(renderXml(element)), ...(staysHeld ? [] : removeHolds(holdsWaitingFor(cib, id)))];
   });
 }
 
 /**
- * Returns the ids of the lost constraints that are restored in the same transaction as the created resources. No
+ * Returns the lost constraints that are restored in the same transaction as the created resources. No
  * resource has to wait for these.
  *
  * @param createdInBatch all ids that the transaction creates, in order
@@ -159,8 +91,8 @@ export function findRestorableConstraints(
   { ids }: Cib,
   created: readonly string[],
   createdInBatch: ReadonlySet<string> = new Set(),
-): string[] {
-  return [...session.journal.removed.lostConstraints].flatMap(([id, element]) => {
+): LostConstraint[] {
+  return session.journal.removed.lostConstraints().filter(({ id, element }) => {
     const absent = directResourceIds(element).filter((resource) => !ids.has(resource));
     const isCreated = (resource: string): boolean => created.includes(resource);
     // If the transaction creates several of the constraint's resources, the last one restores the constraint.
@@ -169,7 +101,7 @@ export function findRestorableConstraints(
       absent.every((resource) => isCreated(resource) || createdInBatch.has(resource)) &&
       absent.some(isCreated) &&
       (last === undefined || isCreated(last));
-    return isRestorable && !ids.has(id) ? [id] : [];
+    return isRestorable && !ids.has(id);
   });
 }
 
@@ -186,10 +118,10 @@ export function restorePrimitiveCommands(
   createdInBatch: ReadonlySet<string>,
   replacedId: string,
 ): PcsCommand[] {
-  const { groups, deleting } = session.journal.removed;
-  const snapshot = groups.get(group ?? "");
-  const createdMembers = membersCreatedInBatch(session, group, createdInBatch);
-  const wasInGroup = snapshot?.members.includes(resourceId) === true;
+  const { groups, removed } = session.journal;
+  const snapshot = groups.formerGroup({ resourceId, group });
+  const createdMembers = groups.membersCreatedInBatch(group, createdInBatch);
+  const wasInGroup = snapshot !== undefined;
   // If the transaction recreates several members, the last one restores the constraints of the group.
   const last = createdMembers.findLast((member) => snapshot?.members.includes(member));
   const restoresGroupConstraints = wasInGroup && (last === undefined || last === resourceId);
@@ -203,7 +135,7 @@ export function restorePrimitiveCommands(
     ...(wasInGroup
       ? restoreGroupPosition(cib, resourceId, snapshot, {
           createdInBatch: createdMembers,
-          deleting,
+          deleting: new Set(snapshot.members.filter((member) => removed.isDeleting(member))),
           order: declaredOrder(session, snapshot),
         })
       : restoreDisabledCommands(session, cib, { resourceId, group }, replacedId)),
@@ -226,7 +158,7 @@ function restoreDisabledCommands(
   { resourceId, group }: { resourceId: string; group: string | undefined },
   replacedId: string,
 ): PcsCommand[] {
-  if (group === undefined && session.journal.removed.disabled.has(replacedId)) {
+  if (group === undefined && session.journal.removed.wasDisabled(replacedId)) {
     const primitive = cib.primitives.get(resourceId);
     const stopped = { "target-role": "Stopped" };
     if (primitive) return hasStagedMark(primitive) ? setAttributes(cib, primitive, "meta_attributes", stopped) : [];
@@ -235,51 +167,12 @@ function restoreDisabledCommands(
   return [];
 }
 
-/** Returns the snapshot of the hot standby that the member was deleted from in this run, if any. */
-export function findHotStandbySnapshot(
-  session: ClusterSession,
-  { resourceId, group }: { resourceId: string; group?: string },
-): HotStandbySnapshot | undefined {
-  const snapshot = session.journal.removed.hotStandbys.get(group ?? "");
-  return snapshot?.members.includes(resourceId) ? snapshot : undefined;
-}
-
-/**
- * Whether the journal has the member's former position. If so, it may have been restored there without waiting for its
- * group.
- */
-export function hasRecordedPosition(
-  session: ClusterSession,
-  { resourceId, group }: { resourceId: string; group?: string },
-): boolean {
-  const { groups, hotStandbys } = session.journal.removed;
-  return [groups, hotStandbys].some((snapshots) => snapshots.get(group ?? "")?.members.includes(resourceId));
-}
-
-/** Clears the journal's records for a group once the group has its declared members. */
-export function markGroupReconciled(session: ClusterSession, group: string, members: readonly string[]): void {
-  const { groups, hotStandbys } = session.journal.removed;
-  const { stagedMembers } = session.journal.reconcile;
-  groups.delete(group);
-  hotStandbys.delete(group);
-  for (const member of members) stagedMembers.delete(member);
-}
-
-/**
- * Whether this run has created members that wait for the group. The group then needs an update even if its inputs are
- * unchanged.
- */
-export function hasWaitingMembers(session: ClusterSession, group: string, members: readonly string[]): boolean {
-  const { stagedMembers } = session.journal.reconcile;
-  return members.some((member) => stagedMembers.get(member) === group);
-}
-
 /**
  * Returns the objects that leave the CIB with a resource: itself, a group that it leaves empty, and the clone of a hot
  * standby.
  */
 export function objectsRemovedWith(session: ClusterSession, cib: Cib, id: string): string[] {
-  const emptied = findEmptiedGroup(cib, [id, ...session.journal.removed.deletedOrDeleting]);
+  const emptied = findEmptiedGroup(cib, session.journal.removed.withEarlierRemovals(id));
   return [
     id,
     ...(emptied ? [emptied.id] : []),
@@ -292,40 +185,24 @@ export function objectsRemovedWith(session: ClusterSession, cib: Cib, id: string
  * to it as dirty. If the resource is recreated, those objects are updated to refer to it again.
  */
 export function markDependentsDirty(session: ClusterSession, cib: Cib, id: string): void {
-  const { dirty } = session.journal.reconcile;
-  const { lostConstraints, lostWithTag, deletedOrDeleting } = session.journal.removed;
-  deletedOrDeleting.add(id);
+  const { groups, removed, updates } = session.journal;
   const removedObjects = objectsRemovedWith(session, cib, id);
   // A tag is removed with its last resource, and so are the constraints on that tag.
-  const tags = tagsEmptiedBy(cib, ...removedObjects, ...deletedOrDeleting);
-  for (const constraint of constraintsRemovedWith(cib, tags)) lostWithTag.add(constraint.id);
+  const tags = tagsEmptiedBy(cib, ...removedObjects, ...removed.withEarlierRemovals(id));
   const removedIds = [...removedObjects, ...tags];
   // The constraints of a declared hot standby are not recorded, because they are recreated together with its members.
-  const { members } =
-    [...session.journal.removed.hotStandbys.values()].find((snapshot) => snapshot.members.includes(id)) ?? {};
+  const { members } = groups.anyFormerHotStandby(id) ?? {};
   const standbyConstraints = members
     ? desiredStandbyConstraints(members.slice(0, -1), hotStandbyCloneId(members.at(-1)!))
     : [];
   const isExpectedRemoval = expectedRemovalPredicate(session, cib);
-  for (const { id: constraintId, element } of constraintsRemovedWith(cib, removedIds))
-    if (!isExpectedRemoval(constraintId) && !standbyConstraints.some((constraint) => constraint.id === constraintId))
-      lostConstraints.set(constraintId, element);
-  for (const reference of cib.references)
-    if (reference.resources.some((resource) => removedIds.includes(resource))) {
-      dirty.add(reference.id);
-      if (reference.displayName !== undefined) dirty.add(reference.displayName);
-    }
-}
-
-/**
- * Whether the journal marks an object as needing an update although its inputs are unchanged.
- *
- * @param names the object's id and its claims
- */
-export function isDirty(session: ClusterSession, names: readonly string[]): boolean {
-  return names.some((name) => session.journal.reconcile.dirty.has(name));
-}
-
-export function markClean(session: ClusterSession, names: readonly string[]): void {
-  for (const name of names) session.journal.reconcile.dirty.delete(name);
+  removed.recordRemoval(id, {
+    restorable: constraintsRemovedWith(cib, removedIds).filter(
+      (lost) => !isExpectedRemoval(lost.id) && !standbyConstraints.some((constraint) => constraint.id === lost.id),
+    ),
+    onEmptiedTags: constraintsRemovedWith(cib, tags).map((constraint) => constraint.id),
+  });
+  for (const { id: referenceId, displayName, resources } of cib.references)
+    if (resources.some((resource) => removedIds.includes(resource)))
+      updates.markDirty(displayName === undefined ? [referenceId] : [referenceId, displayName]);
 }

@@ -17,16 +17,16 @@ export function recordStartBlockers(
   ids: readonly string[],
   createdInBatch: ReadonlySet<string>,
 ): string[] {
-  const { removed, reconcile } = session.journal;
-  const restored = findRestorableConstraints(session, cib, ids, createdInBatch);
+  const { removed, startBlockers } = session.journal;
+  const restored = findRestorableConstraints(session, cib, ids, createdInBatch).map(({ id }) => id);
   const blockers = missingConstraints(session, cib, ids).filter(
     (id) =>
       !createdInBatch.has(id) &&
       !restored.includes(id) &&
       // Pulumi may already have found such a constraint and its tag unchanged, so nothing would write it again.
-      !removed.lostWithTag.has(id),
+      !removed.wasLostWithTag(id),
   );
-  for (const id of blockers) reconcile.startBlockers.add(id);
+  startBlockers.recordMissing(blockers);
   return blockers;
 }
 

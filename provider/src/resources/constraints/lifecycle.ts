@@ -211,7 +211,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
       const desired = toDeclared(inputs);
       // If the delete of the predecessor has already written this constraint, treat it as ours, not as a conflict.
       const previousInputs =
-        previous ?? (session.journal.replacements.createdDuringDelete.has(desired.id) ? inputs : undefined);
+        previous ?? (session.journal.startBlockers.wasWrittenByDelete(desired.id) ? inputs : undefined);
       const { cib: cibBefore, status } = await transactWithDependencies(
         session,
         desired.id,
@@ -236,9 +236,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
           tooLate: (missing) => missingResourceError(desired.id, missing),
         },
       );
-      const { statusBeforeDelete } = session.journal.replacements;
-      const statusBefore = statusBeforeDelete.get(desired.id) ?? status;
-      statusBeforeDelete.delete(desired.id);
+      const statusBefore = session.journal.startBlockers.takeStatusBeforeDelete(desired.id) ?? status;
       const waiting = idsWaitingFor(cibBefore, desired.id);
       // Constraints in one batch are planned without seeing each other, so none of them starts a resource that waits
       // for several. Release such resources in a second transaction.
@@ -246,12 +244,10 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
         await transact(session, `start the resources waiting for ${desired.id}`, ({ cib }) =>
           releaseWaitersCommands(cib, desired.id),
         );
-      session.journal.reconcile.startBlockers.delete(desired.id);
-      // Keep the entry that the delete handler recorded if it wrote this constraint and released the resources.
-      if (waiting.length > 0) session.journal.reconcile.released.set(desired.id, waiting);
+      session.journal.startBlockers.recordWritten(desired.id, waiting);
       return {
         existed:
-          !session.journal.replacements.createdDuringDelete.has(desired.id) &&
+          !session.journal.startBlockers.wasWrittenByDelete(desired.id) &&
           cibBefore.constraints.some(({ id }) => id === desired.id),
         statusBefore,
         outputs: computeOwnership(session, constraintResourceIds(desired), previous),
@@ -277,9 +273,9 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
 
     async awaitReady({ session, inputs, applied }) {
       const { cib } = await observeRecent(session);
-      const starting = (session.journal.reconcile.released.get(inputs.resourceId) ?? []).filter((id) =>
-        isExpectedToStart(cib, id),
-      );
+      const starting = session.journal.startBlockers
+        .releasedBy(inputs.resourceId)
+        .filter((id) => isExpectedToStart(cib, id));
       const clones = new Set(starting.flatMap((id) => cib.primitives.get(id)?.parent?.id ?? []));
       for (const cloneId of clones) await waitForClone(session, cloneId);
       const uncloned = starting.filter((id) => !cib.primitives.get(id)?.parent);
@@ -290,7 +286,7 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
       return {};
     },
 
-    blocksStart: ({ session, inputs: { resourceId } }) => session.journal.reconcile.startBlockers.has(resourceId),
+    blocksStart: ({ session, inputs: { resourceId } }) => session.journal.startBlockers.blocksStart(resourceId),
 
     placedResources: () => [],
 
@@ -371,14 +367,12 @@ export function constraintLifecycle<Inputs extends ConstraintInputs>(
       // Pulumi calls create for the replacement next, and that handler waits for the resulting transition.
       if (writesSuccessor) {
         const { resourceId: id } = successor!;
-        session.journal.replacements.statusBeforeDelete.set(id, status);
-        session.journal.reconcile.released.set(id, idsWaitingFor(cib, id));
-        session.journal.replacements.createdDuringDelete.add(id);
+        session.journal.startBlockers.recordWrittenByDelete(id, status, idsWaitingFor(cib, id));
         return;
       }
-      session.journal.removed.startOrders.push(...stopOrderPairs(toDeclared(state)));
+      session.journal.deleteOrder.recordStartOrders(stopOrderPairs(toDeclared(state)));
       if (removal?.isDeferred) {
-        session.journal.removed.deferredConstraints.add(resourceId);
+        session.journal.removed.deferConstraint(resourceId);
         return warnOfDeferredRemoval(session, resourceId, removal.uncertain);
       }
       const reference = cib.references.find(({ id, kind }) => id === resourceId && kind === "constraint");

@@ -28,12 +28,7 @@ import {
 import { sameValue } from "../../model/values";
 import type { DeclaredGroup } from "../../plan/group";
 import type { PcsCommand } from "../../pcs/commands";
-import {
-  membersCreatedInBatch,
-  restoreContainerCommands,
-  findHotStandbySnapshot,
-  restoreConstraintsCommands,
-} from "../../marks/operations/restore";
+import { restoreContainerCommands, restoreConstraintsCommands } from "../../marks/operations/restore";
 import {
   hotStandbyParts,
   planGroupOrHotStandby,
@@ -97,14 +92,14 @@ export function restoreHotStandbyCommands(
   { resourceId, group }: { resourceId: string; group?: string },
   createdInBatch: ReadonlySet<string>,
 ): PcsCommand[] {
-  const removedStandby = findHotStandbySnapshot(session, { resourceId, ...(group === undefined ? {} : { group }) });
+  const { groups, removed } = session.journal;
+  const removedStandby = groups.formerHotStandby({ resourceId, group });
   if (!removedStandby || group === undefined || cib.primitives.has(resourceId)) return [];
-  const deleting = session.journal.removed.deleting;
-  const createdMembers = membersCreatedInBatch(session, group, createdInBatch).filter(
-    (id) => removedStandby.members.includes(id) && !cib.primitives.has(id),
-  );
+  const createdMembers = groups
+    .membersCreatedInBatch(group, createdInBatch)
+    .filter((id) => removedStandby.members.includes(id) && !cib.primitives.has(id));
   const isComplete = removedStandby.members.every(
-    (id) => id === resourceId || createdMembers.includes(id) || (cib.primitives.has(id) && !deleting.has(id)),
+    (id) => id === resourceId || createdMembers.includes(id) || (cib.primitives.has(id) && !removed.isDeleting(id)),
   );
   if (!isComplete || (createdMembers.at(-1) ?? resourceId) !== resourceId) return [];
   const primitives = new Map(cib.primitives);

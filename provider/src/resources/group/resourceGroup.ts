@@ -6,13 +6,7 @@ import { z } from "zod";
 import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
 import { abandonContainer, isAbandoned, reclaimContainer } from "../../marks/operations/abandonedGroup";
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
-import {
-  hasRecordedPosition,
-  hasWaitingMembers,
-  restoreContainerCommands,
-  markGroupReconciled,
-  markDependentsDirty,
-} from "../../marks/operations/restore";
+import { restoreContainerCommands, markDependentsDirty } from "../../marks/operations/restore";
 import {
   keepDisabledCommands,
   convertToDisabledCommands,
@@ -151,7 +145,7 @@ export const resourceGroup = define<GroupState>()({
     if (inputs.standby === "hot" || previous?.standby === "hot") {
       const result = await applyHotStandby(session, observation, wanted, baseline, replacedId(session, inputs));
       if (inputs.standby === "hot") await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
-      markGroupReconciled(session, resourceId, members);
+      session.journal.groups.recordComplete(resourceId, members);
       return { ...result, outputs: recordForeignMembers(session, inputs, previous) };
     }
     // Plan once and discard the result, so that a conflict throws before any member is stopped.
@@ -181,7 +175,7 @@ export const resourceGroup = define<GroupState>()({
       { makes: resourceId },
     );
     await reclaimContainer(session, before.groups.get(resourceId));
-    markGroupReconciled(session, resourceId, members);
+    session.journal.groups.recordComplete(resourceId, members);
     await cleanUpBlocked(session, status, members);
     await leave(leaving.slice(0, 1));
     // A targeted run may never create the constraints or the clone that the program declares on a member, so the member
@@ -216,7 +210,7 @@ export const resourceGroup = define<GroupState>()({
     });
     // Pulumi may diff a former member after this update. Mark it dirty, so that it is updated and starts although its
     // inputs are unchanged.
-    for (const member of waiting) session.journal.reconcile.dirty.add(member);
+    session.journal.updates.markDirty(waiting);
     return {
       outputs: {
         ...recordForeignMembers(session, inputs, previous),
@@ -239,7 +233,8 @@ export const resourceGroup = define<GroupState>()({
       isReplacement,
     ),
 
-  blocksStart: ({ session, inputs: { resourceId, members } }) => hasWaitingMembers(session, resourceId, members),
+  blocksStart: ({ session, inputs: { resourceId, members } }) =>
+    session.journal.groups.hasWaitingMembers(resourceId, members),
 
   async awaitReady({ session, inputs }) {
     const { resourceId, members, standby } = inputs;
@@ -337,7 +332,7 @@ export const resourceGroup = define<GroupState>()({
     if (!isInAbandonedClone) assertNotInCloneOrBundle(configuredGroup);
     assertNoSharedParts(configuredGroup);
     const container = state.standby === "hot" ? hotStandbyParts(state, cib).clone : configuredGroup;
-    if (container && isDisabled(container)) session.journal.removed.disabled.add(state.resourceId);
+    if (container && isDisabled(container)) session.journal.removed.recordDisabled(state.resourceId);
     const isPermanent = !isRollback && !isBeingReplaced(session, state);
     const heldMembers = state.members.filter((member) => {
       const primitive = cib.primitives.get(member);
@@ -353,7 +348,7 @@ export const resourceGroup = define<GroupState>()({
     const allStay = state.members.every((member) => survivors.staying.includes(member));
     if (isPermanent && !allStay) {
       await assertGroupStopStrandsNoMail(session, cib, state);
-      for (const id of state.members) session.journal.checks.mailQueuesChecked.add(id);
+      session.journal.checks.recordMailQueuesChecked(state.members);
     }
     const mayStopSurvivor = [...survivors.staying, ...survivors.uncertain].some(
       (member) => !isTargetRoleStopped(cib.primitives.get(member)!),
@@ -561,14 +556,14 @@ function waitForMembers(
   { resourceId, members }: Inputs,
   previous: readonly string[],
 ): Promise<Observation> {
-  const deleting = session.journal.removed.deleting;
+  const { groups, removed } = session.journal;
   // Whether a missing member was deleted only to be created again.
   const willReturn = (member: string): boolean =>
-    deleting.has(member) || hasRecordedPosition(session, { resourceId: member, group: resourceId });
+    removed.isDeleting(member) || groups.hasPosition({ resourceId: member, group: resourceId });
   return waitForDependencies(
     session,
     ({ primitives }) => {
-      const missing = members.filter((member) => !primitives.has(member) || deleting.has(member));
+      const missing = members.filter((member) => !primitives.has(member) || removed.isDeleting(member));
       const deleted = missing.filter((member) => previous.includes(member) && !willReturn(member));
       if (deleted.length > 0)
         throw new PacemakerError(

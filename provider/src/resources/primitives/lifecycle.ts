@@ -9,7 +9,7 @@ import { assertAddressChangeable } from "../../operations/heldAddress";
 import { withProbedAddressStopped } from "../../operations/probedAddress";
 import { restoreOrphan } from "../../operations/orphans";
 import { removeMember } from "../../marks/operations/abandonedGroup";
-import { hasRecordedPosition, restorePrimitiveCommands } from "../../marks/operations/restore";
+import { restorePrimitiveCommands } from "../../marks/operations/restore";
 import { waitForClone } from "../../cluster/await/clone";
 import { waitForStart, type StartedResources } from "../../cluster/await/start";
 import { waitForMember } from "../../cluster/await/hotStandby";
@@ -208,7 +208,7 @@ export function willMemberReturn(
   state: CommonInputs & { readonly group?: string },
   isRollback: boolean,
 ): boolean {
-  return isReplacedInSameGroup(session, state) || (isRollback && hasRecordedPosition(session, state));
+  return isReplacedInSameGroup(session, state) || (isRollback && session.journal.groups.hasPosition(state));
 }
 
 /**

@@ -241,7 +241,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
       isRollback ||
       isBeingReplaced(session, state) ||
       !primitive ||
-      session.journal.checks.mailQueuesChecked.has(resourceId);
+      session.journal.checks.wasMailQueueChecked(resourceId);
     if (!skipsMailCheck) await assertNoMailStranded(session, resourceId, unit, state.strandedMail);
     const crashReport = await planCrashReportRemoval(session, state, unit);
     await deleteDeclaredPrimitive(
@@ -251,7 +251,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     );
     await deleteCrashReport(session, crashReport);
     // A rollback restores the unit as systemd ran it before the cluster took it over.
-    const undoWarning = isRollback && (await session.journal.disabledUnits.get(resourceId)?.undo());
+    const undoWarning = isRollback && (await session.journal.created.restoreUnit(resourceId));
     if (undoWarning) session.reporter.warn(resourceId, undoWarning);
     if (primitive && !isRollback && !isBeingReplaced(session, state))
       await warnOfMailLeftBehind(session, resourceId, unit);
@@ -406,7 +406,7 @@ async function registerUnit(
   const crashReport = await checkCrashReport(session, inputs, previous, registration, session.reporter.warnOnce);
   const queues = readQueuesOutput(session, [...units.starters.keys()], units.unit);
   const disableUnitHook = stopAndDisableUnitHook(session, inputs, units);
-  session.journal.disabledUnits.set(resourceId, disableUnitHook);
+  session.journal.created.recordDisabledUnit(resourceId, disableUnitHook);
   const change = async () => {
     await prepareMember(session, inputs, previous);
     if (isOtherUnit) {

@@ -64,13 +64,13 @@ function defineDefaultsType(name: string, scope: DefaultsScope, validateValues: 
   const lifecycle = settingsLifecycle<Inputs, Outputs>({
     plan(session, cib, inputs, previous, isPreview) {
       const desired = toDeclared(inputs);
-      const leftDefaults = isPreview ? undefined : session.journal.replacements.leftDefaults;
-      const previousState = previous ?? (leftDefaults?.get(inputs.resourceId) as (Inputs & Outputs) | undefined);
+      const left = isPreview ? undefined : session.journal.replacements.defaultsLeftFor(inputs.resourceId);
+      const previousState = previous ?? (left?.unchangedState as (Inputs & Outputs) | undefined);
       const baseline =
         previousState && previousState.resourceId === inputs.resourceId
           ? { ...toDeclared(previousState), spelledRule: previousState.spelledRule, before: previousState.before }
           : undefined;
-      const isRecreated = leftDefaults?.has(inputs.resourceId) === true;
+      const isRecreated = left !== undefined;
       const adopts = inputs.adopt === "update" || isRecreated;
       return {
         commands: planDefaults(cib, desired, baseline, adopts),
@@ -80,7 +80,9 @@ function defineDefaultsType(name: string, scope: DefaultsScope, validateValues: 
     planRemoval(session, cib, state) {
       const replacement = sameIdReplacementInputs(session, state) as Inputs | undefined;
       const isUnchanged = replacement !== undefined && isDeepStrictEqual(toDeclared(replacement), toDeclared(state));
-      session.journal.replacements.leftDefaults.set(state.resourceId, isUnchanged ? state : undefined);
+      session.journal.replacements.recordLeftDefaults(state.resourceId, {
+        unchangedState: isUnchanged ? state : undefined,
+      });
       // The replacement is identical. Removing the values in between would move resources twice.
       if (isUnchanged) return { commands: [] };
       return withKeptWarning(planDefaultsDeletion(cib, { ...toDeclared(state), before: state.before }));

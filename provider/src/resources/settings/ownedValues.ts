@@ -13,16 +13,12 @@ export function transferOriginalValue(
   claim: string,
   original: string | undefined,
 ): void {
-  const { transferred, assumed } = session.journal.originalValues;
-  transferred.set(claim, original);
-  if (!assumed.has(claim)) return;
-  const assumedValue = assumed.get(claim);
-  assumed.delete(claim);
-  if (assumedValue !== original)
+  const mismatch = session.journal.originalValues.transfer(claim, original);
+  if (mismatch)
     session.reporter.warn(
       previousOwner,
       `${claim} was ${original ?? "not set"} before this program set it, but the resource that now declares it was created too early to ` +
-        `record that: a destroy will leave it unchanged (${assumedValue ?? "not set"}). Restore it by hand after a destroy. To avoid this, ` +
+        `record that: a destroy will leave it unchanged (${mismatch.assumed ?? "not set"}). Restore it by hand after a destroy. To avoid this, ` +
         `use an alias when you rename a resource.`,
     );
 }
@@ -39,13 +35,9 @@ export function resolveOriginalValues(
   observed: Values,
   claimOf: (name: string) => string,
 ): Record<string, string> {
-  const { transferred, assumed } = session.journal.originalValues;
   return Object.fromEntries(
     names.flatMap((name) => {
-      const claim = claimOf(name);
-      const isTransferred = transferred.has(claim);
-      const value = isTransferred ? transferred.get(claim) : observed[name];
-      if (!isTransferred) assumed.set(claim, value);
+      const value = session.journal.originalValues.resolve(claimOf(name), observed[name]);
       return value === undefined ? [] : [[name, value] as const];
     }),
   );

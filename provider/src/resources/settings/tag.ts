@@ -78,7 +78,7 @@ export const tag = define<object>()({
 
   // The tag may have been deleted with its last resource. A constraint on the tag cannot be restored without it.
   blocksStart({ session, inputs: { resourceId } }) {
-    return declaredOn(session.program, [resourceId]).some((id) => session.journal.reconcile.startBlockers.has(id));
+    return declaredOn(session.program, [resourceId]).some((id) => session.journal.startBlockers.blocksStart(id));
   },
 
   traits: tagTraits,
