@@ -68,6 +68,21 @@ test("a lab that stays up fails the run, and so does a file that did not run in 
   assert.deepEqual(closing(["a", "b"], [], true), ["2 passed, 1 failed", 1]);
 });
 
+test("the summary lists every file with its latest time, slowest first", () => {
+  const result = (file: string, seconds: number) => ({ file, passed: 1, failed: 0, skipped: 0, seconds });
+  const others = Array.from({ length: 30 }, (_, index) => result(`other${index}`, 10 + index));
+  const results = [result("rerun", 500), result("fast", 9), result("slow", 100), ...others, result("rerun", 50)];
+  const files = [...new Set(results.map(({ file }) => file))];
+  const { lines } = summarize({ files, results, labsLeft: [], ci: false });
+  assert.deepEqual(lines.slice(0, lines.indexOf("")), [
+    "Each file, slowest first:",
+    "  slow: 1 passed, 0 failed (100 s)",
+    "  rerun: 1 passed, 0 failed (50 s)",
+    ...others.reverse().map(({ file, seconds }) => `  ${file}: 1 passed, 0 failed (${seconds} s)`),
+    "  fast: 1 passed, 0 failed (9 s)",
+  ]);
+});
+
 /** A git repository with a copy of the runner and the given test files. */
 function checkout(t: TestContext, tests: Record<string, string>) {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-runner-"));
@@ -175,6 +190,20 @@ suite("npm test", () => {
     assert.ok(output.includes("{ passed: 0, failed: 1 }"), output);
   });
 
+  test("prints no listener warning for a file that runs a dozen ssh servers at once", async (t) => {
+    const { run } = checkout(t, {
+      servers: `import { startSshd } from ${JSON.stringify(join(REPO, "tests/ssh/sshd"))};
+        test("a", async () => {
+          const servers = [];
+          while (servers.length < 12) servers.push(await startSshd({ authorized: [] }));
+          for (const server of servers) await server.stop();
+        });`,
+    });
+    const { closing, output } = await run(["fast"]);
+    assert.equal(closing, "1 passed, 0 failed", output);
+    assert.doesNotMatch(output, /MaxListenersExceededWarning/);
+  });
+
   test("gives concurrent files different lanes, and reuses a free lane", async (t) => {
     // The first two files wait for each other, so they overlap.
     const body = `test("a", async () => {
@@ -224,5 +253,36 @@ suite("npm run test:all", () => {
     assert.deepEqual((await run(["--all"])).started, ["a"]);
     rmSync(join(repo, "edited"));
     assert.deepEqual((await run(["--all"])).started, ["a"]);
+  });
+});
+
+suite("--suite", () => {
+  /** A test file that logs the releases that a cluster test would choose if it preferred bookworm. */
+  const choices = `import { bothSuites, oneSuite, onlyOn } from ${JSON.stringify(join(REPO, "tests/cluster/harness/suites"))};
+    test("a", () => fs.appendFileSync(log, [
+      "one=" + oneSuite("bookworm"), "both=" + bothSuites("bookworm"), "only=" + onlyOn("bookworm"),
+    ].join(" ") + "\\n"));`;
+
+  test("overrides the release that each test chooses, and an inherited variable does not", async (t) => {
+    const { run } = checkout(t, { choices });
+    const chosen = async (args: string[], env = {}) => (await run(["fast", ...args], env)).started.at(-1);
+    assert.equal(await chosen([], { PACEMAKER_TEST_SUITE: "trixie" }), "one=bookworm both=bookworm only=bookworm");
+    assert.equal(await chosen(["--all"]), "one=bookworm both=bookworm,trixie only=bookworm");
+    assert.equal(await chosen(["--all", "--suite", "trixie"]), "one=trixie both=trixie only=");
+    assert.equal(await chosen(["--all", "--suite", "bookworm"]), "one=bookworm both=bookworm only=bookworm");
+  });
+
+  test("keeps the results of each release apart when test:all resumes", async (t) => {
+    const { run } = checkout(t, { a: `test("a", () => {});` });
+    const started = async (...args: string[]) => (await run(["--all", ...args])).started;
+    assert.deepEqual(await started("--suite", "trixie"), ["a"]);
+    assert.deepEqual(await started(), ["a"]);
+    assert.deepEqual(await started("--suite", "trixie"), []);
+  });
+
+  test("refuses an unknown release before any test runs", async (t) => {
+    const { run } = checkout(t, { a: `test("a", () => {});` });
+    const { code, closing, started } = await run(["fast", "--suite", "sid"]);
+    assert.deepEqual([code, closing, started], [1, "--suite needs one of bookworm, trixie.", []]);
   });
 });

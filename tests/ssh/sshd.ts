@@ -17,6 +17,13 @@ export interface Sshd {
 
 const PROGRAM = "/usr/sbin/sshd";
 
+/**
+ * The servers that have not been stopped, for example because their test broke off. They share one exit listener,
+ * because Node reports more than ten listeners as a leak.
+ */
+const running = new Set<ChildProcess>();
+process.once("exit", () => running.forEach((child) => child.kill()));
+
 export async function startSshd(options: {
   authorized: string[];
   hostKey?: KeyPair;
@@ -55,9 +62,7 @@ export async function startSshd(options: {
     ].join("\n"),
   );
   const child = spawn(PROGRAM, ["-D", "-e", "-f", file("config")], { stdio: ["ignore", "ignore", "pipe"] });
-  // Also when a test breaks off without its `stop`.
-  const kill = () => child.kill();
-  process.once("exit", kill);
+  running.add(child);
   let log = "";
   child.stderr.on("data", (chunk) => (log += chunk));
   try {
@@ -78,7 +83,7 @@ export async function startSshd(options: {
         child.kill();
         await ended;
       }
-      process.removeListener("exit", kill);
+      running.delete(child);
       folder.remove();
     },
   };
