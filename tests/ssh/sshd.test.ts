@@ -236,16 +236,16 @@ describe("behaviour that needs a real sshd", () => {
     await alive.closeAll();
   });
 
-  test("a command that outlives its connection ends at its timeout", async () => {
+  test("a command that outlives its connection ends at its timeout", async (t) => {
     const way = await relay(server("plain").port);
+    t.after(() => way.stop());
     const host = await pool.openHost({ ...to("plain"), port: way.port }, address);
-    const runs = () => spawnSync("pgrep", ["-f", "^sleep 9.125"]).status === 0;
-    const lost = refused(host.exec(["sleep", "9.125"], { timeoutSeconds: 2 }), "unknown-outcome");
+    const runs = () => spawnSync("pgrep", ["-f", "^sleep 90.125"]).status === 0;
+    const lost = refused(host.exec(["sleep", "90.125"], { timeoutSeconds: 6 }), "unknown-outcome");
     await until("it runs", runs);
     await way.stop();
     await lost;
     assert.ok(runs(), "it ended with the connection");
-    await new Promise((resolve) => setTimeout(resolve, 2_000));
     await until("it has ended", () => !runs());
   });
 

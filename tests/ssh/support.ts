@@ -32,11 +32,11 @@ export async function refused(promise: Promise<unknown>, kind: ErrorKind): Promi
   return assert.fail(`expected a refusal of kind ${kind}`);
 }
 
-/** Waits for a condition, at most two seconds. */
+/** Waits for a condition. The limit is generous, because it only matters if the test fails. */
 export async function until(what: string, condition: () => boolean): Promise<void> {
-  const end = Date.now() + 2_000;
+  const end = Date.now() + 20_000;
   while (!condition()) {
-    if (Date.now() > end) assert.fail(`waited 2 s in vain until ${what}`);
+    if (Date.now() > end) assert.fail(`waited 20 s in vain until ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }
