@@ -3,7 +3,7 @@ import fc from "fast-check";
 import type { Lab } from "../../lab";
 import { cibText, onEveryNode } from "../../tests/cluster/harness/cluster";
 import { foundAs, live, lives, type Life } from "./life";
-import { furnished, shapes, type Piece } from "./shapes";
+import { cibWithPieces, shapes, type Piece } from "./shapes";
 import { SimulatedCluster } from "./simulated";
 
 export interface PropertyOptions {
@@ -50,7 +50,7 @@ export async function properties(
         ...pieces.map(({ piece }) => piece),
         ...(life.found === undefined ? [] : [foundAs[life.found]]),
       ];
-      await cluster.load(furnished(empty, all).replace("<status/>", online));
+      await cluster.load(cibWithPieces(empty, all).replace("<status/>", online));
       const verdict = await cluster.verify();
       const outcome =
         verdict.trim() === ""

@@ -93,21 +93,19 @@ const template: Shape = fc
   });
 
 /** One's own are others' too. */
-const shared: Shape = fc
-  .record({ interval: duration, word })
-  .map(({ interval, word: value }) => ({
-    resources:
-      dummy(
-        "shared-one",
-        set("instance_attributes", "shared-options", { fake: value }) +
-          set("meta_attributes", "shared-meta", { "x-shared": value, "migration-threshold": "3" }) +
-          `<operations id="shared-operations"><op id="shared-monitor" name="monitor" interval="${interval}"/></operations>`,
-      ) +
-      dummy(
-        "shared-two",
-        `<instance_attributes id-ref="shared-options"/><meta_attributes id-ref="shared-meta"/><operations id-ref="shared-operations"/>`,
-      ),
-  }));
+const shared: Shape = fc.record({ interval: duration, word }).map(({ interval, word: value }) => ({
+  resources:
+    dummy(
+      "shared-one",
+      set("instance_attributes", "shared-options", { fake: value }) +
+        set("meta_attributes", "shared-meta", { "x-shared": value, "migration-threshold": "3" }) +
+        `<operations id="shared-operations"><op id="shared-monitor" name="monitor" interval="${interval}"/></operations>`,
+    ) +
+    dummy(
+      "shared-two",
+      `<instance_attributes id-ref="shared-options"/><meta_attributes id-ref="shared-meta"/><operations id-ref="shared-operations"/>`,
+    ),
+}));
 
 const groups: Shape = fc
   .record({ count: fc.integer({ min: 1, max: 3 }), isCloned: fc.boolean(), interleave: fc.boolean(), word })
@@ -189,13 +187,11 @@ const tickets: Shape = fc
       : `<rsc_ticket id="ticket" rsc="ticketed" ticket="site-a" loss-policy="${policy === "demote" ? "stop" : policy}"/>`,
   }));
 
-const tags: Shape = fc
-  .record({ node, score: fc.constantFrom("3", "-7") })
-  .map(({ node: where, score: value }) => ({
-    resources: dummy("tagged-one") + dummy("tagged-two"),
-    tags: `<tag id="tag"><obj_ref id="tagged-one"/><obj_ref id="tagged-two"/></tag><tag id="tag-other"><obj_ref id="tagged-one"/></tag>`,
-    constraints: `<rsc_location id="tag-located" rsc="tag" node="${where}" score="${value}"/>`,
-  }));
+const tags: Shape = fc.record({ node, score: fc.constantFrom("3", "-7") }).map(({ node: where, score: value }) => ({
+  resources: dummy("tagged-one") + dummy("tagged-two"),
+  tags: `<tag id="tag"><obj_ref id="tagged-one"/><obj_ref id="tagged-two"/></tag><tag id="tag-other"><obj_ref id="tagged-one"/></tag>`,
+  constraints: `<rsc_location id="tag-located" rsc="tag" node="${where}" score="${value}"/>`,
+}));
 
 const acls: Shape = fc
   .record({ kind: fc.constantFrom("read", "write", "deny"), word })
@@ -223,32 +219,28 @@ const fencing: Shape = fc
     fencing: `<fencing-level id="level-1" ${how} index="1" devices="fence-one,fence-two"/><fencing-level id="level-2" ${how} index="2" devices="fence-two"/>`,
   }));
 
-const alerts: Shape = fc
-  .record({ word, timeout: duration })
-  .map(({ word: value }) => ({
-    alerts:
-      `<alert id="alert" path="/usr/local/bin/tell" description="${value}"><select><select_nodes/><select_attributes>` +
-      `<attribute id="alert-attribute" name="x-site"/></select_attributes></select>` +
-      `${set("meta_attributes", "alert-meta", { timeout: "15s" })}${set("instance_attributes", "alert-options", { to: value })}` +
-      `<recipient id="alert-recipient" value="admin@example.com">${set("instance_attributes", "alert-recipient-options", { level: "2" })}</recipient></alert>`,
-  }));
+const alerts: Shape = fc.record({ word, timeout: duration }).map(({ word: value }) => ({
+  alerts:
+    `<alert id="alert" path="/usr/local/bin/tell" description="${value}"><select><select_nodes/><select_attributes>` +
+    `<attribute id="alert-attribute" name="x-site"/></select_attributes></select>` +
+    `${set("meta_attributes", "alert-meta", { timeout: "15s" })}${set("instance_attributes", "alert-options", { to: value })}` +
+    `<recipient id="alert-recipient" value="admin@example.com">${set("instance_attributes", "alert-recipient-options", { level: "2" })}</recipient></alert>`,
+}));
 
-const defaults: Shape = fc
-  .record({ isTrue: fc.boolean(), interval: duration })
-  .map(({ isTrue, interval }) => ({
-    rscDefaults: set(
-      ...(["meta_attributes", "defaults-ruled", { "x-default": "1" }] as const),
-      `<rule id="defaults-rule" boolean-op="and" score="1"><rsc_expression id="defaults-class" class="ocf" provider="pacemaker" type="Dummy"/></rule>`,
+const defaults: Shape = fc.record({ isTrue: fc.boolean(), interval: duration }).map(({ isTrue, interval }) => ({
+  rscDefaults: set(
+    ...(["meta_attributes", "defaults-ruled", { "x-default": "1" }] as const),
+    `<rule id="defaults-rule" boolean-op="and" score="1"><rsc_expression id="defaults-class" class="ocf" provider="pacemaker" type="Dummy"/></rule>`,
+  ),
+  opDefaults:
+    set("meta_attributes", "op-defaults", { timeout: interval }) +
+    set(
+      "meta_attributes",
+      "op-defaults-ruled",
+      { "record-pending": String(isTrue) },
+      `<rule id="op-defaults-rule" boolean-op="and" score="2"><op_expression id="op-defaults-monitor" name="monitor"/></rule>`,
     ),
-    opDefaults:
-      set("meta_attributes", "op-defaults", { timeout: interval }) +
-      set(
-        "meta_attributes",
-        "op-defaults-ruled",
-        { "record-pending": String(isTrue) },
-        `<rule id="op-defaults-rule" boolean-op="and" score="2"><op_expression id="op-defaults-monitor" name="monitor"/></rule>`,
-      ),
-  }));
+}));
 
 const utilization: Shape = fc
   .record({ memory: fc.integer({ min: 1, max: 64 }), strategy: fc.constantFrom("default", "minimal") })
@@ -276,16 +268,14 @@ const spellings: Shape = fc
       `<primitive id="their-unit" ${unit}>${set("meta_attributes", "their-unit-meta", isManaged ? { "x-any": "1" } : { "is-managed": "false" })}${monitor("their-unit", interval, "PT100S")}</primitive>`,
   }));
 
-const operations: Shape = fc
-  .record({ interval: duration, word })
-  .map(({ word: value }) => ({
-    resources: dummy(
-      "operated",
-      `<operations><op id="operated-10" name="monitor" interval="10s" timeout="20s"><instance_attributes id="operated-deep">` +
-        `${nv("operated-deep", { fake: value })}</instance_attributes></op><op id="operated-11" name="monitor" interval="11s" on-fail="restart" role="Started"/>` +
-        `<op id="operated-start" name="start" interval="0" timeout="PT2M"><meta_attributes id="operated-start-meta">${nv("operated-start-meta", { "x-op": "1" })}</meta_attributes></op></operations>`,
-    ),
-  }));
+const operations: Shape = fc.record({ interval: duration, word }).map(({ word: value }) => ({
+  resources: dummy(
+    "operated",
+    `<operations><op id="operated-10" name="monitor" interval="10s" timeout="20s"><instance_attributes id="operated-deep">` +
+      `${nv("operated-deep", { fake: value })}</instance_attributes></op><op id="operated-11" name="monitor" interval="11s" on-fail="restart" role="Started"/>` +
+      `<op id="operated-start" name="start" interval="0" timeout="PT2M"><meta_attributes id="operated-start-meta">${nv("operated-start-meta", { "x-op": "1" })}</meta_attributes></op></operations>`,
+  ),
+}));
 
 export const shapes = {
   ...{ sets, template, shared, groups, clones, bundles, locations, constraintSets, tickets, tags },
@@ -293,7 +283,7 @@ export const shapes = {
 };
 
 /** Puts pieces into a configuration that has neither resources nor constraints. */
-export function furnished(empty: string, pieces: readonly Piece[]): string {
+export function cibWithPieces(empty: string, pieces: readonly Piece[]): string {
   const all = (name: keyof Piece): string => pieces.map((piece) => piece[name] ?? "").join("");
   const section = (name: string, inside: string): string => (inside === "" ? "" : `<${name}>${inside}</${name}>`);
   // What runs shall stay where it is, whatever else is started and stopped.

@@ -9,7 +9,7 @@ import { parseCib, type Cib } from "../../provider/src/model/cib";
 import { configurationOf } from "../../provider/src/model/settings";
 import { child, descendants } from "../../provider/src/model/xml";
 import { readFencingLevels } from "../../provider/src/plan/stonithLevel";
-import { furnished, shapes, type Piece } from "../../soak/properties/shapes";
+import { cibWithPieces, shapes, type Piece } from "../../soak/properties/shapes";
 import { fixture } from "../model/fixtures";
 
 const empty = fixture("bookworm", "cib-smtp.xml").replace(/<resources>[^]*<\/resources>/, "<resources/>");
@@ -39,7 +39,7 @@ test("adopt declares each CIB object or lists it as undeclared, exactly once, an
   const pieces = fc.record(shapes, { requiredKeys: [] });
   fc.assert(
     fc.property(pieces, (chosen) => {
-      const cib = parseCib(furnished(empty, Object.values(chosen) as Piece[]));
+      const cib = parseCib(cibWithPieces(empty, Object.values(chosen) as Piece[]));
       const { sections, undeclared } = adoptCib(cib, new Map());
       const declared = sections.flatMap(({ declarations }) => declarations);
       const named = [...declared, ...undeclared].map(({ id }) => id);

@@ -7,7 +7,7 @@ import fc from "fast-check";
 import type { Lab } from "../../../lab";
 import { adoptCib } from "../../../provider/src/adopt";
 import { parseCib } from "../../../provider/src/model/cib";
-import { furnished, shapes } from "../../../soak/properties/shapes";
+import { cibWithPieces, shapes } from "../../../soak/properties/shapes";
 import { fixture } from "../../model/fixtures";
 import {
   cibText,
@@ -32,7 +32,7 @@ function sampleOfShapes(): string {
   const { groups, tickets, tags, defaults } = shapes;
   const pieces = [groups, tickets, tags, defaults].flatMap((shape) => fc.sample(shape, { seed: 1, numRuns: 1 }));
   const empty = fixture("bookworm", "cib-smtp.xml").replace(/<resources>[^]*<\/resources>/, "<resources/>");
-  return furnished(empty, pieces);
+  return cibWithPieces(empty, pieces);
 }
 
 /** Adopts the cluster's configuration, and returns the CIB after `destroy` and after the next `up`. */
