@@ -23,7 +23,7 @@ export interface PreviewOptions {
 }
 
 export interface PreviewReport {
-  readonly round: Pick<PreviewRound, "number" | "operations" | "hands">;
+  readonly round: Pick<PreviewRound, "number" | "operations" | "manualChanges">;
   readonly verdict: Verdict;
   /** In the same words: "web moves from node-01 to node-02"; by resource, with the other nodes that the preview names. */
   readonly predicted: readonly (readonly string[])[];
