@@ -2,7 +2,8 @@
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ColocationConstraintArgs } from "../../sdk/colocationConstraint";
-import { checkExclusiveForms, colocationSets, constraintLifecycle, constraintSchema, role, score } from "./lifecycle";
+import { constraintLifecycle } from "./lifecycle";
+import { checkExclusiveForms, colocationSets, constraintSchema, role, score } from "./schema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { id } from "../../lifecycle/schema";
 

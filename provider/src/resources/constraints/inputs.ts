@@ -54,7 +54,8 @@ export const setInputs: Readonly<Record<string, string>> = {
 };
 
 /** Converts the inputs of a constraint to the form that the planner takes, with Pacemaker's attribute names. */
-export function declaredConstraint(kind: Constraint["kind"], inputs: Inputs): DeclaredConstraint {
+export function declaredConstraint(kind: Constraint["kind"], given: object): DeclaredConstraint {
+  const inputs = given as Inputs;
   const { attributes, ruleInputs: ruleInputs = [] } = constraintInputs[kind];
   const allAttributes = toXmlAttributes(inputs, attributes);
   const ruleAttributeNames = ruleInputs.map((name) => attributes[name]!);

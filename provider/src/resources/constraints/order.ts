@@ -2,7 +2,8 @@
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { OrderConstraintArgs } from "../../sdk/orderConstraint";
-import { action, checkExclusiveForms, constraintLifecycle, constraintSchema, orderSets } from "./lifecycle";
+import { constraintLifecycle } from "./lifecycle";
+import { action, checkExclusiveForms, constraintSchema, orderSets } from "./schema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { flag, id, wrong } from "../../lifecycle/schema";
 

@@ -2,7 +2,8 @@
 import { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
 import type { TicketConstraintArgs } from "../../sdk/ticketConstraint";
-import { checkExclusiveForms, constraintLifecycle, constraintSchema, role, ticketSets } from "./lifecycle";
+import { constraintLifecycle } from "./lifecycle";
+import { checkExclusiveForms, constraintSchema, role, ticketSets } from "./schema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { id, text, wrong } from "../../lifecycle/schema";
 

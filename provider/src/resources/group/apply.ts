@@ -1,0 +1,222 @@
+/** Checks, creates and updates a ResourceGroup. */
+import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
+import { reclaimContainer } from "../../marks/operations/abandonedGroup";
+import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
+import { restoreContainerCommands } from "../../marks/operations/restore";
+import { leaveGroup } from "../../operations/leaveGroup";
+import { assertStoppable } from "../../operations/stop";
+import { transact } from "../../cluster/transaction/transact";
+import { PacemakerError } from "../../common/errors";
+import type { Cib } from "../../model/cib";
+import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
+import { isDisabled, hasStagedMark, stagedMark } from "../../marks/staged";
+import { groupPreviewCommands } from "../../preview/resourcePreview";
+import { incomingMembersByGroup, departingMembers, planGroup, type DeclaredGroup } from "../../plan/group";
+import { hotStandbyParts } from "../../plan/hotStandby";
+import { applyHotStandby } from "./hotStandby";
+import { assertHotToColdStrandsNoMail } from "../primitives/mailQueues";
+import { replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
+import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
+import { recordStartBlockers } from "../../marks/operations/startBlockers";
+import { isDeclared } from "../../manifest/queries";
+import { adoptionBaseline, desiredGroup, toDeclaredGroup } from "./declaration";
+import { startMembersThatLeft } from "./formerMembers";
+import type { GroupState, Inputs, State } from "./schema";
+
+export async function preflightGroup({
+  session,
+  inputs,
+  previous,
+}: ChangeRequest<Inputs, Inputs | undefined>): Promise<void> {
+  const { cib, status } = await observeShared(session);
+  const previousOfSameObject = previousIfSameObject(inputs, previous);
+  await assertHotToColdStrandsNoMail(session, { cib, status }, inputs, previousOfSameObject);
+  withWaitingMembersInError(cib, inputs, () =>
+    groupPreviewCommands(
+      withoutReplaced(cib, inputs, previous),
+      desiredGroup(session, cib, inputs),
+      previousOfSameObject ? toDeclaredGroup(previousOfSameObject) : adoptionBaseline(inputs, cib),
+    ),
+  );
+}
+
+export async function applyGroup({
+  session,
+  inputs,
+  previous,
+}: ChangeRequest<Inputs, State | undefined>): Promise<Applied<Partial<GroupState>>> {
+  const { resourceId, members } = inputs;
+  const observation = await waitForMembers(session, inputs, previous?.members ?? []);
+  const { cib, status } = observation;
+  const wanted = desiredGroup(session, cib, inputs);
+  const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
+  await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
+  if (inputs.standby === "hot" || previous?.standby === "hot") {
+    const result = await applyHotStandby(session, observation, wanted, baseline, replacedId(session, inputs));
+    if (inputs.standby === "hot") await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
+    session.journal.groups.recordComplete(resourceId, members);
+    return { ...result, outputs: recordForeignMembers(session, inputs, previous) };
+  }
+  // Plan once and discard the result, so that a conflict throws before any member is stopped.
+  withWaitingMembersInError(cib, inputs, () => planGroup(cib, wanted, baseline));
+  const leaving = departingMembers(cib, wanted, baseline?.members ?? []);
+  const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(([, ids]) => ids);
+  assertStoppable(observation, resourceId, [...moving, ...leaving]);
+  await cleanUpFailures(session, status, members);
+  for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
+    await leaveGroup(session, group, arriving, resourceId);
+  // The first departing member is removed last, after the new members have joined, so that the group is never empty.
+  const leave = (departing: readonly string[]) => leaveGroup(session, resourceId, departing, undefined, wanted.clone);
+  await leave(leaving.slice(1));
+  warnAboutRestarts(session, cib, wanted);
+  const { cib: before } = await transact(
+    session,
+    resourceId,
+    (current, createdInBatch) => [
+      ...planGroup(
+        current.cib,
+        { ...wanted, awaits: recordStartBlockers(session, current.cib, [resourceId, ...members], createdInBatch) },
+        baseline,
+      ),
+      ...restoreContainerCommands(session, current.cib, resourceId, replacedId(session, inputs), createdInBatch),
+      ...removeHolds(holdsWaitingForGroup(current.cib, resourceId)),
+    ],
+    { makes: resourceId },
+  );
+  await reclaimContainer(session, before.groups.get(resourceId));
+  session.journal.groups.recordComplete(resourceId, members);
+  await cleanUpBlocked(session, status, members);
+  await leave(leaving.slice(0, 1));
+  await startMembersThatLeft(
+    session,
+    inputs,
+    previous,
+    baseline?.members ?? [],
+    isDisabled(cib.groups.get(resourceId) ?? { meta: {} }),
+  );
+  const { cib: finalCib } = await observeRecent(session);
+  const waiting = (previous?.members ?? []).filter((member) => {
+    const primitive = finalCib.primitives.get(member);
+    const waitsOutsideGroup = primitive?.group === undefined && primitive?.meta[stagedMark] === resourceId;
+    return waitsOutsideGroup && !members.includes(member);
+  });
+  // Pulumi may diff a former member after this update. Mark it dirty, so that it is updated and starts although its
+  // inputs are unchanged.
+  session.journal.updates.markDirty(waiting);
+  return {
+    outputs: {
+      ...recordForeignMembers(session, inputs, previous),
+      ...recordDeferredMembers(session, inputs, waiting),
+    },
+    existed: before.groups.has(resourceId),
+    isStaged: members.some((member) => {
+      const primitive = finalCib.primitives.get(member);
+      return primitive?.group === resourceId && hasStagedMark(primitive);
+    }),
+  };
+}
+
+/** Returns the `foreign` state field: the members that the program lists but does not declare. */
+function recordForeignMembers(
+  session: ClusterSession,
+  { members }: Inputs,
+  previous: State | undefined,
+): Pick<GroupState, "foreign"> {
+  // In a targeted run, the plugin sees only the targeted resources. A member that the program declared before is
+  // assumed to be declared still.
+  const wasDeclared = (member: string): boolean =>
+    session.pulumi.isTargeted() &&
+    previous?.members.includes(member) === true &&
+    previous.foreign?.includes(member) !== true;
+  const foreign = members.filter((member) => !isDeclared(session.program, member) && !wasDeclared(member));
+  return foreign.length > 0 ? { foreign } : {};
+}
+
+/**
+ * Returns state fields that keep listing former members which this targeted run may skip, and warns about them. The
+ * next run then updates the group again, and can tell whether those members become standalone or are deleted.
+ */
+function recordDeferredMembers(
+  session: ClusterSession,
+  { resourceId, members }: Inputs,
+  waiting: readonly string[],
+): { members?: string[]; incomplete?: true } {
+  const deferred = waiting.filter((id) => session.pulumi.mayExclude(id));
+  for (const member of deferred)
+    session.reporter.warn(
+      member,
+      `has left the group ${resourceId} and is stopped: it is not among the targets of this run. The next "pulumi up" without ` +
+        `targets starts it, or deletes it.`,
+    );
+  return deferred.length > 0 ? { members: [...members, ...deferred], incomplete: true } : {};
+}
+
+/**
+ * Waits until all members are in the CIB. Pulumi creates a member concurrently with its group if it knows of no
+ * dependency between them.
+ *
+ * @throws PacemakerError if a member was deleted outside Pulumi, or does not appear in time.
+ */
+function waitForMembers(
+  session: ClusterSession,
+  { resourceId, members }: Inputs,
+  previous: readonly string[],
+): Promise<Observation> {
+  const { groups, removed } = session.journal;
+  // Whether a missing member was deleted only to be created again.
+  const willReturn = (member: string): boolean =>
+    removed.isDeleting(member) || groups.hasPosition({ resourceId: member, group: resourceId });
+  return waitForDependencies(
+    session,
+    ({ primitives }) => {
+      const missing = members.filter((member) => !primitives.has(member) || removed.isDeleting(member));
+      const deleted = missing.filter((member) => previous.includes(member) && !willReturn(member));
+      if (deleted.length > 0)
+        throw new PacemakerError(
+          "conflict",
+          `${resourceId}: ${deleted.join(", ")} was deleted by someone else. Run "pulumi up --refresh" to recreate ` +
+            `it and start it at its position in the group. Nothing was changed.`,
+        );
+      return missing;
+    },
+    (missing) =>
+      new PacemakerError(
+        "conflict",
+        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+          `group. Pass the members as the resources' own outputs (members: [address.resourceId, ...]), so ` +
+          `that they are created first. If an earlier run created the member, someone else has deleted it: run "pulumi up ` +
+          `--refresh" to recreate it. Nothing was changed.`,
+      ),
+  );
+}
+
+/**
+ * Runs `check`. If it throws a PacemakerError, the message is extended with the members that stay stopped until the
+ * group exists. A run without a preview may have created them already.
+ */
+function withWaitingMembersInError(cib: Cib, { resourceId, members }: Inputs, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    const waiting = members.filter((id) => cib.primitives.get(id)?.meta[stagedMark] === resourceId);
+    if (!(error instanceof PacemakerError) || waiting.length === 0) throw error;
+    throw new PacemakerError(
+      error.kind,
+      `${resourceId}: the members that were already created (${waiting.join(", ")}) stay stopped until you fix this error and run "pulumi up" again. ${error.message}`,
+    );
+  }
+}
+
+/** Warns if a new member joins before existing members, because Pacemaker then restarts those. */
+function warnAboutRestarts(session: ClusterSession, cib: Cib, wanted: DeclaredGroup): void {
+  const current = cib.groups.get(wanted.id)?.members ?? [];
+  const firstNewIndex = wanted.members.findIndex((id) => !current.includes(id));
+  const restarted = wanted.members.slice(firstNewIndex + 1).filter((id) => current.includes(id));
+  if (firstNewIndex >= 0 && restarted.length > 0)
+    session.reporter.warn(
+      wanted.id,
+      `${wanted.members[firstNewIndex]} is inserted before ${restarted.join(", ")}: Pacemaker restarts the members after it.`,
+    );
+}

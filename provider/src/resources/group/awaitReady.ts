@@ -1,0 +1,45 @@
+/** Waits until a ResourceGroup runs, and checks its addresses and ports. */
+import { observeRecent } from "../../cluster/cibReader";
+import { checkAddresses, checkPorts } from "../../cluster/await/serviceCheck";
+import { waitForClone } from "../../cluster/await/clone";
+import { waitForStart } from "../../cluster/await/start";
+import { finishHotToCold, awaitGroupInHotStandby } from "./hotStandby";
+import { verifyStarted } from "../primitives/verify";
+import type { Request } from "../../lifecycle/resourceType";
+import { ownClone } from "../../manifest/queries";
+import { addressOf } from "./addresses";
+import type { GroupState, Inputs } from "./schema";
+
+export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Promise<Partial<GroupState>> {
+  const { resourceId, members, standby } = inputs;
+  const { cib: initialCib } = await observeRecent(session);
+  const clone = ownClone(session.program, initialCib.groups.get(resourceId));
+  if (clone !== undefined) {
+    await waitForClone(session, clone);
+    return {};
+  }
+  const started =
+    standby === "hot"
+      ? await awaitGroupInHotStandby(session, resourceId, members)
+      : // In a program in another language, a Clone may take the group over during the wait. The Clone then waits for the instances itself.
+        await waitForStart(session, resourceId, (currentCib) =>
+          ownClone(session.program, currentCib.groups.get(resourceId)) === undefined ? members : [],
+        );
+  if (!started) return {};
+  const { node: activeNode, cib, status } = started;
+  await finishHotToCold(session, cib, members);
+  const running = inputs.members.filter((member) => status.resources.get(member)?.role === "Started");
+  const addresses = running.flatMap((member) => addressOf(cib, member));
+  await checkAddresses(session, activeNode, addresses);
+  // Skip the port and `verify` checks if an operator keeps a member stopped.
+  if (running.length === inputs.members.length)
+    await checkPorts(
+      session,
+      inputs.resourceId,
+      activeNode,
+      inputs.listeningPorts ?? [],
+      addresses.map((address) => address.ip),
+    );
+  if (running.length === inputs.members.length) await verifyStarted(session, inputs, started);
+  return { activeNode };
+}

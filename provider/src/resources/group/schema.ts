@@ -1,0 +1,37 @@
+/** The inputs and the state of a ResourceGroup. */
+import { z } from "zod";
+import type { ResourceGroupArgs, ResourceGroupOutputs } from "../../sdk/resourceGroup";
+import { maxDisruptionSchema, resourceSchema } from "../commonSchema";
+import { inputsOf } from "../../lifecycle/define";
+import { checkOwnId, id, port, standby, strandedMail, survives } from "../../lifecycle/schema";
+
+export const schema = inputsOf<ResourceGroupArgs>()({
+  members: z
+    .array(id, { error: `must be a list of the members' ids, such as ["smtp_ip", "smtp_service"]` })
+    .min(1, `is empty, but a group must have at least one member`)
+    .superRefine((members, context) => {
+      for (const [index, member] of members.entries())
+        if (members.indexOf(member) < index)
+          context.addIssue({
+            code: "custom",
+            path: [index],
+            message: `is "${member}", which is already a member: name each member once`,
+          });
+    }),
+  standby,
+  listeningPorts: z.array(port).optional(),
+  strandedMail: strandedMail.optional(),
+  survives: survives.optional(),
+  ...maxDisruptionSchema,
+  ...resourceSchema,
+}).superRefine(checkOwnId);
+
+export type Inputs = z.output<typeof schema>;
+
+/** The outputs, and the state fields that are not public. */
+export interface GroupState extends ResourceGroupOutputs {
+  /** The members that the program lists but does not declare. They stay in the cluster when the group is deleted. */
+  foreign?: string[];
+}
+
+export type State = Inputs & Partial<GroupState>;
