@@ -147,7 +147,7 @@ test("a member waits for the running check of another member of its group, and b
   const address = create("address");
   await warmUpPcsRunner(session);
   await setImmediate();
-  assert.deepEqual(fake.commits, []);
+  assert.equal(fake.commits.length, 0);
 
   expectChange(session, "service");
   check.resolve();
