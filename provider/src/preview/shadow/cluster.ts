@@ -83,112 +83,13 @@ function shadowClusterFrom(
   clusterNode: ClusterNode,
   baseline: SchedulerResult,
 ): ShadowCluster {
-  let now = baseline.state;
-  const transitions: (readonly SimulatedAction[])[] = [];
-  const skippedCommands: SkippedCommand[] = [];
-  let queueTail: Promise<unknown> = Promise.resolve();
-  let staged: StagedSimulation | undefined;
-
-  const memo = createMemo();
-  const indexEndedUnits = ({ status }: ShadowState) => {
-    const byNode = new Map(
-      status.nodes.map(({ name }) => [name, stopCommandsForEndedUnits(baseline.state.status, status, name)]),
-    );
-    return (node: string): SkippedCommand[] => byNode.get(node) ?? [];
-  };
-
-  /** Queues a change of the shadow CIB and the scheduler run that follows it. Changes are applied one at a time. */
-  const enqueueChange = (change: (text: string) => string, patch?: string): Promise<ExecResult> => {
-    const result = queueTail.then(async () => {
-      const { state, actions, refused } =
-        reuseStagedSimulation(staged, now, patch) ?? (await runScheduler(clusterNode, change(now.text), patch));
-      if (refused) return refused;
-      const scored = withAssumedScores(baseline.state, state);
-      const promoted = scored === undefined ? undefined : await runScheduler(clusterNode, scored);
-      now = promoted?.state ?? state;
-      transitions.push([...actions, ...(promoted?.actions ?? [])]);
-      return ok();
-    });
-    queueTail = result.catch(() => undefined);
-    return result;
-  };
-
-  /** Consecutive queued cleanups are merged into one change, because each change simulates the whole cluster. */
-  let cleanups: { ids: string[]; done: Promise<ExecResult>; after: typeof queueTail } | undefined;
-  const cleanUp = (id: string): Promise<ExecResult> => {
-    if (!cleanups || cleanups.after !== queueTail) {
-      const ids: string[] = [];
-      const done = enqueueChange((text) => {
-        if (cleanups?.ids === ids) cleanups = undefined;
-        return withoutFailures(text, ...ids);
-      });
-      cleanups = { ids, done, after: queueTail };
-    }
-    cleanups.ids.push(id);
-    return cleanups.done;
-  };
-
-  // Handles a command for a node: answers it from the shadow state, records it as skipped, or runs it if it is
-  // read-only.
-  const interceptCommand = async (
-    host: Host,
-    node: string,
-    argv: readonly string[],
-    options: ExecOptions,
-  ): Promise<ExecResult> => {
-    const [program = "", firstArgument] = argv;
-    const tool = program.split("/").at(-1);
-    if (tool === "crm_mon") return ok(now.crmMonXml);
-    if (tool === "cibadmin" && firstArgument === "--query") return ok(now.text);
-    if (tool === "cibadmin" && firstArgument === "--patch") return enqueueChange((text) => text, options.stdin ?? "");
-    if (tool === "crmadmin") return ok("in state S_IDLE: ok\n");
-    if (tool === "crm_resource" && firstArgument === "--cleanup")
-      return cleanUp(argv[argv.indexOf("--resource") + 1] ?? "");
-    if (options.reads !== true && program !== crmSimulatePath) {
-      skippedCommands.push({ node, argv });
-      return ok();
-    }
-    // Redirect a query of the live cluster to the shadow CIB.
-    if (argv.includes("--live-check"))
-      return host.exec(
-        argv.map((word) => (word === "--live-check" ? "--xml-pipe" : word)),
-        { ...options, stdin: now.text },
-      );
-    // Append the simulation to a staging script, so that the patch that follows needs no second round trip.
-    const boundary = newBoundary();
-    const script =
-      program === "/bin/sh" && usesConfigurationOf(options.stdin, now)
-        ? extendStagingScript(options.stdin ?? "", stagedSchedulerLines(now.text, boundary))
-        : undefined;
-    if (script !== undefined) {
-      const from = now;
-      const { timeoutSeconds = 0 } = options;
-      const result = await host.exec(argv, {
-        ...options,
-        stdin: script,
-        timeoutSeconds: timeoutSeconds + simulationTimeoutSeconds,
-      });
-      const boundaryIndex = `${result.stdout}${boundary} `.indexOf(`${boundary} `);
-      const [stdout, rest] = [result.stdout.slice(0, boundaryIndex), result.stdout.slice(boundaryIndex)];
-      const simulation = parseSchedulerResult(clusterNode, rest, boundary);
-      staged = simulation && { from, stagingOutput: stdout, result: simulation };
-      return { ...result, stdout };
-    }
-    const result = await host.exec(argv, options);
-    return tool === "systemctl" && firstArgument === "show"
-      ? {
-          ...result,
-          stdout: rewriteSystemctlShow(result.stdout, node, [...memo(indexEndedUnits, now)(node), ...skippedCommands]),
-        }
-      : result;
-  };
-
+  const copy = new ShadowCib(clusterNode, baseline);
   const open: OpenHost = async (connection, address) => {
     const host = await real.nodes.open(connection, address);
     return {
       ...host,
       exec: async (argv, options = {}) =>
-        interceptCommand(host, (await real.nodes.names.get(address)) ?? "", argv, options),
+        copy.interceptCommand(host, (await real.nodes.names.get(address)) ?? "", argv, options),
     };
   };
   const session = real.fork(open, { isMuted });
@@ -196,16 +97,130 @@ function shadowClusterFrom(
     session,
     pending: baseline.actions,
     initial: baseline.state,
-    now: () => now,
-    transitions,
-    skippedCommands,
+    now: () => copy.now,
+    transitions: copy.transitions,
+    skippedCommands: copy.skippedCommands,
     withLostNodes: async (nodes, isQuorate) =>
       shadowClusterFrom(
         real,
         isMuted,
         clusterNode,
-        await runScheduler(clusterNode, markNodesLost(now.text, nodes, isQuorate)),
+        await runScheduler(clusterNode, markNodesLost(copy.now.text, nodes, isQuorate)),
       ),
+  };
+}
+
+/** The changing copy of the CIB behind a shadow cluster, and what has been done to it. */
+class ShadowCib {
+  now: ShadowState;
+  readonly transitions: (readonly SimulatedAction[])[] = [];
+  readonly skippedCommands: SkippedCommand[] = [];
+  private queueTail: Promise<unknown> = Promise.resolve();
+  private staged: StagedSimulation | undefined;
+  /** Consecutive queued cleanups are merged into one change, because each change simulates the whole cluster. */
+  private cleanups: { ids: string[]; done: Promise<ExecResult>; after: Promise<unknown> } | undefined;
+  private readonly memo = createMemo();
+
+  constructor(
+    private readonly clusterNode: ClusterNode,
+    private readonly baseline: SchedulerResult,
+  ) {
+    this.now = baseline.state;
+  }
+
+  /** Handles a command for a node: answers it from the shadow state, records it as skipped, or runs it if it is read-only. */
+  async interceptCommand(host: Host, node: string, argv: readonly string[], options: ExecOptions): Promise<ExecResult> {
+    const [program = "", firstArgument] = argv;
+    const tool = program.split("/").at(-1);
+    if (tool === "crm_mon") return ok(this.now.crmMonXml);
+    if (tool === "cibadmin" && firstArgument === "--query") return ok(this.now.text);
+    if (tool === "cibadmin" && firstArgument === "--patch")
+      return this.enqueueChange((text) => text, options.stdin ?? "");
+    if (tool === "crmadmin") return ok("in state S_IDLE: ok\n");
+    if (tool === "crm_resource" && firstArgument === "--cleanup")
+      return this.cleanUp(argv[argv.indexOf("--resource") + 1] ?? "");
+    if (options.reads !== true && program !== crmSimulatePath) {
+      this.skippedCommands.push({ node, argv });
+      return ok();
+    }
+    // Redirect a query of the live cluster to the shadow CIB.
+    if (argv.includes("--live-check"))
+      return host.exec(
+        argv.map((word) => (word === "--live-check" ? "--xml-pipe" : word)),
+        { ...options, stdin: this.now.text },
+      );
+    // Append the simulation to a staging script, so that the patch that follows needs no second round trip.
+    const boundary = newBoundary();
+    const script =
+      program === "/bin/sh" && usesConfigurationOf(options.stdin, this.now)
+        ? extendStagingScript(options.stdin ?? "", stagedSchedulerLines(this.now.text, boundary))
+        : undefined;
+    if (script !== undefined) return this.execWithSimulation(host, argv, { ...options, stdin: script }, boundary);
+    const result = await host.exec(argv, options);
+    return tool === "systemctl" && firstArgument === "show"
+      ? {
+          ...result,
+          stdout: rewriteSystemctlShow(result.stdout, node, [
+            ...this.memo(this.indexEndedUnits, this.now)(node),
+            ...this.skippedCommands,
+          ]),
+        }
+      : result;
+  }
+
+  /** Runs a staging script that ends with a simulation. It keeps the simulation, and returns the output before it. */
+  private async execWithSimulation(
+    host: Host,
+    argv: readonly string[],
+    options: ExecOptions,
+    boundary: string,
+  ): Promise<ExecResult> {
+    const from = this.now;
+    const { timeoutSeconds = 0 } = options;
+    const result = await host.exec(argv, { ...options, timeoutSeconds: timeoutSeconds + simulationTimeoutSeconds });
+    const boundaryIndex = `${result.stdout}${boundary} `.indexOf(`${boundary} `);
+    const [stdout, rest] = [result.stdout.slice(0, boundaryIndex), result.stdout.slice(boundaryIndex)];
+    const simulation = parseSchedulerResult(this.clusterNode, rest, boundary);
+    this.staged = simulation && { from, stagingOutput: stdout, result: simulation };
+    return { ...result, stdout };
+  }
+
+  /** Queues a change of the shadow CIB and the scheduler run that follows it. Changes are applied one at a time. */
+  private enqueueChange(change: (text: string) => string, patch?: string): Promise<ExecResult> {
+    const result = this.queueTail.then(async () => {
+      const { state, actions, refused } =
+        reuseStagedSimulation(this.staged, this.now, patch) ??
+        (await runScheduler(this.clusterNode, change(this.now.text), patch));
+      if (refused) return refused;
+      const scored = withAssumedScores(this.baseline.state, state);
+      const promoted = scored === undefined ? undefined : await runScheduler(this.clusterNode, scored);
+      this.now = promoted?.state ?? state;
+      this.transitions.push([...actions, ...(promoted?.actions ?? [])]);
+      return ok();
+    });
+    this.queueTail = result.catch(() => undefined);
+    return result;
+  }
+
+  private cleanUp(id: string): Promise<ExecResult> {
+    if (!this.cleanups || this.cleanups.after !== this.queueTail) {
+      const ids: string[] = [];
+      const done = this.enqueueChange((text) => {
+        if (this.cleanups?.ids === ids) this.cleanups = undefined;
+        return withoutFailures(text, ...ids);
+      });
+      this.cleanups = { ids, done, after: this.queueTail };
+    }
+    this.cleanups.ids.push(id);
+    return this.cleanups.done;
+  }
+
+  /** This is a property, because `memo` tells functions apart by their identity. */
+  private readonly indexEndedUnits = ({ status }: ShadowState) => {
+    const byNode = new Map(
+      status.nodes.map(({ name }) => [name, stopCommandsForEndedUnits(this.baseline.state.status, status, name)]),
+    );
+    return (node: string): SkippedCommand[] => byNode.get(node) ?? [];
   };
 }
 
