@@ -1,7 +1,7 @@
 /** The plugin's implementation of Pulumi's provider interface. */
 import { isDeepStrictEqual } from "node:util";
 import type { Inputs } from "@pulumi/pulumi";
-import type { Provider } from "@pulumi/pulumi/provider";
+import type { CheckResult, DiffResult, Provider, ReadResult } from "@pulumi/pulumi/provider";
 import { unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
 import { atBoundary, toCheckFailure, errorWithoutStack } from "../lifecycle/boundary";
@@ -36,108 +36,144 @@ import { lintSettings } from "../sdk/lintSettings";
  */
 export function createProvider(deployment: Deployment, config: PluginConfig): Provider {
   const program = new PluginProgram();
-  const handlersFor = (urn: string): Handlers =>
-    createHandlers(deployment, resourceTypeFor(classNameFromUrn(urn)).type, urn);
-
-  /** Returns the state of an object of which only the id is known. `atBoundary` removes the stack trace from errors. */
-  const importedState = atBoundary(async (urn: string, id: string, given: Properties) => {
-    const connection = given.connection ?? configuredConnection(config);
-    if (connection === undefined) throw missingConnectionError(resourceNameFromUrn(urn));
-    return readImportedState(deployment.session(connection as Connection), classNameFromUrn(urn), id);
-  });
-
+  const context: PluginContext = { deployment, config, program };
   return {
-    async check(urn, olds: Properties, news: Properties) {
-      if (isProviderUrn(urn)) return checkProviderConfig(news);
-      const refusal = jumpHostRefusal(news.connection, unwrapRpcSecret);
-      if (refusal) return refusal;
-      const { type } = resourceTypeFor(classNameFromUrn(urn));
-      const name = resourceNameFromUrn(urn);
-      const declared = unwrapProperties(news);
-      const monitorFailures = takesMonitors(classNameFromUrn(urn)) ? validateMonitorsInput(declared) : [];
-      if (monitorFailures.length > 0)
-        return { inputs: news, failures: redactFailures(news, monitorFailures.map(toCheckFailure)) };
-      const given = toHandlerForm(urn, news);
-      const connection = given.connection ?? configuredConnection(config);
-      if (connection === undefined)
-        return { inputs: news, failures: [{ property: "connection", reason: missingConnectionError(name).message }] };
-      const withDefaults = { ...given, connection, resourceId: given.resourceId ?? name };
-      const before = toHandlerForm(urn, olds);
-      const isNew = Object.keys(before).length === 0;
-      const inputs = { ...withDefaults, ...program.declare(urn, type, withDefaults, isNew, lintSettings(config.text)) };
-      // The stored inputs of an imported resource have no connection.
-      if (before.resourceId !== undefined) before.connection ??= connection;
-      const result = await handlersFor(urn).check(before, inputs);
-      return {
-        inputs: toPluginForm(urn, news, withUnknownMonitors(result.inputs, declared)),
-        failures: redactFailures(news, result.failures),
-      };
-    },
-
-    async diff(id, urn, olds: Properties, news: Properties) {
-      const [before, after] = [toHandlerForm(urn, olds), toHandlerForm(urn, news)];
-      const result = await handlersFor(urn).diff(id, before, after);
-      if (result.replaces.length === 0) program.markKept(urn, after);
-      const [stored, declared] = [unwrapProperties(olds), unwrapProperties(news)];
-      const previous = extractMonitorsInput(stored);
-      const changed = Object.keys(declared).filter((name) => !isDeepStrictEqual(declared[name], previous[name]));
-      return {
-        ...result,
-        // Without an update, Pulumi passes the dynamic provider's stored outputs to the program, whose SDK cannot read
-        // a list in `operations`. The forced update only rewrites the state.
-        changes: result.changes || hasListInOperations(stored),
-        replaces: [...result.replaces, ...(result.changes ? encodeChangedInputs(changed) : [])],
-      };
-    },
+    check: (urn, olds: Properties, news: Properties) => checkResource(context, urn, olds, news),
+    diff: (id, urn, olds: Properties, news: Properties) => diffResource(context, id, urn, olds, news),
+    read: (id, urn, state: Properties) => readResource(context, id, urn, state),
+    delete: (id, urn, state: Properties) => deleteResource(context, id, urn, state),
 
     async create(urn, inputs: Properties) {
       const given = toHandlerForm(urn, inputs);
       program.markCreated(urn, given);
-      return withSecretOutputs(urn, inputs, () => handlersFor(urn).create(given));
+      return withSecretOutputs(urn, inputs, () => handlersFor(deployment, urn).create(given));
     },
 
     async update(id, urn, olds: Properties, news: Properties) {
       return withSecretOutputs(urn, news, () =>
-        handlersFor(urn).update(id, toHandlerForm(urn, olds), toHandlerForm(urn, news)),
+        handlersFor(deployment, urn).update(id, toHandlerForm(urn, olds), toHandlerForm(urn, news)),
       );
-    },
-
-    async read(id, urn, state: Properties) {
-      // Pulumi does not call check for a resource that a program looks up.
-      const refusal = jumpHostRefusal(state.connection, unwrapRpcSecret);
-      if (refusal) throw errorWithoutStack(refusal.failures[0]!.reason);
-      const known = toHandlerForm(urn, state);
-      // For an import, Pulumi sends only the id. For a lookup (`get`), it also sends the properties that the program
-      // gives.
-      const isImported = known.resourceId === undefined || known.connection === undefined;
-      const given = isImported ? await importedState(urn, id, known) : known;
-      const result = await handlersFor(urn).read(id, given);
-      const inputs = { ...result.inputs };
-      // `pulumi import` generates code from these inputs, with secrets in plain text. Omit the connection, which the
-      // provider's configuration supplies.
-      if (isImported) delete inputs.connection;
-      const withSecretMarks = (values: Properties | undefined) =>
-        toPluginForm(urn, state, isImported ? (markLikelySecrets(values) as Properties | undefined) : values);
-      return { id: result.id ?? "", props: withSecretMarks(result.props), inputs: withSecretMarks(inputs) };
-    },
-
-    async delete(id, urn, state: Properties) {
-      const given = toHandlerForm(urn, state);
-      if (!program.isAdopted(urn, given)) return handlersFor(urn).delete(id, given);
-      deployment
-        .session(given.connection as Connection)
-        .reporter.warn(
-          String(given.resourceId),
-          `it was not replaced and is unchanged: the new resource has the same id, and was created before the old one was deleted. ` +
-            `Set the deleteBeforeReplace option on it, and replace it again.`,
-        );
-      await deployment.log.flush();
     },
 
     async construct(name, type, inputs: Inputs, options) {
       return constructComponent(config, name, type, inputs, options);
     },
   };
+}
+
+interface PluginContext {
+  readonly deployment: Deployment;
+  readonly config: PluginConfig;
+  readonly program: PluginProgram;
+}
+
+function handlersFor(deployment: Deployment, urn: string): Handlers {
+  return createHandlers(deployment, resourceTypeFor(classNameFromUrn(urn)).type, urn);
+}
+
+async function checkResource(
+  { deployment, config, program }: PluginContext,
+  urn: string,
+  olds: Properties,
+  news: Properties,
+): Promise<CheckResult> {
+  if (isProviderUrn(urn)) return checkProviderConfig(news);
+  const refusal = jumpHostRefusal(news.connection, unwrapRpcSecret);
+  if (refusal) return refusal;
+  const { type } = resourceTypeFor(classNameFromUrn(urn));
+  const name = resourceNameFromUrn(urn);
+  const declared = unwrapProperties(news);
+  const monitorFailures = takesMonitors(classNameFromUrn(urn)) ? validateMonitorsInput(declared) : [];
+  if (monitorFailures.length > 0)
+    return { inputs: news, failures: redactFailures(news, monitorFailures.map(toCheckFailure)) };
+  const given = toHandlerForm(urn, news);
+  const connection = given.connection ?? configuredConnection(config);
+  if (connection === undefined)
+    return { inputs: news, failures: [{ property: "connection", reason: missingConnectionError(name).message }] };
+  const withDefaults = { ...given, connection, resourceId: given.resourceId ?? name };
+  const before = toHandlerForm(urn, olds);
+  const isNew = Object.keys(before).length === 0;
+  const inputs = { ...withDefaults, ...program.declare(urn, type, withDefaults, isNew, lintSettings(config.text)) };
+  // The stored inputs of an imported resource have no connection.
+  if (before.resourceId !== undefined) before.connection ??= connection;
+  const result = await handlersFor(deployment, urn).check(before, inputs);
+  return {
+    inputs: toPluginForm(urn, news, withUnknownMonitors(result.inputs, declared)),
+    failures: redactFailures(news, result.failures),
+  };
+}
+
+async function diffResource(
+  { deployment, program }: PluginContext,
+  id: string,
+  urn: string,
+  olds: Properties,
+  news: Properties,
+): Promise<DiffResult> {
+  const [before, after] = [toHandlerForm(urn, olds), toHandlerForm(urn, news)];
+  const result = await handlersFor(deployment, urn).diff(id, before, after);
+  if (result.replaces.length === 0) program.markKept(urn, after);
+  const [stored, declared] = [unwrapProperties(olds), unwrapProperties(news)];
+  const previous = extractMonitorsInput(stored);
+  const changed = Object.keys(declared).filter((name) => !isDeepStrictEqual(declared[name], previous[name]));
+  return {
+    ...result,
+    // Without an update, Pulumi passes the dynamic provider's stored outputs to the program, whose SDK cannot read
+    // a list in `operations`. The forced update only rewrites the state.
+    changes: result.changes || hasListInOperations(stored),
+    replaces: [...result.replaces, ...(result.changes ? encodeChangedInputs(changed) : [])],
+  };
+}
+
+/** Returns the state of an object of which only the id is known. `atBoundary` removes the stack trace from errors. */
+const importedState = atBoundary(
+  async ({ deployment, config }: PluginContext, urn: string, id: string, given: Properties) => {
+    const connection = given.connection ?? configuredConnection(config);
+    if (connection === undefined) throw missingConnectionError(resourceNameFromUrn(urn));
+    return readImportedState(deployment.session(connection as Connection), classNameFromUrn(urn), id);
+  },
+);
+
+async function readResource(
+  context: PluginContext,
+  id: string,
+  urn: string,
+  state: Properties,
+): Promise<ReadResult & { inputs: Properties | undefined }> {
+  // Pulumi does not call check for a resource that a program looks up.
+  const refusal = jumpHostRefusal(state.connection, unwrapRpcSecret);
+  if (refusal) throw errorWithoutStack(refusal.failures[0]!.reason);
+  const known = toHandlerForm(urn, state);
+  // For an import, Pulumi sends only the id. For a lookup (`get`), it also sends the properties that the program
+  // gives.
+  const isImported = known.resourceId === undefined || known.connection === undefined;
+  const given = isImported ? await importedState(context, urn, id, known) : known;
+  const result = await handlersFor(context.deployment, urn).read(id, given);
+  const inputs = { ...result.inputs };
+  // `pulumi import` generates code from these inputs, with secrets in plain text. Omit the connection, which the
+  // provider's configuration supplies.
+  if (isImported) delete inputs.connection;
+  const withSecretMarks = (values: Properties | undefined) =>
+    toPluginForm(urn, state, isImported ? (markLikelySecrets(values) as Properties | undefined) : values);
+  return { id: result.id ?? "", props: withSecretMarks(result.props), inputs: withSecretMarks(inputs) };
+}
+
+async function deleteResource(
+  { deployment, program }: PluginContext,
+  id: string,
+  urn: string,
+  state: Properties,
+): Promise<void> {
+  const given = toHandlerForm(urn, state);
+  if (!program.isAdopted(urn, given)) return handlersFor(deployment, urn).delete(id, given);
+  deployment
+    .session(given.connection as Connection)
+    .reporter.warn(
+      String(given.resourceId),
+      `it was not replaced and is unchanged: the new resource has the same id, and was created before the old one was deleted. ` +
+        `Set the deleteBeforeReplace option on it, and replace it again.`,
+    );
+  await deployment.log.flush();
 }
 
 /** Returns the properties without wrapped secrets and without nulls. */

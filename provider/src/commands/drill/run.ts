@@ -4,10 +4,11 @@ import { findLongestOutage, type ClientProbe } from "./outage";
 import { parseFailoverLog, computeFailoverPhases, type FailoverLog } from "./phases";
 import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
-import { deprioritizeNode } from "../../cluster/nodes/nodeSet";
+import { deprioritizeNode, type ClusterNode } from "../../cluster/nodes/nodeSet";
+import type { Cib } from "../../model/cib";
 import { findNode } from "../../postfix/remote/queues";
 import { cleanUpResource } from "../../cluster/cleanUp";
-import { startDrillClient, type DrillClientOptions } from "./client";
+import { startDrillClient, type DrillClient, type DrillClientOptions } from "./client";
 import { endFaultScript, injectFaultScript } from "./fault";
 import {
   hasCrashReport,
@@ -56,7 +57,7 @@ export async function performDrill(
   session: ClusterSession,
   options: DrillOptions,
 ): Promise<{ report: DrillReport; probes: readonly ClientProbe[] }> {
-  const { kind, port, greets, seconds, tell, signal } = options;
+  const { kind, port, greets, signal } = options;
   const { target, observation } = await findDrillTarget(session, options.group);
   const reportsCrashes = kind === "kill" ? await hasCrashReport(session, target) : undefined;
   await assertDrillIsSafe(target, observation, { ...options, reportsCrashes });
@@ -83,82 +84,119 @@ export async function performDrill(
           `drill on a machine that can reach the address, and check the port (--client-port). Nothing was done.`,
       );
     if (signal.aborted) throw interruptedError(target);
-    tell(`${kind} on ${target.node}, where ${target.id} runs`);
-    const { group } = observation.cib.primitives.get(target.service ?? "") ?? {};
-    const faultTarget = { ...target, isMember: group !== undefined };
-    let faultAt = Date.now();
-    let drillError: unknown;
-    let servingNode: string | undefined;
-    try {
-      const injection = await runDrillScript(
-        faultNode,
-        `inject the fault "${kind}"`,
-        injectFaultScript(kind, faultTarget, drillId, 2 * seconds + 30),
-      );
-      // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
-      const reportedFaultAt = Number(injection.stdout.trim().split("\n")[0]) * 1000;
-      if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now()) faultAt = reportedFaultAt;
-      // The faulty node may be leaving the cluster, so send further queries to another node.
-      if (session.nodes.member?.node === target.node) deprioritizeNode(session, session.nodes.member);
-      servingNode = await waitForFailover(session, target, client, faultAt, options);
-    } catch (error) {
-      drillError = error;
-    }
-    const revertedAt = Date.now();
-    tell("reverting the fault");
-    const revertFault = () => runDrillScript(faultNode, "revert the fault", endFaultScript(kind, faultTarget, drillId));
-    const killedService = kind === "kill" ? target.service : undefined;
-    // Reverting a kill only means cleaning up the failure. Any node can do that, even if the target node is
-    // unreachable.
-    if (killedService === undefined) await revertFault();
-    else await cleanUpResource(session, killedService, target.node).catch(() => undefined);
-    try {
-      await waitForDrillRecovery(session, target, client, seconds);
-    } finally {
-      // If the wait for the failover ended early, Pacemaker or the health check may only now have recorded the failure.
-      if (killedService !== undefined) await cleanUpResource(session, killedService, target.node);
-      if (isServiceFault(kind)) await revertFault();
-    }
-    if (drillError) throw drillError;
+    const drill: RunningDrill = { drillId, target, faultNode, client };
+    const outcome = await injectAndRevertFault(session, options, drill, observation.cib);
     if (signal.aborted) throw interruptedError(target);
     await client.stop();
-    // Without a failover, the outage lasted until after the fault was reverted, so the later probes count too.
-    const noFailover = servingNode === undefined;
-    const outage = findLongestOutage(
-      client.probes.filter(({ began: at }) => noFailover || at <= revertedAt),
-      faultAt,
-    );
-    const recoveryFrom = Math.max(revertedAt, (outage?.to ?? 0) + 1);
-    const logs = await Promise.all(
-      session.connection.hosts.map((address) => readFailoverLog(session, address, faultAt / 1000 - 1, target.instance)),
-    );
-    const loggedHistory = parseFailoverLog(logs.join("\n"));
-    // If the target is not Postfix, ignore Postfix starts in the log: they belong to another stack that moved too.
-    const history: FailoverLog = target.instance === undefined ? { ...loggedHistory, daemons: [] } : loggedHistory;
-    return {
-      probes: client.probes,
-      report: {
-        ...{ kind, target: target.id, address: target.ip, port },
-        ...{ from: target.node, to: servingNode ?? target.node, fault: faultAt, outage, bounds },
-        ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
-        onReturn: findLongestOutage(client.probes, recoveryFrom),
-        phases:
-          outage && !noFailover
-            ? computeFailoverPhases({
-                ...{ fault: faultAt / 1000, served: outage.to / 1000, history },
-                ...{ address: target.addressId, service: target.service },
-                members: target.members,
-              })
-            : [],
-        probes: client.probes.length,
-        failedProbes: client.probes.filter(({ ok }) => !ok).length,
-        sessionsReset: client.resets(),
-        ...(options.mail && { mail: await collectMailReport(session, target, client) }),
-      },
-    };
+    return { probes: client.probes, report: await buildReport(session, options, drill, outcome, bounds) };
   } finally {
     await client.stop();
   }
+}
+
+/** A drill whose checks have passed, and whose client is being served. */
+interface RunningDrill {
+  readonly drillId: string;
+  readonly target: DrillTarget;
+  readonly faultNode: ClusterNode;
+  readonly client: DrillClient;
+}
+
+interface FaultOutcome {
+  readonly faultAt: number;
+  readonly revertedAt: number;
+  /** The node that served clients after the fault. Undefined if there was no failover. */
+  readonly servingNode: string | undefined;
+}
+
+/** Injects the fault, and waits for the failover. Even if that fails, it reverts the fault and waits for the recovery. */
+async function injectAndRevertFault(
+  session: ClusterSession,
+  options: DrillOptions,
+  { drillId, target, faultNode, client }: RunningDrill,
+  cib: Cib,
+): Promise<FaultOutcome> {
+  const { kind, seconds, tell } = options;
+  tell(`${kind} on ${target.node}, where ${target.id} runs`);
+  const { group } = cib.primitives.get(target.service ?? "") ?? {};
+  const faultTarget = { ...target, isMember: group !== undefined };
+  let faultAt = Date.now();
+  let drillError: unknown;
+  let servingNode: string | undefined;
+  try {
+    const injection = await runDrillScript(
+      faultNode,
+      `inject the fault "${kind}"`,
+      injectFaultScript(kind, faultTarget, drillId, 2 * seconds + 30),
+    );
+    // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
+    const reportedFaultAt = Number(injection.stdout.trim().split("\n")[0]) * 1000;
+    if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now()) faultAt = reportedFaultAt;
+    // The faulty node may be leaving the cluster, so send further queries to another node.
+    if (session.nodes.member?.node === target.node) deprioritizeNode(session, session.nodes.member);
+    servingNode = await waitForFailover(session, target, client, faultAt, options);
+  } catch (error) {
+    drillError = error;
+  }
+  const revertedAt = Date.now();
+  tell("reverting the fault");
+  const revertFault = () => runDrillScript(faultNode, "revert the fault", endFaultScript(kind, faultTarget, drillId));
+  const killedService = kind === "kill" ? target.service : undefined;
+  // Reverting a kill only means cleaning up the failure. Any node can do that, even if the target node is
+  // unreachable.
+  if (killedService === undefined) await revertFault();
+  else await cleanUpResource(session, killedService, target.node).catch(() => undefined);
+  try {
+    await waitForDrillRecovery(session, target, client, seconds);
+  } finally {
+    // If the wait for the failover ended early, Pacemaker or the health check may only now have recorded the failure.
+    if (killedService !== undefined) await cleanUpResource(session, killedService, target.node);
+    if (isServiceFault(kind)) await revertFault();
+  }
+  if (drillError) throw drillError;
+  return { faultAt, revertedAt, servingNode };
+}
+
+/** Builds the report from the probes of the stopped client and the logs of the nodes. */
+async function buildReport(
+  session: ClusterSession,
+  options: DrillOptions,
+  { target, client }: RunningDrill,
+  { faultAt, revertedAt, servingNode }: FaultOutcome,
+  bounds: DrillReport["bounds"],
+): Promise<DrillReport> {
+  const { kind, port, seconds } = options;
+  // Without a failover, the outage lasted until after the fault was reverted, so the later probes count too.
+  const noFailover = servingNode === undefined;
+  const outage = findLongestOutage(
+    client.probes.filter(({ began: at }) => noFailover || at <= revertedAt),
+    faultAt,
+  );
+  const recoveryFrom = Math.max(revertedAt, (outage?.to ?? 0) + 1);
+  const logs = await Promise.all(
+    session.connection.hosts.map((address) => readFailoverLog(session, address, faultAt / 1000 - 1, target.instance)),
+  );
+  const loggedHistory = parseFailoverLog(logs.join("\n"));
+  // If the target is not Postfix, ignore Postfix starts in the log: they belong to another stack that moved too.
+  const history: FailoverLog = target.instance === undefined ? { ...loggedHistory, daemons: [] } : loggedHistory;
+  return {
+    ...{ kind, target: target.id, address: target.ip, port },
+    ...{ from: target.node, to: servingNode ?? target.node, fault: faultAt, outage, bounds },
+    ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
+    onReturn: findLongestOutage(client.probes, recoveryFrom),
+    phases:
+      outage && !noFailover
+        ? computeFailoverPhases({
+            ...{ fault: faultAt / 1000, served: outage.to / 1000, history },
+            ...{ address: target.addressId, service: target.service },
+            members: target.members,
+          })
+        : [],
+    probes: client.probes.length,
+    failedProbes: client.probes.filter(({ ok }) => !ok).length,
+    sessionsReset: client.resets(),
+    ...(options.mail && { mail: await collectMailReport(session, target, client) }),
+  };
 }
 
 function interruptedError({ id }: DrillTarget): PacemakerError {

@@ -30,7 +30,7 @@ import { keepsSpellings, recordExactOptions, type OptionsState } from "./optionS
 import { isReplacedInSameGroup, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
+import type { Applied, ChangeRequest, CommonInputs, Request, ResourceType } from "../../lifecycle/resourceType";
 import { ownClone, withClone } from "../../manifest/queries";
 import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { primitiveTraits } from "../../manifest/traits";
@@ -73,130 +73,150 @@ interface SharedOutputs {
 type SharedMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
 
 /** Returns every required handler except `read` for a resource type that manages one primitive. */
-export function primitiveLifecycle<Inputs extends PrimitiveInputs>({
-  toDeclaredPrimitive,
-  assertNoConflict = () => undefined,
-  checkOnNodes,
-  checkHealth,
-}: PrimitiveHooks<Inputs>): Pick<ResourceType<Inputs, SharedOutputs>, SharedMembers> {
-  // The previous declaration, against which the plan finds the attributes to change or remove. It is undefined for a
-  // new resource, unless that may update an existing primitive (`adopt: "update"`).
-  const baselineOf = (inputs: Inputs, previous: Inputs | undefined) =>
-    previous
-      ? { ...toDeclaredPrimitive(previous), keepsSpellings: keepsSpellings(previous) }
-      : inputs.adopt === "update"
-        ? adoptedPrimitiveBaseline
-        : undefined;
-
+export function primitiveLifecycle<Inputs extends PrimitiveInputs>(
+  hooks: PrimitiveHooks<Inputs>,
+): Pick<ResourceType<Inputs, SharedOutputs>, SharedMembers> {
   return {
     traits: primitiveTraits,
-
-    async preflight({ session, inputs, previous }) {
-      if (checkOnNodes && !previous) warmUpConnections(session);
-      const observation = await observeShared(session);
-      const previousOfSameObject = previousIfSameObject(inputs, previous);
-      if (previous && !previousOfSameObject) assertNotReplacedInClone(observation.cib, previous.resourceId);
-      const cib = withoutReplaced(observation.cib, inputs, previous);
-      assertNoConflict(withoutReleasingResources(session, cib, inputs), inputs, previousOfSameObject);
-      planPrimitive(
-        cib,
-        withClone(session.program, cib, inputs.resourceId, toDeclaredPrimitive(inputs)),
-        baselineOf(inputs, previousOfSameObject),
-      );
-      await checkOnNodes?.(session, observation, inputs);
-    },
-
-    async apply({ session, inputs, previous }) {
-      const observation = await awaitHandover(session, inputs);
-      const { status } = observation;
-      const plan: Plan = (current, createdInBatch) => {
-        const { cib } = current;
-        assertNoConflict(cib, inputs, previous);
-        const wanted = withStartBlockers(session, cib, inputs, toDeclaredPrimitive(inputs), createdInBatch);
-        const commands = planPrimitive(cib, wanted, baselineOf(inputs, previous));
-        assertAddressChangeable(current, wanted, previous && toDeclaredPrimitive(previous));
-        return commands;
-      };
-      // Plan once and discard the result, so that a conflict throws before any resource is stopped.
-      plan(observation, new Set());
-      await prepareMember(session, inputs, previous);
-      const commit = () =>
-        transact(
-          session,
-          inputs.resourceId,
-          (current, createdInBatch) => [
-            ...plan(current, createdInBatch),
-            ...restorePrimitiveCommands(session, current.cib, inputs, createdInBatch, replacedId(session, inputs)),
-            ...restoreHotStandbyCommands(session, current.cib, inputs, createdInBatch),
-          ],
-          { group: inputs.group, makes: inputs.resourceId },
-        );
-      const { cib: before } = await withProbedAddressStopped(
-        session,
-        observation,
-        toDeclaredPrimitive(inputs),
-        plan,
-        commit,
-      );
-      await cleanUpAfterChange(session, inputs.resourceId, status);
-      await cleanUpBlocked(session, status, [inputs.resourceId]);
-      return {
-        ...(await recordAppliedMember(session, before, inputs)),
-        ...recordExactOptions(session, before.primitives.get(inputs.resourceId), inputs, previous),
-      };
-    },
-
-    async previewChange({ session, inputs, previous, isReplacement }) {
-      // Preview the change as if the resource stayed in its old group. The effect of a move between groups appears in
-      // the preview of the whole program.
-      const { group } = previous;
-      const inputsInOldGroup = { ...inputs };
-      if (group === undefined) delete inputsInOldGroup.group;
-      else inputsInOldGroup.group = group;
-      const hasMoved = group !== inputs.group;
-      if (hasMoved && isDeepStrictEqual(toDeclaredPrimitive(inputsInOldGroup), toDeclaredPrimitive(previous))) return;
-      await previewPrimitiveChange(session, previous.resourceId, isReplacement, ({ cib, status }) => {
-        assertAddressChangeable({ cib, status }, toDeclaredPrimitive(inputs), toDeclaredPrimitive(previous));
-        const commands = planPrimitive(
-          cib,
-          withClone(
-            session.program,
-            cib,
-            inputs.resourceId,
-            toDeclaredPrimitive(cib.primitives.has(previous.resourceId) ? inputsInOldGroup : inputs),
-          ),
-          baselineOf(inputs, previous),
-        );
-        return { commands };
-      });
-    },
-
-    async awaitReady({ session, inputs }) {
-      const { resourceId, group } = inputs;
-      const { cib } = await observeRecent(session);
-      const ownCloneIn = (currentCib: Cib) => ownClone(session.program, currentCib.primitives.get(resourceId));
-      const clone = ownCloneIn(cib);
-      if (clone !== undefined) {
-        await waitForClone(session, clone);
-        return {};
-      }
-      const started =
-        group === undefined
-          ? // In a program in another language, a Clone may take the resource over during the wait. The Clone then waits for the instances itself.
-            await waitForStart(session, resourceId, (currentCib) =>
-              ownCloneIn(currentCib) === undefined ? [resourceId] : [],
-            )
-          : await waitForMember(session, resourceId, group);
-      await checkHealth?.(session, inputs, started);
-      return group === undefined && started ? { activeNode: started.node } : {};
-    },
-
+    preflight: (request) => preflightPrimitive(hooks, request),
+    apply: (request) => applyPrimitive(hooks, request),
+    previewChange: (request) => previewPrimitive(hooks, request),
+    awaitReady: (request) => awaitPrimitiveReady(hooks, request),
     // Only the group reports the node of its members. Otherwise every failover would change each member's state.
     placedResources: ({ resourceId, group }) => (group === undefined ? [resourceId] : []),
-
     delete: ({ session, state, isRollback }) =>
-      deleteDeclaredPrimitive(session, toDeclaredPrimitive(state), willMemberReturn(session, state, isRollback)),
+      deleteDeclaredPrimitive(session, hooks.toDeclaredPrimitive(state), willMemberReturn(session, state, isRollback)),
   };
+}
+
+/**
+ * Returns the previous declaration, against which the plan finds the attributes to change or remove. It is undefined for
+ * a new resource, unless that may update an existing primitive (`adopt: "update"`).
+ */
+function baselineOf<Inputs extends PrimitiveInputs>(
+  toDeclaredPrimitive: PrimitiveHooks<Inputs>["toDeclaredPrimitive"],
+  inputs: Inputs,
+  previous: Inputs | undefined,
+) {
+  if (previous) return { ...toDeclaredPrimitive(previous), keepsSpellings: keepsSpellings(previous) };
+  return inputs.adopt === "update" ? adoptedPrimitiveBaseline : undefined;
+}
+
+async function preflightPrimitive<Inputs extends PrimitiveInputs>(
+  { toDeclaredPrimitive, assertNoConflict = () => undefined, checkOnNodes }: PrimitiveHooks<Inputs>,
+  { session, inputs, previous }: ChangeRequest<Inputs, Inputs | undefined>,
+): Promise<void> {
+  if (checkOnNodes && !previous) warmUpConnections(session);
+  const observation = await observeShared(session);
+  const previousOfSameObject = previousIfSameObject(inputs, previous);
+  if (previous && !previousOfSameObject) assertNotReplacedInClone(observation.cib, previous.resourceId);
+  const cib = withoutReplaced(observation.cib, inputs, previous);
+  assertNoConflict(withoutReleasingResources(session, cib, inputs), inputs, previousOfSameObject);
+  planPrimitive(
+    cib,
+    withClone(session.program, cib, inputs.resourceId, toDeclaredPrimitive(inputs)),
+    baselineOf(toDeclaredPrimitive, inputs, previousOfSameObject),
+  );
+  await checkOnNodes?.(session, observation, inputs);
+}
+
+async function applyPrimitive<Inputs extends PrimitiveInputs>(
+  { toDeclaredPrimitive, assertNoConflict = () => undefined }: PrimitiveHooks<Inputs>,
+  { session, inputs, previous }: ChangeRequest<Inputs, (Inputs & SharedOutputs) | undefined>,
+): Promise<Applied<SharedOutputs>> {
+  const observation = await awaitHandover(session, inputs);
+  const { status } = observation;
+  const plan: Plan = (current, createdInBatch) => {
+    const { cib } = current;
+    assertNoConflict(cib, inputs, previous);
+    const wanted = withStartBlockers(session, cib, inputs, toDeclaredPrimitive(inputs), createdInBatch);
+    const commands = planPrimitive(cib, wanted, baselineOf(toDeclaredPrimitive, inputs, previous));
+    assertAddressChangeable(current, wanted, previous && toDeclaredPrimitive(previous));
+    return commands;
+  };
+  // Plan once and discard the result, so that a conflict throws before any resource is stopped.
+  plan(observation, new Set());
+  await prepareMember(session, inputs, previous);
+  const commit = () =>
+    transact(
+      session,
+      inputs.resourceId,
+      (current, createdInBatch) => [
+        ...plan(current, createdInBatch),
+        ...restorePrimitiveCommands(session, current.cib, inputs, createdInBatch, replacedId(session, inputs)),
+        ...restoreHotStandbyCommands(session, current.cib, inputs, createdInBatch),
+      ],
+      { group: inputs.group, makes: inputs.resourceId },
+    );
+  const { cib: before } = await withProbedAddressStopped(
+    session,
+    observation,
+    toDeclaredPrimitive(inputs),
+    plan,
+    commit,
+  );
+  await cleanUpAfterChange(session, inputs.resourceId, status);
+  await cleanUpBlocked(session, status, [inputs.resourceId]);
+  return {
+    ...(await recordAppliedMember(session, before, inputs)),
+    ...recordExactOptions(session, before.primitives.get(inputs.resourceId), inputs, previous),
+  };
+}
+
+async function previewPrimitive<Inputs extends PrimitiveInputs>(
+  { toDeclaredPrimitive }: PrimitiveHooks<Inputs>,
+  {
+    session,
+    inputs,
+    previous,
+    isReplacement,
+  }: ChangeRequest<Inputs, Inputs & SharedOutputs> & { isReplacement: boolean },
+): Promise<void> {
+  // Preview the change as if the resource stayed in its old group. The effect of a move between groups appears in
+  // the preview of the whole program.
+  const { group } = previous;
+  const inputsInOldGroup = { ...inputs };
+  if (group === undefined) delete inputsInOldGroup.group;
+  else inputsInOldGroup.group = group;
+  const hasMoved = group !== inputs.group;
+  if (hasMoved && isDeepStrictEqual(toDeclaredPrimitive(inputsInOldGroup), toDeclaredPrimitive(previous))) return;
+  await previewPrimitiveChange(session, previous.resourceId, isReplacement, ({ cib, status }) => {
+    assertAddressChangeable({ cib, status }, toDeclaredPrimitive(inputs), toDeclaredPrimitive(previous));
+    const commands = planPrimitive(
+      cib,
+      withClone(
+        session.program,
+        cib,
+        inputs.resourceId,
+        toDeclaredPrimitive(cib.primitives.has(previous.resourceId) ? inputsInOldGroup : inputs),
+      ),
+      baselineOf(toDeclaredPrimitive, inputs, previous),
+    );
+    return { commands };
+  });
+}
+
+async function awaitPrimitiveReady<Inputs extends PrimitiveInputs>(
+  { checkHealth }: PrimitiveHooks<Inputs>,
+  { session, inputs }: Request<Inputs>,
+): Promise<SharedOutputs> {
+  const { resourceId, group } = inputs;
+  const { cib } = await observeRecent(session);
+  const ownCloneIn = (currentCib: Cib) => ownClone(session.program, currentCib.primitives.get(resourceId));
+  const clone = ownCloneIn(cib);
+  if (clone !== undefined) {
+    await waitForClone(session, clone);
+    return {};
+  }
+  const started =
+    group === undefined
+      ? // In a program in another language, a Clone may take the resource over during the wait. The Clone then waits for the instances itself.
+        await waitForStart(session, resourceId, (currentCib) =>
+          ownCloneIn(currentCib) === undefined ? [resourceId] : [],
+        )
+      : await waitForMember(session, resourceId, group);
+  await checkHealth?.(session, inputs, started);
+  return group === undefined && started ? { activeNode: started.node } : {};
 }
 
 /**
