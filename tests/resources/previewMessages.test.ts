@@ -47,7 +47,7 @@ async function previewLines(
     "resource create c ocf:heartbeat:Dummy",
   );
   const cluster = sessionFor(connection);
-  if (isUntold) cluster.preview.coversWholeProgram = true;
+  if (isUntold) cluster.preview.expectWholeProgram();
   const { fullXml: text, status } = await observe(cluster);
   const first = { text, status };
   const shadow = { initial: first, now: () => first, skippedCommands: [] } as unknown as ShadowCluster;

@@ -101,7 +101,7 @@ async function recordResource(
   program.merge(manifest);
   readLintSettings(session, manifest);
   // With `--target` or `--exclude` the count is never reached, so each resource keeps its own preview.
-  if (info.resourceCount !== undefined && pulumi.checksAllResources()) session.preview.coversWholeProgram = true;
+  if (info.resourceCount !== undefined && pulumi.checksAllResources()) session.preview.expectWholeProgram();
   markChecked(context, inputs);
   if (info.replaceOnChanges) recordReplaceOnChanges(session, objectKey(type, inputs.resourceId), info.replaceOnChanges);
 

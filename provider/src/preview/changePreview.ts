@@ -1,5 +1,4 @@
 /** Previews the changes of individual resources, for runs in which the whole program cannot be simulated. */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { clearFailureRecords, type PcsCommand } from "../pcs/commands";
 import { findOperatorHold } from "../diagnosis/explain";
 import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
@@ -50,23 +49,13 @@ const simulationBudgetMs = 20_000;
  */
 export function previewChange(session: ClusterSession, change: PendingChange): Promise<void> {
   const { preview } = session;
-  if (session.transactions.hasBegun || preview.coversWholeProgram) return Promise.resolve();
-  const openBatch = preview.nextBatch;
-  if (openBatch) {
-    openBatch.changes.push(change);
-    return openBatch.done;
-  }
-  const changes = [change];
-  const previousSimulation = preview.lastSimulation;
-  const done = nextTurn().then(async () => {
-    await previousSimulation;
-    delete preview.nextBatch;
+  if (session.transactions.hasBegun || preview.coversWholeProgram()) return Promise.resolve();
+  return preview.simulateInBatch(change, async (changes) => {
+    if (preview.totalSimulationMs() > simulationBudgetMs) return;
     const startedAt = Date.now();
-    const spentMs = preview.simulationMs;
-    if (spentMs > simulationBudgetMs) return;
     await previewBatch(session, changes);
-    const totalMs = spentMs + Date.now() - startedAt;
-    preview.simulationMs = totalMs;
+    preview.recordSimulationTime(Date.now() - startedAt);
+    const totalMs = preview.totalSimulationMs();
     if (totalMs > simulationBudgetMs)
       session.reporter.preview(
         formatNames(changes),
@@ -74,9 +63,6 @@ export function previewChange(session: ClusterSession, change: PendingChange): P
           `Run "npx pulumi-pacemaker preview" to see the effects of the remaining changes.`,
       );
   });
-  preview.nextBatch = { changes, done };
-  preview.lastSimulation = done;
-  return done;
 }
 
 /** Plans and simulates a batch of changes. A change that stops its resource first is simulated separately. */

@@ -34,7 +34,7 @@ const lintTimeoutMs = 5000;
 
 /** Reports the lint findings for an existing resource. The cluster is linted once per session. Never throws. */
 export async function reportLintFindings(session: ClusterSession, resourceId: string): Promise<void> {
-  const findings = await (session.preview.lintFindings ??= lintCluster(session));
+  const findings = await session.preview.lintFindings(() => lintCluster(session));
   for (const [index, finding] of findings.entries())
     // Pulumi diffs a resource again if it depends on a replaced one.
     if (finding.object === resourceId && session.reporter.isFirst("finding", String(index)))

@@ -64,7 +64,7 @@ export async function reportDryRun(
   };
   // If the user selected only part of the program, changes of existing resources have already been reported
   // individually.
-  const reportsExisting = session.preview.coversWholeProgram;
+  const reportsExisting = session.preview.coversWholeProgram();
   for (const resourceOutcome of outcomes) {
     if (!reportsExisting && !isNewResource(resourceOutcome.operation)) continue;
     const message = describeOutcome(resourceOutcome);

@@ -3,7 +3,6 @@
  * single dry run simulates all changes, reports the outcome for each resource, and refuses changes that exceed
  * `maxDisruption`.
  */
-import { isDeepStrictEqual } from "node:util";
 import { findPreflightError, type PreflightTimeout } from "../cluster/preflight/preflight";
 import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
@@ -16,23 +15,14 @@ import { findViolations } from "./disruption/violations";
 import { reportAddressesInUse } from "./lintFindings";
 import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
 import { changesCluster, isNewResource, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
-import type { Properties, ResourceType } from "../lifecycle/resourceType";
+import type { Properties } from "../lifecycle/resourceType";
 import { type HandlerContext, sessionIfKnown } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
+import type { CheckedResource } from "../session/checkedResources";
 import type { Deployment } from "../session/deployment";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 import { neededFile } from "../lifecycle/providedFiles";
-
-/** A resource for which Pulumi has called `check`. */
-export interface CheckedResource {
-  readonly name: string;
-  readonly type: ResourceType;
-  readonly urn: string;
-  readonly inputs: Properties;
-  /** The planned operation. For a resource in the state, it is undefined until Pulumi calls `diff`. */
-  outcome?: { readonly verb: "create" | "update" | "replace" | "same"; readonly previous?: Properties };
-}
 
 /**
  * The time limit for previewing the whole program. It is long because that takes several steps, each with its own
@@ -61,18 +51,18 @@ export async function recordCheck(
   const { resourceCount = 0, displayName } = resourceInfoOf(given);
   // With `ignoreChanges: ["*"]`, Pulumi sends the stored inputs, which have no name. Fall back to the URN, then to the id.
   const name = `${type.name} ${String(displayName ?? urn ?? inputs.resourceId)}`;
-  const earlierCheck = deployment.checkedResources.get(name);
+  const earlierCheck = deployment.checkedResources.find(name);
   // Pulumi checks a replaced resource twice.
   if (earlierCheck?.outcome) return undefined;
-  deployment.expectedResourceCount = Math.max(deployment.expectedResourceCount, resourceCount);
   const isNew = Object.keys(withoutHiddenInputs(olds)).length === 0;
-  const checked: CheckedResource = { name, type, urn: urn ?? name, inputs };
+  let outcome: CheckedResource["outcome"];
   if (isNew)
-    checked.outcome =
+    outcome =
       earlierCheck || deployment.pulumi.replaces(type.name, urn)
         ? { verb: "replace", previous: earlierCheck?.inputs ?? inputs }
         : { verb: "create" };
-  deployment.checkedResources.set(name, checked);
+  const checked: CheckedResource = { name, type, urn: urn ?? name, inputs, outcome };
+  deployment.checkedResources.recordCheck(checked, resourceCount);
   if (isNew) warmUpIfNeeded(deployment, checked);
   return isNew ? previewIfComplete(deployment) : undefined;
 }
@@ -87,17 +77,11 @@ export async function recordDiff(
   inputs: Properties,
   { changes, replaces }: { changes: boolean; replaces: readonly string[] },
 ): Promise<PacemakerError | undefined> {
-  const candidates = [...deployment.checkedResources.values()].filter(
-    (candidate) => !candidate.outcome && candidate.type === type && candidate.inputs.resourceId === inputs.resourceId,
-  );
-  // Another cluster may have the same id.
-  const checked =
-    candidates.find((candidate) => isDeepStrictEqual(candidate.inputs.connection, inputs.connection)) ?? candidates[0];
-  if (!checked) return undefined;
-  checked.outcome = {
+  const checked = deployment.checkedResources.recordDiff(type, inputs, {
     verb: replaces.length > 0 ? "replace" : changes ? "update" : "same",
     previous: withoutHiddenInputs(previous),
-  };
+  });
+  if (!checked) return undefined;
   warmUpIfNeeded(deployment, checked);
   return previewIfComplete(deployment);
 }
@@ -107,7 +91,7 @@ function warmUpIfNeeded(deployment: Deployment, checked: CheckedResource): void 
   const { connection } = checked.inputs;
   const isWork = !checked.type.reviewChange && toOperations([checked]).some(changesCluster);
   if (
-    deployment.expectedResourceCount > 0 &&
+    deployment.checkedResources.isCountKnown() &&
     isWork &&
     !holdsUnknown(connection) &&
     !deployment.pulumi.isForCliPreview()
@@ -117,15 +101,8 @@ function warmUpIfNeeded(deployment: Deployment, checked: CheckedResource): void 
 
 /** Previews each cluster of the program, if every resource has been checked and diffed. Returns the first refusal. */
 async function previewIfComplete(deployment: Deployment): Promise<PacemakerError | undefined> {
-  const checked = [...deployment.checkedResources.values()];
-  // The program sends its resource count only during a preview.
-  if (
-    deployment.expectedResourceCount === 0 ||
-    deployment.pulumi.isForCliPreview() ||
-    checked.length < deployment.expectedResourceCount ||
-    checked.some(({ outcome }) => !outcome)
-  )
-    return undefined;
+  const checked = deployment.checkedResources.wholeProgram();
+  if (!checked || deployment.pulumi.isForCliPreview()) return undefined;
   // Resources with different credentials for the same nodes are simulated together, through the session of the last one.
   const clusters = new Map<string, { session: ClusterSession; here: CheckedResource[] }>();
   for (const resource of checked) {

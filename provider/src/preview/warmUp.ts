@@ -6,15 +6,13 @@ import type { ClusterSession } from "../session/clusterSession";
 
 /** Opens the connections to all nodes in parallel, because the checks of a new resource will query every node. */
 export function warmUpConnections(session: ClusterSession): void {
-  if (session.preview.hasOpenedConnections) return;
-  session.preview.hasOpenedConnections = true;
+  if (!session.preview.claimWarmUp("connections")) return;
   void Promise.all(connectToAllHosts(session));
 }
 
 /** Prepares the dry run that follows once Pulumi has checked all resources. */
 export function warmUpDryRun(session: ClusterSession): void {
-  if (session.preview.hasWarmedUpDryRun) return;
-  session.preview.hasWarmedUpDryRun = true;
+  if (!session.preview.claimWarmUp("dry run")) return;
   // Errors are ignored here. The dry run meets the same errors and reports them.
   void warmUpPcsRunner(session);
   startBaselineSimulation(session).catch(() => undefined);

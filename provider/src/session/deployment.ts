@@ -7,10 +7,10 @@ import { KeyedMutex } from "../common/keyedMutex";
 import { MessageLog, Reporter, type MessageSink } from "../common/reporter";
 import type { ResourceTypes } from "../lifecycle/resourceType";
 import { ManifestDecoder } from "../manifest/codec";
-import type { CheckedResource } from "../preview/programPreview";
 import type { Engine } from "../pulumi/engine";
 import { PulumiHost } from "../pulumi/host";
 import type { Pool } from "../ssh/pool";
+import { CheckedResources } from "./checkedResources";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
 import { ObjectOwners } from "./objectOwners";
 
@@ -38,10 +38,7 @@ export class Deployment {
   readonly manifestDecoder = new ManifestDecoder();
 
   readonly owners = new ObjectOwners();
-  /** By type and display name: the resources that Pulumi has checked, for the preview of the whole program. */
-  readonly checkedResources = new Map<string, CheckedResource>();
-  /** How many resources the program declares. The program sends this only in a preview; otherwise it is 0. */
-  expectedResourceCount = 0;
+  readonly checkedResources = new CheckedResources();
 
   /**
    * The helper process that runs pcs on a node (cluster/transaction/runner.py). The lock is keyed by host, because two

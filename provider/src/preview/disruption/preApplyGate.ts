@@ -57,7 +57,7 @@ export async function enforceMaxDisruption(
   const { resourceId } = resourceChange.inputs;
   const isLimited = hasDisruptionLimit(operations) || limitsOfOtherResources(session, [resourceId]).length > 0;
   if (!isLimited || type.outsideCib) return;
-  const batch = session.preview.gateBatch ?? openBatch(session);
+  const batch = session.preview.currentGateBatch(() => openBatch(session));
   const change: BatchedChange = { resourceChange, operations };
   batch.changes.push(change);
   const { ofOwnLimits, beside } = await batch.violations;
@@ -113,7 +113,7 @@ function openBatch(session: ClusterSession): GateBatch {
   const changes: BatchedChange[] = [];
   const violations = nextTurn().then(async (): Promise<BatchViolations> => {
     await awaitBatchWindow(session);
-    delete session.preview.gateBatch;
+    session.preview.closeGateBatch();
     session.cibCache.invalidate();
     const operations = changes.flatMap((change) => change.operations);
     const simulate = (subset: readonly Operation[]) => dryRunEffects(session, subset);
@@ -124,9 +124,7 @@ function openBatch(session: ClusterSession): GateBatch {
       beside: await checkLimitsOfOthers(session, changes, effects, simulate),
     };
   });
-  const batch: GateBatch = { changes, violations };
-  session.preview.gateBatch = batch;
-  return batch;
+  return { changes, violations };
 }
 
 /**

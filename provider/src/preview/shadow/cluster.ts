@@ -70,9 +70,9 @@ export async function startBaselineSimulation(
   session: ClusterSession,
 ): Promise<{ readonly member: ClusterNode; readonly baseline: Promise<SchedulerResult> }> {
   const observation = await observeShared(session);
-  const baseline = session.preview.baselines.get(observation) ?? runScheduler(observation.member, observation.fullXml);
-  session.preview.baselines.set(observation, baseline);
-  baseline.catch(() => session.preview.baselines.delete(observation));
+  const baseline = session.preview.baselineFor(observation, () =>
+    runScheduler(observation.member, observation.fullXml),
+  );
   return { member: observation.member, baseline };
 }
 
