@@ -30,14 +30,14 @@ export const faults: readonly Fault[] = [
   {
     name: "delete-order-reversed",
     harm: "A destroy takes an address down before the service that is ordered after it has stopped.",
-    file: "provider/src/operations/deleteOrder.ts",
-    text: "!orders.some(([first]) => first === id)",
-    replacement: "!orders.some(([, then]) => then === id)",
+    file: "provider/src/session/journal/deleteOrder.ts",
+    text: "this.orders.some(([first]) => first === id)",
+    replacement: "this.orders.some(([, then]) => then === id)",
   },
   {
     name: "colocated-dependent-not-held",
     harm: "A resource with a mandatory colocation starts on its own while the resource that it needs is replaced.",
-    file: "provider/src/operations/holdDependents.ts",
+    file: "provider/src/marks/operations/holdDependents.ts",
     text: "score >= infinityScore",
     replacement: "score > infinityScore",
   },
