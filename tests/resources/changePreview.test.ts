@@ -261,8 +261,8 @@ describe("a preview without predicted effects", () => {
   test("reports once that the simulations have used up their time", async () => {
     const { cluster, ip, service } = await stack();
     let late = 0;
-    const now = Date.now.bind(Date);
-    mock.method(Date, "now", () => now() + late);
+    const now = Date.now();
+    mock.method(Date, "now", () => now + late);
     for (const node of cluster.nodes)
       node.answer = ([program]) => {
         if (program === "/bin/sh") late = 25_000;
