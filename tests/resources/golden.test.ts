@@ -143,9 +143,22 @@ test("the state format-2 holds all twenty resource types of its release", () => 
   assert.equal(new Set(resources.map(providerNameOf)).size, 20);
 });
 
+for (const name of recordings)
+  test(`the state ${name} has inputs that the current schemas accept`, () => {
+    for (const resource of resourcesOf({ name })) {
+      const kind = [...resourceTypes.values()].find(({ name }) => name === providerNameOf(resource));
+      // The handlers remove the hidden inputs before they validate the others.
+      const inputs = Object.fromEntries(Object.entries(resource.inputs).filter(([key]) => !key.startsWith("__")));
+      const connection = inputs.connection as { hosts: string[] };
+      const hostKeys = Object.fromEntries(connection.hosts.map((host) => [host, somePin]));
+      const parsed = kind!.schema.safeParse({ ...inputs, connection: { ...connection, hostKeys } });
+      assert.equal(parsed.error, undefined, resource.id);
+    }
+  });
+
 // The fake cluster cannot create most types, so it answers with the recorded CIB. Writes and the files on the nodes are
-// tested on a real cluster, in tests/cluster/life/golden.test.ts.
-for (const recording of recordings.map(readRecording))
+// tested on a real cluster, in tests/cluster/life/golden.test.ts, and so is a state with a Cluster.
+for (const recording of recordings.map(readRecording).filter(({ configurationBefore }) => configurationBefore))
   describe(`the state ${recording.name}`, () => {
     function recorded() {
       const { cluster, resources } = connected(recording);
@@ -154,14 +167,6 @@ for (const recording of recordings.map(readRecording))
         `${recording.configuration}<status/></cib>`;
       return resources;
     }
-
-    test("has inputs that the current schemas accept", () => {
-      for (const resource of recorded()) {
-        const kind = [...resourceTypes.values()].find(({ name }) => name === providerNameOf(resource));
-        const parsed = kind!.schema.safeParse(own(resource.inputs));
-        assert.equal(parsed.error, undefined, resource.id);
-      }
-    });
 
     test("passes check unchanged and has no diff", async () => {
       for (const { id, handlers, inputs, outputs } of recorded()) {

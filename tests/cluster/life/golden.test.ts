@@ -5,39 +5,54 @@ import { test, type TestContext } from "node:test";
 import type { Lab } from "../../../lab";
 import { effectiveConfiguration } from "../everyType/snapshot";
 import {
-  suitesOr,
+  banner,
   cib,
   epoch,
   freshLab,
+  freshMachines,
   makeProject,
+  nameOf,
   nothingChanged,
-  onLab,
+  onEveryNode,
+  oneSuite,
+  onFileCluster,
+  onlyOn,
   remembered,
+  statuses,
   succeeded,
   whereAre,
   type Project,
 } from "../harness";
 import { all } from "../harness/xml";
 import { goldens, resourcesOf, stateFor } from "./golden";
+import { newCredentials, type Credentials } from "./golden/credentials";
 import {
   fingerprintFiles,
   readRecording,
   recordings,
   replaceConfiguration,
   restoreCluster,
+  restoreFormedCluster,
   waitingMember,
   type Recording,
 } from "./golden/recording";
 import { byId, processOf, values } from "./observe";
 
 /** A project with the stored program, into which the stored state is imported. */
-async function importStack(t: TestContext, lab: Lab, stored: { name: string; program: string }): Promise<Project> {
-  const project = await makeProject(t, lab, { program: stored.program, name: "golden" });
+async function importStack(
+  t: TestContext,
+  lab: Lab,
+  stored: { name: string; program: string },
+  { credentials, ownProcesses }: { credentials?: Credentials; ownProcesses?: boolean } = {},
+): Promise<Project> {
+  const project = await makeProject(t, lab, { program: stored.program, name: "golden", ownProcesses });
   const file = join(project.dir, "state.json");
-  writeFileSync(file, stateFor(lab, stored));
+  writeFileSync(file, stateFor(lab, stored, credentials));
   succeeded(await project.pulumi(["stack", "import", "--stack", "test", "--file", file]));
   return project;
 }
+
+const units = ["postfix", "postfix@-", "nginx", "corosync", "pacemaker"];
 
 /** Everything that a write to the CIB, a restart or a rewritten file would change. */
 async function activity(lab: Lab, recording: Recording) {
@@ -46,7 +61,7 @@ async function activity(lab: Lab, recording: Recording) {
       ({ attributes }) => `${node.attributes.uname} ${attributes.id} ${attributes["call-id"]}`,
     ),
   );
-  const processes = lab.nodes.flatMap(({ name }) => ["postfix", "nginx"].map((unit) => processOf(lab, name, unit)));
+  const processes = lab.nodes.flatMap(({ name }) => units.map((unit) => processOf(lab, name, unit)));
   return {
     epoch: await epoch(lab),
     operations: operations.sort(),
@@ -55,21 +70,32 @@ async function activity(lab: Lab, recording: Recording) {
   };
 }
 
-async function upgrade(t: TestContext, lab: Lab, recording: Recording) {
-  await replaceConfiguration(lab, recording.configurationBefore);
+async function assertNothingChanges(project: Project, recording: Recording) {
+  const before = await activity(project.lab, recording);
+  nothingChanged(await project.preview(["--diff"]));
+  nothingChanged(await project.up());
+  nothingChanged(await project.refresh(["--diff", "--expect-no-changes"]));
+  assert.deepEqual(await activity(project.lab, recording), before);
+}
+
+async function assertDestroysEverything(project: Project, recording: Recording) {
+  const { steps } = succeeded(await project.destroy());
+  const names = resourcesOf(recording).map(({ urn }) => nameOf(urn));
+  for (const name of names) assert.ok(steps.includes(`delete ${name}`), `${name} was not deleted`);
+  assert.deepEqual(await project.resources(), []);
+}
+
+/** For a program that was deployed on an existing cluster. */
+async function upgrade(t: TestContext, recording: Recording, configurationBefore: string) {
+  const lab = await freshLab(t, recording.cluster.suite);
+  await replaceConfiguration(lab, configurationBefore);
   const original = await effectiveConfiguration(lab);
   await restoreCluster(t, lab, recording);
   await whereAre(lab, ["smtp_ip", "smtp_service"]);
   await whereAre(lab, ["web_ip", "web_service"]);
   const project = await importStack(t, lab, recording);
-  const before = await activity(lab, recording);
 
-  await t.test("preview, up and refresh change nothing", async () => {
-    nothingChanged(await project.preview(["--diff"]));
-    nothingChanged(await project.up());
-    nothingChanged(await project.refresh(["--diff", "--expect-no-changes"]));
-    assert.deepEqual(await activity(lab, recording), before);
-  });
+  await t.test("preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
 
   await t.test("a new group starts the member that has our mark", async () => {
     const { id, group } = waitingMember;
@@ -84,38 +110,68 @@ new pacemaker.ResourceGroup("${group}", { connection, members: [${id}.resourceId
   });
 
   await t.test("destroy restores the earlier configuration", async () => {
-    const { steps } = succeeded(await project.destroy());
-    for (const { id } of resourcesOf(recording)) assert.ok(steps.includes(`delete ${id}`), `${id} was not deleted`);
+    await assertDestroysEverything(project, recording);
     assert.equal(await effectiveConfiguration(lab), original);
     assert.deepEqual(await remembered(lab), []);
-    assert.deepEqual(await project.resources(), []);
   });
 }
 
-for (const suite of suitesOr("trixie"))
-  onLab(suite, "a state that an earlier version wrote", (lab) => {
-    for (const golden of goldens)
-      test(`${golden.name}: loads, is what its program says, and can be destroyed`, async (t) => {
-        const project = await importStack(t, lab(), golden);
-        const version = await epoch(lab());
-        const plan = succeeded(await project.preview(["--diff"]));
-        assert.deepEqual(
-          plan.steps.filter((step) => !step.startsWith("same ")).sort(),
-          golden.unfinished.map((name) => `update ${name}`).sort(),
-        );
-        if (golden.unfinished.length === 0) nothingChanged(await project.up(["--expect-no-changes"]));
+/** For a program with a Cluster. The provider has a process of its own, which the stored `__provider` text must find. */
+async function upgradeFormedCluster(t: TestContext, recording: Recording) {
+  const { suite, nodes } = recording.cluster;
+  const lab = await freshMachines(t, suite, "installed", Object.keys(nodes).length);
+  const credentials = newCredentials();
+  await restoreFormedCluster(lab, recording, credentials);
+  assert.equal(await whereAre(lab, ["smtp_ip", "smtp_service"]), "node-01");
+  assert.equal((await statuses(lab)).get("smtp_check")?.role, "Started");
+  assert.equal(await banner(lab), "220 node-01.lab.example recorded");
+  const project = await importStack(t, lab, recording, { credentials, ownProcesses: true });
 
-        // The cluster holds none of it: what is absent is gone already.
-        const gone = succeeded(await project.destroy());
-        assert.equal(gone.changes.delete, golden.resources);
-        assert.deepEqual(await project.resources(), []);
-        assert.equal(await epoch(lab()), version);
-      });
+  await t.test("preview, up and refresh change nothing", async () => {
+    await assertNothingChanges(project, recording);
+    // A refresh records differences of a Cluster in its outputs, which Pulumi does not count as a change.
+    const cluster = (await project.resources(true)).find(({ type }) => type.endsWith(":Cluster"))!;
+    assert.equal(cluster.outputs!.drift, undefined);
+    assert.deepEqual((await project.outputs()).credentials, credentials);
   });
 
+  await t.test("destroy removes the health check's agent and takes the cluster down", async () => {
+    await assertDestroysEverything(project, recording);
+    const left = await onEveryNode(
+      lab,
+      `pidof corosync pacemakerd || true
+      find /etc/corosync /usr/lib/ocf /var/lib -name corosync.conf -o -name authkey -o -name smtp_check -o -name pulumi-pacemaker`,
+    );
+    assert.deepEqual(left, { "node-01": "", "node-02": "" });
+  });
+}
+
+onFileCluster(oneSuite("trixie"), "a state of format 1", (lab) => {
+  for (const golden of goldens)
+    test(`${golden.name}: loads, is what its program says, and can be destroyed`, async (t) => {
+      const project = await importStack(t, lab(), golden);
+      const version = await epoch(lab());
+      const plan = succeeded(await project.preview(["--diff"]));
+      assert.deepEqual(
+        plan.steps.filter((step) => !step.startsWith("same ")).sort(),
+        golden.unfinished.map((name) => `update ${name}`).sort(),
+      );
+      if (golden.unfinished.length === 0) nothingChanged(await project.up(["--expect-no-changes"]));
+
+      // The cluster holds none of it: what is absent is gone already.
+      const gone = succeeded(await project.destroy());
+      assert.equal(gone.changes.delete, golden.resources);
+      assert.deepEqual(await project.resources(), []);
+      assert.equal(await epoch(lab()), version);
+    });
+});
+
 for (const recording of recordings.map(readRecording)) {
+  const { name, cluster, configurationBefore } = recording;
   // A recorded cluster has the units and files of one Debian release.
-  const { suite } = recording.cluster;
-  test(`an upgrade from ${recording.name} takes over the running cluster (${suite})`, async (t) =>
-    upgrade(t, await freshLab(t, suite), recording));
+  for (const suite of onlyOn(cluster.suite))
+    test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) =>
+      configurationBefore === undefined
+        ? upgradeFormedCluster(t, recording)
+        : upgrade(t, recording, configurationBefore));
 }

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { labConnection } from "../../harness";
 import type { Lab } from "../../../../lab";
+import { credentialStandIns, type Credentials } from "./credentials";
 
 export interface Golden {
   /** The version that wrote the state, and what is special about it: the file's name. */
@@ -50,6 +51,7 @@ export function fileOf({ name }: Named): string {
 
 /** A resource of a state, with its secrets as they are. */
 export interface GoldenResource {
+  urn: string;
   id: string;
   type: string;
   inputs: Record<string, unknown>;
@@ -73,7 +75,7 @@ function revealed(_key: string, value: unknown): unknown {
 }
 
 /** Both spellings of the lab's own texts, and what stands for them. */
-function standIns(lab: Lab): [string, string][] {
+function standIns(lab: Lab, credentials?: Credentials): [string, string][] {
   const { hostKeys, privateKey } = labConnection(lab);
   const inJson = (text: string) => JSON.stringify(text).slice(1, -1);
   const twice = (text: string) => inJson(inJson(text));
@@ -81,18 +83,19 @@ function standIns(lab: Lab): [string, string][] {
     [twice(privateKey), "A PRIVATE KEY, QUOTED TWICE"],
     [inJson(privateKey), "A PRIVATE KEY"],
     ...Object.entries(hostKeys).map(([host, key]) => [key, `THE HOST KEY OF ${host}.`] as [string, string]),
+    ...(credentials ? credentialStandIns(credentials) : []),
   ];
 }
 
 /** The state as it would be on this lab. */
-export function stateFor(lab: Lab, golden: Named): string {
-  return standIns(lab).reduce(
+export function stateFor(lab: Lab, golden: Named, credentials?: Credentials): string {
+  return standIns(lab, credentials).reduce(
     (text, [own, standIn]) => text.replaceAll(standIn, own),
     readFileSync(fileOf(golden), "utf8"),
   );
 }
 
 /** A state from this lab, as it is kept. */
-export function withoutKeys(lab: Lab, state: string): string {
-  return standIns(lab).reduce((text, [own, standIn]) => text.replaceAll(own, standIn), state);
+export function withoutKeys(lab: Lab, state: string, credentials?: Credentials): string {
+  return standIns(lab, credentials).reduce((text, [own, standIn]) => text.replaceAll(own, standIn), state);
 }

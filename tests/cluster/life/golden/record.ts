@@ -1,25 +1,30 @@
 /**
- * Records the state that the checked-out provider writes for the program with every resource type, together with the
- * cluster (see recording.ts). It resets the lab before and afterwards, and never overwrites a recording.
+ * Records the state that the provider of a built checkout writes, together with the cluster (see recording.ts). The
+ * default is this checkout. It never overwrites a recording.
  *
- *     npm run lab -- up --name record --suite trixie
- *     node scripts/start.mjs tests/cluster/life/golden/record.ts record format-3
+ *     npm run lab -- up --name record --suite bookworm --stage installed --nodes 2
+ *     node scripts/start.mjs tests/cluster/life/golden/record.ts record NAME [CHECKOUT]
  *     npm run lab -- down --name record
  *
- * Then add the name to `recordings` in recording.ts.
+ * Machines without a cluster, as above, get the program with a Cluster (format 3). A lab that is a cluster of three nodes
+ * gets the program with every other resource type (format 2), and is reset before and afterwards. Add the name to
+ * `recordings` in recording.ts.
  */
 import assert from "node:assert/strict";
-import { existsSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
-import { after, test } from "node:test";
+import { dirname, join, resolve } from "node:path";
+import { after, test, type TestContext } from "node:test";
 import { format } from "prettier";
 import { withoutKeys } from ".";
 import { labReset, requireLab, type Lab } from "../../../../lab";
 import { REPO } from "../../../../scripts/cli/places";
 import { everyTypeProgram, prepareLab } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
-import { cib, makeProject, nothingChanged, onEveryNode, onNode, succeeded } from "../../harness";
+import { cib, copyModules, makeProject, nothingChanged, onEveryNode, onNode, succeeded } from "../../harness";
 import { all } from "../../harness/xml";
+import type { Credentials } from "./credentials";
 import {
   exportConfiguration,
   recordingFiles,
@@ -29,7 +34,7 @@ import {
 } from "./recording";
 
 /** The location constraints make a restored cluster run each resource on the node that the state names. */
-const program = `${everyTypeProgram("created")}
+const everyType = `${everyTypeProgram("created")}
 for (const [name, resource, node] of [
   ["smtp", smtp.group, "node-01"], ["web", web, "node-03"], ["power", power, "node-01"], ["spare", spare, "node-02"],
 ])
@@ -38,6 +43,24 @@ for (const [name, resource, node] of [
 const ${waitingMember.id} = new pacemaker.Primitive("${waitingMember.id}", {
   connection, agent: "ocf:pacemaker:Dummy", group: "${waitingMember.group}",
 });
+`;
+
+const withCluster = `
+const cluster = new pacemaker.Cluster("mail", {
+  connection: { hosts: connection.hosts, privateKey: connection.privateKey },
+  trustOnFirstUse: true, packages: ["postfix"], totem: { token: 4000 },
+});
+const fencing = new pacemaker.ClusterProperties("no-fencing", {
+  connection: cluster.connection, properties: { "stonith-enabled": false },
+});
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection: cluster.connection, ip, cidrNetmask, healthCheck: {},
+  postfix: { main: { smtpd_banner: "$myhostname recorded" } },
+}, { dependsOn: fencing });
+new pacemaker.LocationConstraint("smtp-location", {
+  connection: cluster.connection, resource: smtp.group, node: "node-01", score: 100,
+});
+exports.credentials = cluster.credentials;
 `;
 
 /** Files that are newer than this one were written while the program ran. */
@@ -52,13 +75,17 @@ async function writtenFiles(lab: Lab, node: string): Promise<RecordedFile[]> {
   const listing = await onNode(
     lab,
     node,
-    ...["find", "/etc", "-type", "f", "-cnewer", stamp],
+    // The shadow files have the hash of hacluster's password, which no provider reads.
+    ...["find", "/etc", "/usr/lib/ocf", "/var/lib", "-type", "f", "-cnewer", stamp, "!", "-path", "/etc/shadow*"],
+    ...["(", "!", "-path", "/var/lib/*", "-o", "-path", "/var/lib/pulumi-pacemaker/*", ")"],
     ...["-printf", "%p\\t%u:%g\\t%m\\n"],
   );
   return Promise.all(
     lines(listing).map(async (line) => {
       const [path = "", owner = "", mode = ""] = line.split("\t");
       if (/\.(db|lmdb|cdb)$/.test(path)) return { path, owner, mode };
+      if (path.endsWith("/authkey"))
+        return { path, owner, mode, content: await onNode(lab, node, "base64", "-w0", path), isBase64: true };
       const content = await onNode(lab, node, "cat", path);
       return { path, owner, mode, content };
     }),
@@ -85,9 +112,16 @@ const withoutSourcePositions = (state: string): unknown =>
 
 const formatJson = (value: unknown) => format(JSON.stringify(value, null, 2), { parser: "json" });
 
-const [labName, name] = process.argv.slice(2);
+/** A node_modules with the package as it is built in the checkout. */
+function modulesOf(t: TestContext, checkout: string): string {
+  const folder = mkdtempSync(join(tmpdir(), "pacemaker-record-"));
+  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  return dirname(copyModules(folder, checkout));
+}
+
+const [labName, name, givenCheckout = REPO] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name)) {
-  console.error("Usage: record.ts LAB NAME, with a NAME such as format-3");
+  console.error("Usage: record.ts LAB NAME [CHECKOUT], with a NAME such as format-3");
   process.exit(2);
 }
 const files = recordingFiles(name);
@@ -97,32 +131,40 @@ if (existing) {
   process.exit(2);
 }
 const lab = requireLab(labName);
-after(() => labReset(lab));
+const checkout = resolve(givenCheckout);
+const commit = execFileSync("git", ["-C", checkout, "rev-parse", "HEAD"], { encoding: "utf8" }).trim();
+const isCluster = lab.stage === undefined;
+const program = isCluster ? everyType : withCluster;
+if (isCluster) after(() => labReset(lab));
 
 // The test runner is used for the clean-up that the harness registers.
 test(`record ${name}`, async (t) => {
-  await labReset(lab);
-  await prepareLab(t, lab);
-  const configurationBefore = await exportConfiguration(lab);
+  if (isCluster) {
+    await labReset(lab);
+    await prepareLab(t, lab);
+  }
+  const configurationBefore = isCluster ? await exportConfiguration(lab) : undefined;
   const enabledBefore = await enabledUnits(lab);
   await onEveryNode(lab, `touch ${stamp}`);
   t.after(() => onEveryNode(lab, `rm -f ${stamp}`));
 
-  const project = await makeProject(t, lab, { program, name: "golden" });
+  const project = await makeProject(t, lab, { program, name: "golden", nodeModules: modulesOf(t, checkout) });
   succeeded(await project.up());
   await waitUntilIdle(lab);
   // A resource that waited for its constraints has its active node only after a refresh.
   nothingChanged(await project.up(["--refresh"]));
 
-  const state = withoutKeys(lab, await project.exportText(true));
+  const { credentials } = (await project.outputs()) as { credentials?: Credentials };
+  const state = withoutKeys(lab, await project.exportText(true), credentials);
+  const cluster = JSON.stringify({ commit, ...(await describeCluster(lab, enabledBefore)) });
   const texts = {
     state: await formatJson(withoutSourcePositions(state)),
     program,
-    configurationBefore,
+    ...(configurationBefore !== undefined && { configurationBefore }),
     configuration: await exportConfiguration(lab),
-    cluster: await formatJson(await describeCluster(lab, enabledBefore)),
+    cluster: await formatJson(JSON.parse(withoutKeys(lab, cluster, credentials))),
   };
-  const forbidden = ["PRIVATE KEY-----", REPO, `${tmpdir()}/`, `${homedir()}/`];
+  const forbidden = ["PRIVATE KEY-----", REPO, checkout, `${tmpdir()}/`, `${homedir()}/`];
   for (const [part, text] of Object.entries(texts))
     for (const word of forbidden) assert.ok(!text.includes(word), `The ${part} contains ${word}.`);
   for (const [part, text] of Object.entries(texts)) writeFileSync(files[part as keyof typeof texts], text);

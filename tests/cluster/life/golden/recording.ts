@@ -1,22 +1,25 @@
 /**
  * A recording is a state together with the cluster that it describes. record.ts writes these files, and nobody edits them:
  *
- * - NAME.json: the state, without the lab's keys
+ * - NAME.json: the state, without the lab's keys and the credentials of a Cluster
  * - NAME.program.txt: the program
- * - NAME.before.xml and NAME.cib.xml: the CIB's configuration before and after the program ran
+ * - NAME.before.xml and NAME.cib.xml: the CIB's configuration before and after the program ran. A program that
+ *   forms its cluster has no NAME.before.xml.
  * - NAME.cluster.json: what the cluster had outside of that configuration
  */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { execOnNode, type Lab, type Suite } from "../../../../lab";
 import { installFenceAgentFor } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
+import { removeDefaultClusters, startEmptyCluster } from "../../formation/byHand";
 import { onEveryNode, onNode } from "../../harness";
+import { withCredentials, type Credentials } from "./credentials";
 
-/** The names of the recordings. "format-2" was written by commit 4d8eda8. */
-export const recordings: readonly string[] = ["format-2"];
+/** The names of the recordings. "format-2" was written by commit 4d8eda8; later ones name their commit. */
+export const recordings: readonly string[] = ["format-2", "format-3"];
 
 /** A member whose group the recorded program does not declare. It keeps the mark `pulumi-staged` in the CIB. */
 export const waitingMember = { id: "waiting", group: "later" };
@@ -28,6 +31,8 @@ export interface RecordedFile {
   mode: string;
   /** Missing for a table that postmap has built from the file of the same name without the extension. */
   content?: string;
+  /** Set if the file is binary, and `content` has it in base64. */
+  isBase64?: boolean;
 }
 
 export interface RecordedNode {
@@ -38,6 +43,8 @@ export interface RecordedNode {
 }
 
 export interface RecordedCluster {
+  /** The commit whose provider wrote the state. */
+  commit?: string;
   suite: Suite;
   grantedTickets: string[];
   nodes: Record<string, RecordedNode>;
@@ -46,7 +53,8 @@ export interface RecordedCluster {
 export interface Recording {
   name: string;
   program: string;
-  configurationBefore: string;
+  /** Undefined if the program has formed the cluster. */
+  configurationBefore: string | undefined;
   configuration: string;
   cluster: RecordedCluster;
 }
@@ -68,7 +76,7 @@ export function readRecording(name: string): Recording {
   return {
     name,
     program: read(files.program),
-    configurationBefore: read(files.configurationBefore),
+    configurationBefore: existsSync(files.configurationBefore) ? read(files.configurationBefore) : undefined,
     configuration: read(files.configuration),
     cluster: JSON.parse(read(files.cluster)) as RecordedCluster,
   };
@@ -101,33 +109,41 @@ export async function replaceConfiguration(lab: Lab, stored: string): Promise<vo
   );
 }
 
-async function restoreNode(
-  t: TestContext,
-  lab: Lab,
-  node: string,
-  { files, disabledUnits }: RecordedNode,
-): Promise<void> {
-  const paths = files.map(({ path }) => path);
-  // A reset of the lab restores /etc/postfix and enables Postfix again.
-  const others = paths.filter((path) => !path.startsWith("/etc/postfix/"));
-  t.after(() => onNode(lab, node, "rm", "-f", ...others));
+async function restoreNode(lab: Lab, node: string, { files, disabledUnits }: RecordedNode): Promise<void> {
   await onNode(lab, node, "systemctl", "disable", "--now", ...disabledUnits);
   // The files are sorted by path, so a table comes after its source.
-  for (const { path, owner, mode, content } of files) {
-    const write = content === undefined ? 'postmap "${1%.*}"' : 'cat >"$1"';
-    const script = `${write}; chown "$2" "$1"; chmod "$3" "$1"`;
+  for (const { path, owner, mode, content, isBase64 } of files) {
+    const write = content === undefined ? 'postmap "${1%.*}"' : `${isBase64 ? "base64 -d" : "cat"} >"$1"`;
+    const script = `umask 022; mkdir -p "\${1%/*}"; ${write}; chown "$2" "$1"; chmod "$3" "$1"`;
     const argv = ["/bin/sh", "-ec", script, "restore", path, owner, mode];
     await pipeTo(lab, node, argv, content ?? "");
   }
+  if (files.some(({ path }) => path.startsWith("/etc/systemd/"))) await onNode(lab, node, "systemctl", "daemon-reload");
 }
 
 /** Makes a fresh lab the recorded cluster without the provider, and waits until Pacemaker has started everything. */
 export async function restoreCluster(t: TestContext, lab: Lab, { cluster, configuration }: Recording): Promise<void> {
   await installFenceAgentFor(t, lab);
-  await Promise.all(Object.entries(cluster.nodes).map(([name, node]) => restoreNode(t, lab, name, node)));
+  const restored = Object.entries(cluster.nodes).map(([name, node]) => {
+    // A reset of the lab restores /etc/postfix and enables Postfix again.
+    const others = node.files.map(({ path }) => path).filter((path) => !path.startsWith("/etc/postfix/"));
+    t.after(() => onNode(lab, name, "rm", "-f", ...others));
+    return restoreNode(lab, name, node);
+  });
+  await Promise.all(restored);
   for (const ticket of cluster.grantedTickets)
     await onNode(lab, "node-01", "crm_ticket", "-t", ticket, "--grant", "-f");
   await replaceConfiguration(lab, configuration);
+  await waitUntilIdle(lab);
+}
+
+/** Like `restoreCluster`, for a recording with a Cluster, on machines that have the packages. */
+export async function restoreFormedCluster(lab: Lab, recording: Recording, credentials: Credentials): Promise<void> {
+  await removeDefaultClusters(lab);
+  const { nodes } = JSON.parse(withCredentials(JSON.stringify(recording.cluster), credentials)) as RecordedCluster;
+  await Promise.all(Object.entries(nodes).map(([name, node]) => restoreNode(lab, name, node)));
+  await startEmptyCluster(lab);
+  await replaceConfiguration(lab, recording.configuration);
   await waitUntilIdle(lab);
 }
 
