@@ -61,20 +61,18 @@ export function deletePrimitiveCommand(cib: Cib, id: string): PcsCommand {
 
 /**
  * Returns the commands that delete a primitive and the references to it by XPath, for a CIB on which pcs fails. If the
- * primitive is the last member of a group, the group is deleted too.
+ * primitive is the last member of a group or the content of a clone, that group or clone is deleted too.
  */
 export function deletePrimitiveByXPathCommands(cib: Cib, id: string): PcsCommand[] {
   const group = cib.groups.get(cib.primitives.get(id)?.group ?? "");
-  const isLastMember = group?.members.length === 1;
+  const clone = [...cib.clones.values()].find(({ content }) => content === id);
+  const emptied = group?.members.length === 1 ? group : clone;
+  const element = clone ? elementNameOf(clone) : emptied ? "group" : "primitive";
   return [
     ...removeFromFencingLevelsCommands(cib, id),
     ...deleteReferencesCommands(id),
-    ...(isLastMember ? deleteReferencesCommands(group.id) : []),
-    deleteByXPath(
-      isLastMember
-        ? `/cib/configuration/resources//group[@id="${group.id}"]`
-        : `/cib/configuration/resources//primitive[@id="${id}"]`,
-    ),
+    ...(emptied ? deleteReferencesCommands(emptied.id) : []),
+    deleteByXPath(`/cib/configuration/resources//${element}[@id="${emptied?.id ?? id}"]`),
   ];
 }
 
