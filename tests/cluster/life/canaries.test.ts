@@ -4,7 +4,16 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { failedWith, labConnection, makeProject, onEveryNode, onLab, succeeded, watchArguments } from "../harness";
+import {
+  failedWith,
+  labConnection,
+  makeProject,
+  oneSuite,
+  onEveryNode,
+  onLab,
+  succeeded,
+  watchArguments,
+} from "../harness";
 import { address, group, makeUnit, programOf, service } from "./programs";
 
 const web = { group: "web" };
@@ -16,7 +25,7 @@ const program = (interval: string) =>
     group("web", ["web_ip", "web_service"]),
   )} }`;
 
-onLab("bookworm", "secrets of the stack", (lab) => {
+onLab(oneSuite("bookworm"), "secrets of the stack", (lab) => {
   test("are in no plan, log, state, error, and in no process's arguments", async (t) => {
     await makeUnit(t, lab(), "life-one");
     const folder = mkdtempSync(join(tmpdir(), "pacemaker-test-key-"));
@@ -32,6 +41,7 @@ onLab("bookworm", "secrets of the stack", (lab) => {
     const project = await makeProject(t, lab(), {
       program: program("30s"),
       connection: {} as never,
+      ownProcesses: true,
       env: { PACEMAKER_DEBUG: "1", PULUMI_EXPERIMENTAL: "true" },
     });
     const path = (field: string) => `pacemaker:connection.${field}`;

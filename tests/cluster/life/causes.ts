@@ -1,4 +1,4 @@
-/** What the product says of resources that do not run, asked as its user's commands ask, and how a test makes such causes. */
+/** Asks the provider why resources do not run, and creates such causes in the CIB. */
 import assert from "node:assert/strict";
 import { execOnNode, type Lab } from "../../../lab";
 import { collectEvidence } from "../../../provider/src/diagnosis/collectEvidence";
@@ -25,16 +25,17 @@ export const dummy = (id: string, inner = "", attributes = "") =>
 export const meta = (id: string, name: string, value: string, rule = "") =>
   `<meta_attributes id="${id}-meta">${rule}<nvpair id="${id}-${name}" name="${name}" value="${value}"/></meta_attributes>`;
 
-/** What is said below "waited for", without its first lines, which say how it is. */
-export async function causes(lab: Lab, ...ids: string[]): Promise<string[]> {
+/** Reads the cluster once. Returns a function that gives the causes for a resource, without the line of its status. */
+export async function diagnose(lab: Lab): Promise<(id: string) => string[]> {
   const cluster = clusterAs(lab);
   const { status, cib } = await observe(cluster);
   const evidence = await collectEvidence(cluster);
   assert.ok(evidence);
-  return explainNotStarted(status, cib, ids, evidence)
-    .split("\n")
-    .map((line) => line.replace(/^- /, ""))
-    .slice(ids.length);
+  return (id) =>
+    explainNotStarted(status, cib, [id], evidence)
+      .split("\n")
+      .map((line) => line.replace(/^- /, ""))
+      .slice(1);
 }
 
 /** Adds to the configuration, in one change. */

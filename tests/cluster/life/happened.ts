@@ -1,4 +1,4 @@
-/** What the cluster did between two moments, in the words in which `pulumi-pacemaker preview` foresees it. */
+/** What the cluster did between two moments, in the words in which `pulumi-pacemaker preview` predicts it. */
 import type { Lab } from "../../../lab";
 import { statuses } from "../harness";
 import { Operations } from "./operations";
@@ -51,10 +51,7 @@ export async function happenedSince(lab: Lab, before: Moment): Promise<string[]>
     .sort();
 }
 
-/** What a preview foresees, in the same words. */
-export const foreseen = (printed: Effects): string[] => choices(printed).map(([line]) => line!);
-
-/** The same, each with what may happen instead of it; an empty line: that it stays as it is. */
+/** The predicted effects in the same words, each with its alternatives. An empty line means that nothing happens. */
 export const choices = ({ effects }: Effects): string[][] =>
   effects
     .filter(({ isUnit }) => isUnit !== true)

@@ -4,7 +4,7 @@ import type { Lab } from "../../../lab";
 import { onEveryNode } from "../harness";
 
 export type Declaration = [
-  kind: "FloatingIp" | "SystemdResource" | "ResourceGroup" | "SmtpStack",
+  kind: "Primitive" | "FloatingIp" | "SystemdResource" | "ResourceGroup" | "SmtpStack",
   name: string,
   inputs: Record<string, unknown>,
 ];
@@ -29,27 +29,35 @@ export function service(name: string, unit: string, inputs: Record<string, unkno
   return ["SystemdResource", name, { unit, ...inputs }];
 }
 
+export function dummy(name: string, inputs: Record<string, unknown> = {}): Declaration {
+  return ["Primitive", name, { agent: "ocf:heartbeat:Dummy", ...inputs }];
+}
+
 export function group(name: string, members: readonly string[], inputs: Record<string, unknown> = {}): Declaration {
   return ["ResourceGroup", name, { members, ...inputs }];
 }
 
-/** A service that starts and stops at once, on every node; `more` are further lines of its [Service]. */
-export async function makeUnit(test: TestContext, lab: Lab, name: string, more: readonly string[] = []): Promise<void> {
-  const path = `/etc/systemd/system/${name}.service`;
-  const text = [
-    ...["[Service]", "ExecStart=/bin/sleep infinity", ...more],
-    ...["[Install]", "WantedBy=multi-user.target", ""],
-  ].join("\n");
-  const reload = "systemctl daemon-reload";
-  await onEveryNode(lab, `cat >${path} <<'EOF'\n${text}EOF\n${reload}`);
+/** Installs a service that starts and stops at once on every node. `more` are further lines of its [Service]. */
+export function makeUnit(test: TestContext, lab: Lab, name: string, more: readonly string[] = []): Promise<void> {
+  return makeUnits(test, lab, { [name]: more });
+}
+
+/** Like `makeUnit` for several services, with one reload of systemd. */
+export async function makeUnits(test: TestContext, lab: Lab, units: Record<string, readonly string[]>): Promise<void> {
+  const path = (name: string) => `/etc/systemd/system/${name}.service`;
+  const writes = Object.entries(units).map(([name, more]) => {
+    const lines = ["[Service]", "ExecStart=/bin/sleep infinity", ...more, "[Install]", "WantedBy=multi-user.target"];
+    return `cat >${path(name)} <<'EOF'\n${lines.join("\n")}\nEOF\n`;
+  });
+  await onEveryNode(lab, `${writes.join("")}systemctl daemon-reload`);
+  const forEachUnit = (command: (name: string) => string) => Object.keys(units).map(command).join("\n");
   test.after(() =>
     onEveryNode(
       lab,
-      `systemctl disable --quiet ${name} || true
-      rm -rf ${path} ${path}.d /run/systemd/system/${name}.service.d
+      `${forEachUnit((name) => `systemctl disable --quiet --no-reload ${name} || true`)}
+      ${forEachUnit((name) => `rm -rf ${path(name)} ${path(name)}.d /run/systemd/system/${name}.service.d`)}
       systemctl daemon-reload
-      systemctl kill --signal KILL ${name} || true
-      systemctl reset-failed ${name} || true`,
+      ${forEachUnit((name) => `systemctl kill --signal KILL ${name} || true; systemctl reset-failed ${name} || true`)}`,
     ),
   );
 }

@@ -1,10 +1,18 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import type { Lab } from "../../../lab";
-import { configuration, makeProject, onEveryNode, onLab, succeeded, whereAre } from "../harness";
-import { changesIn, interrupted, slowStop, type Interruption, type Step } from "./interrupt";
-import { misordered, Operations } from "./operations";
-import { address, group, makeUnit, programOf, service } from "./programs";
+import type { Lab } from "../../lab";
+import {
+  configuration,
+  makeProject,
+  oneSuite,
+  onEveryNode,
+  onLab,
+  succeeded,
+  whereAre,
+} from "../../tests/cluster/harness";
+import { changesIn, interrupted, slowStop, type Interruption, type Step } from "../../tests/cluster/life/interrupt";
+import { misordered, Operations } from "../../tests/cluster/life/operations";
+import { address, group, makeUnit, programOf, service } from "../../tests/cluster/life/programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];
@@ -43,7 +51,7 @@ function hitsEvery(how: Interruption): boolean {
   return how === "provider" || process.env.PACEMAKER_EVERY_STEP === "1";
 }
 
-onLab("bookworm", "work that is cut off", (lab) => {
+onLab(oneSuite("bookworm"), "work that is cut off", (lab) => {
   test("what it does when nothing cuts it off", async (t) => {
     await makeUnits(t, lab());
     const project = await makeProject(t, lab(), { program: "" });
