@@ -95,19 +95,13 @@ async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Pr
 
 /**
  * Runs the rounds. After one in which something does not hold, the next begins on an empty cluster.
- *
- * @param enough the time in seconds after which no further round begins
- * @param fewest how many are played in any case
  */
 export async function chaos(
   lab: Lab,
   options: ChaosOptions,
   say: (line: string) => void,
   report: (report: RoundReport) => void,
-  enough = Infinity,
-  fewest = 0,
 ): Promise<void> {
-  const started = Date.now();
   let programs = programsBefore(options.from, options);
   let deployed: { projects: Projects; cleanup: Cleanup } | undefined;
   const end = async (): Promise<void> => {
@@ -119,10 +113,6 @@ export async function chaos(
   };
   try {
     for (let index = 0; index < options.rounds; index += 1) {
-      if (index >= fewest && Date.now() - started > enough * 1000) {
-        say(`${index} rounds were all that the time allowed`);
-        return;
-      }
       const round = planRound(options.from + index, programs, options);
       if (!deployed) {
         await labReset(lab);

@@ -126,34 +126,23 @@ function abortedRound(number: number, error: Error): PreviewReport {
 
 /**
  * Plays the rounds with constraints, and then the others, so that each kind of program is set up once.
- *
- * @param enough the time in seconds after which no further round begins; each kind has its share of it
- * @param fewest the first so many rounds are played in any case
  */
 export async function previews(
   lab: Lab,
   { seed, from, rounds }: PreviewOptions,
   say: (line: string) => void,
   report: (report: PreviewReport) => void,
-  enough = Infinity,
-  fewest = 0,
 ): Promise<void> {
-  const started = Date.now();
   const cleanup = new Cleanup();
   const reset = async (): Promise<void> => {
     await labReset(lab);
     await cleanup.run();
   };
   try {
-    for (const [plan, share] of [
-      [withConstraints, 0.6],
-      [withOperator, 1],
-    ] as const) {
+    for (const plan of [withConstraints, withOperator]) {
       let project: Project | undefined;
       for (const round of plan(lab, seed, from + rounds - 1)) {
         if (round.number < from) continue;
-        const isLate = Date.now() - started > enough * share * 1000;
-        if (isLate && round.number - from >= fewest) break;
         say(`round ${round.number}: ${round.description}`);
         if (!project) await reset();
         let done: PreviewReport;

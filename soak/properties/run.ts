@@ -11,8 +11,6 @@ export interface PropertyOptions {
   readonly rounds: number;
   /** Where fast-check shall begin: it prints this with a failure. */
   readonly path?: string;
-  /** In seconds: no further case begins after it. */
-  readonly enough?: number;
 }
 
 const cases = fc.record({
@@ -35,7 +33,7 @@ const unit = "/etc/systemd/system/chaos-ours.service";
 /** @throws Error with the seed and the path, when a case does not hold */
 export async function properties(
   lab: Lab,
-  { seed, rounds, path, enough }: PropertyOptions,
+  { seed, rounds, path }: PropertyOptions,
   report: (report: CaseReport) => void,
 ): Promise<void> {
   await onEveryNode(lab, `printf '[Service]\\nExecStart=/bin/sleep infinity\\n' >${unit}; systemctl daemon-reload`);
@@ -65,7 +63,6 @@ export async function properties(
       ...(path === undefined ? {} : { path }),
       // Each case takes seconds: the first that fails is told, not a smaller one.
       endOnFailure: true,
-      ...(enough === undefined ? {} : { interruptAfterTimeLimit: enough * 1000 }),
     });
   } finally {
     await cluster.stop();

@@ -1,47 +1,61 @@
-/** The order in which a program registers its resources does not affect the cluster. */
+/** The order in which Pulumi runs the steps does not affect the cluster, and neither does another writer. */
+import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Suite } from "../../lab";
-import { onLab, wholeLife } from "./harness";
+import { execOnNode } from "../../lab";
+import { cib, configuration, makeProject, oneSuite, onLab, onNode, Sampler, smtpStack, succeeded } from "./harness";
+import { all } from "./harness/xml";
 
-const parts = `
+/** The ids are strings, so Pulumi sees no dependencies, and creates and deletes all three concurrently. */
+const program = `
 const common = { connection, group: "smtp-stack" };
-const makeIp = () =>
-  new pacemaker.FloatingIp("smtp_ip", { ...common, ip, cidrNetmask });
-const makeService = () =>
-  new pacemaker.SystemdResource("smtp_service", { ...common, unit: "postfix", followWrapper: true });
-const makeGroup = (members) =>
-  new pacemaker.ResourceGroup("smtp-stack", { connection, members, listeningPorts: [25] });
+new pacemaker.ResourceGroup("smtp-stack", { connection, members: ["smtp_ip", "smtp_service"], listeningPorts: [25] });
+new pacemaker.SystemdResource("smtp_service", { ...common, unit: "postfix", followWrapper: true });
+new pacemaker.FloatingIp("smtp_ip", { ...common, ip, cidrNetmask });
 `;
 
-interface Order {
-  /** Each order runs on one Debian release only, because a full lifecycle is slow. */
-  suite: Suite;
-  program: string;
-}
+const stopFile = "/run/operator-ends";
 
-const orders: Record<string, Order> = {
-  "the service first, ids as outputs": {
-    suite: "bookworm",
-    program: `${parts}
-const service = makeService();
-const address = makeIp();
-makeGroup([address.resourceId, service.resourceId]);
-`,
-  },
-  // Pulumi sees no dependencies, so it creates and deletes all three concurrently.
-  "the group first, ids as strings": {
-    suite: "trixie",
-    program: `${parts}
-makeGroup(["smtp_ip", "smtp_service"]);
-makeService();
-makeIp();
-`,
-  },
-};
+/**
+ * Sets one property after the other until the stop file exists, and prints how many it set. It pauses because Pacemaker
+ * plans again after each change, and starts nothing while changes come faster than it plans (0.3 s on a busy machine).
+ */
+const operator = `
+count=0
+until [ -e ${stopFile} ]; do
+  count=$((count + 1))
+  crm_attribute --type crm_config --name "operator-$count" --update "$count" || exit
+  sleep 1
+done
+rm ${stopFile}
+echo $count
+`;
 
-for (const [order, { suite, program }] of Object.entries(orders))
-  onLab(suite, "resource registration order", (lab) => {
-    test(`${order}: produces the same configuration and start order`, async (t) => {
-      await wholeLife(t, lab(), { program });
-    });
+const withoutOperator = (text: string): string => text.replace(/\n.*name="operator-\d+".*/g, "");
+
+onLab(oneSuite("trixie"), "a group that is registered before its members", (lab) => {
+  test("starts and stops in order, and an operator who writes at the same time loses no change", async (t) => {
+    const before = await configuration(lab());
+    const project = await makeProject(t, lab(), { program });
+    const sampler = await Sampler.start(lab());
+    t.after(() => sampler.stop());
+    const writing = execOnNode(lab(), "node-03", ["/bin/sh", "-c", operator], { timeoutMs: 600_000 });
+    try {
+      succeeded(await project.up());
+      await sampler.seesBoth(await smtpStack.serves(lab()));
+      assert.equal(withoutOperator(await configuration(lab())), smtpStack.madeFrom(before, lab().suite));
+      succeeded(await project.destroy());
+    } finally {
+      await onNode(lab(), "node-03", "touch", stopFile);
+      await writing;
+    }
+    await sampler.stop();
+    assert.deepEqual(sampler.misplacements(), []);
+    assert.equal(withoutOperator(await configuration(lab())), before);
+
+    const { code, stdout, stderr } = await writing;
+    assert.equal(code, 0, stderr);
+    const kept = all(await cib(lab()), "nvpair").filter(({ attributes }) => attributes.name?.startsWith("operator-"));
+    assert.ok(kept.length > 0);
+    assert.equal(kept.length, Number(stdout));
   });
+});

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { REPO } from "../../scripts/cli/places";
-import { configuredConnection, makeProject, onLab, succeeded } from "./harness";
+import { configuredConnection, makeProject, oneSuite, onLab, succeeded } from "./harness";
 
-onLab("trixie", "a program in the checkout", (lab) => {
+onLab(oneSuite("bookworm"), "a program in the checkout", (lab) => {
   for (const path of [".", "examples/smtp-stack"])
     test(`pulumi preview runs in "${path}"`, async (t) => {
       const folder = join(REPO, path);

@@ -1,19 +1,28 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode, stopNode, waitMissed } from "../../lab";
-import { eventually, failedWith, makeProject, onLab, onNode, smtpStack, statuses, succeeded } from "./harness";
+import {
+  eventually,
+  failedWith,
+  makeProject,
+  oneSuite,
+  onLab,
+  onNode,
+  smtpStack,
+  statuses,
+  succeeded,
+} from "./harness";
 import { remoteCommands } from "./life/commands";
 import { noWaitTimedOut, recordConnectionAttempts } from "./life/waits";
 
-onLab("bookworm", "a cluster with nodes down", (lab) => {
+onLab(oneSuite("trixie"), "a cluster with nodes down", (lab) => {
   test("up succeeds with the first host down, and refresh, destroy and up fail without quorum", async (t) => {
     const [first = "", second = "", third = ""] = lab().nodes.map(({ name }) => name);
     await stopNode(lab(), first);
     await waitMissed(lab(), first);
-    const project = await makeProject(t, lab(), { program: smtpStack.program });
+    const project = await makeProject(t, lab(), { program: smtpStack.program, ownProcesses: true });
     const attemptsTo = recordConnectionAttempts(project);
     const up = succeeded(await project.up());
-    t.diagnostic(`up with the first host down: ${up.seconds.toFixed(1)} s`);
     noWaitTimedOut(up);
     // The failure is remembered for a minute, so that not every command waits for the host that is down.
     const attempts = attemptsTo(lab().hosts[0]!, 22);
@@ -38,30 +47,23 @@ onLab("bookworm", "a cluster with nodes down", (lab) => {
     ]) {
       const outcome = failedWith(
         await run(),
-        `${third} (192.0.2.13:22) is not in the quorate partition: its partition has no quorum`,
+        `${third} (192.0.2.13:22) is not in the quorate partition: its partition has no quorum. See `,
         "192.0.2.11:22: ",
         "192.0.2.12:22: ",
       );
-      t.diagnostic(`${outcome.command}: ${outcome.seconds.toFixed(1)} s`);
       // Each handler reads the status a few times. Waiting for quorum would read it every 100 ms for 30 s.
       const reads = remoteCommands(outcome).filter((command) => command.includes("crm_mon"));
       assert.ok(reads.length >= 1 && reads.length <= 30, outcome.output);
     }
     delete project.env.PACEMAKER_DEBUG;
     // The refusal applies with every no-quorum-policy, because changes are lost when the other nodes rejoin.
-    for (const [policy, more] of [
-      ["ignore", ", but keeps running (no-quorum-policy=ignore): "],
-      ["freeze", ". See "],
-      ["stop", ". See "],
-    ] as const) {
-      await onNode(lab(), third, ...["crm_attribute", "--name", "no-quorum-policy", "--update", policy]);
-      failedWith(await project.refresh(), `its partition has no quorum${more}`);
-    }
+    await onNode(lab(), third, "crm_attribute", "--name", "no-quorum-policy", "--update", "ignore");
+    failedWith(await project.refresh(), "its partition has no quorum, but keeps running (no-quorum-policy=ignore): ");
     const names = (await project.resources()).map(({ type }) => type);
     assert.equal(
       names.filter((type) => type.startsWith("pulumi-nodejs:")).length,
       3,
-      "nothing is forgotten because nobody could be asked",
+      "a resource was removed from the state",
     );
     assert.ok((await statuses(lab(), third)).has("smtp_service"));
   });

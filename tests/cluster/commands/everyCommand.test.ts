@@ -3,14 +3,25 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { configuration, configuredConnection, freshLab, makeProject, onNode, smtpStack, succeeded } from "../harness";
+import {
+  configuration,
+  configuredConnection,
+  freshLab,
+  makeProject,
+  oneSuite,
+  onNode,
+  smtpStack,
+  succeeded,
+} from "../harness";
+import { runInLab } from "../harness/pulumi";
 import { oursIn, remarksOn } from "../postfix/command";
 
 test("each command works in the folder of a project", async (t) => {
-  const lab = await freshLab(t, "bookworm");
+  const lab = await freshLab(t, oneSuite("bookworm"));
   const project = await makeProject(t, lab, { program: `new pacemaker.SmtpStack("smtp", { ip, cidrNetmask });` });
   const { plain, secret } = configuredConnection(lab);
-  await project.configure(plain, secret);
+  const withoutHostKeys = Object.entries(plain).filter(([path]) => !path.includes("hostKeys"));
+  await project.configure(Object.fromEntries(withoutHostKeys), secret);
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await oursIn(project, args);
     assert.equal(code, 0, stdout + stderr);
@@ -26,6 +37,9 @@ test("each command works in the folder of a project", async (t) => {
   await command("host-keys", async () => {
     const printed = await run("host-keys", ...lab.hosts);
     for (const key of Object.values(lab.hostKeys)) assert.ok(printed.includes(key), printed);
+    // All later commands connect with the keys that the printed commands store.
+    const script = printed.replace(/^[^#]*\n(?=#)/, "");
+    succeeded(await runInLab(lab, ["sh", "-ec", script], { cwd: project.dir, env: project.env, timeoutSeconds: 120 }));
   });
   await command("preview", async () => {
     const printed = await run("preview");

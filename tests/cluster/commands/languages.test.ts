@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
+import { test, type TestContext } from "node:test";
 import { pathWith } from "../../../scripts/cli";
 import { ensureLanguages } from "../../../scripts/cli/languages";
 import {
@@ -12,11 +12,12 @@ import {
   labConnection,
   makeProject,
   nothingChanged,
+  oneSuite,
   onLab,
   smtpStack,
   succeeded,
-  suitesOr,
   whereAre,
+  type Project,
 } from "../harness";
 import { makeYamlProject, pluginFolder } from "../harness/yaml";
 import { goldens, stateFor } from "../life/golden";
@@ -57,123 +58,118 @@ const goldenProgram = (connection: object) => ({
   },
 });
 
-for (const suite of suitesOr("trixie"))
-  onLab(suite, "a program in YAML, without node_modules", (lab) => {
-    test("has an SmtpStack and others, which can be imported", async (t) => {
-      const clean = await configuration(lab());
-      const address = { type: "pacemaker:FloatingIp", properties: { ip: "192.0.2.31", cidrNetmask: 24 } };
-      const project = await makeYamlProject(t, lab(), "scenario", {
-        resources: {
-          smtp: { type: "pacemaker:SmtpStack", properties: { ip: lab().floatingAddress, cidrNetmask: 24 } },
-          web_ip: address,
-          night: { type: "pacemaker:Tag", properties: { resources: ["${web_ip.resourceId}"] } },
-          web_first: {
-            type: "pacemaker:OrderConstraint",
-            properties: { ...{ first: "${web_ip.resourceId}", kind: "Optional" }, then: "${smtp.group.resourceId}" },
-          },
-          pager: { type: "pacemaker:Alert", properties: { path: "/bin/true", options: { level: 2 } } },
-        },
-        outputs: { activeNode: "${smtp.activeNode}", endpoint: "${smtp.endpoint}", group: "${smtp.group.resourceId}" },
-      });
-      const { plain, secret } = configuredConnection(lab());
-      await project.configure(plain, secret);
-      succeeded(await project.up());
-      assert.deepEqual(await project.outputs(), {
-        activeNode: await smtpStack.serves(lab()),
-        endpoint: `${lab().floatingAddress}:25`,
-        group: "smtp-stack",
-      });
-      await whereAre(lab(), ["web_ip"]);
-      assert.doesNotMatch(await project.exportText(), /PRIVATE KEY/);
-      nothingChanged(await project.up(["--expect-no-changes"]));
+/** The first test's YAML program in JavaScript. */
+const nodeProgram = `
+const smtp = new pacemaker.SmtpStack("smtp", { ip, cidrNetmask });
+const web = new pacemaker.FloatingIp("web_ip", { ip: "192.0.2.31", cidrNetmask: 24 });
+new pacemaker.Tag("night", { resources: [web.resourceId] });
+new pacemaker.OrderConstraint("web_first", { first: web.resourceId, then: smtp.group.resourceId, kind: "Optional" });
+new pacemaker.Alert("pager", { path: "/bin/true", options: { level: 2 } });
+`;
 
-      const stack = ["--stack", "test"];
-      // What names the address goes first.
-      const imported = (await project.resources()).filter(({ id = "" }) =>
-        ["web_first", "night", "pager", "web_ip"].includes(id),
-      );
-      const isAddress = ({ id }: { id?: string }) => id === "web_ip";
-      for (const { urn } of [...imported.filter((one) => !isAddress(one)), ...imported.filter(isAddress)])
-        succeeded(await project.pulumi(["state", "delete", "--yes", ...stack, urn]));
-      const file = join(project.dir, "import.json");
-      const resources = imported.map(({ type, id }) => ({ type, name: id, id }));
-      assert.equal(resources.length, 4);
-      writeFileSync(file, JSON.stringify({ resources }));
+/** Asserts that `nodeProgram` takes over a copy of the YAML project's state without changing the cluster. */
+async function assertNodeProgramContinues(t: TestContext, yaml: Project): Promise<void> {
+  const { lab } = yaml;
+  const stateFile = ["--stack", "test", "--file", join(yaml.dir, "state.json")];
+  succeeded(await yaml.pulumi(["stack", "export", "--show-secrets", ...stateFile]));
+  const project = await makeProject(t, lab, { program: nodeProgram, ownProcesses: true });
+  succeeded(await project.pulumi(["stack", "import", ...stateFile]));
+  const { plain, secret } = configuredConnection(lab);
+  await project.configure(plain, secret);
+  const version = await epoch(lab);
+  const { changes } = succeeded(await project.up());
+  assert.deepEqual([changes.create, changes.delete, changes.replace], [undefined, undefined, undefined]);
+  nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
+  assert.equal(await epoch(lab), version);
+}
+
+onLab(oneSuite("trixie"), "a program in YAML, without node_modules", (lab) => {
+  test("creates resources, passes its state to a Node.js program, imports resources, and destroys them", async (t) => {
+    const clean = await configuration(lab());
+    const address = { type: "pacemaker:FloatingIp", properties: { ip: "192.0.2.31", cidrNetmask: 24 } };
+    const project = await makeYamlProject(t, lab(), "scenario", {
+      resources: {
+        smtp: { type: "pacemaker:SmtpStack", properties: { ip: lab().floatingAddress, cidrNetmask: 24 } },
+        web_ip: address,
+        night: { type: "pacemaker:Tag", properties: { resources: ["${web_ip.resourceId}"] } },
+        web_first: {
+          type: "pacemaker:OrderConstraint",
+          properties: { ...{ first: "${web_ip.resourceId}", kind: "Optional" }, then: "${smtp.group.resourceId}" },
+        },
+        pager: { type: "pacemaker:Alert", properties: { path: "/bin/true", options: { level: 2 } } },
+      },
+      outputs: { activeNode: "${smtp.activeNode}", endpoint: "${smtp.endpoint}", group: "${smtp.group.resourceId}" },
+    });
+    const { plain, secret } = configuredConnection(lab());
+    await project.configure(plain, secret);
+    succeeded(await project.up());
+    assert.deepEqual(await project.outputs(), {
+      activeNode: await smtpStack.serves(lab()),
+      endpoint: `${lab().floatingAddress}:25`,
+      group: "smtp-stack",
+    });
+    await whereAre(lab(), ["web_ip"]);
+    assert.doesNotMatch(await project.exportText(), /PRIVATE KEY/);
+    await assertNodeProgramContinues(t, project);
+
+    const stack = ["--stack", "test"];
+    // Resources that depend on the address must leave the state before it.
+    const imported = (await project.resources()).filter(({ id = "" }) =>
+      ["web_first", "night", "pager", "web_ip"].includes(id),
+    );
+    const isAddress = ({ id }: { id?: string }) => id === "web_ip";
+    for (const { urn } of [...imported.filter((one) => !isAddress(one)), ...imported.filter(isAddress)])
+      succeeded(await project.pulumi(["state", "delete", "--yes", ...stack, urn]));
+    const file = join(project.dir, "import.json");
+    const resources = imported.map(({ type, id }) => ({ type, name: id, id }));
+    assert.equal(resources.length, 4);
+    writeFileSync(file, JSON.stringify({ resources }));
+    succeeded(
+      await project.pulumi([
+        ...["import", "--yes", "--skip-preview", ...stack],
+        ...["--protect=false", "--generate-code=false", "--file", file],
+      ]),
+    );
+    nothingChanged(await project.up(["--expect-no-changes"]));
+    // A refresh compares each resource in the very process that deletes it then.
+    succeeded(await project.destroy(["--refresh"]));
+    // pcs leaves these empty.
+    await smtpStack.isGone(lab(), `${clean}\n  <alerts>\n  <tags>`);
+  });
+
+  test("continues from the state of a TypeScript program", async (t) => {
+    const [golden] = goldens;
+    const project = await makeYamlProject(t, lab(), "golden", { resources: goldenProgram(labConnection(lab())) });
+    const file = join(project.dir, "state.json");
+    writeFileSync(file, stateFor(lab(), golden!));
+    const stack = ["--stack", "test"];
+    succeeded(await project.pulumi(["stack", "import", ...stack, "--file", file]));
+    const version = await epoch(lab());
+    nothingChanged(await project.up(["--expect-no-changes"]));
+    assert.equal(await epoch(lab()), version);
+    const types = (await project.resources()).map(({ type }) => type);
+    assert.ok(types.includes("pacemaker:index:ResourceGroup"));
+    assert.ok(!types.some((type) => type.startsWith("pulumi-nodejs:")));
+  });
+
+  test("has packages for Python and Node.js", async (t) => {
+    const project = await makeYamlProject(t, lab(), "packages", { resources: {} });
+    const { generators } = await ensureLanguages(console.log);
+    project.env.PATH = pathWith(generators, project.env.PATH);
+    const plugin = join(pluginFolder(), "pulumi-resource-pacemaker");
+    for (const language of ["python", "nodejs"])
       succeeded(
         await project.pulumi([
-          ...["import", "--yes", "--skip-preview", ...stack],
-          ...["--protect=false", "--generate-code=false", "--file", file],
+          ...["package", "gen-sdk", plugin, "--language", language],
+          ...["--out", join(project.dir, "sdk")],
         ]),
       );
-      nothingChanged(await project.up(["--expect-no-changes"]));
-      // A refresh compares each resource in the very process that deletes it then.
-      succeeded(await project.destroy(["--refresh"]));
-      // pcs leaves these empty.
-      await smtpStack.isGone(lab(), `${clean}\n  <alerts>\n  <tags>`);
-    });
-
-    test("goes on from the state of a TypeScript program", async (t) => {
-      const [golden] = goldens;
-      const project = await makeYamlProject(t, lab(), "golden", { resources: goldenProgram(labConnection(lab())) });
-      const file = join(project.dir, "state.json");
-      writeFileSync(file, stateFor(lab(), golden!));
-      const stack = ["--stack", "test"];
-      succeeded(await project.pulumi(["stack", "import", ...stack, "--file", file]));
-      const version = await epoch(lab());
-      nothingChanged(await project.up(["--expect-no-changes"]));
-      assert.equal(await epoch(lab()), version);
-      const types = (await project.resources()).map(({ type }) => type);
-      assert.ok(types.includes("pacemaker:index:ResourceGroup"));
-      assert.ok(!types.some((type) => type.startsWith("pulumi-nodejs:")));
-    });
-
-    test("is taken back by a TypeScript program", async (t) => {
-      const clean = await configuration(lab());
-      const connection = labConnection(lab());
-      const address = { ip: lab().floatingAddress, cidrNetmask: 24 };
-      const yaml = await makeYamlProject(t, lab(), "back", {
-        resources: { smtp: { type: "pacemaker:SmtpStack", properties: { connection, ...address } } },
-      });
-      succeeded(await yaml.up());
-      const file = join(yaml.dir, "state.json");
-      const stack = ["--stack", "test", "--file", file];
-      succeeded(await yaml.pulumi(["stack", "export", "--show-secrets", ...stack]));
-      const project = await makeProject(t, lab(), {
-        program: `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask });`,
-        name: "back",
-      });
-      succeeded(await project.pulumi(["stack", "import", ...stack]));
-      const version = await epoch(lab());
-      const { changes } = succeeded(await project.up());
-      assert.deepEqual([changes.create, changes.delete, changes.replace], [undefined, undefined, undefined]);
-      assert.equal(await epoch(lab()), version);
-      await smtpStack.serves(lab());
-      nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
-      succeeded(await project.destroy());
-      await smtpStack.isGone(lab(), clean);
-    });
-
-    test("has packages for Python and Node.js", async (t) => {
-      const project = await makeYamlProject(t, lab(), "packages", { resources: {} });
-      const { generators } = await ensureLanguages(console.log);
-      project.env.PATH = pathWith(generators, project.env.PATH);
-      const plugin = join(pluginFolder(), "pulumi-resource-pacemaker");
-      for (const language of ["python", "nodejs"])
-        succeeded(
-          await project.pulumi([
-            ...["package", "gen-sdk", plugin, "--language", language],
-            ...["--out", join(project.dir, "sdk")],
-          ]),
-        );
-      const python = join(project.dir, "sdk/python/pulumi_pacemaker");
-      execFileSync("python3", ["-m", "compileall", "-q", python]);
-      assert.match(
-        readFileSync(join(python, "smtp_stack.py"), "utf8"),
-        /cidr_netmask: pulumi\.Input\[_builtins\.int\],/,
-      );
-      assert.match(
-        readFileSync(join(project.dir, "sdk/nodejs/smtpStack.ts"), "utf8"),
-        /Postfix behind a floating address/,
-      );
-    });
+    const python = join(project.dir, "sdk/python/pulumi_pacemaker");
+    execFileSync("python3", ["-m", "compileall", "-q", python]);
+    assert.match(readFileSync(join(python, "smtp_stack.py"), "utf8"), /cidr_netmask: pulumi\.Input\[_builtins\.int\],/);
+    assert.match(
+      readFileSync(join(project.dir, "sdk/nodejs/smtpStack.ts"), "utf8"),
+      /Postfix behind a floating address/,
+    );
   });
+});

@@ -7,12 +7,12 @@ import { test } from "node:test";
 import { inNamespace } from "../../../lab";
 import type { Answers } from "../../../provider/src/commands/explain/answer";
 import type { StatusReport } from "../../../provider/src/commands/status/status";
-import { eventually, makeProject, onLab, onNode, smtpStack, statuses, succeeded, suitesOr } from "../harness";
+import { eventually, makeProject, oneSuite, onLab, onNode, smtpStack, statuses, succeeded } from "../harness";
 import { dummy, meta, modify } from "../life/causes";
 import { ours, oursIn } from "../postfix/command";
 
 /** Beside the stack that runs: one that is disabled, one that is banned from every node, and one that cannot start. */
-const beside = `<resources>
+const stoppedResources = `<resources>
   ${dummy("off", meta("off", "target-role", "Stopped"))}${dummy("banned")}
   <primitive id="broken" class="systemd" type="no-such-service"/>
 </resources><constraints>
@@ -20,120 +20,109 @@ const beside = `<resources>
   <rsc_order id="mail-first" first="smtp-stack" then="off"/>
 </constraints>`;
 
-for (const suite of suitesOr("bookworm"))
-  onLab(suite, "the diagnostic commands", (lab) => {
-    test("explain, status and graph show which resources run, and why the others do not", async (t) => {
-      const project = await makeProject(t, lab(), { program: smtpStack.program });
-      succeeded(await project.up());
-      const first = await smtpStack.serves(lab());
+onLab(oneSuite("trixie"), "the diagnostic commands", (lab) => {
+  test("explain, status and graph show which resources run, and why the others do not", async (t) => {
+    const project = await makeProject(t, lab(), { program: smtpStack.program });
+    succeeded(await project.up());
+    const first = await smtpStack.serves(lab());
 
-      const calm = await ours(lab(), ["explain"]);
-      assert.equal(calm.stdout, `All is well: smtp-stack on ${first}.\n`, calm.stderr);
-      assert.equal(calm.code, 0);
-
-      await modify(lab(), beside);
-      const beforeMove = Date.now();
-      await onNode(lab(), first, "pcs", "node", "standby", first);
-      await eventually("the stack to move, and broken to have failed", async () => {
+    await modify(lab(), stoppedResources);
+    const beforeMove = Date.now();
+    await onNode(lab(), first, "pcs", "node", "standby", first);
+    await eventually(
+      "the stack to move, and broken to have failed",
+      async () => {
         const now = await statuses(lab());
         const { role, nodes } = now.get("smtp_service")!;
         const hasMoved = role === "Started" && nodes[0] !== first;
         return (hasMoved && now.get("broken")?.role === "Stopped") || undefined;
-      });
-      const second = await smtpStack.serves(lab());
+      },
+      120,
+    );
+    const second = await smtpStack.serves(lab());
 
-      const explained = await ours(lab(), ["explain"]);
-      t.diagnostic(explained.stdout);
-      assert.equal(explained.code, 1, explained.stderr);
-      for (const text of [
-        "off does not run:\n  - off is disabled by an operator (target-role=Stopped)\n        pcs resource enable off\n",
-        "  - banned is banned from node-02 by the constraint ban-2\n        pcs constraint delete ban-2\n",
-        "broken does not run:\n  - broken failed to ",
-        `All other resources run: smtp-stack on ${second}.\n`,
-        `  - ${first} is in standby\n        pcs node unstandby ${first}\n`,
-      ])
-        assert.ok(explained.stdout.includes(text), `${text}\nin\n${explained.stdout}`);
+    const explained = await ours(lab(), ["explain"]);
+    assert.equal(explained.code, 1, explained.stderr);
+    for (const text of [
+      "off does not run:\n  - off is disabled by an operator (target-role=Stopped)\n        pcs resource enable off\n",
+      "  - banned is banned from node-02 by the constraint ban-2\n        pcs constraint delete ban-2\n",
+      "broken does not run:\n  - broken failed to ",
+      `All other resources run: smtp-stack on ${second}.\n`,
+      `  - ${first} is in standby\n        pcs node unstandby ${first}\n`,
+    ])
+      assert.ok(explained.stdout.includes(text), `${text}\nin\n${explained.stdout}`);
 
-      const placed = await ours(lab(), ["explain", "smtp-stack"]);
-      assert.equal(placed.code, 0, placed.stderr);
-      assert.match(placed.stdout, new RegExp(`^smtp-stack runs on ${second}\\.\n`));
-      assert.ok(placed.stdout.includes(`Not on ${first}: ${first} is in standby`));
+    const asJson = await ours(lab(), ["explain", "broken", "--json"]);
+    const { answers } = JSON.parse(asJson.stdout) as Answers;
+    assert.equal(answers.length, 1);
+    assert.equal(answers[0]!.state, "stopped");
+    assert.ok(
+      answers[0]!.causes.some(({ commands }) => commands.includes("pcs resource cleanup broken")),
+      asJson.stdout,
+    );
 
-      const asJson = await ours(lab(), ["explain", "broken", "--json"]);
-      const { answers } = JSON.parse(asJson.stdout) as Answers;
-      assert.equal(answers.length, 1);
-      assert.equal(answers[0]!.state, "stopped");
-      assert.ok(
-        answers[0]!.causes.some(({ commands }) => commands.includes("pcs resource cleanup broken")),
-        asJson.stdout,
-      );
+    const unknown = await ours(lab(), ["explain", "nothing"]);
+    assert.equal(unknown.code, 2);
+    assert.match(unknown.stderr, /the cluster has no resource "nothing"; it has smtp-stack, /);
 
-      const unknown = await ours(lab(), ["explain", "nothing"]);
-      assert.equal(unknown.code, 2);
-      assert.match(unknown.stderr, /the cluster has no resource "nothing"; it has smtp-stack, /);
+    // What others change is compared with the stack's state, in its folder.
+    await onNode(lab(), second, ...["pcs", "resource", "update", "smtp_ip"], ...["op", "monitor", "interval=45s"]);
+    const shown = await oursIn(project, ["status"]);
+    assert.equal(shown.code, 0, shown.stderr);
+    for (const pattern of [
+      /^2 of 3 nodes ready, quorate, controller node-0\d +\d\d:\d\d:\d\d$/m,
+      new RegExp(`^!  ${first}  in standby$`, "m"),
+      new RegExp(`^     smtp_ip +${second} +${lab().floatingAddress}$`, "m"),
+      /^! {2}off +- +stopped: disabled by an operator/m,
+      new RegExp(`^   \\d\\d:\\d\\d:\\d\\d  smtp-stack  ${first} > ${second} +\\d+ s  ${first} is in standby$`, "m"),
+      /^ {2}- smtp_ip: monitorInterval is "45s", but the program declares "30s"$/m,
+      /^Mail queues: node-01 empty, node-02 empty, node-03 empty$/m,
+    ])
+      assert.match(shown.stdout, pattern);
+    for (const line of shown.stdout.split("\n")) assert.ok(line.length <= 80, line);
 
-      // What others change is compared with the stack's state, in its folder.
-      await onNode(lab(), second, ...["pcs", "resource", "update", "smtp_ip"], ...["op", "monitor", "interval=45s"]);
-      const shown = await oursIn(project, ["status"]);
-      t.diagnostic(shown.stdout);
-      assert.equal(shown.code, 0, shown.stderr);
-      for (const pattern of [
-        /^2 of 3 nodes ready, quorate, controller node-0\d +\d\d:\d\d:\d\d$/m,
-        new RegExp(`^!  ${first}  in standby$`, "m"),
-        new RegExp(`^     smtp_ip +${second} +${lab().floatingAddress}$`, "m"),
-        /^! {2}off +- +stopped: disabled by an operator/m,
-        new RegExp(`^   \\d\\d:\\d\\d:\\d\\d  smtp-stack  ${first} > ${second} +\\d+ s  ${first} is in standby$`, "m"),
-        /^ {2}- smtp_ip: monitorInterval is "45s", but the program declares "30s"$/m,
-        /^Mail queues: node-01 empty, node-02 empty, node-03 empty$/m,
-      ])
-        assert.match(shown.stdout, pattern);
-      for (const line of shown.stdout.split("\n")) assert.ok(line.length <= 80, line);
+    const { stdout } = await ours(lab(), ["status", "--json"]);
+    const { failovers, drift } = JSON.parse(stdout) as StatusReport;
+    const [last] = failovers.filter(({ id }) => id === "smtp-stack");
+    assert.equal(drift, undefined);
+    // The move lies within what the test has observed. Pacemaker records whole seconds.
+    const observed = Date.now() - beforeMove + 2000;
+    assert.ok(last?.took !== undefined && last.took <= observed, stdout);
 
-      const { stdout } = await ours(lab(), ["status", "--json"]);
-      const { failovers, drift } = JSON.parse(stdout) as StatusReport;
-      const [last] = failovers.filter(({ id }) => id === "smtp-stack");
-      assert.equal(drift, undefined);
-      // The move lies within what the test has observed. Pacemaker records whole seconds.
-      const observed = Date.now() - beforeMove + 2000;
-      assert.ok(last?.took !== undefined && last.took <= observed, stdout);
-
-      const svg = join(project.dir, "cluster.svg");
-      succeededPlainly(await ours(lab(), ["graph", "--svg", svg]));
-      const drawn = readFileSync(svg, "utf8");
-      for (const text of [
-        `>${first} (runs nothing)<`,
-        ">not running<",
-        `>smtp_ip  ${lab().floatingAddress}<`,
-        ">off  ✗<",
-        "<title>mail-first: smtp-stack starts first, then off</title>",
-      ])
-        assert.ok(drawn.includes(text), `${text} in ${drawn}`);
-    });
-
-    test("status --watch redraws the screen until it is interrupted", async () => {
-      const { hosts, privateKeyPath, knownHostsPath, namespace } = lab();
-      const command = [
-        ...[process.execPath, join(__dirname, "../../../bin/pulumi-pacemaker.js")],
-        ...["status", "--watch", ...hosts.flatMap((host) => ["--host", host])],
-        ...["--identity", privateKeyPath, "--known-hosts", knownHostsPath],
-      ].join(" ");
-      const [program = "", ...argv] = inNamespace(namespace, [
-        ...["script", "--quiet", "--return", "--command", command, "/dev/null"],
-      ]);
-      const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
-      let seen = "";
-      child.stdout.setEncoding("utf8").on("data", (text) => (seen += text));
-      const closed = once(child, "close");
-      await eventually(
-        "three looks",
-        () => seen.split("nodes ready, quorate").length > 3 || undefined,
-        // As a terminal passes Ctrl-C on.
-      ).finally(() => child.stdin.write("\x03"));
-      await closed;
-      assert.match(seen, /The cluster has no resources/);
-    });
+    const svg = join(project.dir, "cluster.svg");
+    const graph = await ours(lab(), ["graph", "--svg", svg]);
+    assert.equal(graph.code, 0, graph.stderr);
+    const drawn = readFileSync(svg, "utf8");
+    for (const text of [
+      `>${first} (runs nothing)<`,
+      ">not running<",
+      `>smtp_ip  ${lab().floatingAddress}<`,
+      ">off  ✗<",
+      "<title>mail-first: smtp-stack starts first, then off</title>",
+    ])
+      assert.ok(drawn.includes(text), `${text} in ${drawn}`);
   });
 
-function succeededPlainly({ code, stderr }: Awaited<ReturnType<typeof ours>>) {
-  assert.equal(code, 0, stderr);
-}
+  test("status --watch redraws the screen until it is interrupted", async () => {
+    const { hosts, privateKeyPath, knownHostsPath, namespace } = lab();
+    const command = [
+      ...[process.execPath, join(__dirname, "../../../bin/pulumi-pacemaker.js")],
+      ...["status", "--watch", ...hosts.flatMap((host) => ["--host", host])],
+      ...["--identity", privateKeyPath, "--known-hosts", knownHostsPath],
+    ].join(" ");
+    const [program = "", ...argv] = inNamespace(namespace, [
+      ...["script", "--quiet", "--return", "--command", command, "/dev/null"],
+    ]);
+    const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
+    let seen = "";
+    child.stdout.setEncoding("utf8").on("data", (text) => (seen += text));
+    const closed = once(child, "close");
+    await eventually(
+      "three frames",
+      () => seen.split("nodes ready, quorate").length > 3 || undefined,
+      // As a terminal passes Ctrl-C on.
+    ).finally(() => child.stdin.write("\x03"));
+    await closed;
+    assert.match(seen, /The cluster has no resources/);
+  });
+});

@@ -20,4 +20,3 @@ export { shareFolder } from "./share";
 export { smtpStack } from "./stack";
 export { bothSuites, oneSuite, onlyOn } from "./suites";
 export { during, eventually } from "./wait";
-export { wholeLife } from "./wholeLife";

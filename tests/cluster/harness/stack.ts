@@ -59,8 +59,7 @@ async function serves(lab: Lab, asked?: string): Promise<string> {
   const found = await addresses(lab, node);
   assert.ok(found.includes(address), `${node} holds ${found.join(", ")}`);
   assert.ok(await listens(lab, node, 25), `port 25 is closed on ${node}`);
-  const said = await banner(lab);
-  assert.match(said, new RegExp(`^220 ${node}\\.`));
+  assert.match(await banner(lab), new RegExp(`^220 ${node}\\.`));
   return node;
 }
 

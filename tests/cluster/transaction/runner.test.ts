@@ -18,7 +18,7 @@ import {
   type PcsCommand,
 } from "../../../provider/src/pcs/commands";
 import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/marks/staged";
-import { cibText, eventually, onLab, onNode, suitesOr } from "../harness";
+import { bothSuites, cibText, eventually, freshLab, oneSuite, onNode } from "../harness";
 import { differenceOf, stageOn } from "./staging";
 
 const primitive = (id: string, more = ""): string =>
@@ -37,7 +37,7 @@ const waiting =
   `<nvpair id="waiting-mark" name="pulumi-staged" value="five"/></meta_attributes>`;
 
 /** Returns the lab's CIB with resources, constraints and tags that the provider did not create. */
-async function furnished(lab: Lab): Promise<string> {
+async function populatedCib(lab: Lab): Promise<string> {
   const empty = await cibText(lab);
   const cib = empty
     .replace(
@@ -189,18 +189,16 @@ const refused: Record<string, PcsCommand> = {
   "an id that is none": createPrimitive(ip("$(id) '", "192.0.2.25")),
 };
 
-for (const suite of suitesOr("trixie"))
-  onLab(suite, "pcs commands in one process", (lab) => {
+// The runner loads the modules of pcs, which differ between the releases. All subtests work on copies of the CIB.
+for (const suite of bothSuites("trixie"))
+  test(`pcs commands in one process (${suite})`, async (t) => {
+    const lab = await freshLab(t, suite);
+    const cib = await populatedCib(lab);
+
     for (const [what, commands] of Object.entries(batches))
-      test(`${what}: the runner produces the same CIB diff as separate pcs processes`, async (t) => {
-        const cib = await furnished(lab());
-        const at = Date.now();
-        const runner = await stageOn(lab(), cib, commands, "python");
-        const between = Date.now();
-        const ordinary = await stageOn(lab(), cib, commands, "shell");
-        t.diagnostic(
-          `${commands.length} commands: ${between - at} ms in one process, ${Date.now() - between} ms by ordinary calls`,
-        );
+      await t.test(`${what}: the runner produces the same CIB diff as separate pcs processes`, async () => {
+        const runner = await stageOn(lab, cib, commands, "python");
+        const ordinary = await stageOn(lab, cib, commands, "shell");
         const calls = commands.filter(([word]) => word !== "cibadmin").length;
         assert.deepEqual(runner.calls, Array(calls).fill("forked"));
         assert.deepEqual(ordinary.calls, Array(calls).fill("ordinary"));
@@ -208,103 +206,115 @@ for (const suite of suitesOr("trixie"))
         assert.equal(differenceOf(runner), differenceOf(ordinary));
       });
 
-    test("similar create commands reuse the first result as a template, and produce the same CIB diff as pcs", async () => {
-      const cib = await furnished(lab());
-      const { commands, calls } = alike;
-      const runner = await stageOn(lab(), cib, commands, "python");
-      const ordinary = await stageOn(lab(), cib, commands, "shell");
-      assert.deepEqual(runner.calls, Array(calls).fill("forked"));
-      assert.equal(differenceOf(runner), differenceOf(ordinary));
+    await t.test(
+      "similar create commands reuse the first result as a template, and produce the same CIB diff as pcs",
+      async () => {
+        const { commands, calls } = alike;
+        const runner = await stageOn(lab, cib, commands, "python");
+        const ordinary = await stageOn(lab, cib, commands, "shell");
+        assert.deepEqual(runner.calls, Array(calls).fill("forked"));
+        assert.equal(differenceOf(runner), differenceOf(ordinary));
+      },
+    );
+
+    if (suite !== oneSuite("trixie")) return;
+
+    await t.test(
+      "similar update commands reuse the first result as a template, and produce the same CIB diff as pcs",
+      async () => {
+        const { commands, calls } = changedAlike;
+        const runner = await stageOn(lab, cib, commands, "python");
+        const ordinary = await stageOn(lab, cib, commands, "shell");
+        assert.equal(differenceOf(runner), differenceOf(ordinary));
+        assert.deepEqual(runner.calls, Array(calls).fill("forked"));
+      },
+    );
+
+    await t.test("deleting an unreferenced primitive produces the same CIB diff as pcs resource delete", async () => {
+      for (const id of ["waiting", "service"]) {
+        const [ours, byPcs] = [deleteUnreferencedPrimitive(id), deleteResource(id)];
+        const difference = differenceOf(await stageOn(lab, cib, [ours]));
+        assert.match(difference, new RegExp(`operation="delete" path="[^"]*${id}`));
+        assert.equal(difference, differenceOf(await stageOn(lab, cib, [byPcs], "shell")));
+      }
     });
 
-    test("similar update commands reuse the first result as a template, and produce the same CIB diff as pcs", async () => {
-      const cib = await furnished(lab());
-      const { commands, calls } = changedAlike;
-      const runner = await stageOn(lab(), cib, commands, "python");
-      const ordinary = await stageOn(lab(), cib, commands, "shell");
-      assert.equal(differenceOf(runner), differenceOf(ordinary));
-      assert.deepEqual(runner.calls, Array(calls).fill("forked"));
-    });
-
-    test("an update to a duplicate IP address is refused, even after similar update commands", async () => {
-      const cib = await furnished(lab());
+    await t.test("an update to a duplicate IP address is refused, even after similar update commands", async () => {
       const commands = [
         setOptions("a", { ip: "192.0.2.31" }),
         setOptions("b", { ip: "192.0.2.32" }),
         setOptions("c", { ip: "192.0.2.32" }),
       ];
-      const { staged } = await stageOn(lab(), cib, commands);
+      const { staged } = await stageOn(lab, cib, commands);
       assert.ok("refusedCommand" in staged);
       assert.equal(staged.refusedCommand, 2);
     });
 
-    test("a primitive is not used as a template if pcs had to choose other ids for its child elements", async () => {
-      const cib = await furnished(lab());
-      const commands = ["new_ip", "x1", "x2"].map((id, index) => createPrimitive(ip(id, `192.0.2.${30 + index}`)));
-      const runner = await stageOn(lab(), cib, commands);
-      assert.equal(runner.calls.length, 2);
-      const ordinary = await stageOn(lab(), cib, commands, "shell");
-      assert.equal(differenceOf(runner), differenceOf(ordinary));
-    });
+    await t.test(
+      "a primitive is not used as a template if pcs had to choose other ids for its child elements",
+      async () => {
+        const commands = ["new_ip", "x1", "x2"].map((id, index) => createPrimitive(ip(id, `192.0.2.${30 + index}`)));
+        const runner = await stageOn(lab, cib, commands);
+        assert.equal(runner.calls.length, 2);
+        const ordinary = await stageOn(lab, cib, commands, "shell");
+        assert.equal(differenceOf(runner), differenceOf(ordinary));
+      },
+    );
 
-    test("a new primitive with a duplicate IP address is refused, even after similar create commands", async () => {
-      const cib = await furnished(lab());
-      const commands = [
-        createPrimitive(ip("x1", "192.0.2.31")),
-        createPrimitive(ip("x2", "192.0.2.32")),
-        createPrimitive(ip("x3", "192.0.2.31")),
-      ];
-      const { staged } = await stageOn(lab(), cib, commands);
-      assert.ok("refusedCommand" in staged);
-      assert.equal(staged.refusedCommand, 2);
-    });
+    await t.test(
+      "a new primitive with a duplicate IP address is refused, even after similar create commands",
+      async () => {
+        const commands = [
+          createPrimitive(ip("x1", "192.0.2.31")),
+          createPrimitive(ip("x2", "192.0.2.32")),
+          createPrimitive(ip("x3", "192.0.2.31")),
+        ];
+        const { staged } = await stageOn(lab, cib, commands);
+        assert.ok("refusedCommand" in staged);
+        assert.equal(staged.refusedCommand, 2);
+      },
+    );
 
-    test("deleting an unreferenced primitive produces the same CIB diff as pcs resource delete", async () => {
-      const cib = await furnished(lab());
-      for (const id of ["waiting", "service"]) {
-        const [ours, byPcs] = [deleteUnreferencedPrimitive(id), deleteResource(id)];
-        const difference = differenceOf(await stageOn(lab(), cib, [ours]));
-        assert.match(difference, new RegExp(`operation="delete" path="[^"]*${id}`));
-        assert.equal(difference, differenceOf(await stageOn(lab(), cib, [byPcs], "shell")));
-      }
-    });
+    await t.test(
+      "the runner is reused between stagings, is replaced after it is killed, and removes its folder when idle",
+      async () => {
+        const node = lab.nodes[0]!.name;
+        const home = "/tmp/pacemaker-of-a-test";
+        const sh = (text: string) => onNode(lab, node, "/bin/sh", "-c", text);
+        const stage = async (name: string): Promise<string> => {
+          const commands = [setMeta("a", { [name]: "1" })];
+          const staging = await stageOn(lab, cib, commands, "python", "of-a-test");
+          assert.match(differenceOf(staging), new RegExp(`name="${name}"`));
+          return sh(`cat ${home}/pid`);
+        };
+        const first = await stage("first");
+        assert.equal(await stage("second"), first);
+        assert.equal(await sh(`stat -c %a ${home}`), "700\n");
+        await sh(`kill -KILL ${first.trim()} $(pgrep -P ${first.trim()})`);
+        assert.notEqual(await stage("third"), first);
+        // Kill only the child process. The next staging must replace the runner and still succeed.
+        await sh(`kill -KILL $(pgrep -P "$(cat ${home}/pid)")`);
+        await stage("fourth");
+        await eventually("the runner to go", async () =>
+          (await sh(`ls -d ${home} 2>/dev/null || true`)) === "" ? true : undefined,
+        );
+      },
+    );
 
-    test("the runner is reused between stagings, is replaced after it is killed, and removes its folder when idle", async () => {
-      const cib = await furnished(lab());
-      const node = lab().nodes[0]!.name;
-      const home = "/tmp/pacemaker-of-a-test";
-      const sh = (text: string) => onNode(lab(), node, "/bin/sh", "-c", text);
-      const stage = async (name: string): Promise<string> => {
-        const commands = [setMeta("a", { [name]: "1" })];
-        const staging = await stageOn(lab(), cib, commands, "python", "of-a-test");
-        assert.match(differenceOf(staging), new RegExp(`name="${name}"`));
-        return sh(`cat ${home}/pid`);
-      };
-      const first = await stage("first");
-      assert.equal(await stage("second"), first);
-      assert.equal(await sh(`stat -c %a ${home}`), "700\n");
-      await sh(`kill -KILL ${first.trim()} $(pgrep -P ${first.trim()})`);
-      assert.notEqual(await stage("third"), first);
-      // Kill only the child process. The next staging must replace the runner and still succeed.
-      await sh(`kill -KILL $(pgrep -P "$(cat ${home}/pid)")`);
-      await stage("fourth");
-      await eventually("the runner to go", async () =>
-        (await sh(`ls -d ${home} 2>/dev/null || true`)) === "" ? true : undefined,
-      );
-    });
-
-    test("a command that pcs refuses fails the batch with the same error as in a separate pcs process", async () => {
-      const cib = await furnished(lab());
-      const good = setMeta("a", { good: "1" });
-      for (const [what, command] of Object.entries(refused)) {
-        const commands = [good, command, good];
-        const { staged, calls } = await stageOn(lab(), cib, commands);
-        const ordinary = await stageOn(lab(), cib, commands, "shell");
-        assert.deepEqual(staged, ordinary.staged, what);
-        assert.ok("refusedCommand" in staged, what);
-        assert.equal(staged.refusedCommand, 1, what);
-        // The error must come from a separate pcs process, not from the runner.
-        assert.equal(calls.at(-1), "ordinary", what);
-      }
-    });
+    await t.test(
+      "a command that pcs refuses fails the batch with the same error as in a separate pcs process",
+      async () => {
+        const good = setMeta("a", { good: "1" });
+        for (const [what, command] of Object.entries(refused)) {
+          const commands = [good, command, good];
+          const { staged, calls } = await stageOn(lab, cib, commands);
+          const ordinary = await stageOn(lab, cib, commands, "shell");
+          assert.deepEqual(staged, ordinary.staged, what);
+          assert.ok("refusedCommand" in staged, what);
+          assert.equal(staged.refusedCommand, 1, what);
+          // The error must come from a separate pcs process, not from the runner.
+          assert.equal(calls.at(-1), "ordinary", what);
+        }
+      },
+    );
   });

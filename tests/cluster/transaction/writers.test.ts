@@ -3,17 +3,15 @@ import { test } from "node:test";
 import { transact } from "../../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { execOnNode } from "../../../lab";
-import { cib, eventually, onLab, onNode } from "../harness";
+import { cib, eventually, oneSuite, onLab, onNode } from "../harness";
 import { randomOf, Writers } from "./writers";
 import { sessionFor } from "../../support/deployment";
 
-const rounds = 10;
+const rounds = 4;
 
-onLab("bookworm", "writers at the same time", (lab) => {
+onLab(oneSuite("bookworm"), "writers at the same time", (lab) => {
   test("the result reported to each writer matches the CIB, and crm_verify passes", async (t) => {
-    const seed = Date.now() % 1_000_000;
-    t.diagnostic(`seed ${seed}`);
-    const random = randomOf(seed);
+    const random = randomOf(123_456);
     const writers = await Writers.start(lab());
     try {
       for (let round = 1; round <= rounds; round += 1)

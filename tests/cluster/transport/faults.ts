@@ -34,6 +34,9 @@ interface Fault {
   make(): Promise<{ address: string; key?: string; undo(): Promise<unknown> }>;
 }
 
+/** Kills the processes that serve a node's SSH connections. Their name differs between the releases. */
+const killSshSessions = `kill -KILL $(ss -Htnp state established '( sport = :22 )' | grep -o 'pid=[0-9]*' | cut -d= -f2 | sort -u)`;
+
 const seconds = (since: number): number => (performance.now() - since) / 1000;
 
 /** @param quick only what does not take long: one fault of a stage, and nobody waits without another host */
@@ -322,7 +325,7 @@ export async function measure(
     await during(
       "its sshd is killed under a running command",
       async () => {
-        await onNode(lab, first.name, "pkill", "-KILL", "-f", "^sshd: root");
+        await onNode(lab, first.name, "sh", "-ec", killSshSessions);
         await new Promise((resolve) => setTimeout(resolve, 100));
       },
       async () => undefined,

@@ -1,38 +1,9 @@
-/** The lab of the tests of the transport, and what they do to its nodes. */
+/** What the tests of the transport do to a lab's nodes. */
 import { spawn } from "node:child_process";
-import { after, before, describe } from "node:test";
 import { readFileSync } from "node:fs";
-import { execOnNode, inNamespace, labReset, requireLab, type Lab } from "../../../lab";
+import { execOnNode, inNamespace, type Lab } from "../../../lab";
 import { listen, type Listener } from "../../ssh/fake";
-import { bringUp, onNode } from "../harness";
-
-/** A lab that is up already and shall be used instead of the tests' own. */
-const given = process.env.PACEMAKER_TRANSPORT_LAB;
-
-async function bring(): Promise<Lab> {
-  if (given) return requireLab(given);
-  return bringUp("bookworm");
-}
-
-/** Tests on one lab, which is as after an installation before the first and after the last of them, not in between. */
-export function onTransportLab(what: string, tests: (lab: () => Lab) => void): void {
-  describe(what, { concurrency: false }, () => {
-    let found: Lab | undefined;
-    const lab = (): Lab => {
-      if (!found) throw new Error("The lab is not up.");
-      return found;
-    };
-    before(
-      async () => {
-        found = await bring();
-        await labReset(found);
-      },
-      { timeout: 12 * 60_000 },
-    );
-    tests(lab);
-    after(() => (found ? labReset(found) : undefined), { timeout: 120_000 });
-  });
-}
+import { onNode } from "../harness";
 
 /** The text of the lab's key for logging in as root, operator or deploy. */
 export function privateKey(lab: Lab): string {

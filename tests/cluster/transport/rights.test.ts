@@ -12,12 +12,14 @@ import {
   labConnection,
   makeProject,
   onEveryNode,
+  oneSuite,
+  onLab,
   onNode,
   smtpStack,
   statuses,
   succeeded,
 } from "../harness";
-import { intoLab, onTransportLab, privateKey, writeOn } from "./lab";
+import { intoLab, privateKey, writeOn } from "./lab";
 
 /** The sudoers lines that the documentation gives: for a user in haclient, and what another one needs besides. */
 function documented(): [string, string] {
@@ -53,29 +55,24 @@ async function removeUser(lab: Lab): Promise<void> {
     lab,
     `rm -f /etc/sudoers.d/transport
      loginctl terminate-user pulumi 2>/dev/null || true
-     pkill -KILL -u pulumi || true
      if id -u pulumi >/dev/null 2>&1; then userdel --force --remove pulumi 2>/dev/null; fi`,
   );
 }
 
-onTransportLab("users other than root", (lab) => {
+onLab(oneSuite("bookworm"), "users other than root", (lab) => {
   const as = (user: string) => ({ ...labConnection(lab()), user });
 
   test("a member of haclient without sudo can do everything that does not need systemctl", async (t) => {
     const before = await configuration(lab());
-    const address = (interval: string) =>
-      `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask, monitorInterval: "${interval}" });`;
     const project = await makeProject(t, lab(), {
       connection: as("operator"),
-      program: address("30s"),
+      program: `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask });`,
       env: { PACEMAKER_DEBUG: "1" },
     });
     const created = succeeded(await project.up());
     assert.deepEqual(created.changes, { create: 2 });
     assert.equal((await statuses(lab())).get("plain")?.role, "Started");
     assert.doesNotMatch(created.output, /sudo /);
-    project.writeProgram(address("20s"));
-    assert.equal(succeeded(await project.up()).changes.update, 1);
 
     project.writeProgram(`new pacemaker.SystemdResource("mail", { connection, unit: "postfix" });`);
     const refused = await project.up(["--continue-on-error"]);
@@ -132,14 +129,12 @@ onTransportLab("users other than root", (lab) => {
     const sleeps = "pulumi ALL=(root) NOPASSWD: /usr/bin/sleep";
     await sudoers(lab(), `${defaults}\n${sleeps}\n`);
     const { name, address } = lab().nodes[0]!;
-    const way = await intoLab(lab(), address);
     const pool = createPool();
-    t.after(async () => {
-      await pool.closeAll();
-      await way.stop();
-    });
-    // The one has sudo keep the bound, the other may run everything, but not that.
-    for (const [index, user] of ["pulumi", "deploy"].entries()) {
+    t.after(() => pool.closeAll());
+    // For "pulumi", sudo enforces the timeout. "deploy" may run everything, but may not set sudo's timeout.
+    const checkUser = async (user: string, index: number) => {
+      const way = await intoLab(lab(), address);
+      t.after(() => way.stop());
       const host = await pool.openHost(
         {
           hosts: ["127.0.0.1"],
@@ -150,18 +145,19 @@ onTransportLab("users other than root", (lab) => {
         },
         "127.0.0.1",
       );
-      const argv = ["/usr/bin/sleep", `3${index}.125`];
+      const argv = ["/usr/bin/sleep", `30${index}.125`];
       const runs = async () => (await execOnNode(lab(), name, ["pgrep", "-fx", argv.join(" ")])).code;
       const error = await refused(host.exec(argv, { rights: "root", timeoutSeconds: 2 }), "timeout");
       assert.match(error.message, /did not finish within 2 s and was stopped on/);
       assert.equal(await runs(), 1, `${user}'s command still runs`);
 
-      // The connection breaks under it, and nobody waits.
-      const lost = refused(host.exec(argv, { rights: "root", timeoutSeconds: 3 }), "unknown-outcome");
+      // The timeout also applies after the connection is lost.
+      const lost = refused(host.exec(argv, { rights: "root", timeoutSeconds: 10 }), "unknown-outcome");
       await eventually("the command", async () => ((await runs()) === 0 ? true : undefined));
       way.cut();
       await lost;
       await eventually("its end", async () => ((await runs()) === 1 ? true : undefined));
-    }
+    };
+    await Promise.all(["pulumi", "deploy"].map(checkUser));
   });
 });

@@ -6,8 +6,7 @@ import { parseStagingOutput, buildStagingScript } from "../../../provider/src/cl
 import { createPrimitive } from "../../../provider/src/pcs/commands";
 import { parseXml, type XmlElement } from "../../../provider/src/model/xml";
 import { metaAttributes } from "../../../provider/src/lifecycle/schema";
-import { cibText, configuration, onEveryNode } from "../harness";
-import { onTransportLab } from "./lab";
+import { cibText, configuration, freshLab, onEveryNode, oneSuite } from "../harness";
 
 const canary = "/tmp/pacemaker-canary";
 const hostile = [
@@ -41,11 +40,13 @@ function options(element: XmlElement, into: Map<string, string>): void {
   for (const child of element.children) options(child, into);
 }
 
-onTransportLab("hostile values through a real pcs", (lab) => {
+test("hostile values through a real pcs", async (t) => {
+  const lab = await freshLab(t, oneSuite("bookworm"));
+
   /** Stages each value on a copy of the CIB, and returns the stored values by index, except those that pcs refuses. */
   async function stored(values: readonly string[]): Promise<Map<string, string>> {
-    const node = lab().nodes[0]!.name;
-    const cib = await cibText(lab(), node);
+    const node = lab.nodes[0]!.name;
+    const cib = await cibText(lab, node);
     let left = values.map((value, index) => ({ value, index }));
     for (;;) {
       const commands = left.map(({ value, index }) =>
@@ -58,7 +59,7 @@ onTransportLab("hostile values through a real pcs", (lab) => {
         }),
       );
       const boundary = `stage-${Math.random().toString(36).slice(2)}`;
-      const { stdout, stderr } = await execOnNode(lab(), node, ["/bin/sh", "-s"], {
+      const { stdout, stderr } = await execOnNode(lab, node, ["/bin/sh", "-s"], {
         stdin: buildStagingScript(cib, commands, boundary),
         timeoutMs: 200_000,
       });
@@ -76,8 +77,8 @@ onTransportLab("hostile values through a real pcs", (lab) => {
   /** Whether input validation accepts the value. */
   const isInput = (value: string): boolean => metaAttributes.safeParse({ fake: value }).success;
 
-  test("are stored unchanged or rejected by input validation, and are never executed", async () => {
-    const before = await configuration(lab());
+  await t.test("are stored unchanged or rejected by input validation, and are never executed", async () => {
+    const before = await configuration(lab);
     // Input validation rejects the values that Pacemaker would corrupt.
     const corrupted = /\p{Cc}|[^\p{ASCII}].*[&<>]|[&<>].*[^\p{ASCII}]/u;
     const kept = hostile.filter((value) => !corrupted.test(value));
@@ -93,18 +94,21 @@ onTransportLab("hostile values through a real pcs", (lab) => {
     for (const [index, value] of found) assert.equal(value, values[Number(index)]);
     assert.equal(found.size, values.length, "pcs refused some");
 
-    const seen = await onEveryNode(lab(), `ls ${canary}* 2>/dev/null || true`);
+    const seen = await onEveryNode(lab, `ls ${canary}* 2>/dev/null || true`);
     for (const text of Object.values(seen)) assert.equal(text, "");
-    assert.equal(await configuration(lab()), before);
+    assert.equal(await configuration(lab), before);
   });
 
-  test("with a non-ASCII character before an ampersand are stored unchanged or rejected by input validation", async () => {
-    const value = "é & e";
-    const found = await stored([value]);
-    assert.ok(!isInput(value) || found.get("0") === value, found.get("0"));
-  });
+  await t.test(
+    "with a non-ASCII character before an ampersand are stored unchanged or rejected by input validation",
+    async () => {
+      const value = "é & e";
+      const found = await stored([value]);
+      assert.ok(!isInput(value) || found.get("0") === value, found.get("0"));
+    },
+  );
 
-  test("with a NUL are refused before anything is sent", () => {
+  await t.test("with a NUL are refused before anything is sent", () => {
     assert.throws(() => buildStagingScript("<cib/>", [["resource", "meta", "x", "a=\0"]], "boundary"), TypeError);
   });
 });

@@ -10,17 +10,17 @@ import { enteringCgroups, machineName, mountRoot } from "../../lab/containers";
 import { makeLabFolder } from "../../lab/folder";
 import { installTools } from "../../lab/host";
 import { cacheRoot } from "../../lab/paths";
-import { testLabName } from "./harness/labs";
+import { testLabName } from "../../tests/cluster/harness/labs";
 
 const checkout = join(__dirname, "../..");
-const say = (line: string): void => console.log(line);
+const log = (line: string): void => console.log(line);
 
 /** A lab from its beginning to its end, with what goes wrong where two nodes share a cgroup. */
 const labLife = (suite: string, unit: string): string => `
 lab up --suite ${suite}
 lab status
 on node-01 crm_mon --one-shot
-on node-02 pkill -KILL -x master
+on node-02 sh -c 'kill -KILL $(cat /var/spool/postfix/pid/master.pid)'
 until [ "$(on node-02 systemctl is-active ${unit})" = failed ]; do sleep 0.2; done
 [ "$(on node-01 systemctl is-active ${unit})" = active ]
 lab reset
@@ -58,9 +58,9 @@ StandardError=inherit
  * is booted over the machine's own files, as one that has: what it changes goes with it, and its network is its own. It is
  * a lab's node in all else, so that what takes a lab away takes it away too.
  *
- * @returns the exit code, once the service has ended, and what was said
+ * @returns the exit code, once the service has ended, and its output
  */
-async function bootOver(name: string): Promise<{ code: number; said: string }> {
+async function bootOver(name: string): Promise<{ code: number; output: string }> {
   const folder = makeLabFolder(name);
   const node = "host";
   const root = await mountRoot(name, node, "/");
@@ -84,10 +84,10 @@ async function bootOver(name: string): Promise<{ code: number; said: string }> {
       timeoutMs: 6 * 60_000,
     },
   );
-  const log = join(folder, "log");
-  const printed = existsSync(log) ? readFileSync(log, "utf8") : "";
-  const said = [printed, stdout, stderr].map((text) => text.slice(-5000));
-  return { code, said: said.join("\n") };
+  const logFile = join(folder, "log");
+  const printed = existsSync(logFile) ? readFileSync(logFile, "utf8") : "";
+  const output = [printed, stdout, stderr].map((text) => text.slice(-5000));
+  return { code, output: output.join("\n") };
 }
 
 /** A system that boots empties /tmp, or mounts another one, and the checkout may lie there. */
@@ -99,13 +99,13 @@ function keepTemporaryFiles(root: string): void {
 }
 
 test("the lab lives on a machine with systemd and unified cgroups only", { timeout: 12 * 60_000 }, async () => {
-  await installTools(say);
-  for (const suite of suites) await ensureBase(suite, say);
+  await installTools(log);
+  for (const suite of suites) await ensureBase(suite, log);
   const name = testLabName("host");
   await labDown(name);
   try {
-    const { code, said } = await bootOver(name);
-    assert.equal(code, 0, said);
+    const { code, output } = await bootOver(name);
+    assert.equal(code, 0, output);
   } finally {
     await labDown(name);
   }

@@ -4,18 +4,18 @@ import { execOnNode, type Lab } from "../../lab";
 import {
   configuration,
   epoch,
-  isFullRun,
   makeProject,
   nothingChanged,
   onEveryNode,
+  oneSuite,
   onLab,
   statuses,
   succeeded,
   whereAre,
-} from "./harness";
-import { remoteCommands } from "./life/commands";
-import { membersOf } from "./life/observe";
-import { group, programOf, type Declaration } from "./life/programs";
+} from "../../tests/cluster/harness";
+import { remoteCommands } from "../../tests/cluster/life/commands";
+import { membersOf } from "../../tests/cluster/life/observe";
+import { group, programOf, type Declaration } from "../../tests/cluster/life/programs";
 
 const groups = ["many-1", "many-2", "many-3", "many-4", "many-5"];
 const membersIn = (name: string) => ["a", "b", "c"].map((letter) => `${name}_${letter}`);
@@ -39,7 +39,7 @@ const program = programOf(
 /** As many at a time as the program has, instead of the CLI's few per processor. */
 const atOnce = ["--parallel=200"];
 
-onLab("bookworm", "a hundred resources at once", (lab) => {
+onLab(oneSuite("bookworm"), "a hundred resources at once", (lab) => {
   test("one connection a node, four channels at a time, and nothing left", async (t) => {
     const before = await configuration(lab());
     for (const [node, settings] of Object.entries(await onEveryNode(lab(), "/usr/sbin/sshd -T"))) {
@@ -94,8 +94,7 @@ onLab("bookworm", "a hundred resources at once", (lab) => {
   });
 });
 
-const isWhole = isFullRun();
-const primitives = isWhole ? 100 : 60;
+const primitives = 100;
 
 /** Resources that wait for a group, and so many constraints of them, of the four kinds. */
 const constrained = (constraints: number): Declaration[] => {
@@ -117,7 +116,7 @@ const constrained = (constraints: number): Declaration[] => {
   ];
 };
 
-onLab("bookworm", "constraints", (lab) => {
+onLab(oneSuite("bookworm"), "constraints", (lab) => {
   test("cost no remote command more than the resources that they are about", async (t) => {
     const commands: string[][] = [];
     for (const constraints of [0, primitives / 2]) {
@@ -171,7 +170,7 @@ while not os.path.exists("/run/stop-looking"):
     logins = {}
     for pid, (name, state, parent) in known.items():
         try:
-            if name == "sshd" and title(pid).startswith("sshd: root@"): logins[pid] = 0
+            if name.startswith("sshd") and title(pid).startswith(name + ": root@"): logins[pid] = 0
         except OSError: pass
     # What it has forked to run a command bears its name for a moment.
     logins = {pid: 0 for pid in logins if known[pid][2] not in logins}
