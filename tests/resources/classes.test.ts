@@ -85,6 +85,21 @@ test("a resource with an invalid placement input is not registered", async () =>
   assert.deepEqual([...registered.keys()], []);
 });
 
+test("placement inputs are refused on a group's member, and with an id that is not known immediately", () => {
+  startProgram();
+  const later = pulumi.output("later");
+  const refusals = [
+    [{ group: "g", prefers: "node-01" }, /e: prefers cannot be set on a member of a group/],
+    [{ resourceId: later, after: "a" }, /e: after needs a resourceId that is a plain string, not an Output/],
+    [{ after: later as unknown as string }, /e: after needs resources whose id is known immediately/],
+  ] as const;
+  for (const [inputs, words] of refusals)
+    assert.throws(
+      () => new FloatingIp("e", { connection: { hosts: ["192.0.2.11"] }, ip: "192.0.2.25", ...inputs }),
+      words,
+    );
+});
+
 test("the same host address behind different jump hosts counts as two clusters", async () => {
   const registered = startProgram();
   for (const [city, last] of [
