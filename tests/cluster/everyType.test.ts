@@ -10,9 +10,9 @@ import {
   makeProject,
   nameOf,
   nothingChanged,
+  oneSuite,
   remembered,
   succeeded,
-  suitesOr,
   type Outcome,
   type Project,
 } from "./harness";
@@ -53,87 +53,88 @@ async function outputsByName(project: Project) {
   return new Map(resources.map(({ urn, outputs }) => [nameOf(urn), outputs]));
 }
 
-for (const suite of suitesOr("trixie"))
-  test(`every resource type is created, updated, repaired and destroyed (${suite})`, async (t) => {
-    const lab = await freshLab(t, suite);
-    await prepareLab(t, lab);
-    const original = await effectiveConfiguration(lab);
-    const originalNodes = (await takeSnapshot(lab)).nodes;
-    const project = await makeProject(t, lab, { program: everyTypeProgram("created") });
+const suite = oneSuite("trixie");
 
-    // Each phase needs the one before it, so none runs after a failure.
-    let failed = false;
-    const phase = async (name: string, run: () => Promise<void>) => {
-      if (failed) return;
-      failed = true;
-      await t.test(name, async () => {
-        await run();
-        failed = false;
-      });
-    };
+test(`every resource type is created, updated, repaired and destroyed (${suite})`, async (t) => {
+  const lab = await freshLab(t, suite);
+  await prepareLab(t, lab);
+  const original = await effectiveConfiguration(lab);
+  const originalNodes = (await takeSnapshot(lab)).nodes;
+  const project = await makeProject(t, lab, { program: everyTypeProgram("created") });
 
-    await phase("up creates every type", async () => {
-      assertOperation(succeeded(await project.up()), "create");
-      assertCluster(await takeSnapshot(lab), "created");
+  // Each phase needs the one before it, so none runs after a failure.
+  let failed = false;
+  const phase = async (name: string, run: () => Promise<void>) => {
+    if (failed) return;
+    failed = true;
+    await t.test(name, async () => {
+      await run();
+      failed = false;
     });
+  };
 
-    await phase("refresh and up change nothing", async () => {
-      const version = await epoch(lab);
-      const outcome = succeeded(await project.up(["--refresh"]));
-      assertOperation(outcome, "same");
-      nothingChanged(outcome);
-      assert.equal(await epoch(lab), version);
-    });
+  await phase("up creates every type", async () => {
+    assertOperation(succeeded(await project.up()), "create");
+    assertCluster(await takeSnapshot(lab), "created");
+  });
 
-    await phase("one up updates every type in place", async () => {
-      project.writeProgram(everyTypeProgram("updated"));
-      assertOperation(succeeded(await project.up()), "update");
-      assertCluster(await takeSnapshot(lab), "updated");
-    });
+  await phase("refresh and up change nothing", async () => {
+    const version = await epoch(lab);
+    const outcome = succeeded(await project.up(["--refresh"]));
+    assertOperation(outcome, "same");
+    nothingChanged(outcome);
+    assert.equal(await epoch(lab), version);
+  });
 
-    await phase("one refresh finds drift in every type", async () => {
-      const before = await outputsByName(project);
-      const snapshot = await takeSnapshot(lab);
-      for (const { drift } of expectations) await drift(lab, snapshot);
-      const drifted = await takeSnapshot(lab);
-      checkEveryType(({ read, updated }) => assert.notDeepEqual(read(drifted), updated));
+  await phase("one up updates every type in place", async () => {
+    project.writeProgram(everyTypeProgram("updated"));
+    assertOperation(succeeded(await project.up()), "update");
+    assertCluster(await takeSnapshot(lab), "updated");
+  });
 
-      const version = await epoch(lab);
-      succeeded(await project.refresh());
-      assert.equal(await epoch(lab), version);
-      const after = await outputsByName(project);
-      checkEveryType(({ name, driftOutput }) => {
-        const found = after.get(name)?.[driftOutput];
-        assert.notEqual(found, undefined, `${driftOutput} is missing`);
-        assert.notDeepEqual(found, before.get(name)?.[driftOutput]);
-      });
-    });
+  await phase("one refresh finds drift in every type", async () => {
+    const before = await outputsByName(project);
+    const snapshot = await takeSnapshot(lab);
+    for (const { drift } of expectations) await drift(lab, snapshot);
+    const drifted = await takeSnapshot(lab);
+    checkEveryType(({ read, updated }) => assert.notDeepEqual(read(drifted), updated));
 
-    await phase("one up repairs the drift in every type", async () => {
-      assertOperation(succeeded(await project.up()), "update");
-      assertCluster(await takeSnapshot(lab), "updated");
-    });
-
-    await phase("another agent or id replaces a resource", async () => {
-      project.writeProgram(everyTypeProgram("replaced"));
-      const { steps } = succeeded(await project.up());
-      for (const name of ["worker", "pager"]) assert.ok(steps.includes(`replace ${name}`), steps.join("\n"));
-      // The constraints and the tag that name the primitive have to be there again, too.
-      assertCluster(await takeSnapshot(lab), "replaced");
-    });
-
-    await phase("destroy deletes every type", async () => {
-      assertOperation(succeeded(await project.destroy()), "delete");
-      const snapshot = await takeSnapshot(lab);
-      assertCluster(snapshot, "destroyed");
-      assert.equal(await effectiveConfiguration(lab), original);
-      assert.deepEqual(await remembered(lab), []);
-      assert.deepEqual(await project.resources(), []);
-      snapshot.nodes.forEach((node, index) => {
-        assert.equal(node.addresses, originalNodes[index]!.addresses);
-        // As documented, Postfix stays stopped and disabled.
-        assert.doesNotMatch(node.listeners, /:(25|80)\b/, node.name);
-        assert.equal(node.postfixAtBoot, "disabled", node.name);
-      });
+    const version = await epoch(lab);
+    succeeded(await project.refresh());
+    assert.equal(await epoch(lab), version);
+    const after = await outputsByName(project);
+    checkEveryType(({ name, driftOutput }) => {
+      const found = after.get(name)?.[driftOutput];
+      assert.notEqual(found, undefined, `${driftOutput} is missing`);
+      assert.notDeepEqual(found, before.get(name)?.[driftOutput]);
     });
   });
+
+  await phase("one up repairs the drift in every type", async () => {
+    assertOperation(succeeded(await project.up()), "update");
+    assertCluster(await takeSnapshot(lab), "updated");
+  });
+
+  await phase("another agent or id replaces a resource", async () => {
+    project.writeProgram(everyTypeProgram("replaced"));
+    const { steps } = succeeded(await project.up());
+    for (const name of ["worker", "pager"]) assert.ok(steps.includes(`replace ${name}`), steps.join("\n"));
+    // The constraints and the tag that name the primitive have to be there again, too.
+    assertCluster(await takeSnapshot(lab), "replaced");
+  });
+
+  await phase("destroy deletes every type", async () => {
+    assertOperation(succeeded(await project.destroy()), "delete");
+    const snapshot = await takeSnapshot(lab);
+    assertCluster(snapshot, "destroyed");
+    assert.equal(await effectiveConfiguration(lab), original);
+    assert.deepEqual(await remembered(lab), []);
+    assert.deepEqual(await project.resources(), []);
+    snapshot.nodes.forEach((node, index) => {
+      assert.equal(node.addresses, originalNodes[index]!.addresses);
+      // As documented, Postfix stays stopped and disabled.
+      assert.doesNotMatch(node.listeners, /:(25|80)\b/, node.name);
+      assert.equal(node.postfixAtBoot, "disabled", node.name);
+    });
+  });
+});

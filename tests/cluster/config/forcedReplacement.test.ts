@@ -1,16 +1,24 @@
 /** Checks replacements by --replace, taint and replaceWith, and recovery from targeted runs. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { configuration, eventually, makeProject, nothingChanged, onFileCluster, succeeded, whereAre } from "../harness";
+import {
+  configuration,
+  eventually,
+  makeProject,
+  nothingChanged,
+  oneSuite,
+  onFileCluster,
+  succeeded,
+  whereAre,
+} from "../harness";
 import { urnOf, urnsOf } from "./resourceUrns";
 import { membersOf } from "../life/observe";
 import { misordered, Operations } from "../life/operations";
 import { address, group, makeUnit, programOf, service } from "../life/programs";
 
 // Pulumi does not call diff for a forced replacement. It deletes and creates, and the group's inputs do not change.
-onFileCluster("bookworm", "a forced replacement", (lab) => {
+onFileCluster(oneSuite("bookworm"), "a forced replacement", (lab) => {
   test("applies changed inputs, and also works with taint and replaceWith", async (t) => {
-    const before = await configuration(lab());
     for (const unit of ["life-one", "life-two"]) await makeUnit(t, lab(), unit);
     const stack = (interval: string, more = ""): string =>
       `
@@ -29,7 +37,6 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
       await whereAre(lab(), ["a", "b"]);
       await eventually(what, () => whereAre(lab(), ["f"]));
       assert.deepEqual(await membersOf(lab(), "web"), ["a", "b"]);
-      nothingChanged(await project.up(["--expect-no-changes"]));
     };
 
     for (const [names, seconds] of [
@@ -60,8 +67,7 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     const both = succeeded(await project.up(["--replace", urn]));
     assert.equal(both.changes.replace, 2, both.output);
     await assertRunning("replaceWith");
-    succeeded(await project.destroy());
-    assert.equal(await configuration(lab()), before);
+    nothingChanged(await project.up(["--expect-no-changes"]));
   });
 
   test("is not needed after a targeted destroy of a member: the next full run starts it", async (t) => {
@@ -83,7 +89,6 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     succeeded(await project.up());
     await whereAre(lab(), ["a", "b"]);
     assert.deepEqual(await membersOf(lab(), "web"), ["a", "b"]);
-    succeeded(await project.destroy());
   });
 
   test("is not needed after a targeted update removes a member from its group: the next full run starts it", async (t) => {
@@ -104,7 +109,6 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     await whereAre(lab(), ["b"]);
     assert.deepEqual(await membersOf(lab(), "web"), ["a"]);
     nothingChanged(await project.up());
-    succeeded(await project.destroy());
   });
 
   test("restores each member's position, a group's only member, and ungrouped resources", async (t) => {

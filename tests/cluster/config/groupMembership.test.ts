@@ -6,6 +6,7 @@ import {
   epoch,
   makeProject,
   nothingChanged,
+  oneSuite,
   onFileCluster,
   statuses,
   succeeded,
@@ -15,7 +16,7 @@ import { byId, membersOf } from "../life/observe";
 import { Operations } from "../life/operations";
 import { address, group, programOf, type Declaration } from "../life/programs";
 
-onFileCluster("bookworm", "a group whose members change", (lab) => {
+onFileCluster(oneSuite("bookworm"), "a group whose members change", (lab) => {
   test("stops and starts only the affected members, in order", async (t) => {
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), { program: "" });
@@ -23,7 +24,6 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
       const operations = await Operations.watch(lab());
       project.writeProgram(programOf(...resources));
       const outcome = succeeded(await project.up());
-      t.diagnostic(`${outcome.seconds.toFixed(1)} s`);
       return { outcome, tasks: await operations.tasks(), words: await operations.words() };
     };
     const web = { group: "web" };
@@ -89,13 +89,7 @@ onFileCluster("bookworm", "a group whose members change", (lab) => {
     assert.deepEqual(await membersOf(lab(), "web2"), ["a", "c2", "b"]);
 
     // Delete the group. Its members run as separate resources.
-    const alone = await run(
-      address("a", 31),
-      address("b", 32),
-      address("c", 33, { resourceId: "c2" }),
-      ...[moving, x, both],
-    );
-    t.diagnostic(alone.words.join("; "));
+    await run(address("a", 31), address("b", 32), address("c", 33, { resourceId: "c2" }), ...[moving, x, both]);
     assert.equal(await byId(lab(), "web2"), undefined);
     for (const [id, status] of await statuses(lab())) assert.equal(status.role, "Started", id);
 

@@ -3,9 +3,9 @@ import { type Lab } from "../../../lab";
 import { cibText } from "../harness";
 import { parseCib } from "../../../provider/src/model/cib";
 
-export const database = (monitor?: string) => `
+export const database = (monitor?: string, promotedMax?: number) => `
 const db = new pacemaker.Primitive("db", { connection, agent: "ocf:pacemaker:Stateful"${monitor ? `, operations: { monitor: ${monitor} }` : ""} });
-const clone = new pacemaker.Clone("db-clone", { connection, resource: db, promotable: true });
+const clone = new pacemaker.Clone("db-clone", { connection, resource: db, promotable: true${promotedMax ? `, meta: { "promoted-max": ${promotedMax} }` : ""} });
 `;
 
 export async function monitors(lab: Lab): Promise<string[]> {

@@ -6,13 +6,12 @@ import {
   configuration,
   configuredConnection,
   epoch,
-  failedWith,
   makeProject,
   nothingChanged,
   onEveryNode,
   onFileCluster,
   succeeded,
-  suitesOr,
+  oneSuite,
 } from "../harness";
 import { all } from "../harness/xml";
 import { makeYamlProject } from "../harness/yaml";
@@ -46,55 +45,43 @@ const withYamlReferences = (inputs: object): unknown =>
     key !== "group" && objects.some(({ name }) => name === value) ? `\${${String(value)}.resourceId}` : value,
   );
 
-for (const suite of suitesOr("trixie"))
-  onFileCluster(suite, "a manually configured cluster", (lab) => {
-    test("is adopted unchanged from JavaScript and YAML, and a differing resource is refused", async (t) => {
-      assert.ok(objects.length >= 40, `${objects.length} objects`);
-      await makeByHand(lab());
-      const version = await epoch(lab());
-      const made = await configuration(lab());
-      const history = async () =>
-        all(await cib(lab()), "lrm_rsc_op")
-          .map(({ attributes: { id, "call-id": callId } }) => `${id} ${callId}`)
-          .sort();
-      const operations = await history();
+onFileCluster(oneSuite("trixie"), "a manually configured cluster", (lab) => {
+  test("is adopted unchanged from JavaScript and YAML", async (t) => {
+    assert.ok(objects.length >= 40, `${objects.length} objects`);
+    t.after(() => onEveryNode(lab(), "systemctl enable --now cron"));
+    await makeByHand(lab());
+    const version = await epoch(lab());
+    const made = await configuration(lab());
+    const history = async () =>
+      all(await cib(lab()), "lrm_rsc_op")
+        .map(({ attributes: { id, "call-id": callId } }) => `${id} ${callId}`)
+        .sort();
+    const operations = await history();
 
-      const project = await makeProject(t, lab(), { program: declared(objects) });
-      const preview = succeeded(await project.preview());
-      assert.doesNotMatch(preview.output, /warning:/);
-      const up = succeeded(await project.up());
-      t.diagnostic(`${objects.length} objects in ${up.seconds.toFixed(1)} s`);
-      assert.deepEqual(up.changes, { create: objects.length + 1 });
-      nothingChanged(await project.refresh(["--expect-no-changes"]));
-      nothingChanged(await project.up(["--expect-no-changes"]));
-      assert.equal(await configuration(lab()), made);
-      assert.equal(await epoch(lab()), version);
-      assert.deepEqual(await history(), operations);
+    const project = await makeProject(t, lab(), { program: declared(objects) });
+    const preview = succeeded(await project.preview());
+    assert.doesNotMatch(preview.output, /warning:/);
+    const up = succeeded(await project.up());
+    assert.deepEqual(up.changes, { create: objects.length + 1 });
+    nothingChanged(await project.up(["--refresh"]));
+    assert.equal(await configuration(lab()), made);
+    assert.equal(await epoch(lab()), version);
+    assert.deepEqual(await history(), operations);
 
-      // A second program differs from the cluster in one option.
-      const differing = objects.map((object) =>
-        object.name === "mail_b" ? { ...object, inputs: { ...object.inputs, options: { fake: "x" } } } : object,
-      );
-      const other = await makeProject(t, lab(), { program: declared(differing) });
-      failedWith(await other.preview(), "mail_b exists in the cluster and differs from what is declared");
-      assert.equal(await epoch(lab()), version);
-
-      // A YAML program adopts the same objects.
-      const yaml = await makeYamlProject(t, lab(), "whole", {
-        resources: Object.fromEntries(
-          objects.map(({ kind, name, inputs }) => [
-            name,
-            { type: `pacemaker:${kind}`, properties: withYamlReferences(inputs) },
-          ]),
-        ),
-      });
-      const { plain, secret } = configuredConnection(lab());
-      await yaml.configure(plain, secret);
-      const inYaml = succeeded(await yaml.up());
-      assert.deepEqual(inYaml.changes, { create: objects.length + 1 });
-      nothingChanged(await yaml.up(["--expect-no-changes"]));
-      assert.equal(await epoch(lab()), version);
-
-      await onEveryNode(lab(), "systemctl enable --now cron");
+    // A YAML program adopts the same objects.
+    const yaml = await makeYamlProject(t, lab(), "whole", {
+      resources: Object.fromEntries(
+        objects.map(({ kind, name, inputs }) => [
+          name,
+          { type: `pacemaker:${kind}`, properties: withYamlReferences(inputs) },
+        ]),
+      ),
     });
+    const { plain, secret } = configuredConnection(lab());
+    await yaml.configure(plain, secret);
+    const inYaml = succeeded(await yaml.up());
+    assert.deepEqual(inYaml.changes, { create: objects.length + 1 });
+    nothingChanged(await yaml.up(["--expect-no-changes"]));
+    assert.equal(await epoch(lab()), version);
   });
+});

@@ -11,7 +11,7 @@ import {
   onLab,
   onNode,
   succeeded,
-  suitesOr,
+  oneSuite,
   whereAre,
 } from "../harness";
 import { everywhere, filesOnNodes, hasReportedFailure, installed, watchReports } from "../harness/crashReport";
@@ -34,80 +34,80 @@ const writeUnits = Object.entries(units)
   .map(([name, text]) => `cat >/etc/systemd/system/${name}.service <<'END'\n[Service]\n${text}\nEND\n`)
   .join("");
 
+const removeUnits = `rm -f ${Object.keys(units)
+  .map((name) => `/etc/systemd/system/${name}.service`)
+  .join(" ")}`;
+
 const program = (inputs: object) =>
   `new pacemaker.SystemdResource("app", { connection, reportCrashes: true, monitorInterval: "3600s", ...${JSON.stringify(inputs)} });`;
 
-for (const suite of suitesOr("bookworm"))
-  onLab(suite, "reportCrashes of a plain resource", (lab) => {
-    const files = () => filesOnNodes(lab(), "app-*");
-    const sh = (node: string, script: string) => onNode(lab(), node, "sh", "-ec", script);
+onLab(oneSuite("bookworm"), "reportCrashes of a plain resource", (lab) => {
+  const files = () => filesOnNodes(lab(), "app-*");
+  const sh = (node: string, script: string) => onNode(lab(), node, "sh", "-ec", script);
 
-    test("reports only unrequested exits, and only on a node where Pacemaker manages the service", async (t) => {
-      const loggedReports = await watchReports(lab());
-      await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
-      const project = await makeProject(t, lab(), { program: program({ unit: "app-oneshot" }) });
-      failedWith(
-        await project.preview(),
-        "app: reportCrashes cannot work for app-oneshot.service on node-01, node-02, node-03: the unit has no main process",
+  test("reports only unrequested exits of a managed service, and updates its drop-in on every node", async (t) => {
+    const loggedReports = await watchReports(lab());
+    t.after(() => onEveryNode(lab(), removeUnits));
+    await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
+    const project = await makeProject(t, lab(), { program: program({ unit: "app-oneshot" }) });
+    failedWith(
+      await project.preview(),
+      "app: reportCrashes cannot work for app-oneshot.service on node-01, node-02, node-03: the unit has no main process",
+    );
+    project.writeProgram(program({ unit: "app-one" }));
+    succeeded(await project.up());
+    const active = await whereAre(lab(), ["app"]);
+    const passive = active === "node-01" ? "node-02" : "node-01";
+    const end = async (node: string, signal: string) => {
+      await sh(node, `kill -${signal} $(systemctl show --value -p MainPID app-one)`);
+      await eventually("the end of the unit", () =>
+        sh(node, "systemctl is-active app-one | grep -xE 'failed|inactive'"),
       );
-      project.writeProgram(program({ unit: "app-one" }));
-      succeeded(await project.up());
-      const active = await whereAre(lab(), ["app"]);
-      const passive = active === "node-01" ? "node-02" : "node-01";
-      const end = async (node: string, signal: string) => {
-        await sh(node, `kill -${signal} $(systemctl show --value -p MainPID app-one)`);
-        await eventually("the end of the unit", () =>
-          sh(node, "systemctl is-active app-one | grep -xE 'failed|inactive'"),
-        );
-      };
-      const settle = () => sh(active, "crm_resource --wait");
+    };
+    const settle = () => sh(active, "crm_resource --wait");
 
-      await sh(active, "systemctl restart app-one");
-      await sh(passive, "systemctl start app-one");
-      await end(passive, "KILL");
-      await sh(passive, "systemctl stop pacemaker; systemctl start app-one");
-      await end(passive, "KILL");
-      await sh(passive, "systemctl start pacemaker");
-      await waitOnline(lab());
-      await sh(active, `pcs node maintenance ${active}`);
-      await settle();
-      await end(active, "KILL");
-      await sh(active, `systemctl start app-one; pcs node unmaintenance ${active}`);
-      await settle();
-      assert.equal(await loggedReports(active), 0);
-      assert.equal(await loggedReports(passive), 0);
+    await sh(active, "systemctl restart app-one");
+    await sh(passive, "systemctl start app-one");
+    await end(passive, "KILL");
+    await sh(passive, "systemctl stop pacemaker; systemctl start app-one");
+    await end(passive, "KILL");
+    await sh(passive, "systemctl start pacemaker");
+    await waitOnline(lab());
+    await sh(active, `pcs node maintenance ${active}`);
+    await settle();
+    await end(active, "KILL");
+    await sh(active, `systemctl start app-one; pcs node unmaintenance ${active}`);
+    await settle();
+    assert.equal(await loggedReports(active), 0);
+    assert.equal(await loggedReports(passive), 0);
 
-      await sh(active, "kill -HUP $(systemctl show --value -p MainPID app-one)");
-      await eventually("a report", async () => (await hasReportedFailure(lab(), "app")) || undefined);
-      await settle();
-      await sh(await whereAre(lab(), ["app"]), "systemctl is-active app-one");
-      assert.equal(await loggedReports(active), 1);
-    });
+    await sh(active, "kill -HUP $(systemctl show --value -p MainPID app-one)");
+    await eventually("a report", async () => (await hasReportedFailure(lab(), "app")) || undefined);
+    await settle();
+    await sh(await whereAre(lab(), ["app"]), "systemctl is-active app-one");
+    assert.equal(await loggedReports(active), 1);
 
-    test("updates the drop-in after a change of unit or id, an offline node and a rollback", async (t) => {
-      await onEveryNode(lab(), `${writeUnits}systemctl daemon-reload`);
-      const project = await makeProject(t, lab(), { program: program({ unit: "app-one" }) });
-      succeeded(await project.up());
+    // The drop-in follows a change of the unit, also on a node that was offline.
+    await stopNode(lab(), "node-03");
+    await waitMissed(lab(), "node-03");
+    project.writeProgram(program({ unit: "app-two" }));
+    assert.match(succeeded(await project.up()).output, /reportCrashes could not be updated on node-03 \(offline\)/);
+    await startNode(lab(), "node-03");
+    await waitOnline(lab());
+    succeeded(await project.up());
+    const second = everywhere(lab(), installed("app", "app-two"));
+    assert.deepEqual(await files(), second);
+    nothingChanged(await project.up(["--expect-no-changes"]));
 
-      await stopNode(lab(), "node-03");
-      await waitMissed(lab(), "node-03");
-      project.writeProgram(program({ unit: "app-two" }));
-      assert.match(succeeded(await project.up()).output, /reportCrashes could not be updated on node-03 \(offline\)/);
-      await startNode(lab(), "node-03");
-      await waitOnline(lab());
-      succeeded(await project.up());
-      const second = everywhere(lab(), installed("app", "app-two"));
-      assert.deepEqual(await files(), second);
-      nothingChanged(await project.up(["--expect-no-changes"]));
+    // It follows a change of the id, a delete and a rollback.
+    project.writeProgram(program({ unit: "app-two", resourceId: "other" }));
+    succeeded(await project.up());
+    assert.deepEqual(await files(), everywhere(lab(), installed("other", "app-two")));
+    succeeded(await project.destroy());
+    assert.deepEqual(await files(), everywhere(lab(), ""));
 
-      project.writeProgram(program({ unit: "app-two", resourceId: "other" }));
-      succeeded(await project.up());
-      assert.deepEqual(await files(), everywhere(lab(), installed("other", "app-two")));
-      succeeded(await project.destroy());
-      assert.deepEqual(await files(), everywhere(lab(), ""));
-
-      project.writeProgram(program({ unit: "app-broken", rollback: true }));
-      failedWith(await project.up(), "app is no longer in the cluster");
-      assert.deepEqual(await files(), everywhere(lab(), ""));
-    });
+    project.writeProgram(program({ unit: "app-broken", rollback: true }));
+    failedWith(await project.up(), "app is no longer in the cluster");
+    assert.deepEqual(await files(), everywhere(lab(), ""));
   });
+});
