@@ -1,4 +1,4 @@
-/** Location rules and the verdicts on them. tests/cluster/config/wrongInputs.test.ts compares these with those of pcs. */
+/** Location rules and the verdicts on them. tests/cluster/config/invalidInputs.test.ts compares these with those of pcs. */
 
 export const validRules = [
   "#uname EQ node-01 AND (DEFINED rack OR pingd GT INTEGER -1)",
