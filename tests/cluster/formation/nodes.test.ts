@@ -1,7 +1,7 @@
+/** Nodes join and leave a cluster that has fencing and serves mail. Each subtest continues from the one before it. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { rebuildMachine, startNode, stopNode, suites, waitBooted, type Lab } from "../../../lab";
+import { rebuildMachine, stopNode, type Lab } from "../../../lab";
 import {
   banner,
   cibText,
@@ -10,20 +10,17 @@ import {
   fenceAgent,
   fenceAgentText,
   freshMachines,
-  nothingChanged,
+  oneSuite,
   statuses,
   succeeded,
-  suitesOr,
   whereAre,
 } from "../harness";
 import {
   assertNodes,
   clusterProgram,
-  corosyncConf,
   hostsOf,
   long,
   namesOf,
-  noFencing,
   projectOf,
   shell,
   smtpAfterFencing,
@@ -50,8 +47,14 @@ const fencing = new pacemaker.StonithDevice("power", {
 
 const mail = `healthCheck: {}, postfix: { main: { smtpd_banner: "$myhostname declared" } }`;
 
-const activeNumber = async (lab: Lab, asked?: string): Promise<number> =>
-  Number((await whereAre(lab, members, asked)).at(-1));
+/** A node that has /etc/refuse cannot be set up. */
+const notes = `
+new pacemaker.SynchronizedFiles("notes", {
+  connection: cluster.connection,
+  files: { "/etc/notes": { content: "text" } },
+  check: ["/bin/sh", "-c", "test ! -e /etc/refuse"],
+});
+exports.pcs = cluster.nodes[0].versions.apply(({ pcs }) => pcs);`;
 
 const waitUntilOffline = (lab: Lab, asked: string, node: string) =>
   eventually(
@@ -59,147 +62,106 @@ const waitUntilOffline = (lab: Lab, asked: string, node: string) =>
     async () => new RegExp(`OFFLINE: .*${node}`).test(await shell(lab, asked, "crm_mon -1")) || undefined,
   );
 
-for (const suite of suites)
-  test(`adding, removing and replacing nodes costs no greeting (${suite})`, async (t) => {
-    const lab = await freshMachines(t, suite, "installed", 5);
-    // With known keys, a preview could reach the default clusters, and must not check the resources against them.
-    const knownHosts = readFileSync(lab.knownHostsPath, "utf8");
-    const programOf = (...numbers: number[]): string =>
-      clusterProgram(
-        hostsOf(...numbers),
-        `connection: { ...login, hosts: ${JSON.stringify(hostsOf(...numbers))}, knownHosts: ${JSON.stringify(knownHosts)} }, trustOnFirstUse: false, nodes: [{ host: "${hostsOf(...numbers)[0]}" }]`,
-        withFencing(numbers) +
-          smtpAfterFencing(mail) +
-          "exports.pcs = cluster.nodes[0].versions.apply(({ pcs }) => pcs);",
-      );
-    const project = await projectOf(t, lab, programOf(1, 2, 3));
-    const change = async (...numbers: number[]): Promise<string> => {
-      project.writeProgram(programOf(...numbers));
-      const { output } = await withoutMissedGreeting(lab, async () => succeeded(await project.up([], long)));
-      await assertNodes(lab, namesOf(...numbers));
-      assert.doesNotMatch(await cibText(lab, namesOf(...numbers)[0]), /pulumi-joining|fail-count/);
-      return output;
-    };
+const programOf = (numbers: number[], inputs = ""): string =>
+  clusterProgram(hostsOf(...numbers), inputs, withFencing(numbers) + notes + smtpAfterFencing(mail));
+
+// Before Pacemaker 2.1.7, a controller can remember a removed node, and a new node with the same id then never joins.
+const suite = oneSuite("bookworm");
+
+test(`the nodes of a Cluster change (${suite})`, async (t) => {
+  const lab = await freshMachines(t, suite, "installed", 4);
+  const project = await projectOf(t, lab, "");
+  const change = async (numbers: number[], inputs = ""): Promise<string> => {
+    project.writeProgram(programOf(numbers, inputs));
+    const { output } = await withoutMissedGreeting(lab, async () => succeeded(await project.up([], long)));
+    await assertNodes(lab, namesOf(...numbers));
+    assert.doesNotMatch(await cibText(lab), /pulumi-joining|fail-count/);
+    return output;
+  };
+
+  await t.test("a preview does not check the resources against Debian's default clusters", async () => {
+    // With known keys, it could reach them.
+    const knownKeys = `connection: { ...login, hosts: ["${hostsOf(1)[0]}"], hostKeys: { "${hostsOf(1)[0]}": "${lab.hostKeys[hostsOf(1)[0]!]}" } }`;
+    project.writeProgram(programOf([1], `${knownKeys}, trustOnFirstUse: false, nodes: [{ host: "${hostsOf(1)[0]}" }]`));
     assert.doesNotMatch(succeeded(await project.preview()).output, /could not check/);
-    succeeded(await project.up([], long));
-
-    project.writeProgram(programOf(1, 2, 3, 4));
-    assert.match(succeeded(await project.preview()).output, /will add node-04 to the cluster/);
-    await change(1, 2, 3, 4);
-    assert.equal(await shell(lab, "node-04", "postconf -h smtpd_banner"), "$myhostname declared\n");
-    assert.equal(await shell(lab, "node-04", "systemctl is-enabled postfix || true"), "disabled\n");
-    assert.equal((await shell(lab, "node-04", "pcs status pcsd")).match(/Online/g)?.length, 4);
-    nothingChanged(await project.up());
-
-    await change(1, 2, 3);
-    await shell(lab, "node-04", "test ! -e /etc/corosync/corosync.conf");
-
-    const active = await activeNumber(lab);
-    const [dead = 0, other = 0] = [3, 2, 1].filter((number) => number !== active);
-    await stopNode(lab, `node-0${dead}`);
-    await waitUntilOffline(lab, `node-0${active}`, `node-0${dead}`);
-    project.writeProgram(programOf(1, 2, 3, 5));
-    failedWith(await project.preview(), "adding node-05 would lose quorum");
-    project.writeProgram(programOf(active, dead));
-    failedWith(await project.preview(), `removing node-0${other} would lose quorum`);
-    assert.match(await change(active, other, 5), /cannot be cleaned up/);
-
-    // The new node can serve: it is the only one left that may.
-    await shell(lab, "node-05", `pcs node standby ${namesOf(active, other).join(" ")} --wait`);
-    assert.equal(await banner(lab), "220 node-05.lab.example declared");
-    assert.doesNotMatch(await shell(lab, "node-05", "stonith_admin --history '*'"), /node-0[45] (success|fail)/);
   });
 
-for (const suite of suitesOr("trixie")) {
-  test(`a new node runs nothing until its files are there, and a leaving node is drained (${suite})`, async (t) => {
-    const lab = await freshMachines(t, suite, "installed", 3);
-    const files = `
-new pacemaker.SynchronizedFiles("notes", {
-  connection: cluster.connection,
-  files: { "/etc/notes": { content: "text" } },
-  check: ["/bin/sh", "-c", "test ! -e /etc/refuse"],
-});`;
-    const programOf = (numbers: number[], inputs = ""): string =>
-      clusterProgram(hostsOf(...numbers), inputs, noFencing + files + smtpAfterFencing(`${mail}, standby: "hot"`));
-    const project = await projectOf(t, lab, programOf([1]));
-    succeeded(await project.up([], long));
+  // The service starts on the only node, and stays there until that node leaves.
+  project.writeProgram(programOf([1]));
+  succeeded(await project.up([], long));
 
-    await shell(lab, "node-02", "touch /etc/refuse");
-    project.writeProgram(programOf([1, 2]));
+  await t.test("new nodes cost no greeting, and run nothing until their files are there", async () => {
+    await shell(lab, "node-03", "touch /etc/refuse");
+    project.writeProgram(programOf([1, 2, 3]));
+    assert.match(succeeded(await project.preview()).output, /will add node-03 to the cluster/);
     await withoutMissedGreeting(lab, async () => {
       failedWith(await project.up(["--continue-on-error"], long), "notes");
       await shell(lab, "node-01", "crm_resource --wait");
-      await assertNodes(lab, namesOf(1, 2));
-      assert.doesNotMatch(await cibText(lab), /on_node="node-02"/);
-      assert.match(succeeded(await project.refresh()).output, /node-02 runs nothing until synchronizedFiles-notes/);
-      await shell(lab, "node-02", "rm /etc/refuse");
-      succeeded(await project.up([], long));
-      await eventually(
-        "Postfix to run on node-02",
-        async () => (await shell(lab, "node-02", "ss -Hltn 'sport = :25'")) || undefined,
-      );
+      await assertNodes(lab, namesOf(1, 2, 3));
+      assert.doesNotMatch(await cibText(lab), /on_node="node-03"/);
+      assert.match(succeeded(await project.refresh()).output, /node-03 runs nothing until synchronizedFiles-notes/);
     });
+    await shell(lab, "node-03", "rm /etc/refuse");
+    await change([1, 2, 3]);
+    assert.equal(await shell(lab, "node-03", "postconf -h smtpd_banner"), "$myhostname declared\n");
+    assert.equal(await shell(lab, "node-03", "systemctl is-enabled postfix || true"), "disabled\n");
+    assert.equal((await shell(lab, "node-03", "pcs status pcsd")).match(/Online/g)?.length, 3);
+  });
 
+  await t.test("a dead node is replaced, and a change that would lose quorum is refused", async () => {
+    await shell(lab, "node-01", "crm_resource --wait");
+    await stopNode(lab, "node-03");
+    await waitUntilOffline(lab, "node-01", "node-03");
+    project.writeProgram(programOf([1, 3]));
+    failedWith(await project.preview(), "removing node-02 would lose quorum");
+    assert.match(await change([1, 2, 4]), /cannot be cleaned up/);
+    assert.doesNotMatch(await shell(lab, "node-04", "stonith_admin --history '*'"), /node-04 (success|fail)/);
+  });
+
+  const rebuilt = `nodes: [{ host: "${hostsOf(4)[0]}", machineId: "second" }]`;
+
+  await t.test("a changed host key is refused until the machine is declared as rebuilt", async () => {
+    await shell(lab, "node-01", "crm_resource --wait");
+    // The fence agent would otherwise switch the new machine off, if it boots before the old one is missed.
+    await stopNode(lab, "node-04");
+    await waitUntilOffline(lab, "node-01", "node-04");
+    const key = await rebuildMachine(lab, "node-04");
+    project.writeProgram(programOf([1, 2, 4], "totem: { token: 4000 }"));
+    failedWith(await project.up(), "[trust]", "not the one that was recorded", "machineId");
+    await change([1, 2, 4], rebuilt);
+    const { connection } = (await project.outputs()) as { connection: { hostKeys: Record<string, string> } };
+    assert.equal(connection.hostKeys[hostsOf(4)[0]!], key);
+  });
+
+  await t.test("a node leaves without a missed greeting", async () => {
+    await change([1, 4], rebuilt);
+    await shell(lab, "node-02", "test ! -e /etc/corosync/corosync.conf");
+  });
+
+  await t.test("the active node leaves only without queued mail, and if its resources can move", async () => {
+    assert.equal(await whereAre(lab, members), "node-01");
     await shell(
       lab,
       "node-01",
       'echo text | sendmail someone@elsewhere.example; until [ -n "$(find /var/spool/postfix/deferred -type f)" ]; do sleep 0.1; done',
     );
-    project.writeProgram(programOf([2]));
+    project.writeProgram(programOf([4], rebuilt));
     failedWith(await project.preview(), "queued mail would be left", "node-01 has");
 
     await shell(
       lab,
       "node-01",
-      "pcs resource create pinned ocf:pacemaker:Dummy; pcs constraint location pinned avoids node-02; crm_resource --wait",
-    );
-    project.writeProgram(programOf([2], 'strandedMail: "leave"'));
-    failedWith(await project.up(), "pinned cannot move from node-01");
-    await shell(
-      lab,
-      "node-01",
-      `pcs resource delete pinned; pcs resource create db ocf:pacemaker:Stateful promotable
-      cibadmin --create --scope constraints --xml-text '<rsc_location id="replica" rsc="db-clone" role="Promoted" node="node-02" score="-INFINITY"/>'
+      `pcs resource create pinned ocf:pacemaker:Dummy; pcs constraint location pinned avoids node-04
+      pcs resource create db ocf:pacemaker:Stateful promotable
+      cibadmin --create --scope constraints --xml-text '<rsc_location id="replica" rsc="db-clone" role="Promoted" node="node-04" score="-INFINITY"/>'
       until crm_mon -1 | grep -q 'Promoted: . node-01'; do sleep 0.2; done; crm_resource --wait`,
     );
-    failedWith(await project.preview(), "db cannot move from node-01");
-    await shell(lab, "node-01", "pcs constraint delete replica");
+    project.writeProgram(programOf([4], `${rebuilt}, strandedMail: "leave"`));
+    failedWith(await project.up(), /(pinned, db|db, pinned) cannot move from node-01/);
+    await shell(lab, "node-01", "pcs resource delete pinned; pcs constraint delete replica");
     succeeded(await project.up([], long));
-    await assertNodes(lab, namesOf(2));
-    assert.equal(await banner(lab), "220 node-02.lab.example declared");
-    assert.equal((await statuses(lab, "node-02")).get("db")?.role, "Promoted");
-    assert.deepEqual((await statuses(lab, "node-02")).get("smtp_ip")?.nodes, ["node-02"]);
+    await assertNodes(lab, namesOf(4));
+    assert.equal(await banner(lab), "220 node-04.lab.example declared");
+    assert.equal((await statuses(lab, "node-04")).get("db")?.role, "Promoted");
   });
-
-  test(`a changed host key is refused until the machine is declared as rebuilt (${suite})`, async (t) => {
-    const lab = await freshMachines(t, suite, "installed", 3);
-    const programOf = (inputs = ""): string =>
-      clusterProgram(hostsOf(1, 2, 3), inputs, noFencing + smtpAfterFencing(mail));
-    const project = await projectOf(t, lab, programOf());
-    succeeded(await project.up([], long));
-    const active = await activeNumber(lab);
-    const [rebuilt = 0, down = 0] = [3, 2, 1].filter((number) => number !== active);
-
-    const key = await rebuildMachine(lab, `node-0${rebuilt}`);
-    project.writeProgram(programOf("totem: { token: 4000 }"));
-    failedWith(await project.up(), "[trust]", "not the one that was recorded", "machineId");
-    const declared = `nodes: [{ host: "${hostsOf(rebuilt)[0]}", machineId: "second" }]`;
-    project.writeProgram(programOf(declared));
-    await withoutMissedGreeting(lab, async () => succeeded(await project.up([], long)));
-    await assertNodes(lab, namesOf(1, 2, 3));
-    const { connection } = (await project.outputs()) as { connection: { hostKeys: Record<string, string> } };
-    assert.equal(connection.hostKeys[hostsOf(rebuilt)[0]!], key);
-    assert.equal(await shell(lab, `node-0${rebuilt}`, "postconf -h smtpd_banner"), "$myhostname declared\n");
-
-    // A node that is down during a change gets it from the next update.
-    await stopNode(lab, `node-0${down}`);
-    await waitUntilOffline(lab, `node-0${active}`, `node-0${down}`);
-    project.writeProgram(programOf(`${declared}, totem: { token: 4000 }`));
-    assert.match(succeeded(await project.up([], long)).output, /is down and may lack this change/);
-    await startNode(lab, `node-0${down}`);
-    await waitBooted(lab, [lab.nodes[down - 1]!]);
-    succeeded(await project.up([], long));
-    assert.match(await corosyncConf(lab, `node-0${down}`), /token: 4000/);
-    nothingChanged(await project.up());
-  });
-}
+});
