@@ -49,7 +49,7 @@ const night = (rule: string) =>
 /** Prints each argument that pcs accepts as a rule. It loads pcs once, because that is most of the time of a call. */
 const acceptedRules = `
 import os, shutil, sys, tempfile
-from pcs import app
+from pcs.entry_points.cli import main
 with tempfile.TemporaryDirectory() as folder:
     cib = folder + "/cib.xml"
     for rule in sys.argv[1:]:
@@ -57,10 +57,12 @@ with tempfile.TemporaryDirectory() as folder:
         if os.fork() == 0:
             os.dup2(2, 1)
             try:
-                app.main(["-f", cib, "constraint", "location", "job", "rule", rule])
+                main(["-f", cib, "constraint", "location", "job", "rule", rule])
+                os._exit(0)
             except SystemExit as end:
                 os._exit(1 if end.code else 0)
-            os._exit(0)
+            finally:
+                os._exit(1)
         if os.wait()[1] == 0:
             print(rule, flush=True)
 `;
