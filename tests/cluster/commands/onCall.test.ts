@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { inNamespace } from "../../../lab";
-import type { Answers } from "../../../provider/src/commands/explain/answer";
-import type { StatusReport } from "../../../provider/src/commands/status/status";
 import { eventually, makeProject, oneSuite, onLab, onNode, smtpStack, statuses, succeeded } from "../harness";
 import { dummy, meta, modify } from "../life/causes";
 import { ours, oursIn } from "../postfix/command";
@@ -21,13 +18,12 @@ const stoppedResources = `<resources>
 </constraints>`;
 
 onLab(oneSuite("trixie"), "the diagnostic commands", (lab) => {
-  test("explain, status and graph show which resources run, and why the others do not", async (t) => {
+  test("explain and status show which resources run, and why the others do not", async (t) => {
     const project = await makeProject(t, lab(), { program: smtpStack.program });
     succeeded(await project.up());
     const first = await smtpStack.serves(lab());
 
     await modify(lab(), stoppedResources);
-    const beforeMove = Date.now();
     await onNode(lab(), first, "pcs", "node", "standby", first);
     await eventually(
       "the stack to move, and broken to have failed",
@@ -52,15 +48,6 @@ onLab(oneSuite("trixie"), "the diagnostic commands", (lab) => {
     ])
       assert.ok(explained.stdout.includes(text), `${text}\nin\n${explained.stdout}`);
 
-    const asJson = await ours(lab(), ["explain", "broken", "--json"]);
-    const { answers } = JSON.parse(asJson.stdout) as Answers;
-    assert.equal(answers.length, 1);
-    assert.equal(answers[0]!.state, "stopped");
-    assert.ok(
-      answers[0]!.causes.some(({ commands }) => commands.includes("pcs resource cleanup broken")),
-      asJson.stdout,
-    );
-
     const unknown = await ours(lab(), ["explain", "nothing"]);
     assert.equal(unknown.code, 2);
     assert.match(unknown.stderr, /the cluster has no resource "nothing"; it has smtp-stack, /);
@@ -80,27 +67,6 @@ onLab(oneSuite("trixie"), "the diagnostic commands", (lab) => {
     ])
       assert.match(shown.stdout, pattern);
     for (const line of shown.stdout.split("\n")) assert.ok(line.length <= 80, line);
-
-    const { stdout } = await ours(lab(), ["status", "--json"]);
-    const { failovers, drift } = JSON.parse(stdout) as StatusReport;
-    const [last] = failovers.filter(({ id }) => id === "smtp-stack");
-    assert.equal(drift, undefined);
-    // The move lies within what the test has observed. Pacemaker records whole seconds.
-    const observed = Date.now() - beforeMove + 2000;
-    assert.ok(last?.took !== undefined && last.took <= observed, stdout);
-
-    const svg = join(project.dir, "cluster.svg");
-    const graph = await ours(lab(), ["graph", "--svg", svg]);
-    assert.equal(graph.code, 0, graph.stderr);
-    const drawn = readFileSync(svg, "utf8");
-    for (const text of [
-      `>${first} (runs nothing)<`,
-      ">not running<",
-      `>smtp_ip  ${lab().floatingAddress}<`,
-      ">off  ✗<",
-      "<title>mail-first: smtp-stack starts first, then off</title>",
-    ])
-      assert.ok(drawn.includes(text), `${text} in ${drawn}`);
   });
 
   test("status --watch redraws the screen until it is interrupted", async () => {

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import fc from "fast-check";
 import { ModuleKind, ScriptTarget, transpile } from "typescript";
-import type { Lab } from "../../../lab";
-import { adoptCib } from "../../../provider/src/adopt";
-import { parseCib } from "../../../provider/src/model/cib";
-import { cibWithPieces, shapes } from "../../../soak/properties/shapes";
-import { fixture } from "../../model/fixtures";
+import type { Lab } from "../../lab";
+import { adoptCib } from "../../provider/src/adopt";
+import { parseCib } from "../../provider/src/model/cib";
+import { cibWithPieces, shapes } from "../properties/shapes";
+import { fixture } from "../../tests/model/fixtures";
 import {
   cibText,
   configuredConnection,
@@ -19,13 +19,13 @@ import {
   onEveryNode,
   oneSuite,
   succeeded,
-} from "../harness";
-import { FileCluster } from "../harness/fileCluster";
-import { oursIn } from "../postfix/command";
-import { newProject } from "./adoptedProject";
+} from "../../tests/cluster/harness";
+import { FileCluster } from "../../tests/cluster/harness/fileCluster";
+import { oursIn } from "../../tests/cluster/postfix/command";
+import { newProject } from "../../tests/cluster/commands/adoptedProject";
 import { factsOf } from "./configurationFacts";
 
-const folder = join(__dirname, "../../adopt/fixtures");
+const folder = join(__dirname, "../../tests/adopt/fixtures");
 
 /** One sample of each random shape that a program can declare completely, and that can run on the lab's nodes. */
 function sampleOfShapes(): string {
