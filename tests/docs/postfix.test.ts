@@ -23,7 +23,7 @@ function commands(): string[] {
 
 const queues = "tests/cluster/postfix/queues.test.ts";
 const drill = "tests/cluster/postfix/drill.test.ts";
-const hot = "tests/cluster/postfix/hot.test.ts";
+const healthCheck = "tests/cluster/postfix/healthCheck.test.ts";
 const configuration = "tests/cluster/postfix/configuration.test.ts";
 
 const instances = "tests/cluster/postfix/instances.test.ts";
@@ -48,17 +48,17 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   ],
   "npx pulumi-pacemaker queues": [queues, `oursIn(project, ["queues"])`],
   "npx pulumi-pacemaker queues --drain": [queues, `"queues", "--drain", passive`],
-  "npx pulumi-pacemaker queues --drain NODE": [...([queues, `ours(lab(), ["queues", "--drain", passive])`] as const)],
+  "npx pulumi-pacemaker queues --drain NODE": [queues, `ours(lab, ["queues", "--drain", passive])`],
   "npx pulumi-pacemaker queues --drain NODE --host 192.0.2.11 --host 192.0.2.12 --host 192.0.2.13": [
     "tests/cluster/postfix/command.ts",
     `["--host", host]`,
   ],
   "npx pulumi-pacemaker drill --kind": [drill, `"--kind", kind`],
   "npx pulumi-pacemaker drill --kind kill": [drill, `"--kind", kind`],
-  "npx pulumi-pacemaker drill --kind standby": [drill, `"--kind", kind`],
+  "npx pulumi-pacemaker drill --kind standby": [drill, `ours(lab, ["drill"]`],
   'new pacemaker.SmtpStack("smtp", { ip, cidrNetmask, strandedMail: "leave" });': [queues, `strandedMail: "leave"`],
   "npx pulumi-pacemaker queues --instance": [...([instances, `"queues", "--json", "--instance", instance`] as const)],
-  "npx pulumi-pacemaker queues --instance mx": [...([instances, `shown(lab(), "mx")`] as const)],
+  "npx pulumi-pacemaker queues --instance mx": [instances, `shown(lab, "mx"`],
   "postmulti -e init": [instances, toMakeOne],
   "postmulti -I postfix-mx -e create": [instances, toMakeOne],
   "postmulti -i postfix-mx -e enable": [instances, toMakeOne],
@@ -68,8 +68,8 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
     instances,
     asThePageHasIt,
   ],
-  "postqueue -f": [queues, `"postqueue -f"`],
-  "postsuper -H ALL": [queues, `"postsuper -H ALL"`],
+  "postqueue -f": [queues, `onPassive("postqueue -f")`],
+  "postsuper -H ALL": [queues, "postsuper -H ALL"],
   "systemctl stop pulumi-pacemaker-drain": [...([queues, `"systemctl stop pulumi-pacemaker-drain"`] as const)],
   "pulumi preview": [queues, "project.preview()"],
   "pulumi refresh": [queues, "project.refresh()"],
@@ -82,30 +82,25 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "crm_attribute --node NODE --name standby --lifetime reboot --delete": [
     ...([drill, "crm_attribute --node ${other} --name standby --lifetime reboot --delete"] as const),
   ],
-  "nft delete table inet pulumi_pacemaker_drill": [
-    ...([drill, `"nft delete table inet pulumi_pacemaker_drill"`] as const),
-  ],
+  "nft delete table inet pulumi_pacemaker_drill": [drill, "nft delete table inet pulumi_pacemaker_drill"],
   "mkdir -p /etc/systemd/system/postfix@-.service.d": [drill, byThePage],
   "printf '[Service]\\nPIDFile=/var/spool/postfix/pid/master.pid\\n' >/etc/systemd/system/postfix@-.service.d/main-process.conf":
     [drill, byThePage],
   "systemctl daemon-reload": [drill, byThePage],
-  "systemctl kill --signal=CONT UNIT": [
-    "tests/cluster/postfix/drillHang.test.ts",
-    "systemctl kill --signal=CONT ${unit}",
-  ],
+  "systemctl kill --signal=CONT UNIT": [healthCheck, "systemctl kill --signal=CONT ${unit}"],
   "attrd_updater --name smtp_check --delete --node NODE": [
-    "tests/cluster/postfix/healthCheck.test.ts",
-    "attrd_updater --name smtp_check --delete --node ${last}",
+    healthCheck,
+    "attrd_updater --name smtp_check --delete --node ${node}",
   ],
   "pcs cluster start": [drill, `"pcs cluster start"`],
   "pcs cluster stop": [drill, `"pcs cluster stop"`],
   "pcs cluster config update totem token=MS": [...([drill, "pcs cluster config update totem token=${value}"] as const)],
-  "pcs resource disable": [hot, `pcs("pcs resource disable `],
-  "pcs status": [drill, `"pcs", "status"`],
-  "postconf -Mx": [configuration, `byHand("postconf -Mx")`],
-  "postconf -n": [configuration, `byHand("postconf -n")`],
-  "postconf -x": [configuration, `byHand("postconf -x")`],
-  "postfix check": [configuration, `byHand("postfix check")`],
+  "pcs resource disable": ["soak/mail/census.ts", `"pcs", "resource", "disable"`],
+  "pcs status": [drill, `"pcs status"`],
+  "postconf -Mx": [configuration, "postconf -Mx |"],
+  "postconf -n": [configuration, "postconf -n |"],
+  "postconf -x": [configuration, "postconf -x |"],
+  "postfix check": [configuration, `"postfix check"`],
   "postmap -s": [configuration, "postmap -s "],
 };
 

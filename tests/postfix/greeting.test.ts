@@ -1,4 +1,4 @@
-/** greeting.py on Python 3.6, against servers on loopback. postconf is a stub; tests/cluster/postfix/observe has the real one. */
+/** greeting.py on Python 3.6, against servers on loopback. postconf is a stub; tests/cluster/postfix/healthCheck has the real one. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";

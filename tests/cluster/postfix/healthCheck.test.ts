@@ -1,164 +1,172 @@
-/** With `healthCheck`, the cluster notices a hung or dead Postfix by itself, and the check never takes mail down. */
+/** With `healthCheck`, the cluster notices a hung or dead Postfix in cold standby, and the check never takes mail down. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
+  banner,
   configuration,
   eventually,
   failedWith,
+  hotUnits,
+  labConnection,
   makeProject,
   nothingChanged,
+  oneSuite,
   onEveryNode,
-  onLab,
-  Prober,
+  smtpStack,
   succeeded,
-  suitesOr,
 } from "../harness";
+import { hasReportedFailure, watchReports } from "../harness/crashReport";
 import { Operations } from "../life/operations";
+import { ours } from "./command";
 import {
+  addressLeaves,
   addressNode,
   blockCheck,
-  checkLog,
+  checkGivesUp,
   everywhere,
+  fastestCheck,
+  freshLabForChecks,
+  hangPostfix,
   installedFiles,
   masters,
+  otherNodes,
   program,
   results,
   sh,
-  shortest,
-  signalPostfix,
   unblockCheck,
   waitForResults,
-} from "./healthCheckLab";
+} from "./stack";
 
-for (const suite of suitesOr("bookworm"))
-  onLab(suite, "the health check of an SmtpStack", (lab) => {
-    /** Waits until the check has given up on a node so many more times: a move would have begun by then. */
-    async function staysFor(node: string, times: number): Promise<void> {
-      const count = async () =>
-        (await checkLog(lab(), node)).filter((line) => line.includes("stays on this node")).length;
-      const goal = (await count()) + times;
-      await eventually(`${times} more failed checks on ${node}`, async () => (await count()) >= goal || undefined, 90);
-    }
+// On Debian 12, the unit of Postfix names no main process, so a crash is harder to notice there.
+const suite = oneSuite("bookworm");
+const unit = hotUnits[suite];
 
-    const leaves = (node: string) =>
-      eventually(
-        `the address to leave ${node}`,
-        async () => {
-          const now = await addressNode(lab());
-          return now === node ? undefined : now;
-        },
-        90,
-      );
+/** The monitor runs once an hour, so only the health check and the crash report can make Pacemaker recover Postfix. */
+const stack = (inputs: object) => program({ monitorInterval: "3600s", ...inputs });
 
-    test("cold: it is turned on and off without a restart, moves a hung Postfix, and tries each node once", async (t) => {
-      const project = await makeProject(t, lab(), { program: program({}) });
-      t.after(() => onEveryNode(lab(), unblockCheck));
-      succeeded(await project.up());
-      const plain = await configuration(lab());
-      const first = await addressNode(lab());
-      const before = await masters(lab());
+test(`the health check of a cold standby (${suite})`, async (t) => {
+  const lab = await freshLabForChecks(t, suite);
+  // Postfix does not move back when a ban ends.
+  await sh(lab, "node-01", "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
+  const project = await makeProject(t, lab, { program: stack({}) });
+  succeeded(await project.up());
+  const withoutCheck = await configuration(lab);
+  const first = await smtpStack.serves(lab);
+  const others = otherNodes(lab, first);
+  const served = (node: string) =>
+    eventually(`Postfix on ${node}`, async () => (await smtpStack.serves(lab)) === node || undefined, 60);
+  const setStandby = (value: string) =>
+    sh(lab, first, others.map((node) => `crm_attribute --node ${node} --name standby --update ${value}`).join("\n"));
 
-      project.writeProgram(program({ healthCheck: shortest }));
-      const preview = succeeded(await project.preview());
-      assert.match(preview.output, /\/usr\/lib\/ocf\/resource\.d\/pulumi-pacemaker\/smtp_check\b/);
-      assert.deepEqual(await installedFiles(lab()), everywhere(lab(), ""));
-      succeeded(await project.up(["--skip-preview"]));
-      await waitForResults(lab(), { [first]: "passed" });
-      assert.deepEqual(await masters(lab()), before);
-      nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
-
-      const prober = new Prober(lab());
-      t.after(() => prober.stop());
-      await signalPostfix(lab(), first, "STOP");
-      const second = await leaves(first);
-      await prober.answered(second, 60);
-      await waitForResults(lab(), { [first]: "banned", [second]: "passed" });
-
-      // The ban must not keep mail down when the other nodes go away.
-      const others = lab().nodes.filter(({ name }) => name !== first);
-      const names = others.map(({ name }) => name).join(" ");
-      await sh(lab(), first, `pcs node standby ${names}`);
-      await prober.answered(first, 60);
-      await waitForResults(lab(), { [first]: "passed" });
-
-      // With no other node to go to, a failing check moves nothing.
-      const alone = await masters(lab());
-      await onEveryNode(lab(), blockCheck);
-      await staysFor(first, 2);
-      assert.deepEqual(await masters(lab()), alone);
-
-      const operations = await Operations.watch(lab(), ["start"]);
-      await sh(lab(), first, `pcs node unstandby ${names}`);
-      await waitForResults(lab(), everywhere(lab(), "failed"), 180);
-      const last = await addressNode(lab());
-      await staysFor(last, 3);
-      await prober.answered(last);
-      const starts = (await operations.words()).filter((one) => one.includes("smtp_service"));
-      assert.deepEqual(
-        starts.sort(),
-        others.map(({ name }) => `start smtp_service ${name}`),
-      );
-      await onEveryNode(lab(), unblockCheck);
-      await waitForResults(lab(), { [last]: "passed" });
-
-      await signalPostfix(lab(), last, "STOP");
-      const next = await leaves(last);
-      await waitForResults(lab(), { [last]: "banned", [next]: "passed" });
-      await sh(lab(), next, `attrd_updater --name smtp_check --delete --node ${last}`);
-      await waitForResults(lab(), { [next]: "passed" });
-
-      const running = await masters(lab());
-      project.writeProgram(program({}));
-      succeeded(await project.up(["--skip-preview"]));
-      assert.deepEqual(await masters(lab()), running);
-      assert.deepEqual(await installedFiles(lab()), everywhere(lab(), ""));
-      assert.deepEqual(await results(lab()), {});
-      const resources = (text: string) => text.slice(text.indexOf("<resources"));
-      assert.equal(resources(await configuration(lab())), resources(plain));
-    });
-
-    test("hot: the address leaves a hung Postfix before that has stopped, and stays if the check fails everywhere", async (t) => {
-      const inputs = { standby: "hot", healthCheck: shortest };
-      const project = await makeProject(t, lab(), { program: program({ ...inputs, timeouts: { stop: "5s" } }) });
-      failedWith(await project.preview(), 'must be at least "10s"');
-      project.writeProgram(program(inputs));
-      t.after(() => onEveryNode(lab(), unblockCheck));
-      succeeded(await project.up());
-      await waitForResults(lab(), everywhere(lab(), "passed"));
-      const first = await addressNode(lab());
-      const before = await masters(lab());
-      const prober = new Prober(lab());
-      t.after(() => prober.stop());
-
-      const operations = await Operations.watch(lab());
-      await onEveryNode(lab(), blockCheck);
-      await waitForResults(lab(), everywhere(lab(), "failed"));
-      await staysFor(first, 3);
-      assert.deepEqual(await operations.words(), []);
-      assert.deepEqual(await masters(lab()), before);
-      await prober.answered(first);
-      // Maintenance keeps the first node that recovers from taking the address.
-      await sh(lab(), first, "pcs property set maintenance-mode=true");
-      await onEveryNode(lab(), unblockCheck);
-      await sh(lab(), first, "pcs property set maintenance-mode=");
-      await waitForResults(lab(), everywhere(lab(), "passed"));
-
-      await signalPostfix(lab(), first, "STOP");
-      const second = await leaves(first);
-      await prober.answered(second);
-      const done = await eventually(
-        "the hung Postfix to stop",
-        async () => {
-          const words = await operations.words();
-          return words.length >= 3 ? words : undefined;
-        },
-        60,
-      );
-      assert.deepEqual(done, [`stop smtp_ip ${first}`, `start smtp_ip ${second}`, `stop smtp_service ${first}`]);
-
-      await prober.stop();
-      succeeded(await project.destroy());
-      assert.deepEqual(await installedFiles(lab()), everywhere(lab(), ""));
-      assert.deepEqual(await results(lab()), {});
-    });
+  await t.test("without it, explain reports a hung Postfix, and lint recommends the check", async () => {
+    await hangPostfix(lab, first);
+    const explained = await ours(lab, ["explain", "--json"]);
+    await sh(lab, first, `systemctl kill --signal=CONT ${unit}`);
+    const { smtp, answers } = JSON.parse(explained.stdout);
+    assert.deepEqual([explained.code, smtp[0].outcome, smtp[0].port], [1, "suspended", 25]);
+    assert.deepEqual(answers[0].causes[0].commands, ["pcs resource restart smtp_service"]);
+    await banner(lab);
+    assert.match((await ours(lab, ["lint"])).stdout, /^no-health-check: smtp_service /m);
   });
+
+  await t.test("it needs root, and is turned on without a restart", async () => {
+    const before = await masters(lab);
+    project.writeProgram(stack({ healthCheck: fastestCheck, connection: { ...labConnection(lab), user: "operator" } }));
+    failedWith(await project.preview(), "NOPASSWD: /usr/bin/python3 -I -");
+
+    project.writeProgram(stack({ healthCheck: fastestCheck }));
+    const { output } = succeeded(await project.preview());
+    assert.match(output, /\/usr\/lib\/ocf\/resource\.d\/pulumi-pacemaker\/smtp_check\b/);
+    // Only Debian 12 needs a reload before systemd knows the master.
+    assert.equal(output.includes(`will reload ${unit}.service on ${first},`), suite === "bookworm", output);
+    assert.deepEqual(await installedFiles(lab), everywhere(lab, ""));
+
+    succeeded(await project.up());
+    await waitForResults(lab, { [first]: "passed" });
+    assert.deepEqual(await masters(lab), before);
+    nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
+  });
+
+  await t.test("adopt writes it as an input of the stack", async () => {
+    const { code, stdout, stderr } = await ours(lab, ["adopt"]);
+    assert.deepEqual([code, stderr], [0, ""]);
+    assert.match(stdout, /healthCheck: \{ interval: "1s", timeout: "1s", failures: 2 \}/);
+    assert.doesNotMatch(stdout, /smtp_check/);
+  });
+
+  await t.test("a master that is killed while a session is open is reported at once, and started again", async () => {
+    const loggedReports = await watchReports(lab);
+    const before = (await masters(lab))[first];
+    await sh(
+      lab,
+      first,
+      `bash -ec 'exec 3<>/dev/tcp/127.0.0.1/25; read -r _ <&3; kill -KILL $(cat /var/spool/postfix/pid/master.pid); cat <&3 || :'`,
+    );
+    await banner(lab, 60);
+    await served(first);
+    assert.notEqual((await masters(lab))[first], before);
+    assert.ok(await hasReportedFailure(lab, "smtp_service"));
+    assert.equal(await loggedReports(first), 1);
+    await waitForResults(lab, { [first]: "passed" });
+  });
+
+  await t.test("a hung Postfix moves, and its node is banned", async () => {
+    await hangPostfix(lab, first);
+    const second = await addressLeaves(lab, first);
+    await served(second);
+    await waitForResults(lab, { [first]: "banned", [second]: "passed" });
+    const { stdout } = await ours(lab, ["explain", "smtp-stack"]);
+    assert.ok(stdout.includes(`attrd_updater --name smtp_check --delete --node ${first}`), stdout);
+    assert.doesNotMatch(stdout, /location-smtp_check-banned/);
+  });
+
+  await t.test("the ban is lifted when the other nodes go away, and a planned stop is no crash", async () => {
+    const second = await addressNode(lab);
+    const loggedReports = await watchReports(lab);
+    await setStandby("on");
+    await served(first);
+    await waitForResults(lab, { [first]: "passed" });
+    assert.equal(await loggedReports(second), 0);
+  });
+
+  await t.test("a check that fails everywhere tries each available node once, and then moves nothing", async () => {
+    const alone = await masters(lab);
+    await onEveryNode(lab, blockCheck);
+    await checkGivesUp(lab, first);
+    assert.deepEqual(await masters(lab), alone);
+
+    const operations = await Operations.watch(lab, ["start"]);
+    await setStandby("off");
+    await waitForResults(lab, everywhere(lab, "failed"), 180);
+    const last = await addressNode(lab);
+    await checkGivesUp(lab, last);
+    await served(last);
+    assert.deepEqual(
+      (await operations.words()).filter((one) => one.includes("smtp_service")).sort(),
+      others.map((node) => `start smtp_service ${node}`),
+    );
+    await onEveryNode(lab, unblockCheck);
+    await waitForResults(lab, { [last]: "passed" });
+  });
+
+  await t.test("an operator can lift a ban", async () => {
+    const node = await addressNode(lab);
+    await sh(lab, node, blockCheck);
+    const next = await addressLeaves(lab, node);
+    await waitForResults(lab, { [node]: "banned", [next]: "passed" });
+    await sh(lab, node, `${unblockCheck}; attrd_updater --name smtp_check --delete --node ${node}`);
+    await sh(lab, node, "crm_resource --wait");
+    await waitForResults(lab, { [await smtpStack.serves(lab)]: "passed" });
+  });
+
+  await t.test("it is turned off without a restart, and leaves nothing behind", async () => {
+    const before = await masters(lab);
+    project.writeProgram(stack({}));
+    succeeded(await project.up());
+    assert.deepEqual(await masters(lab), before);
+    assert.deepEqual(await installedFiles(lab), everywhere(lab, ""));
+    assert.deepEqual(await results(lab), {});
+    const resources = (text: string) => text.slice(text.indexOf("<resources"));
+    assert.equal(resources(await configuration(lab)), resources(withoutCheck));
+  });
+});

@@ -1,152 +1,191 @@
+/** A hot standby with a Postfix configuration and a health check: reloads, refusals, and failovers that lose no mail. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { test } from "node:test";
-import { startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../../lab";
+import { emptyMailboxes, takeCensus } from "../../../soak/mail/census";
+import { judge } from "../../../soak/mail/ledger";
+import { startSender } from "../../../soak/mail/sender";
 import {
+  banner,
   epoch,
   eventually,
   failedWith,
   makeProject,
-  nothingChanged,
+  oneSuite,
   onEveryNode,
-  onLab,
-  onNode,
   Prober,
   servesHot,
   succeeded,
 } from "../harness";
+import { Operations } from "../life/operations";
+import {
+  blockCheck,
+  checkGivesUp,
+  drill,
+  everywhere,
+  freshLabForChecks,
+  installedFiles,
+  masters,
+  program,
+  reloadCounts,
+  results,
+  sh,
+  tls,
+  unblockCheck,
+  waitForResults,
+} from "./stack";
 
-/** A key and a certificate for mail.example.org, made for tests. */
-const [key, cert] = ["key", "cert"].map((what) =>
-  readFileSync(join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`), "utf8"),
-);
+const suite = oneSuite("trixie");
 
-interface Postfix {
-  main: Record<string, unknown>;
-  transport?: string;
-  standby?: "cold" | "hot";
-}
+// The timeout leaves room for the reloads and the mail of these tests.
+const healthCheck = { interval: "2s", timeout: "2s", failures: 2 };
 
-const program = ({ main, transport = "one.example smtp:[192.0.2.1]\n", standby = "hot" }: Postfix) =>
-  `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify({
-    standby,
-    verify: { banner: "mail.example.org", ehlo: ["SIZE"], certificate: { name: "mail.example.org", days: 14 } },
+const stack = (main: object, relay = "first.example") =>
+  program({
+    standby: "hot",
+    healthCheck,
+    strandedMail: "leave",
     postfix: {
       main: {
-        myhostname: "mail.example.org",
+        mydestination: "$myhostname, lab.example, localhost",
+        // One delivery each second, so that a failover meets mail in the queue.
+        local_destination_rate_delay: "1s",
+        smtpd_tls_security_level: "may",
         transport_maps: "$default_database_type:/etc/postfix/transport",
         ...main,
       },
-      maps: { transport: { content: transport } },
-      tls: { key, cert },
+      maps: { transport: { content: `one.example smtp:[${relay}]\n` } },
+      tls,
+      trial: false,
     },
-  })} });`;
+  });
 
-const masters = (lab: Lab) => onEveryNode(lab, "cat /var/spool/postfix/pid/master.pid");
+test(`a hot standby with a Postfix configuration and a health check (${suite})`, async (t) => {
+  const lab = await freshLabForChecks(t, suite);
+  const ip = lab.floatingAddress;
+  const project = await makeProject(t, lab, { program: "" });
+  const isHealthy = () => waitForResults(lab, everywhere(lab, "passed"));
 
-/** How often each node's master has said that it reloads. */
-async function reloads(lab: Lab): Promise<Record<string, number>> {
-  const printed = await onEveryNode(
-    lab,
-    "journalctl -b --no-pager -t postfix/master | grep -c 'reload -- version' || true",
-  );
-  return Object.fromEntries(Object.entries(printed).map(([node, text]) => [node, Number(text)]));
-}
+  await t.test("it is refused if a parameter on a node expands to the floating address", async (t) => {
+    await onEveryNode(lab, "cp -p /etc/postfix/main.cf /etc/postfix/master.cf /run/");
+    t.after(() => onEveryNode(lab, "mv /run/main.cf /run/master.cf /etc/postfix/"));
+    await onEveryNode(
+      lab,
+      `postconf -e source=127.0.0.1
+      echo 'out unix - - y - - smtp -o smtp_bind_address=$source' >>/etc/postfix/master.cf`,
+    );
+    const problem = `the service out in master.cf sends from ${ip} (smtp_bind_address)`;
+    project.writeProgram(program({ standby: "hot", postfix: { main: { source: ip }, trial: false } }));
+    failedWith(await project.preview(), "smtp_postfix: Postfix cannot run as a hot standby", problem);
 
-const everywhere = (lab: Lab, text: string): Record<string, string> =>
-  Object.fromEntries(lab.nodes.map(({ name }) => [name, text]));
+    await sh(lab, "node-02", `postconf -e vip=${ip} 'source=\${vip?$vip}'`);
+    project.writeProgram(program({ standby: "hot" }));
+    failedWith(await project.preview(), "smtp_service: Postfix cannot run as a hot standby", `on node-02: ${problem}`);
+  });
 
-// Postfix is asked and told by the same commands on either version; what the cluster does, other files try on both.
-onLab("bookworm", "a hot standby SmtpStack with a Postfix configuration", (lab) => {
-  test("is created with a node down, reloads on every node without a failover, and refuses changes that need a restart", async (t) => {
-    const effective = (names: string) => onEveryNode(lab(), `postconf -hx ${names}`);
-    const project = await makeProject(t, lab(), { program: program({ main: {} }) });
-    const component = `urn:pulumi:test::scenario::pacemaker:index:SmtpStack::smtp`;
+  await t.test("it is refused if the stop of a hung Postfix would time out", async (t) => {
+    // The program throws in an `apply`, which ends a command only if the program has a process of its own.
+    const refused = await makeProject(t, lab, {
+      program: program({ standby: "hot", healthCheck, timeouts: { stop: "5s" } }),
+      ownProcesses: true,
+    });
+    failedWith(await refused.preview(), 'must be at least "10s"');
+  });
 
-    // One node is down while the stack is made.
-    await stopNode(lab(), "node-03");
-    await waitMissed(lab(), "node-03");
-    const created = succeeded(await project.up());
-    assert.match(created.output, /warning: smtp_postfix: node-03 did not receive these files, because it was down/);
-    await startNode(lab(), "node-03");
-    await waitOnline(lab());
-    succeeded(await project.up());
-    const node = await eventually("Postfix on all nodes", () => servesHot(lab()));
-    assert.deepEqual(await effective("myhostname"), everywhere(lab(), "mail.example.org\n"));
-    const lookUp = `postmap -q one.example "$(postconf -h default_database_type):/etc/postfix/transport"`;
-    assert.deepEqual(await onEveryNode(lab(), lookUp), everywhere(lab(), "smtp:[192.0.2.1]\n"));
-    nothingChanged(await project.up(["--expect-no-changes"]));
-    nothingChanged(await project.refresh(["--expect-no-changes"]));
+  project.writeProgram(stack({}));
+  succeeded(await project.up());
+  await isHealthy();
+  const first = await servesHot(lab);
+  const firstMasters = await masters(lab);
 
-    // A parameter and a map: every node reloads, the address stays, and no client is refused.
-    const before = await masters(lab());
-    const reloadsBefore = await reloads(lab());
-    const prober = Prober.every(lab(), 20);
+  await t.test("a change reloads Postfix on every node, without a failover or a refused client", async (t) => {
+    const reloadsBefore = await reloadCounts(lab);
+    const version = await epoch(lab);
+    const prober = Prober.every(lab, 50, 10_000);
     t.after(() => prober.stop());
     await prober.answered();
-    project.writeProgram(
-      program({ main: { message_size_limit: 2048000 }, transport: "one.example smtp:[192.0.2.2]\n" }),
-    );
-    const version = await epoch(lab());
-    const reloaded = succeeded(await project.up());
-    assert.deepEqual(reloaded.changes, { same: 5, update: 1 });
+    project.writeProgram(stack({ message_size_limit: 2048000 }, "second.example"));
+    assert.equal(succeeded(await project.up()).changes.update, 1);
     await prober.answered();
     await prober.stop();
     assert.deepEqual(
       prober.answers.filter(({ ok }) => !ok),
       [],
     );
-    t.diagnostic(`a reload: ${prober.outage().toFixed(2)} s between two banners`);
-    assert.equal(await epoch(lab()), version);
-    assert.equal(await servesHot(lab()), node);
-    assert.deepEqual(await masters(lab()), before);
-    assert.deepEqual(await effective("message_size_limit"), everywhere(lab(), "2048000\n"));
-    assert.deepEqual(await onEveryNode(lab(), lookUp), everywhere(lab(), "smtp:[192.0.2.2]\n"));
-    const reloadsNow = await reloads(lab());
-    for (const { name } of lab().nodes) assert.equal(reloadsNow[name], reloadsBefore[name]! + 1, name);
-
-    // The preview refuses changes that need a restart, and gives the reason. Nothing is changed.
-    const files = await onEveryNode(lab(), "cat /etc/postfix/main.cf");
-    const main = { message_size_limit: 2048000 };
-    project.writeProgram(program({ main: { ...main, inet_interfaces: `127.0.0.1, ${lab().floatingAddress}` } }));
-    failedWith(
-      await project.preview(),
-      `smtp: postfix: Postfix cannot run as a hot standby: inet_interfaces contains ${lab().floatingAddress}, so on a node without that address Postfix cannot bind to it`,
+    assert.equal(await epoch(lab), version);
+    assert.equal(await servesHot(lab), first);
+    assert.deepEqual(await masters(lab), firstMasters);
+    assert.deepEqual(
+      await onEveryNode(
+        lab,
+        `postconf -h message_size_limit
+        postmap -q one.example "$(postconf -h default_database_type):/etc/postfix/transport"`,
+      ),
+      everywhere(lab, "2048000\nsmtp:[second.example]\n"),
     );
-    project.writeProgram(program({ main: { ...main, inet_protocols: "ipv4" } }));
+    const reloads = await reloadCounts(lab);
+    for (const { name } of lab.nodes) assert.equal(reloads[name], reloadsBefore[name]! + 1, name);
+  });
+
+  await t.test("a change that needs a restart is refused, and nothing is changed", async () => {
+    const files = await onEveryNode(lab, "cat /etc/postfix/main.cf");
+    project.writeProgram(stack({ inet_protocols: "ipv4" }));
     failedWith(
-      await project.preview(),
+      await project.up(),
       "smtp_postfix: a change of inet_interfaces or inet_protocols requires a full stop and start of Postfix, which runs on node-01, node-02, node-03 at once.",
     );
-    failedWith(await project.up(), "which runs on node-01, node-02, node-03 at once");
-    assert.deepEqual(await onEveryNode(lab(), "cat /etc/postfix/main.cf"), files);
-    assert.deepEqual(await masters(lab()), before);
+    assert.deepEqual(await onEveryNode(lab, "cat /etc/postfix/main.cf"), files);
+    assert.deepEqual(await masters(lab), firstMasters);
+  });
 
-    // The stack alone, with what it is made of.
-    project.writeProgram(program({ main: { message_size_limit: 1024000 } }));
-    const target = ["--target", `${component}`, "--target-dependents"];
-    const targeted = succeeded(await project.up(target));
-    t.diagnostic(`${target.join(" ")}: ${JSON.stringify(targeted.changes)}`);
-    assert.deepEqual(await effective("message_size_limit"), everywhere(lab(), "1024000\n"));
-    nothingChanged(await project.up(["--expect-no-changes"]));
-    assert.equal(await servesHot(lab()), node);
+  await t.test("the address stays if the check fails everywhere", async () => {
+    const operations = await Operations.watch(lab);
+    await onEveryNode(lab, blockCheck);
+    await waitForResults(lab, everywhere(lab, "failed"));
+    await checkGivesUp(lab, first);
+    assert.deepEqual(await operations.words(), []);
+    assert.deepEqual(await masters(lab), firstMasters);
+    await banner(lab);
+    // Maintenance mode keeps the first node that recovers from taking the address.
+    await sh(lab, first, "crm_attribute --name maintenance-mode --update true");
+    await onEveryNode(lab, unblockCheck);
+    await sh(lab, first, "crm_attribute --name maintenance-mode --delete");
+    await isHealthy();
+  });
 
-    // A change to cold standby is refused, because it would remove the clone and the operator's target-role with it.
-    const pcs = (words: string) => onNode(lab(), node, "/bin/sh", "-ec", words);
-    const last = { main: { message_size_limit: 1024000 } };
-    await pcs("pcs resource disable smtp_service-clone --wait=60");
-    project.writeProgram(program({ ...last, standby: "cold" }));
-    failedWith(
-      await project.preview(),
-      "cannot change its standby mode: smtp_service-clone was disabled by an operator (target-role=Stopped)",
-    );
-    await pcs("pcs resource enable smtp_service-clone --wait=60");
-    await eventually("Postfix on all nodes", () => servesHot(lab()));
-    project.writeProgram(program(last));
-    nothingChanged(await project.up(["--expect-no-changes"]));
+  await t.test("in the drill of a hang, the address leaves the hung Postfix before that has stopped", async () => {
+    const operations = await Operations.watch(lab);
+    const { from, to } = await drill(lab, "--kind", "hang");
+    assert.notEqual(to, from);
+    await eventually("Postfix on every node", () => servesHot(lab), 60);
+    const done = await operations.words();
+    assert.deepEqual(done.slice(0, 3), [`stop smtp_ip ${from}`, `start smtp_ip ${to}`, `stop smtp_service ${from}`]);
+    await isHealthy();
+  });
 
-    // What a client meets is looked at after a change of the configuration, too.
+  await t.test("each message that is accepted around a network cut is in exactly one mailbox or queue", async (t) => {
+    await emptyMailboxes(lab);
+    t.after(() => emptyMailboxes(lab));
+    const sender = startSender(lab, `hot-${Date.now().toString(36)}`);
+    t.after(() => sender.finish());
+    const acceptMore = () => {
+      const goal = sender.accepted() + 6;
+      return eventually(`${goal} accepted messages`, () => sender.accepted() >= goal || undefined, 120);
+    };
+    await acceptMore();
+    const { from, to } = await drill(lab, "--kind", "cut");
+    assert.notEqual(to, from);
+    await acceptMore();
+
+    const verdict = judge(await sender.finish(), await takeCensus(lab, "smtp_service-clone"));
+    t.diagnostic(JSON.stringify(verdict));
+    assert.deepEqual(verdict.wrong, []);
+    const holders = { ...verdict.delivered, ...verdict.queued };
+    assert.ok(from in holders && to in holders, JSON.stringify(verdict));
+  });
+
+  await t.test("a destroy removes the check from every node", async () => {
     succeeded(await project.destroy());
+    assert.deepEqual(await installedFiles(lab), everywhere(lab, ""));
+    assert.deepEqual(await results(lab), {});
   });
 });

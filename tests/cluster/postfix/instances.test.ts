@@ -1,39 +1,47 @@
+/** Two stacks side by side, each with its own instance of Postfix and its own address. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab, Suite } from "../../../lab";
 import {
   activeUnits,
-  addresses,
-  configuration,
+  bothSuites,
   eventually,
   failedWith,
   makeProject,
-  nothingChanged,
+  oneSuite,
   onEveryNode,
-  onLab,
-  onNode,
   succeeded,
-  suitesOr,
   whereAre,
 } from "../harness";
+import { Operations } from "../life/operations";
 import { ours } from "./command";
 import { linesBelow } from "./runbook";
+import { everywhere, freshLabForChecks, installedFiles, otherNodes, reloadCounts, sh } from "./stack";
 
-/** The units of the usual instance and of the further one, as each Debian has them. */
-const units: Record<Suite, { smtp: string; mx: string }> = {
-  bookworm: { smtp: "postfix@-", mx: "postfix@postfix-mx" },
-  trixie: { smtp: "postfix", mx: "postfix@mx" },
+/** The units of the two instances, how the release ties them together, and where docs/postfix.md separates them. */
+const releases = {
+  bookworm: {
+    smtp: "postfix@-",
+    mx: "postfix@postfix-mx",
+    // Both services have this conflict, and the preview ends at the one that Pulumi checks first.
+    tie: /_service: postfix must not start postfix@\S+ at boot, but it is the only unit that starts postfix@\S+ there/,
+    heading: "### On Debian 12, before the first of them has a stack",
+  },
+  trixie: {
+    smtp: "postfix",
+    mx: "postfix@mx",
+    tie: /mx_service: systemd stops postfix@mx\.service whenever postfix\.service stops/,
+    heading: "### On Debian 13, where the usual one runs too",
+  },
 };
 
 const mxAddress = "192.0.2.26";
+const healthCheck = { interval: "2s", timeout: "2s", failures: 2 };
 
-/** Two stacks side by side, each with an instance of Postfix of its own, behind an address of its own. */
-function programOf(suite: Suite, more: Record<string, unknown> = {}): string {
-  const stack = (name: "smtp" | "mx", main: Record<string, unknown>) => `
-new pacemaker.SmtpStack("${name}", { connection, ip: ${name === "mx" ? `"${mxAddress}"` : "ip"}, cidrNetmask,
-  unit: "${units[suite][name]}", verifySync: true, verify: { banner: "${name}.example.org" },
-  postfix: {
-    main: ${JSON.stringify({
+/** The default instance listens at all addresses of its node, and the instance "mx" only at its own. */
+function stackOf(suite: Suite, name: "smtp" | "mx", inputs: object, main = {}): string {
+  const postfix = {
+    main: {
       myhostname: `${name}.example.org`,
       mydestination: ["localhost", `${name}.example.org`],
       myorigin: "localhost",
@@ -41,199 +49,164 @@ new pacemaker.SmtpStack("${name}", { connection, ip: ${name === "mx" ? `"${mxAdd
       master_service_disable: "",
       transport_maps: "$default_database_type:$config_directory/transport",
       ...main,
-    })},
-    master: { "smtp/inet": null, [\`\${${name === "mx" ? `"${mxAddress}"` : "ip"}}:smtp/inet\`]: "n - y - - smtpd" },
-    maps: { transport: { content: "${name}.example discard:\\n" } },
-  },
-});`;
-  return stack("smtp", {}) + stack("mx", more);
+    },
+    master: name === "mx" ? { "smtp/inet": null, [`${mxAddress}:smtp/inet`]: "n - y - - smtpd" } : {},
+    maps: { transport: { content: `${name}.example discard:\n` } },
+    trial: name === "mx",
+  };
+  const all = { unit: releases[suite][name], verifySync: true, verify: { banner: `${name}.example.org` }, postfix };
+  return `new pacemaker.SmtpStack("${name}", { connection, ip: ${name === "mx" ? `"${mxAddress}"` : "ip"}, cidrNetmask,
+    ...${JSON.stringify({ ...all, ...inputs })} });\n`;
 }
 
-const sh = (lab: Lab, node: string, script: string): Promise<string> => onNode(lab, node, "/bin/sh", "-ec", script);
-
-/** Takes away what the test has made; the lab's reset brings /etc/postfix back. */
-const unmake = `
-systemctl stop 'postfix@*' || true
+/** The lab's reset restores /etc/postfix, but knows nothing of other instances. */
+const removeInstance = `
+systemctl stop 'postfix@*mx.service' || true
 systemctl disable --quiet postfix@-.service || true
 rm -rf /etc/postfix-mx /var/spool/postfix-mx /var/lib/postfix-mx /etc/systemd/system/postfix@.service
 systemctl daemon-reload`;
 
-/** Sends messages to a stack's address, from a node that does not run it. */
-const send = (lab: Lab, from: string, ip: string, count: number) =>
-  sh(
-    lab,
-    from,
-    `for one in $(seq ${count}); do swaks --silent 2 --server ${ip} --from a@example.net --to root@localhost; done`,
-  );
-
-interface Shown {
-  nodes: Record<string, { postfix: string; deferred: number }>;
-}
-
-/** What our own command shows of an instance. */
-async function shown(lab: Lab, instance: string) {
-  const args = ["queues", "--json", "--instance", instance];
-  const { code, stdout, stderr } = await ours(lab, args);
+/** Whether an instance runs on a node, and how many messages it has deferred, as the `queues` command shows them. */
+async function shown(lab: Lab, instance: string, node: string) {
+  const { code, stdout, stderr } = await ours(lab, ["queues", "--json", "--instance", instance]);
   assert.equal(code, 0, stderr);
-  const { nodes } = JSON.parse(stdout) as Shown;
-  return Object.fromEntries(
-    Object.entries(nodes).map(([node, { postfix, deferred }]) => [node, `${postfix} ${deferred}`]),
-  );
+  const { postfix, deferred } = JSON.parse(stdout).nodes[node];
+  return `${postfix} ${deferred}`;
 }
 
-const master = (lab: Lab, node: string, name: string) => sh(lab, node, `cat /var/spool/${name}/pid/master.pid`);
+for (const suite of bothSuites("trixie"))
+  test(`two instances of Postfix (${suite})`, async (t) => {
+    const lab = await freshLabForChecks(t, suite);
+    t.after(() => onEveryNode(lab, removeInstance));
 
-/** How often a node's instance has reloaded. */
-const reloads = (lab: Lab, node: string, name: string) =>
-  sh(lab, node, `journalctl -b --no-pager -t ${name}/master | grep -c 'reload -- version' || true`);
+    const { smtp, mx, tie, heading } = releases[suite];
+    const instance = mx.replace("postfix@", "");
+    // The releases differ in their units. Health checks and queues are tested on one of them.
+    const isComplete = suite === oneSuite("trixie");
+    const inputs = isComplete ? { healthCheck } : {};
+    const smtpStack = stackOf(suite, "smtp", inputs);
+    const project = await makeProject(t, lab, { program: smtpStack + stackOf(suite, "mx", inputs) });
+    const nodeOf = (stack: string) => whereAre(lab, [`${stack}_ip`, `${stack}_service`]);
+    const home = "node-01";
+    const master = (name: string) => sh(lab, home, `cat /var/spool/${name}/pid/master.pid`);
 
-for (const suite of suitesOr("trixie"))
-  onLab(suite, "several instances of Postfix", (lab) => {
-    test("each stack configures, reports and drains only its own instance", async (t) => {
-      const { smtp, mx } = units[suite];
-      // Each stack stays where it is until it is moved.
-      await sh(lab(), "node-01", "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
-      const before = await configuration(lab());
-      t.after(() => onEveryNode(lab(), unmake));
+    await t.test("the preview reports a missing instance, and units that depend on each other", async () => {
       const make = linesBelow("### To make one");
-      for (const node of ["node-01", "node-02"]) await sh(lab(), node, make);
-      const project = await makeProject(t, lab(), { program: programOf(suite) });
-
-      // The preview reports an instance that is missing on a node, and dependencies between Debian's units.
-      const preview = await project.preview();
-      failedWith(
-        preview,
-        'mx_postfix: there is no instance "' +
-          mx.replace("postfix@", "") +
-          '" of Postfix on node-03. Create it there ("postmulti -e init"',
-      );
-      await sh(lab(), "node-03", make);
-      const parting = {
-        bookworm: [
-          "### On Debian 12, before the first of them has a stack",
-          // Both services have this conflict, and the preview ends at the one that Pulumi checks first.
-          `mx_service: postfix must not start ${mx} at boot, but it is the only unit that starts ${smtp}.service there`,
-          `smtp_service: postfix must not start ${smtp} at boot, but it is the only unit that starts ${mx}.service there`,
-        ],
-        trixie: [
-          "### On Debian 13, where the usual one runs too",
-          "mx_service: systemd stops postfix@mx.service whenever postfix.service stops",
-        ],
-      } as const;
-      const [heading, ...messages] = parting[suite];
-      const { output } = await project.preview();
-      const text = output.replace(/\s+/g, " ");
-      assert.ok(
-        messages.some((message) => text.includes(message)),
-        output,
-      );
-      await onEveryNode(lab(), linesBelow(heading));
-
-      const made = succeeded(await project.up());
-      if (suite === "trixie") assert.doesNotMatch(made.output, /systemd stops postfix@mx/);
-      assert.doesNotMatch(made.output, /configuration differs between the nodes/);
-      nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
-      const at = (stack: string) => whereAre(lab(), [`${stack}_ip`, `${stack}_service`]);
-      const home = await at("smtp");
-      const names = await onEveryNode(
-        lab(),
-        `for one in postfix postfix-mx; do
-          postconf -c /etc/$one -h myhostname
-          postmap -q mx.example "$(postconf -c /etc/$one -h default_database_type):/etc/$one/transport" || echo nothing
-        done`,
-      );
-      for (const { name } of lab().nodes)
-        assert.equal(names[name], "smtp.example.org\nnothing\nmx.example.org\ndiscard:\n");
-
-      // Both on one node, with mail in each.
-      const move = async (stack: string, words: string) => {
-        await sh(lab(), home, `crm_resource --resource ${stack} ${words}`);
-        await sh(lab(), home, "crm_resource --wait --timeout=60");
-      };
-      if ((await at("mx")) !== home) await move("mx-stack", `--move --node ${home}`);
-      assert.equal(await at("mx"), home);
-      const away = lab().nodes.find(({ name }) => name !== home)!.name;
-      await send(lab(), away, lab().floatingAddress, 1);
-      await send(lab(), away, mxAddress, 2);
-      await eventually("the mail to be deferred", async () => {
-        const counts = [await shown(lab(), "-"), await shown(lab(), "mx")];
-        assert.deepEqual(
-          counts.map((nodes) => nodes[home]),
-          ["running 1", "running 2"],
-          JSON.stringify({ home, counts }),
+      await Promise.all(["node-01", "node-02"].map((node) => sh(lab, node, make)));
+      if (isComplete)
+        failedWith(
+          await project.preview(),
+          `mx_postfix: there is no instance "${instance}" of Postfix on node-03. Create it there ("postmulti -e init"`,
         );
-        return true;
-      });
-      assert.deepEqual(await shown(lab(), "postfix-mx"), await shown(lab(), "mx"));
+      await sh(lab, "node-03", make);
+      assert.match((await project.preview()).output.replace(/\s+/g, " "), tie);
+      await onEveryNode(lab, linesBelow(heading));
+    });
 
-      // A change of one reloads that one.
-      const masters = () => Promise.all(["postfix", "postfix-mx"].map((one) => master(lab(), home, one)));
-      const running = await masters();
-      const reloaded = () => Promise.all(["postfix", "postfix-mx"].map((one) => reloads(lab(), home, one)));
-      const [usual, further] = await reloaded();
-      project.writeProgram(programOf(suite, { message_size_limit: 2048000 }));
-      const changed = succeeded(await project.up());
-      t.diagnostic(`one parameter: ${changed.steps.join(", ")}`);
-      assert.deepEqual(await reloaded(), [usual, `${Number(further) + 1}\n`]);
-      assert.deepEqual(await masters(), running);
-
-      // The usual one goes elsewhere; the further one does not notice.
-      await move("smtp-stack", "--ban");
-      assert.notEqual(await at("smtp"), home);
-      assert.equal(await at("mx"), home);
-      assert.equal(await master(lab(), home, "postfix-mx"), running[1]);
-      await move("smtp-stack", "--clear");
-
-      // After the second instance moves, a refresh reports its queued mail and the drain command for that instance.
-      await move("mx-stack", `--clear`);
-      await move("mx-stack", "--ban");
-      assert.notEqual(await at("mx"), home);
-      const refreshed = succeeded(await project.refresh()).output;
-      assert.match(
-        refreshed,
-        new RegExp(
-          `mx_service: mail is queued on ${home}, where Postfix is not running: 2 messages.*"npx pulumi-pacemaker queues --drain ${home} --instance ${mx.replace("postfix@", "")}"`,
+    await t.test("each stack configures its own instance", async () => {
+      // Both stacks start on one node, and stay where they are until they are moved.
+      const setStandby = (value: string) =>
+        sh(
+          lab,
+          home,
+          otherNodes(lab, home)
+            .map((node) => `crm_attribute --node ${node} --name standby --update ${value}`)
+            .join("\n"),
+        );
+      await sh(lab, home, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
+      await setStandby("on");
+      const { output } = succeeded(await project.up());
+      await setStandby("off");
+      assert.doesNotMatch(output, /systemd stops postfix@mx|configuration differs between the nodes/);
+      assert.deepEqual([await nodeOf("smtp"), await nodeOf("mx")], [home, home]);
+      assert.deepEqual(
+        await onEveryNode(
+          lab,
+          `for one in postfix postfix-mx; do
+            postconf -c /etc/$one -h myhostname
+            postmap -q mx.example "$(postconf -c /etc/$one -h default_database_type):/etc/$one/transport" || echo nothing
+          done`,
         ),
+        everywhere(lab, "smtp.example.org\nnothing\nmx.example.org\ndiscard:\n"),
       );
-      assert.match(refreshed, new RegExp(`smtp_service: mail is queued on ${home}.*--drain ${home}"`));
+    });
 
-      // It is drained, and the usual one's mail stays where it is.
-      await sh(lab(), home, "postconf -c /etc/postfix-mx -e defer_transports=");
-      let conflicts = "";
-      const drained = await ours(lab(), ["queues", "--drain", home, "--instance", "mx", "--json"], async () => {
-        const unit = "pulumi-pacemaker-drain-mx";
-        await eventually("the drain to run", async () =>
-          (await activeUnits(lab(), [unit]))[home]?.length ? true : undefined,
-        );
-        const asked = `systemctl show --property=Conflicts --value ${unit}`;
-        conflicts = await sh(lab(), home, asked);
+    await t.test("a change of one instance reloads only that one", async () => {
+      const state = async (name: string) => ({
+        pid: await master(name),
+        reloads: (await reloadCounts(lab, name))[home]!,
       });
-      assert.equal(drained.code, 0, drained.stderr);
-      const { delivered, remaining } = JSON.parse(drained.stdout) as Record<string, number>;
-      assert.deepEqual({ delivered, remaining }, { delivered: 2, remaining: 0 });
-      const rivals = conflicts.trim().split(" ");
-      assert.ok(rivals.includes(`${mx}.service`), conflicts);
-      assert.ok(!rivals.includes(`${smtp}.service`), conflicts);
-      assert.equal((await shown(lab(), "mx"))[home], "stopped 0");
-      assert.equal((await shown(lab(), "-"))[home], "stopped 1");
-      await at("smtp");
+      const [smtpBefore, mxBefore] = [await state("postfix"), await state("postfix-mx")];
+      project.writeProgram(smtpStack + stackOf(suite, "mx", inputs, { message_size_limit: 2048000 }));
+      succeeded(await project.up());
+      assert.deepEqual(await state("postfix"), smtpBefore);
+      assert.deepEqual(await state("postfix-mx"), { ...mxBefore, reloads: mxBefore.reloads + 1 });
+    });
 
-      // The other one's mail is no reason to keep this stack, but its own is.
-      failedWith(
-        await project.destroy(),
-        "smtp-stack: queued mail would be left with no Postfix to deliver it",
-        `run "npx pulumi-pacemaker queues --drain ${home}"`,
+    if (isComplete)
+      await t.test("each instance has its own queue", async () => {
+        const send = (ip: string) => `swaks --silent 2 --server ${ip} --from a@example.net --to root@localhost`;
+        await sh(lab, "node-02", [lab.floatingAddress, mxAddress, mxAddress].map(send).join("\n"));
+        const count = (name: string) => `$(find /var/spool/${name}/deferred -type f | wc -l)`;
+        await eventually("the mail to be deferred", () =>
+          sh(lab, home, `[ ${count("postfix")} = 1 ] && [ ${count("postfix-mx")} = 2 ]`),
+        );
+        assert.deepEqual([await shown(lab, "-", home), await shown(lab, "mx", home)], ["running 1", "running 2"]);
+      });
+
+    if (isComplete)
+      await t.test("a hung instance moves although the other one answers at the same port", async () => {
+        await sh(lab, home, "crm_resource --wait");
+        const operations = await Operations.watch(lab);
+        await sh(lab, home, `systemctl kill --signal=STOP ${mx}`);
+        await eventually(`mx to leave ${home}`, async () => (await nodeOf("mx")) !== home || undefined, 120);
+        assert.deepEqual(await operations.tasks(), [
+          "stop mx_service",
+          "stop mx_ip",
+          "start mx_ip",
+          "start mx_service",
+        ]);
+      });
+
+    if (isComplete)
+      await t.test(
+        "the mail that it has left is reported and drained, and the other instance is not touched",
+        async () => {
+          const pid = await master("postfix");
+          assert.match(
+            succeeded(await project.refresh()).output,
+            new RegExp(
+              `mx_service: mail is queued on ${home}, where Postfix is not running: 2 messages.*"npx pulumi-pacemaker queues --drain ${home} --instance ${instance}"`,
+            ),
+          );
+          await sh(lab, home, "postconf -c /etc/postfix-mx -e defer_transports=");
+          const drained = await ours(lab, ["queues", "--drain", home, "--instance", "mx", "--json"]);
+          assert.equal(drained.code, 0, drained.stderr);
+          const { delivered, remaining } = JSON.parse(drained.stdout);
+          assert.deepEqual({ delivered, remaining }, { delivered: 2, remaining: 0 });
+          assert.equal(await shown(lab, "-", home), "running 1");
+          assert.equal(await master("postfix"), pid);
+        },
       );
-      await sh(lab(), home, "postconf -e defer_transports=");
-      const usually = await ours(lab(), ["queues", "--drain", home]);
-      assert.equal(usually.code, 0, usually.stderr);
-      succeeded(await project.destroy());
-      await sh(lab(), home, "crm_resource --clear --resource mx-stack || true");
-      assert.equal(await configuration(lab()), before);
-      const left = await activeUnits(lab(), [smtp, mx]);
-      for (const { name } of lab().nodes) {
-        assert.deepEqual(left[name], [], name);
-        assert.ok(!(await addresses(lab(), name)).includes(`${mxAddress}/24`));
+
+    if (!isComplete)
+      await t.test("the default instance moves, and the other one keeps running", async () => {
+        const pid = await master("postfix-mx");
+        await sh(lab, home, `crm_resource --ban --resource smtp-stack --node ${home}`);
+        await eventually(`smtp to leave ${home}`, async () => (await nodeOf("smtp")) !== home || undefined);
+        assert.equal(await nodeOf("mx"), home);
+        assert.deepEqual((await activeUnits(lab, [smtp, mx]))[home], [mx]);
+        assert.equal(await master("postfix-mx"), pid);
+      });
+
+    await t.test("one stack is removed, whatever the other one has in its queue, and the other one stays", async () => {
+      project.writeProgram(smtpStack);
+      succeeded(await project.up());
+      const node = await nodeOf("smtp");
+      assert.deepEqual(await activeUnits(lab, [smtp, mx]), { ...everywhere(lab, []), [node]: [smtp] });
+      for (const files of Object.values(await installedFiles(lab))) {
+        assert.doesNotMatch(files, /mx/);
+        if (isComplete) assert.match(files, /resource\.d\/pulumi-pacemaker\/smtp_check$/m);
       }
     });
   });

@@ -1,116 +1,428 @@
-/** A configuration that stops mail never goes live. trialVariants.test.ts has more configurations, without Pulumi. */
+/**
+ * Checks Postfix configurations on one node, with the real Postfix but without Pulumi and SSH. Most of them go straight
+ * to the trial's command, because the handlers also run "postfix check", which takes much longer.
+ */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { test } from "node:test";
-import { failedWith, makeProject, onEveryNode, onLab, onNode, smtpStack, succeeded, suitesOr } from "../harness";
+import { after, before, describe, test } from "node:test";
+import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
+import type { TrialFinding } from "../../../provider/src/cluster/files/trial";
+import { editMainCf, type MainChanges } from "../../../provider/src/postfix/mainCf";
+import { editMasterCf, type MasterChanges } from "../../../provider/src/postfix/masterCf";
+import { postfixTrial } from "../../../provider/src/postfix/trial";
+import { postfixConfiguration } from "../../support/provider";
+import { bringUp, eventually, linesInLogs, oneSuite, onNode } from "../harness";
+import { startRun } from "../../support/deployment";
+import { tls } from "./stack";
 
-const [key, cert] = ["key", "cert"].map((what) =>
-  readFileSync(join(__dirname, "../../outcome/fixtures", `mail.${what}.pem`), "utf8"),
-);
+const smtpd = (...options: string[]) => ["n - y - - smtpd", ...options.map((one) => `-o ${one}`)].join(" ");
+const access = (table: string) => ({ smtpd_recipient_restrictions: `check_recipient_access ${table}` });
+const postscreen = {
+  "smtp/inet": "n - y - 1 postscreen",
+  "smtpd/pass": "- - y - - smtpd",
+  "dnsblog/unix": "- - y - 0 dnsblog",
+  "tlsproxy/unix": "- - y - 0 tlsproxy",
+};
+const dovecot = [
+  "smtpd_tls_security_level=encrypt",
+  "smtpd_sasl_auth_enable=yes",
+  "smtpd_sasl_type=dovecot",
+  "smtpd_sasl_path=private/auth",
+  "smtpd_relay_restrictions=permit_sasl_authenticated,reject",
+];
+const noCertificate = { smtpd_tls_cert_file: "/etc/absent/cert.pem", smtpd_tls_key_file: "/etc/absent/key.pem" };
+const typo = "permit_mynetworks, reject_unauth_destinaton";
 
-const stackOf = (postfix: object, options = "{}"): string =>
-  `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, postfix: ${JSON.stringify(postfix)} }, ${options});`;
+const certificate = { smtpd_tls_security_level: "may", smtpd_tls_chain_files: "/etc/postfix/chain.pem" };
 
-const access = (table: string) => ({ smtpd_recipient_restrictions: [`check_recipient_access ${table}`, "permit"] });
+interface Variant {
+  main?: MainChanges;
+  master?: MasterChanges;
+}
 
-const badBoolean = { main: { smtpd_helo_required: "true" } };
-
-const refused: [object, string][] = [
-  [badBoolean, "fatal: bad boolean configuration: smtpd_helo_required = true"],
+const refused: [string, Variant, RegExp][] = [
   [
+    "a missing table",
     { main: access("hash:/etc/postfix/absent") },
-    "error: open database /etc/postfix/absent.db: No such file or directory",
+    /451 4\.3\.[^]*open database \/etc\/postfix\/absent\.db: No such file/,
+  ],
+  ["a misspelt type", { main: access("hsah:/etc/postfix/list") }, /unsupported dictionary type: hsah/],
+  [
+    "a missing table that our recipients do not reach",
+    { main: { relay_domains: "b.example", relay_recipient_maps: "hash:/etc/postfix/absent" } },
+    /absent\.db: No such file/,
   ],
   [
-    { main: access("btree:/etc/postfix/list"), maps: { list: { content: "a@b.example OK\n", type: "hash" } } },
-    "error: open database /etc/postfix/list.db",
+    "a missing table of cleanup",
+    { main: { header_checks: "regexp:/etc/postfix/absent" } },
+    /cleanup: error: open \/etc\/postfix\/absent/,
   ],
-  [{ main: access("hsah:/etc/postfix/list") }, "error: unsupported dictionary type: hsah"],
   [
+    "a missing certificate",
+    { main: { ...noCertificate, smtpd_tls_security_level: "may" } },
+    /STARTTLS: 454 [^]*\/etc\/absent\/cert\.pem/,
+  ],
+  [
+    "a missing certificate with implicit TLS",
     {
-      main: {
-        smtpd_tls_security_level: "encrypt",
-        smtpd_tls_cert_file: "/etc/absent/cert.pem",
-        smtpd_tls_key_file: "/etc/absent/key.pem",
-      },
+      main: { ...noCertificate, smtpd_tls_security_level: "none" },
+      master: { "465/inet": smtpd("smtpd_tls_wrappermode=yes") },
     },
-    "/etc/absent/cert.pem",
+    /465\/inet fails[^]*\/etc\/absent\/cert\.pem/,
   ],
   [
-    { master: { "submission/inet": "n - y - - smtpd -o smtpd_client_restrictions=permit_sasl_authenticated, reject" } },
-    "fatal: unexpected command-line argument: reject",
+    "a blank in an option",
+    { master: { "submission/inet": smtpd("smtpd_client_restrictions=permit_sasl_authenticated, reject") } },
+    /submission\/inet fails[^]*unexpected command-line argument: reject/,
+  ],
+  ["an unknown port", { master: { "submision/inet": smtpd() } }, /master fails[^]*fatal: .*submision/],
+  [
+    // The master does not expand parameters there.
+    "a service whose name refers to a parameter",
+    { main: { where: "2525", smtpd_banner: "$myhostname $where" }, master: { "$where/inet": smtpd() } },
+    /master fails[^]*fatal: .*\$where/,
+  ],
+  [
+    "a misspelt restriction that only remote clients meet",
+    { main: { smtpd_recipient_restrictions: typo } },
+    /unknown smtpd restriction: "reject_unauth_destinaton"/,
+  ],
+  [
+    "a fault behind postscreen",
+    { main: { smtpd_helo_required: "true" }, master: postscreen },
+    /bad boolean configuration/,
+  ],
+  [
+    "a fault behind a milter that does not run",
+    { main: { smtpd_milters: "inet:localhost:8891", smtpd_recipient_restrictions: typo } },
+    /reject_unauth_destinaton/,
+  ],
+  [
+    "a fault behind a database that does not run",
+    { main: { relay_domains: "socketmap:inet:127.0.0.1:10041:domains", smtpd_recipient_restrictions: typo } },
+    /reject_unauth_destinaton/,
+  ],
+  [
+    "a fault of the queue manager",
+    { main: { qmgr_message_active_limit: "many" } },
+    /qmgr: fatal: bad numerical configuration/,
   ],
 ];
 
-for (const suite of suitesOr("bookworm"))
-  onLab(suite, "the trial of Postfix's configuration", (lab) => {
-    const files = () => onEveryNode(lab(), "cd /etc/postfix; ls -A; cat main.cf master.cf");
+const passed: [string, Variant, RegExp?][] = [
+  [
+    "an address that is on another node",
+    {
+      main: { inet_interfaces: "127.0.0.1, 192.0.2.25", mynetworks: null },
+      master: { "192.0.2.25:2525/inet": smtpd() },
+    },
+  ],
+  [
+    "postscreen with deep tests and a block list",
+    {
+      master: postscreen,
+      main: {
+        ...certificate,
+        postscreen_greet_action: "enforce",
+        postscreen_pipelining_enable: "yes",
+        postscreen_dnsbl_sites: "list.example.invalid",
+      },
+    },
+  ],
+  [
+    "implicit TLS and client certificates",
+    {
+      main: certificate,
+      master: {
+        "465/inet": smtpd("smtpd_tls_wrappermode=yes"),
+        "2525/inet": smtpd(
+          "smtpd_tls_security_level=encrypt",
+          "smtpd_tls_req_ccert=yes",
+          "smtpd_tls_CAfile=/etc/postfix/chain.pem",
+        ),
+      },
+    },
+  ],
+  [
+    "the haproxy protocol",
+    {
+      master: { ...postscreen, "2525/inet": smtpd("smtpd_upstream_proxy_protocol=haproxy") },
+      main: { postscreen_upstream_proxy_protocol: "haproxy" },
+    },
+  ],
+  [
+    "restrictions that need DNS or a probe",
+    {
+      main: {
+        smtpd_recipient_restrictions:
+          "reject_rbl_client list.example.invalid, reject_unknown_sender_domain, reject_unknown_client_hostname, reject_unverified_recipient",
+      },
+    },
+  ],
+  [
+    "a refusal by policy",
+    {
+      main: { smtpd_delay_reject: "no", smtpd_client_restrictions: "reject" },
+      master: { "2525/inet": smtpd("smtpd_client_restrictions=defer") },
+    },
+  ],
+  [
+    "a log file, IPv6 alone and large messages",
+    {
+      main: {
+        maillog_file: "/var/log/postfix.log",
+        inet_protocols: "ipv6",
+        mynetworks: "[::1]/128",
+        message_size_limit: "2000000000",
+        mailbox_size_limit: "0",
+      },
+    },
+  ],
+  ["a service that is disabled", { main: { master_service_disable: "inet", smtpd_helo_required: "true" } }],
+  [
+    "a policy server that the master spawns",
+    {
+      main: { smtpd_recipient_restrictions: "check_policy_service unix:private/policy" },
+      master: { "policy/unix": "- n n - 0 spawn user=nobody argv=/bin/cat" },
+    },
+  ],
+  // sshd stands in for a milter that listens: the trial only connects to it.
+  ["a milter that runs", { main: { smtpd_milters: "inet:127.0.0.1:22" } }],
+  [
+    "a milter that does not run",
+    { main: { smtpd_milters: "inet:localhost:8891" } },
+    /depends on a milter that is not responding.*\ninet:localhost:8891$/,
+  ],
+  [
+    "submission without Dovecot",
+    { main: certificate, master: { "submission/inet": smtpd(...dovecot) } },
+    /depends on the SASL server that is not responding.*\nprivate\/auth$/,
+  ],
+  [
+    "a policy server that does not run",
+    { main: { smtpd_recipient_restrictions: "check_policy_service inet:127.0.0.1:10023" } },
+    /depends on a policy server that is not responding.*\n127\.0\.0\.1:10023$/,
+  ],
+  [
+    "a proxy filter that does not run",
+    { master: { "smtp/inet": smtpd("smtpd_proxy_filter=127.0.0.1:10025") } },
+    /depends on the proxy filter that is not responding.*\n127\.0\.0\.1:10025$/,
+  ],
+  [
+    "a database of domains that does not run",
+    {
+      main: {
+        relay_domains: "socketmap:inet:127.0.0.1:10041:domains",
+        virtual_alias_maps: "proxy:socketmap:inet:127.0.0.1:10041:aliases",
+      },
+    },
+    /^(?=[^]*:10041:domains)(?=[^]*:10041:aliases).*depends on a database that is not responding/,
+  ],
+];
 
-    test("the preview refuses a configuration that would stop mail, and an update restores the old files if SMTP tests fail", async (t) => {
-      t.after(() => onEveryNode(lab(), "rm -rf /srv/queue"));
-      const original = await files();
-      const project = await makeProject(t, lab(), { program: stackOf({}) });
-      for (const [postfix, line] of refused) {
-        project.writeProgram(stackOf(postfix));
-        failedWith(
-          await project.preview(),
-          "smtp_postfix: the check of its files failed. Nothing was changed on any node. On node-01:",
-          "fails in a trial of the new configuration:",
-          line,
-          "On node-03:",
-          `If the configuration is right as it is, set "trial" to false.`,
-        );
-      }
+const suite = oneSuite("trixie");
 
-      project.writeProgram(stackOf({ ...badBoolean, trial: false }));
-      succeeded(await project.preview());
+describe(`the trial of a Postfix configuration (${suite})`, () => {
+  let lab: Lab;
+  let count = 0;
+  let warnings: string[] = [];
+  const shell = (script: string) => onNode(lab, "node-01", "/bin/sh", "-ec", script);
 
-      // A table that another resource brings is not there yet in the preview.
-      project.writeProgram(
-        `const list = new pacemaker.SynchronizedFiles("list", { connection, files: { "/etc/postfix/list": { content: "a@b.example OK\\n" } } });
-        ${stackOf({ main: access("texthash:/etc/postfix/list") }, "{ dependsOn: [list] }")}`,
-      );
-      assert.match(
-        succeeded(await project.preview()).output,
-        /smtp\/inet needs a file that a SynchronizedFiles resource of the program installs/,
-      );
+  /** @param prefix a wrapper command for each command that the provider runs on the node */
+  function inputsOf(postfix: object, prefix: string[] = []) {
+    const connection = { hosts: [`${suite}-${++count}.invalid`], user: "root" };
+    startRun(
+      async (_, address) => ({
+        ...{ address, label: "node-01" },
+        exec: (argv, { stdin } = {}) => execOnNode(lab, "node-01", [...prefix, ...argv], { stdin, timeoutMs: 180_000 }),
+      }),
+      async ({ isWarning, text }) => void (isWarning && warnings.push(text)),
+    );
+    warnings = [];
+    return { connection, resourceId: "mail", ...postfix };
+  }
 
-      await onEveryNode(lab(), "mkdir /srv/queue");
-      project.writeProgram(stackOf({ main: { queue_directory: "/srv/queue" } }));
-      succeeded(await project.preview());
-      assert.deepEqual(Object.values(await onEveryNode(lab(), "ls -A /srv/queue")), ["", "", ""]);
-      assert.deepEqual(await files(), original);
+  async function refusalOf(postfix: object, prefix?: string[]) {
+    const { failures = [] } = await postfixConfiguration.check({}, inputsOf(postfix, prefix));
+    return failures.map(({ reason }) => reason).join("\n");
+  }
 
-      // Only one node has the address, and the certificate is in the private copy alone.
-      const working = {
-        main: { inet_interfaces: `127.0.0.1, ${lab().floatingAddress}` },
-        master: { [`${lab().floatingAddress}:465/inet`]: "n - y - - smtpd -o smtpd_tls_wrappermode=yes" },
-        tls: { key, cert },
-      };
-      project.writeProgram(stackOf(working));
-      assert.doesNotMatch(succeeded(await project.up()).output, /warning: smtp_postfix/);
-      const active = await smtpStack.serves(lab());
-      const deployed = await files();
+  /** Runs the trial's command on an edited copy of the node's configuration. */
+  async function runTrial({ main = {}, master = {} }: Variant) {
+    const folder = "/etc/postfix";
+    const files = {
+      "main.cf": editMainCf(await shell(`cat ${folder}/main.cf`), main),
+      "master.cf": editMasterCf(await shell(`cat ${folder}/master.cf`), master),
+      "chain.pem": tls.key + tls.cert,
+    };
+    const paths = Object.keys(files).map((name) => `${folder}/${name}`);
+    const trial = postfixTrial({ folder, paths, pathsOfOthers: [], warn: assert.fail });
+    const copy = `/run/variant${folder}`;
+    // Postfix waits before it reads a file that has just been written, so the files get an earlier time.
+    await shell(`rm -rf /run/variant; mkdir -p /run/variant/etc; cp -a ${folder} ${copy}; cd ${copy}
+${Object.entries(files)
+  .map(([name, text]) => `cat >${name} <<'END'\n${text}END`)
+  .join("\n")}
+touch -d '1 hour ago' *.cf`);
+    const printed = await onNode(lab, "node-01", ...trial.staged.map((word) => (word === `{${folder}}` ? copy : word)));
+    const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: TrialFinding[] };
+    return {
+      isRefused: findings.some(({ kind }) => trial.refusing.includes(kind)),
+      text: findings.flatMap((finding) => [trial.describe(finding), ...finding.lines]).join("\n"),
+    };
+  }
 
-      project.writeProgram(stackOf({ ...working, main: { ...working.main, ...access("hash:/etc/postfix/absent") } }));
-      failedWith(await project.up(), "/etc/postfix/absent.db");
-      assert.deepEqual(await files(), deployed);
-      assert.equal(
-        await onNode(lab(), active, "/bin/sh", "-c", "journalctl -b -t postfix/smtpd | grep -c absent.db || true"),
-        "0\n",
-      );
+  const leftovers = () =>
+    shell(`ls -d /run/pulumi-pacemaker-* 2>/dev/null || true
+        ps -e -o pidns= -o comm= | awk -v own="$(ps -o pidns= -p 1)" '$1 != own + 0'`);
 
-      const milter = { smtpd_milters: "inet:127.0.0.1:8891", milter_default_action: "tempfail" };
-      project.writeProgram(stackOf({ ...working, main: { ...working.main, ...milter } }));
-      failedWith(
-        await project.up(),
-        "on node-01, node-02, node-03, Postfix depends on a milter that is not responding",
-        `smtp_postfix: the new files do not work on ${active}: smtp/inet fails an SMTP test that passed before the change:`,
-        "connect to Milter service inet:127.0.0.1:8891: Connection refused",
-        "The old files were restored on every node.",
-      );
-      assert.deepEqual(await files(), deployed);
-      assert.equal(await smtpStack.serves(lab()), active);
+  before(
+    async () => {
+      lab = await bringUp(suite, 1);
+      await labReset(lab);
+    },
+    { timeout: 12 * 60_000 },
+  );
+  after(() => labDown(lab.name));
+
+  for (const [title, variant, reason] of refused)
+    test(`refuses ${title}`, async () => {
+      const { isRefused, text } = await runTrial(variant);
+      assert.match(text, reason);
+      assert.ok(isRefused, text);
     });
+
+  for (const [title, variant, warning] of passed)
+    test(`${warning ? "warns of" : "accepts"} ${title}`, async () => {
+      const { isRefused, text } = await runTrial(variant);
+      assert.match(text, warning ?? /^$/);
+      assert.ok(!isRefused, text);
+    });
+
+  test("refuses a table that is built with another type than the one that is used", async () => {
+    const maps = { list: { content: "a@b.example OK\n", type: "hash" } };
+    assert.match(
+      await refusalOf({ main: access("btree:/etc/postfix/list"), maps }),
+      /error: open database \/etc\/postfix\/list\.db/,
+    );
   });
+
+  test("refuses a read-only parameter", async () => {
+    assert.match(
+      await refusalOf({ main: { process_name: "x" }, trial: false }),
+      /process_name would not be in effect as declared on node-01/,
+    );
+  });
+
+  test("redacts the content of a secret file in a quoted log line", async () => {
+    const reason = await refusalOf({
+      main: access("texthash:/etc/postfix/list"),
+      maps: { list: { content: "postmaster@ canary_word\n", type: "texthash" } },
+    });
+    assert.match(reason, /unknown smtpd restriction: "\[secret\]"/);
+    assert.doesNotMatch(reason, /canary/);
+  });
+
+  test("refuses each line that postmap would drop by its number, without quoting it", async () => {
+    const reason = await refusalOf({
+      main: { alias_maps: "hash:$config_directory/lists" },
+      maps: {
+        lists: { content: "a: b\nc@canary: d\nA canary\n" },
+        transport: { content: "\n    canary-first x\n  a b\n  canary\n  A pw1\n" },
+        // These are words of our own message too.
+        clients: { content: "root: remove colon lookup clients\n" },
+      },
+    });
+    for (const line of [
+      "lists, line 2: name must be local",
+      "lists, line 3: duplicate entry: line 1 has the same key",
+      "transport, line 2: the first entry is indented more than a later one",
+      "transport, line 4: expected format: key whitespace value",
+      "transport, line 5: duplicate entry: line 3 has the same key",
+      "clients, line 1: the key ends with a colon, so no lookup finds it: remove the colon",
+    ])
+      assert.ok(reason.includes(`/etc/postfix/${line}`), reason);
+    assert.doesNotMatch(reason, /canary|pw1|\[secret\]/);
+    assert.ok(!reason.includes("\x1e"));
+  });
+
+  test("refuses a bad pattern by its line number, without quoting or logging it", async () => {
+    const reason = await refusalOf({
+      main: { header_checks: "regexp:/etc/postfix/headers", relayhots: "x" },
+      maps: {
+        headers: { content: "/a/ OK\n/canary(/ REJECT\n" },
+        networks: { type: "cidr", content: "# ours\n10.9.8.7/8 OK\n" },
+        text: { type: "texthash", content: 'a b\n"canary c\n' },
+        words: { content: "parameter spelling\n" },
+      },
+    });
+    for (const line of [
+      "/etc/postfix/headers, line 2: Unmatched (",
+      "/etc/postfix/networks, line 2: non-null host address bits",
+      "/etc/postfix/text, line 2: unbalanced double quote",
+      "relayhots is no parameter of this Postfix, and nothing refers to it: check the spelling",
+    ])
+      assert.ok(reason.includes(line), reason);
+    assert.doesNotMatch(reason, /canary|10\.9\.8\.7/);
+    assert.deepEqual(await linesInLogs(lab, ["canary-first", '"canary c']), { "node-01": [] });
+  });
+
+  test("sees new files outside of /etc/postfix, writes none itself, and leaves no folder or process behind", async () => {
+    await shell("mkdir -p /srv/queue; touch /run/mark");
+    const refusal = await refusalOf({
+      main: {
+        queue_directory: "/srv/queue",
+        data_directory: "/srv/data",
+        ...access("hash:/etc/recipients"),
+        smtpd_tls_security_level: "may",
+        smtpd_tls_chain_files: "/etc/ssl/private/mail.pem",
+      },
+      maps: { "/etc/recipients": { content: "a@b.example OK\n", type: "hash" } },
+      files: { "/etc/ssl/private/mail.pem": { content: tls.key + tls.cert, mode: "0600" } },
+    });
+    assert.equal(refusal, "");
+    const cached = { main: { ...certificate, smtpd_tls_session_cache_database: "btree:$data_directory/cache" } };
+    assert.equal((await runTrial(cached)).text, "");
+    assert.deepEqual(warnings, []);
+    assert.equal(
+      await shell(
+        "find /srv /etc /var/spool/postfix /var/lib/postfix -newer /run/mark ! -type s ! -path '*/pid*' ! -name prng_exch",
+      ),
+      "",
+    );
+    assert.equal(await leftovers(), "");
+  });
+
+  test("leaves no folder or process behind when its command on the node is killed", async () => {
+    // smtpd blocks while it opens the FIFO, which keeps the trial running.
+    await shell("rm -f /srv/fifo; mkfifo /srv/fifo");
+    const checked = refusalOf({ main: access("texthash:/srv/fifo") });
+    await eventually("the trial's smtpd", async () => /smtpd/.test(await leftovers()) || undefined);
+    await shell(`folder=$(echo /run/pulumi-pacemaker-*)
+        kill $(ps -e -o ppid= -o pidns= -o args= -ww | awk -v own="$(ps -o pidns= -p 1)" -v copy="$folder/etc" '$2 == own + 0 && $3 ~ /python/ && index($0, copy) { print $1 }')`);
+    assert.match(await checked, /Python exited with code 1/);
+    await eventually("the trial to be gone", async () => (await leftovers()) === "" || undefined);
+  });
+
+  test("is skipped with a warning where namespaces are not permitted", async () => {
+    const prefix = ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin"];
+    assert.equal(await refusalOf({ main: { smtpd_helo_required: "true" } }, prefix), "");
+    assert.match(warnings.join("\n"), /not tested, because Linux namespaces are not permitted/);
+  });
+
+  test("applies a restriction that defers all recipients, and warns of a new service that does not work yet", async () => {
+    await postfixConfiguration.create(
+      inputsOf({
+        main: { smtpd_recipient_restrictions: "defer" },
+        master: {
+          "465/inet": smtpd("smtpd_tls_wrappermode=yes"),
+          "2525/inet": smtpd("smtpd_milters=inet:localhost:8891"),
+        },
+        tls,
+      }),
+    );
+    assert.deepEqual(
+      warnings.flatMap((text) => /\S+(?= does not work, but it is new)/.exec(text) ?? []),
+      ["2525/inet"],
+    );
+  });
+});

@@ -1,0 +1,89 @@
+/** A Postfix that is busy, or that delays its greeting, is healthy. PACEMAKER_WATCH_SECONDS says for how long that is watched. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { availableParallelism, loadavg } from "node:os";
+import { test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { makeProject, onLab, oneSuite, onNode, succeeded } from "../../tests/cluster/harness";
+import { Operations } from "../../tests/cluster/life/operations";
+import {
+  addressNode,
+  checkLog,
+  everywhere,
+  program,
+  results,
+  sh,
+  waitForResults,
+} from "../../tests/cluster/postfix/stack";
+
+const seconds = Number(process.env.PACEMAKER_WATCH_SECONDS ?? 60);
+const processLimit = 5;
+
+/** Clients that connect, say nothing, and connect again when Postfix ends the session. */
+const idleClients = `import socket, sys, threading, time
+def hold():
+    while True:
+        try:
+            with socket.create_connection((sys.argv[1], 25)) as connection:
+                while connection.recv(1000): pass
+        except OSError:
+            time.sleep(1)
+for _ in range(${4 * processLimit}): threading.Thread(target=hold, daemon=True).start()
+time.sleep(int(sys.argv[2]))`;
+
+onLab(oneSuite("bookworm"), "the health check under load", (lab) => {
+  // In hot standby the check acts soonest, because it passes on the other nodes.
+  async function stackWith(t: TestContext, postfix: object) {
+    const project = await makeProject(t, lab(), { program: program({ standby: "hot", healthCheck: {}, postfix }) });
+    succeeded(await project.up());
+    await waitForResults(lab(), everywhere(lab(), "passed"));
+    return addressNode(lab());
+  }
+
+  /** Keeps every processor busy, and asserts that the check passes all the time and that nothing stops or starts. */
+  async function watch(t: TestContext, node: string): Promise<void> {
+    const operations = await Operations.watch(lab());
+    const loop = `const end = Date.now() + ${seconds * 1000}; while (Date.now() < end);`;
+    for (let count = 0; count < availableParallelism(); count += 1) {
+      const child = spawn(process.execPath, ["-e", loop]);
+      t.after(() => child.kill());
+    }
+    const loads = [];
+    for (const end = Date.now() + seconds * 1000; Date.now() < end;) {
+      assert.notEqual((await results(lab()))[node], "failed");
+      loads.push(loadavg()[0]!);
+      await sleep(5000);
+    }
+    assert.deepEqual(await operations.words(), []);
+    await waitForResults(lab(), everywhere(lab(), "passed"));
+    const failed = (await checkLog(lab(), node)).length;
+    const load = loads.reduce((sum, one) => sum + one) / loads.length;
+    t.diagnostic(`${seconds} s at a mean load of ${load.toFixed(1)}: no failover, ${failed} failed dialogues`);
+  }
+
+  const postfixLog = (node: string) => sh(lab(), node, "journalctl -q -b -o cat SYSLOG_FACILITY=2");
+
+  test("all smtpd processes are busy", async (t) => {
+    const node = await stackWith(t, { master: { "smtp/inet": `n - y - ${processLimit} smtpd` } });
+    const client = lab().nodes.find(({ name }) => name !== node)!.name;
+    await onNode(
+      ...([lab(), client, "systemd-run", "--collect", "--quiet"] as const),
+      ...["python3", "-c", idleClients, lab().floatingAddress],
+      String(seconds + 10),
+    );
+    await watch(t, node);
+    assert.match(await postfixLog(node), new RegExp(`has reached its process limit "${processLimit}"`));
+  });
+
+  test("postscreen delays the greeting", async (t) => {
+    const node = await stackWith(t, {
+      // By default the loopback address would skip the delay.
+      main: { postscreen_access_list: "", postscreen_greet_wait: "10s" },
+      master: { "smtp/inet": "n - y - 1 postscreen", "smtpd/pass": "- - y - - smtpd" },
+    });
+    await watch(t, node);
+    const log = await postfixLog(node);
+    assert.match(log, /HANGUP after \S+ from \[127\.0\.0\.1\]/);
+    assert.doesNotMatch(log, /PREGREET \S+ after \S+ from \[127\.0\.0\.1\]/);
+  });
+});
