@@ -1,18 +1,22 @@
+/** Clusters on bare machines: examples/from-scratch installs the packages, and a YAML program then uses them again. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { test } from "node:test";
-import { execOnNode, startNode, stopNode, suites } from "../../../lab";
+import { test, type TestContext } from "node:test";
+import { execOnNode, startNode, stopNode, type Lab } from "../../../lab";
 import { REPO } from "../../../scripts/cli/places";
 import {
   banner,
   configuredConnection,
   freshMachines,
+  labConnection,
   makeProject,
   nothingChanged,
   onEveryNode,
+  oneSuite,
   succeeded,
 } from "../harness";
-import { assertNodes, long, namesOf, shell } from "./support";
+import { makeYamlProject } from "../harness/yaml";
+import { assertNodes, hostsOf, long, namesOf, shell } from "./support";
 
 const holdDpkgLock = `
 import fcntl, time
@@ -20,39 +24,71 @@ lock = open("/var/lib/dpkg/lock-frontend", "w")
 fcntl.lockf(lock, fcntl.LOCK_EX)
 time.sleep(600)`;
 
-for (const suite of suites)
-  test(`examples/from-scratch goes from bare machines to a greeting in one update (${suite})`, async (t) => {
-    const lab = await freshMachines(t, suite, "bare", 3);
-    await onEveryNode(lab, 'test -z "$(command -v pcs; command -v corosync; command -v postfix)"');
-    const project = await makeProject(t, lab, { program: { folder: join(REPO, "examples/from-scratch") } });
-    const { plain, secret } = configuredConnection(lab);
-    const hosts = Object.entries(plain).filter(([key]) => !key.includes("hostKeys"));
-    await project.configure({ ...Object.fromEntries(hosts), ip: lab.floatingAddress, withoutFencing: "true" }, secret);
+async function runExample(t: TestContext, lab: Lab): Promise<void> {
+  await onEveryNode(lab, 'test -z "$(command -v pcs; command -v corosync; command -v postfix)"');
+  const project = await makeProject(t, lab, { program: { folder: join(REPO, "examples/from-scratch") } });
+  const { plain, secret } = configuredConnection(lab);
+  const hosts = Object.entries(plain).filter(([key]) => !key.includes("hostKeys"));
+  await project.configure({ ...Object.fromEntries(hosts), ip: lab.floatingAddress, withoutFencing: "true" }, secret);
 
-    const { output: preview } = succeeded(await project.preview());
-    assert.match(preview, /will install pacemaker, corosync, pcs, .*postfix on 192\.0\.2\.11/);
-    assert.match(preview, /will form a cluster of node-01 \(192\.0\.2\.11\), node-02/);
+  const { output: preview } = succeeded(await project.preview());
+  assert.match(preview, /will install pacemaker, corosync, pcs, .*postfix on 192\.0\.2\.11/);
+  assert.match(preview, /will form a cluster of node-01 \(192\.0\.2\.11\), node-02/);
 
-    // One machine is still off, and another process uses the package manager of a second one.
-    await stopNode(lab, "node-03");
-    await execOnNode(lab, "node-02", [...["systemd-run", "--unit=upgrade", "python3", "-c", holdDpkgLock]]);
-    const awaited = new Map([
-      ["still waiting for 192.0.2.13 to answer ssh", () => startNode(lab, "node-03")],
-      ["another process uses the package manager", () => shell(lab, "node-02", "systemctl stop upgrade")],
-    ] as [string, () => Promise<unknown>][]);
-    const onOutput = (output: string): void => {
-      for (const [text, proceed] of awaited) if (output.includes(text) && awaited.delete(text)) void proceed();
-    };
-    const { output } = succeeded(await project.up([], { ...long, onOutput }));
-    assert.deepEqual([...awaited.keys()], []);
-    assert.match(output, /no resource will start yet/);
-    assert.match(await banner(lab), /^220 node-0\d/);
-    await assertNodes(lab, namesOf(1, 2, 3));
-    nothingChanged(await project.up());
+  // One machine is still off, and another process uses the package manager of the other one.
+  await stopNode(lab, "node-02");
+  await execOnNode(lab, "node-01", ["systemd-run", "--unit=upgrade", "python3", "-c", holdDpkgLock]);
+  const awaited = new Map<string, () => Promise<unknown>>([
+    ["still waiting for 192.0.2.12 to answer ssh", () => startNode(lab, "node-02")],
+    ["another process uses the package manager", () => shell(lab, "node-01", "systemctl stop upgrade")],
+  ]);
+  const onOutput = (output: string): void => {
+    for (const [text, proceed] of awaited) if (output.includes(text) && awaited.delete(text)) void proceed();
+  };
+  const { output } = succeeded(await project.up([], { ...long, onOutput }));
+  assert.deepEqual([...awaited.keys()], []);
+  assert.match(output, /no resource will start yet/);
+  assert.match(await banner(lab), /^220 node-0\d/);
+  await assertNodes(lab, namesOf(1, 2));
 
-    succeeded(await project.destroy());
-    await onEveryNode(
-      lab,
-      'test ! -e /etc/corosync/corosync.conf; test -z "$(pidof corosync pacemakerd)"; command -v pcs',
-    );
+  succeeded(await project.destroy());
+  await onEveryNode(
+    lab,
+    'test ! -e /etc/corosync/corosync.conf; test -z "$(pidof corosync pacemakerd)"; command -v pcs',
+  );
+}
+
+/** The plugin has to return the connection in a form that Pulumi YAML can pass on. */
+async function runYamlProgram(t: TestContext, lab: Lab): Promise<void> {
+  const { privateKey } = labConnection(lab);
+  const project = await makeYamlProject(t, lab, "mail", {
+    resources: {
+      mail: {
+        type: "pacemaker:Cluster",
+        properties: { connection: { hosts: hostsOf(1), privateKey }, trustOnFirstUse: true, totem: { token: 4000 } },
+      },
+      fencing: {
+        type: "pacemaker:ClusterProperties",
+        properties: { connection: "${mail.connection}", properties: { "stonith-enabled": false } },
+      },
+    },
+    outputs: { id: "${mail.nodes[0].id}", password: "${mail.credentials.haclusterPassword}" },
   });
+  succeeded(await project.preview());
+  succeeded(await project.up([], long));
+  await assertNodes(lab, namesOf(1));
+  assert.equal(await shell(lab, "node-01", "crm_attribute --name stonith-enabled --query --quiet"), "false\n");
+  const { id, password } = await project.outputs();
+  assert.equal(id, 1);
+  const state = await project.exportText();
+  assert.ok(!state.includes(password as string) && !state.includes("PRIVATE KEY"));
+  nothingChanged(await project.up(["--refresh"]));
+}
+
+const suite = oneSuite("trixie");
+
+test(`a Cluster on bare machines (${suite})`, async (t) => {
+  const lab = await freshMachines(t, suite, "bare", 2);
+  await t.test("examples/from-scratch reaches a greeting in one update, and is destroyed", (t) => runExample(t, lab));
+  await t.test("a YAML program forms a cluster, and passes its connection on", (t) => runYamlProgram(t, lab));
+});

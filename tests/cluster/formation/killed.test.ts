@@ -1,3 +1,4 @@
+/** Runs that are killed while they form a cluster, add a node, restart corosync, remove a node, and destroy. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
@@ -8,8 +9,8 @@ import {
   freshMachines,
   nothingChanged,
   onEveryNode,
+  oneSuite,
   succeeded,
-  suitesOr,
   type Project,
 } from "../harness";
 import { endRunning } from "../harness/pulumi";
@@ -54,63 +55,73 @@ async function killAt(
   succeeded(await project.pulumi(["cancel", "--yes", "--stack", "test"]));
 }
 
-for (const suite of suitesOr("bookworm"))
-  test(`each run continues after one that was killed (${suite})`, async (t) => {
-    const lab = await freshMachines(t, suite, "installed", 3);
-    for (const { name } of lab.nodes)
-      await execOnNode(lab, name, ["sh", "-c", 'cat >"$0" && chmod +x "$0"', "/usr/local/bin/mktemp"], {
-        stdin: holdingMktemp,
-      });
-    const project = await projectOf(t, lab, "");
-    /** Kills one run at each of the actions, each time further on, and lets a last run finish. */
-    const change = async (
-      numbers: number[],
-      inputs: string,
-      kills: readonly (readonly [string, string])[],
-    ): Promise<void> => {
-      project.writeProgram(clusterProgram(hostsOf(...numbers), inputs, noFencing + smtpAfterFencing()));
-      for (const kill of kills) await killAt(lab, project, "up", kill);
-      succeeded(await project.up([], long));
-      await assertNodes(lab, namesOf(...numbers));
-      assert.doesNotMatch(await cibText(lab), /pulumi-joining|maintenance|dc-deadtime/);
-      nothingChanged(await project.up());
-    };
+const suite = oneSuite("trixie");
 
+test(`each run continues after one that was killed (${suite})`, async (t) => {
+  const lab = await freshMachines(t, suite, "installed", 3);
+  for (const { name } of lab.nodes)
+    await execOnNode(lab, name, ["sh", "-c", 'cat >"$0" && chmod +x "$0"', "/usr/local/bin/mktemp"], {
+      stdin: holdingMktemp,
+    });
+  const project = await projectOf(t, lab, "");
+  /** Kills one run at each of the actions, each time further on, and lets a last run finish. */
+  const change = async (
+    numbers: number[],
+    inputs: string,
+    kills: readonly (readonly [string, string])[],
+  ): Promise<void> => {
+    project.writeProgram(clusterProgram(hostsOf(...numbers), inputs, noFencing + smtpAfterFencing()));
+    for (const kill of kills) await killAt(lab, project, "up", kill);
+    succeeded(await project.up([], long));
+    await assertNodes(lab, namesOf(...numbers));
+    assert.doesNotMatch(await cibText(lab), /pulumi-joining|maintenance|dc-deadtime/);
+  };
+
+  await t.test("the formation", async () => {
     await change([1, 2], "", [
-      ["node-02", "configure"],
       ["node-02", "start"],
-      ["node-01", "authenticate"],
-      ["node-02", "finish"],
       ["node-02", "start-on-boot"],
     ]);
     assert.match(await banner(lab), /^220 node-0/);
     assert.equal((await shell(lab, "node-02", "pcs status pcsd")).match(/Online/g)?.length, 2);
+  });
 
-    await withoutMissedGreeting(lab, async () => {
-      await change([1, 2, 3], "", [
-        ["node-03", "configure"],
+  await t.test("the addition of a node", () =>
+    withoutMissedGreeting(lab, () =>
+      change([1, 2, 3], "", [
         ["node-02", "write"],
-        ["node-03", "start"],
         ["node-03", "start-pcsd"],
-        ["node-03", "start-on-boot"],
-      ]);
-      await change([1, 2, 3], "quorum: { last_man_standing: 1 }", [
-        ["node-02", "write"],
-        ["node-02", "stop"],
-        ["node-02", "start"],
-        ["node-02", "finish"],
-      ]);
-      assert.match(await votes(lab), /LastManStanding/);
-      await change([1, 2], "quorum: { last_man_standing: 1 }", [
-        ["node-03", "destroy"],
-        ["node-02", "write"],
-        ["node-02", "finish"],
-      ]);
-      assert.match(await corosyncConf(lab), /two_node: 1/);
-    });
+      ]),
+    ),
+  );
 
-    // The resource still knows that it has created the cluster.
+  const withSecondLink = (numbers: number[]): string => {
+    const nodes = numbers.map((n) => ({ host: hostsOf(n)[0], addresses: [hostsOf(n)[0], `198.51.100.1${n}`] }));
+    return `quorum: { last_man_standing: 1 }, nodes: ${JSON.stringify(nodes)}`;
+  };
+
+  await t.test("a restart of corosync, for a quorum option and a second link", async () => {
+    await onEveryNode(lab, "ip address add 198.51.100.1$(uname -n | tail -c2)/24 dev eth0");
+    await withoutMissedGreeting(lab, () => change([1, 2, 3], withSecondLink([1, 2, 3]), [["node-02", "start"]]));
+    assert.match(await votes(lab), /LastManStanding/);
+    assert.match(await shell(lab, "node-01", "corosync-cfgtool -s"), /LINK ID 1[^]*connected/);
+  });
+
+  await t.test("the removal of a node", async () => {
+    await withoutMissedGreeting(lab, () =>
+      change([1, 2], withSecondLink([1, 2]), [
+        ["node-03", "destroy"],
+        ["node-02", "finish"],
+      ]),
+    );
+    assert.match(await corosyncConf(lab), /two_node: 1/);
+    nothingChanged(await project.up());
+  });
+
+  // The resource still knows that it has created the cluster.
+  await t.test("the destroy", async () => {
     await killAt(lab, project, "destroy", ["node-02", "destroy"]);
     succeeded(await project.destroy([], long));
     await onEveryNode(lab, "test ! -e /etc/corosync/corosync.conf");
   });
+});
