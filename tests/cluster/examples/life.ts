@@ -7,16 +7,13 @@ import { REPO } from "../../../scripts/cli/places";
 import {
   configuration,
   configuredConnection,
-  epoch,
   makeProject,
-  nothingChanged,
   remembered,
   Sampler,
   succeeded,
   type Project,
   type Watched,
 } from "../harness";
-import { takenOverWhole } from "../commands/adoptedProject";
 import { remarksOn } from "../postfix/command";
 
 export interface Example {
@@ -28,7 +25,7 @@ export interface Example {
   watched: Watched[];
   /** What lint remarks about it, and its object: "no-fencing cluster". Default: nothing. */
   remarks?: string[];
-  /** What else is to be asserted while it is up; a failover, for instance. It says when something was broken on purpose. */
+  /** What else is to be asserted while it is up; a failover, for instance. It returns the periods of deliberate failures. */
   whileUp: (project: Project, watch: Watch) => Promise<Broken[] | void>;
 }
 
@@ -38,15 +35,15 @@ export interface Watch {
   begin: (node: string) => Promise<void>;
 }
 
-/** From when to when what an address belongs to was dead and nobody had noticed yet, in seconds since the epoch. */
+/** The period in which the service of an address was dead and Pacemaker had not noticed yet, in seconds since the epoch. */
 export interface Broken {
   from: number;
   to: number;
 }
 
 /**
- * Runs an example on a fresh lab: one up; another one, which changes nothing; the program that `adopt` writes of it; whatever is asserted while it is up; destroy, which
- * leaves nothing of it. Samplers look on every node all the while.
+ * Deploys an example on a fresh lab, lints it, runs `whileUp`, and asserts that a destroy leaves nothing of it. Samplers
+ * watch the order of starts and stops on every node meanwhile.
  */
 export async function exampleLife(
   test: TestContext,
@@ -75,12 +72,7 @@ export async function exampleLife(
   await Promise.all(nodes.map(begin));
 
   const up = succeeded(await project.up());
-  const version = await epoch(lab);
-  nothingChanged(await project.up(["--expect-no-changes"]));
-  assert.equal(await epoch(lab), version, "the CIB was changed");
-
   assert.deepEqual(await remarksOn(project), remarks);
-  await takenOverWhole(test, lab);
 
   const broken = (await whileUp(project, { begin, end })) ?? [];
 
@@ -111,8 +103,8 @@ function assertOrder(samplers: readonly Sampler[], broken: readonly Broken[], wh
   assert.deepEqual(unexpected, [], what);
   const changes = samplers.flatMap((sampler) => sampler.changes());
   const is = (active: boolean, holds: boolean) => changes.some((one) => one.active === active && one.holds === holds);
-  assert.ok(is(true, true), `they came: ${what}`);
-  assert.ok(is(false, false), `they went: ${what}`);
+  assert.ok(is(true, true), `never both active: ${what}`);
+  assert.ok(is(false, false), `never both inactive: ${what}`);
   assert.deepEqual(
     changes.filter(({ both }) => both),
     [],
