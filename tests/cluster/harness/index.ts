@@ -3,7 +3,7 @@ export { linesInLogs, watchArguments } from "./arguments";
 export * from "./cluster";
 export { fenceAgent, fenceAgentText, installFenceAgent } from "./fenceAgent";
 export { hotUnits, servesHot } from "./hot";
-export { bringUp, freshFileCluster, freshLab, freshMachines, isFullRun, onFileCluster, onLab, suitesOr } from "./labs";
+export { bringUp, freshFileCluster, freshLab, freshMachines, onFileCluster, onLab } from "./labs";
 export { copyModules, workspaceModules } from "./modules";
 export { banner, Prober, type Answer } from "./prober";
 export {

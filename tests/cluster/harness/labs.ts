@@ -1,22 +1,12 @@
 /** The labs of the tests. They have names of their own, so that a lab that a person works with is left alone. */
 import { after, before, beforeEach, describe, type TestContext } from "node:test";
-import { labDown, labReset, labUp, suites, type Lab, type Stage, type Suite } from "../../../lab";
+import { labDown, labReset, labUp, type Lab, type Stage, type Suite } from "../../../lab";
 import { FileCluster, restoreLiveCluster } from "./fileCluster";
 import { InProcessHost } from "./inProcess";
 import type { TestLab } from "./project";
 import { elapsedTimes, processorTimes, processorTimesSince, timed } from "./timing";
 
 const upMinutes = 12; // with an empty cache, a lab's base is made first
-
-/** Whether this is `npm run test:all`, which runs the larger variant of a test where there are two. */
-export function isFullRun(): boolean {
-  return process.env.PACEMAKER_EVERY_SUITE === "1";
-}
-
-/** The Debian releases for a test that hardly depends on them: both in `npm run test:all`, and otherwise the given one. */
-export function suitesOr(usual: Suite): readonly Suite[] {
-  return isFullRun() ? suites : [usual];
-}
 
 /** The name includes the file's lane, by which the runner finds the lab and takes it down. */
 export function testLabName(kind: string): string {

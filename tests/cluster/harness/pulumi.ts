@@ -27,6 +27,8 @@ export interface Outcome {
   /** Both of them: what a person at the terminal sees. */
   readonly output: string;
   readonly seconds: number;
+  /** Whether the test ended the command, because it ran into its time limit. */
+  readonly timedOut: boolean;
   /** How many resources by operation: { create: 4 }, { same: 5 }. */
   readonly changes: Changes;
   /** Each step's operation and resource, in the engine's order: "create smtp_ip". */
@@ -70,7 +72,9 @@ export function runInLab(lab: Lab, argv: readonly string[], options: RunOptions)
       options.onOutput?.(stdout);
     });
     child.stderr.setEncoding("utf8").on("data", (text) => (stderr += text));
+    let timedOut = false;
     const limit = setTimeout(() => {
+      timedOut = true;
       stderr += `\nended by the test: it ran for ${options.timeoutSeconds} s`;
       if (pid !== undefined) endTree(pid);
     }, options.timeoutSeconds * 1000);
@@ -85,6 +89,7 @@ export function runInLab(lab: Lab, argv: readonly string[], options: RunOptions)
         stderr,
         output: stdout + stderr,
         seconds: (Date.now() - started) / 1000,
+        timedOut,
         ...readEvents(options.eventLog),
       });
     });
@@ -170,6 +175,7 @@ export function succeeded(outcome: Outcome): Outcome {
 /** Asserts that the command failed, with words that a person needs. */
 export function failedWith(outcome: Outcome, ...words: (string | RegExp)[]): Outcome {
   assert.notEqual(outcome.code, 0, account(outcome));
+  assert.ok(!outcome.timedOut, account(outcome));
   // The CLI indents and wraps nothing, but repeats messages with different margins.
   const text = outcome.output.replace(/\s+/g, " ");
   for (const word of words)
