@@ -186,6 +186,20 @@ test("a drain sends from the address that Postfix would send from, of each famil
     assert.deepEqual(boundWhere(several), []);
 });
 
+test("a drain configures Postfix to defer mail that it cannot send from the configured address", (t) => {
+  const written = onNode(t, startDrainScript("-", 60), {
+    ...{ "main.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
+    systemctl: "echo inactive; exit 3",
+    mkdir: 'exec /bin/mkdir -p "$3"',
+    postconf: `case "$*" in *" -e "*) shift 3; printf '%s\\n' "$@";; "-d smtp_bind"*) echo "$2 = no";;
+*smtp_bind_address) echo 192.0.2.25;; *inet_interfaces) echo all;; *) dirname "$0";; esac`,
+  });
+  const settings = Object.fromEntries(written.split("\n").map((line) => line.split("=", 2) as [string, string]));
+  assert.equal(settings.smtp_bind_address_enforce, "yes");
+  assert.equal(settings.lmtp_bind_address_enforce, "yes");
+  assert.equal(settings.soft_bounce, undefined);
+});
+
 test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Postfix's SELinux type", (t) => {
   const commandLog = onNode(t, startDrainScript("-", 60), {
     ...{ "main.cf": "", postqueue: "", "systemd-run": "" },

@@ -290,6 +290,16 @@ describe("a resource that was not running before", () => {
     );
   });
 
+  test("is not deleted by a rollback if it was adopted", async () => {
+    const here = setting();
+    here.cluster.startFails.add("a");
+    here.cluster.edit("resource create a ocf:heartbeat:IPaddr2 ip=192.0.2.77 op monitor interval=30s");
+    const inputs = here.address("a", { group: undefined, adopt: "update", rollback: true });
+    const message = await messageOf(floatingIp.create(inputs));
+    assert.match(message, /a failed to start/);
+    assert.ok(here.cluster.primitive("a"));
+  });
+
   test("must start if it is new or changed", async () => {
     for (const more of [{}, { adopt: "update" }]) {
       const here = setting();

@@ -2,6 +2,7 @@ import { newCluster } from "./fakeSsh";
 import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
+import { holdsIn } from "../../provider/src/marks/holds";
 import { markDependentsDirty } from "../../provider/src/marks/operations/restore";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
@@ -59,6 +60,15 @@ describe("a member that is deleted and created again", () => {
       assert.deepEqual(membersIn(cluster), ids);
       assert.equal(cluster.cib().replace(/(epoch|num_updates)="\d+"/g, ""), before);
     });
+
+  test("keeps the later members stopped until it is back", async () => {
+    const { inputs, runs } = await made(ids);
+    await floatingIp.check({}, inputs("b"));
+    await floatingIp.delete("b", inputs("b"));
+    runs("a");
+    await floatingIp.create(inputs("b"));
+    runs(...ids);
+  });
 
   test("restores the group and its meta attributes if it was the only member", async () => {
     const { cluster, replace, runs } = await made(["a"], { meta: { priority: 3 } });
@@ -538,6 +548,41 @@ test("an operator's constraint between two resources is restored if both are rep
   assert.equal(cluster.constraints, "");
   await Promise.all(both.map((one) => floatingIp.create(one)));
   assert.equal(cluster.constraints.match(/id="theirs"/g)?.length, 1);
+});
+
+describe("a resource with a mandatory colocation", () => {
+  /** Two addresses, of which b needs a. */
+  async function colocated() {
+    const { cluster, connection } = newCluster();
+    const a = { connection, resourceId: "a", ip: "192.0.2.41", monitorInterval: "30s" };
+    const b = { ...a, resourceId: "b", ip: "192.0.2.42" };
+    await Promise.all([floatingIp.create(a), floatingIp.create(b)]);
+    cluster.constraints = `<rsc_colocation id="b-with-a" rsc="b" with-rsc="a" score="INFINITY"/>`;
+    sessionFor(connection).cibCache.invalidate();
+    return { cluster, a, b };
+  }
+
+  test("is held while the resource that it needs is replaced", async () => {
+    const { cluster, a } = await colocated();
+    await floatingIp.check({}, a);
+    await floatingIp.delete("a", a);
+    const holds = holdsIn(parseCib(cluster.cib()));
+    assert.deepEqual(
+      holds.map(({ purpose, resource, constraint }) => [purpose, resource, constraint]),
+      [["waiting", "b", "b-with-a"]],
+    );
+  });
+
+  test("gets its hold before it is deleted if both are replaced in one transaction", async () => {
+    const { cluster, a, b } = await colocated();
+    for (const one of [a, b]) await floatingIp.check({}, one);
+    await Promise.all([floatingIp.delete("b", b), floatingIp.delete("a", a)]);
+    // Pacemaker refuses a constraint on a resource that is gone.
+    const commands = cluster.commits.at(-1)!;
+    const hold = commands.findIndex((command) => /<rsc_location .*rsc="b"/.test(command));
+    const deletion = commands.findIndex((command) => /^resource delete .*\bb\b/.test(command));
+    assert.ok(hold >= 0 && hold < deletion, commands.join("\n"));
+  });
 });
 
 test("the start of a resource is verified if its constraint was created first", async () => {

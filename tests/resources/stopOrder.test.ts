@@ -1,11 +1,11 @@
-/** Tests the order in which resources stop when they are deleted together with their order constraint. */
+/** Tests the order in which resources stop when they are deleted, because of an order constraint or a group. */
 import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import { stopsSlowly } from "./slow";
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { floatingIp, orderConstraint, systemdResource } from "../support/provider";
+import { floatingIp, orderConstraint, resourceGroup, systemdResource } from "../support/provider";
 
 captureStderr();
 
@@ -69,4 +69,29 @@ test("two resources whose order constraints form a cycle are both deleted", asyn
   const { cluster, deleteBoth } = await made(["ip", "s"], ["s", "ip"]);
   assert.deepEqual(await deleteBoth(), ["fulfilled", "fulfilled"]);
   assert.deepEqual(cluster.resources, []);
+});
+
+test("a member is not removed until every later member of its group has stopped", async () => {
+  const { cluster, connection } = newCluster();
+  const a = { connection, resourceId: "a", ip: "192.0.2.30", monitorInterval: "30s", group: "web" };
+  await Promise.all([floatingIp.create(a), floatingIp.create({ ...a, resourceId: "b", ip: "192.0.2.31" })]);
+  await resourceGroup.create({ connection, resourceId: "web", members: ["a", "b"] });
+  // b stops only after more reads of the status than the removal itself needs.
+  const end = stopsSlowly(cluster, "b");
+  let readsLeft = 5;
+  let wasRemovedEarly = false;
+  for (const node of cluster.nodes) {
+    const answer = node.answer!;
+    node.answer = (argv, options) => {
+      if (readsLeft > 0 && argv[0]!.endsWith("crm_mon") && cluster.runsOn("b") === undefined) {
+        wasRemovedEarly ||= cluster.primitive("a") === undefined;
+        readsLeft -= 1;
+        if (readsLeft === 0) end();
+      }
+      return answer(argv, options);
+    };
+  }
+  await floatingIp.delete("a", a);
+  assert.equal(wasRemovedEarly, false);
+  assert.equal(cluster.primitive("a"), undefined);
 });

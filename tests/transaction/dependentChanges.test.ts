@@ -63,6 +63,19 @@ test("a transitively blocked change joins the transaction, and a change with ano
   await assert.rejects(other.applied, { message: "z never came" });
 });
 
+test("a change with two dependencies stays blocked until a transaction creates the second", async () => {
+  const fake = new FakeCluster();
+  const { applied } = transactBlocked(handle(fake), "both", () => [["resource", "group", "add", "both", "a", "b"]], {
+    needs: (cib) => ["a", "b"].filter((id) => !cib.primitives.has(id)),
+  });
+  await make(fake, "a");
+  await Promise.all([make(fake, "b"), applied]);
+  assert.deepEqual(fake.commits, [
+    [`resource create a ${agent}`],
+    [`resource create b ${agent}`, "resource group add both a b"],
+  ]);
+});
+
 test("if pcs rejects a dependency, unrelated changes are committed, and the blocked change joins the next attempt", async () => {
   const fake = new FakeCluster();
   fake.refuses = { words: "create b", code: 1, text: "Error: not b" };
