@@ -10,6 +10,8 @@ export interface Fault {
   readonly text: string;
   /** What takes the place of `text`. The result compiles. */
   readonly replacement: string;
+  /** The fast test files on the fault's subject, cheapest first. They run until one of them fails. */
+  readonly tests: readonly string[];
 }
 
 export const faults: readonly Fault[] = [
@@ -19,6 +21,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/operations/delete.ts",
     text: "...asResourceDeletion([",
     replacement: "...((commands: ReturnType<typeof asResourceDeletion>) => commands)([",
+    tests: ["tests/resources/replace.test.ts"],
   },
   {
     name: "later-members-start-during-replacement",
@@ -26,6 +29,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/operations/delete.ts",
     text: "hadLaterMembers && !isBeingReplaced",
     replacement: "hadLaterMembers",
+    tests: ["tests/resources/replace.test.ts"],
   },
   {
     name: "delete-order-reversed",
@@ -33,6 +37,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/session/journal/deleteOrder.ts",
     text: "this.orders.some(([first]) => first === id)",
     replacement: "this.orders.some(([, then]) => then === id)",
+    tests: ["tests/resources/stopOrder.test.ts"],
   },
   {
     name: "colocated-dependent-not-held",
@@ -40,6 +45,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/marks/operations/holdDependents.ts",
     text: "score >= infinityScore",
     replacement: "score > infinityScore",
+    tests: ["tests/resources/replace.test.ts"],
   },
   {
     name: "stop-waits-for-any",
@@ -47,6 +53,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/operations/stop.ts",
     text: "hasStopped(status, cib, id)).every(Boolean)",
     replacement: "hasStopped(status, cib, id)).some(Boolean)",
+    tests: ["tests/resources/stopOrder.test.ts"],
   },
   {
     name: "rollback-deletes-adopted",
@@ -54,6 +61,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/lifecycle/create.ts",
     text: "applied.existed ? { stoppedBefore } : { rollBack }",
     replacement: "applied.existed ? { stoppedBefore, rollBack } : { rollBack }",
+    tests: ["tests/resources/members.test.ts"],
   },
   {
     name: "failed-change-stored-as-complete",
@@ -61,6 +69,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/lifecycle/apply.ts",
     text: "...state, [incomplete]: true, __provider",
     replacement: "...state, __provider",
+    tests: ["tests/resources/handlers.test.ts"],
   },
   {
     name: "rename-deletes-resource",
@@ -68,6 +77,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/lifecycle/delete.ts",
     text: "if (isRenamed(context, state)) return;",
     replacement: "if (isRenamed(context, state) && !urn) return;",
+    tests: ["tests/resources/renamed.test.ts"],
   },
   {
     name: "unreachable-read-as-gone",
@@ -75,6 +85,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/lifecycle/read.ts",
     text: "await type.read({ session, state });",
     replacement: "await type.read({ session, state }).catch(() => undefined);",
+    tests: ["tests/resources/handlers.test.ts"],
   },
   {
     name: "stale-diff-pushed",
@@ -82,6 +93,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/cluster/transaction/transact.ts",
     text: "sectionsRelevantToDiff(plannedCib, diff)",
     replacement: "sectionsRelevantToDiff(currentCib, diff)",
+    tests: ["tests/transaction/transact.test.ts"],
   },
   {
     name: "unknown-outcome-rolled-back",
@@ -89,6 +101,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/cluster/transaction/preCommit.ts",
     text: 'kind === "unknown-outcome"',
     replacement: 'kind === "timeout"',
+    tests: ["tests/resources/unitRestoration.test.ts"],
   },
   {
     name: "one-need-suffices",
@@ -96,6 +109,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/cluster/transaction/batchPlan.ts",
     text: ".every((id) => createdIds.has(id))",
     replacement: ".every((_, __, ids) => ids.some((id) => createdIds.has(id)))",
+    tests: ["tests/transaction/dependentChanges.test.ts"],
   },
   {
     name: "limits-of-others-ignored",
@@ -103,6 +117,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/preview/disruption/preApplyGate.ts",
     text: "limitsOfOtherResources(session, [resourceId]).length > 0",
     replacement: "limitsOfOtherResources(session, [resourceId]).length > 1",
+    tests: ["tests/resources/gate.test.ts"],
   },
   {
     name: "limit-omits-members",
@@ -110,6 +125,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/preview/disruption/violations.ts",
     text: "[resourceId, resource, members, clonedMembers].flat()",
     replacement: "[resourceId, resource, resource && members, clonedMembers].flat()",
+    tests: ["tests/resources/gate.test.ts"],
   },
   {
     name: "changed-secret-looks-unchanged",
@@ -117,6 +133,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/preview/secrets.ts",
     text: '"[another secret]"',
     replacement: "secretPlaceholder",
+    tests: ["tests/resources/changedSecrets.test.ts"],
   },
   {
     name: "mail-of-stopped-node-stranded",
@@ -124,6 +141,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/postfix/remote/strandedMail.ts",
     text: "isAffected(node) && countQueuedMessages(queue) > 0",
     replacement: "isAffected(node) && queue.runs && countQueuedMessages(queue) > 0",
+    tests: ["tests/resources/members.test.ts"],
   },
   {
     name: "drain-sends-from-other-address",
@@ -131,6 +149,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/postfix/drain.ts",
     text: "master_service_disable=inet smtp_bind_address_enforce=yes",
     replacement: "master_service_disable=inet",
+    tests: ["tests/postfix/queues.test.ts"],
   },
   {
     name: "half-of-the-votes-is-quorum",
@@ -138,6 +157,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/plan/formation/steps.ts",
     text: "Math.floor(expected / 2) + 1",
     replacement: "Math.ceil(expected / 2)",
+    tests: ["tests/formation/steps.test.ts"],
   },
   {
     name: "cluster-with-resources-destroyed",
@@ -145,6 +165,7 @@ export const faults: readonly Fault[] = [
     file: "provider/src/operations/formation/destroy.ts",
     text: "resources.size > 0",
     replacement: "resources.size > 1",
+    tests: ["tests/formation/operations.test.ts"],
   },
   {
     name: "operator-maintenance-ended",
@@ -152,5 +173,6 @@ export const faults: readonly Fault[] = [
     file: "provider/src/operations/formation/restart.ts",
     text: "status.maintenance ? [] :",
     replacement: "status.maintenance ? addClusterMark(cib, maintenanceMark) :",
+    tests: ["tests/formation/operations.test.ts"],
   },
 ];
