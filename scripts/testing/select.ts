@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * The tests of `npm test` on a live cluster, chosen so that a break in anything important shows within half an hour.
+ * The cluster tests of `npm test`, chosen so that a break in anything important shows within its time limit.
  * They start in this order, so the long ones come first.
  */
 export const STANDARD_CLUSTER_TESTS: readonly string[] = [
@@ -13,13 +13,15 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "formation/life", // a Cluster is formed, serves mail, and is destroyed
   "life/golden", // an upgrade from each stored state
   "package", // the installs from a git URL and from the tarball
+  "config/constraintChanges", // constraints are replaced and deleted without a forbidden start
+  "config/forcedReplacement", // replacements that the command line asks for
   "life/engine", // a killed run
   "commands/everyCommand", // each command of the command line
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
-/** The tests on the file-backed cluster. `npm test` runs all of them, after the list above. */
-const isOnFileCluster = (file: string): boolean => file.startsWith("tests/cluster/config/");
+/** The folders with the longest files. They start first, so that no lane is left alone with a long file at the end. */
+const hasLongFiles = (file: string): boolean => /^tests\/cluster\/(examples|formation|life|postfix)\b/.test(file);
 
 export interface Selection {
   fast: string[];
@@ -51,8 +53,8 @@ export function select(files: readonly string[], words: readonly string[], all: 
   const named = filesNamedBy(files, parts);
   const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
   const wants = (group: "fast" | "cluster"): boolean => groups.length === 0 || groups.includes(group);
-  const cluster =
-    all || parts.length > 0 ? named.filter(isCluster) : [...STANDARD_CLUSTER_TESTS, ...files.filter(isOnFileCluster)];
+  const longFirst = named.filter(isCluster).sort((a, b) => Number(hasLongFiles(b)) - Number(hasLongFiles(a)));
+  const cluster = all || parts.length > 0 ? longFirst : [...STANDARD_CLUSTER_TESTS];
   return {
     fast: wants("fast") ? named.filter((file) => !isCluster(file)) : [],
     cluster: wants("cluster") ? cluster : [],

@@ -19,12 +19,13 @@ suite("the selection of test files", () => {
   test("is all fast tests and the standard cluster tests by default, and every test for test:all", () => {
     const cluster = STANDARD_CLUSTER_TESTS;
     assert.deepEqual(select(files, [], false), { fast, cluster });
-    assert.deepEqual(select(files, [], true), { fast, cluster: [rare, ...cluster] });
+    const everything = select(files, [], true);
+    assert.deepEqual([...everything.fast, ...everything.cluster].sort(), files.toSorted());
   });
 
-  test("includes the tests on the file-backed cluster, after the standard cluster tests", () => {
-    const config = "tests/cluster/config/tag.test.ts";
-    assert.deepEqual(select([config, ...files], [], false).cluster, [...STANDARD_CLUSTER_TESTS, config]);
+  test("starts the folders with long files first for test:all", () => {
+    const long = "tests/cluster/postfix/hot.test.ts";
+    assert.deepEqual(select([rare, long], [], true).cluster, [long, rare]);
   });
 
   test("can be narrowed to a group, or to parts of paths", () => {
