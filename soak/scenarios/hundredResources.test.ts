@@ -147,7 +147,7 @@ interface Sessions {
   /** The most that there were at one time: of logins, and of commands that one of them ran. */
   connections: number;
   commands: number;
-  /** Logins in all, and what sshd said when it refused one, or a session. */
+  /** Logins in all, and what sshd logged when it refused one, or a session. */
   logins: number;
   refused: string[];
 }

@@ -225,7 +225,7 @@ describe("waiting", { concurrency: true }, () => {
   test("does not count a stopping resource as the result of the change, even if nothing is scheduled", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
-    // Pacemaker plans nothing while a stop is under way. It began after crm_mon had said "Started".
+    // Pacemaker plans nothing while a stop is under way. It began after crm_mon had reported "Started".
     let looks = 0;
     fake.nodes[0]!.answer = async (argv) => {
       if (argv[0] !== "/usr/sbin/crm_simulate" || (looks += 1) > 2) return undefined;

@@ -24,7 +24,7 @@ export function ensureSdk(version: string): string {
   return join(installed("sdk", "@pulumi/pulumi", version), "@pulumi");
 }
 
-/** A node_modules with that package; brought once. */
+/** A node_modules with that package. It is installed once. */
 function installed(shelf: string, name: string, version: string): string {
   const folder = join(cacheRoot(), shelf, version);
   const modules = join(folder, "node_modules");

@@ -9,7 +9,7 @@ export interface Answer {
   /** Seconds since the epoch, when it was asked. */
   t: number;
   ok: boolean;
-  /** What the server said, or why there was no answer. */
+  /** The reply of the server, or why there was no answer. */
   banner: string;
 }
 

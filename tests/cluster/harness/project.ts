@@ -104,7 +104,7 @@ const usualSeconds = 240;
 
 let cli: Promise<string> | undefined;
 
-/** The folder of the CLI: the runner's, or the one that is found or brought here. */
+/** The folder of the CLI: the runner's, or the one that is found or installed here. */
 function cliFolder(): Promise<string> {
   const given = process.env.PACEMAKER_TEST_CLI;
   if (given) return Promise.resolve(given);

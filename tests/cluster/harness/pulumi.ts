@@ -181,7 +181,7 @@ export function failedWith(outcome: Outcome, ...words: (string | RegExp)[]): Out
   for (const word of words)
     assert.ok(
       typeof word === "string" ? text.includes(word) : word.test(text),
-      `${String(word)} is missing in what was said. ${account(outcome)}`,
+      `${String(word)} is missing in the output. ${account(outcome)}`,
     );
   return outcome;
 }

@@ -44,8 +44,8 @@ async function run(
   } catch (error) {
     child.kill("SIGKILL");
     await closed;
-    const said = `${args[0]} had printed:\n${stdout}${stderr}`;
-    throw new Error(`${(error as Error).message}\n${said}`, { cause: error });
+    const printed = `${args[0]} had printed:\n${stdout}${stderr}`;
+    throw new Error(`${(error as Error).message}\n${printed}`, { cause: error });
   }
   const [code] = (await closed) as [number];
   return { code, stdout, stderr };
