@@ -1,8 +1,5 @@
 interface LockFile {
-  packages?: Record<
-    string,
-    { version?: string; link?: boolean; optional?: boolean }
-  >;
+  packages?: Record<string, { version?: string; link?: boolean; optional?: boolean }>;
 }
 
 /** Does what npm says it installed match what the lock file asks for? */

@@ -7,7 +7,6 @@ const Module = require("node:module");
 
 const original = Module.prototype.require;
 Module.prototype.require = function (id) {
-  if (id === "pulumi-pacemaker/provider")
-    writeFileSync(`${process.env.HOME}/provider-${process.pid}`, "");
+  if (id === "pulumi-pacemaker/provider") writeFileSync(`${process.env.HOME}/provider-${process.pid}`, "");
   return original.call(this, id);
 };

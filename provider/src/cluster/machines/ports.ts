@@ -64,13 +64,11 @@ function listPaths({ peers, options, deviceAddress }: PortCheck): NetworkPath[] 
     const toPeers = peers
       .filter((to) => to !== from && (to.isNew || from.isNew))
       .flatMap((to): NetworkPath[] => [
-        ...from.addresses
-          .slice(0, to.addresses.length)
-          .map((source, link) => ({
-            ...{ from, source, to, destination: to.addresses[link]! },
-            ...{ port: linkPort(options, link), service: "corosync" },
-            protocol: "UDP" as const,
-          })),
+        ...from.addresses.slice(0, to.addresses.length).map((source, link) => ({
+          ...{ from, source, to, destination: to.addresses[link]! },
+          ...{ port: linkPort(options, link), service: "corosync" },
+          protocol: "UDP" as const,
+        })),
         { ...{ ...tcp, to, destination: to.addresses[0]! }, ...{ port: pcsdPort, service: "pcsd" } },
       ]);
     if (deviceAddress === undefined) return toPeers;

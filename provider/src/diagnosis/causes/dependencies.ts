@@ -70,15 +70,13 @@ export function findUnmetDependencies(
         required: primary,
         role: primaryRole,
       })),
-    ...index
-      .orders(subjects)
-      .map(({ id, first, then, role }) => ({
-        code: "ordered-after-stopped" as const,
-        id,
-        dependent: then,
-        required: first,
-        role,
-      })),
+    ...index.orders(subjects).map(({ id, first, then, role }) => ({
+      code: "ordered-after-stopped" as const,
+      id,
+      dependent: then,
+      required: first,
+      role,
+    })),
   ];
   return links.flatMap(({ code, id, dependent, required, role }) =>
     referencedSubjects(evidence, dependent, subjects).flatMap((subject) =>
@@ -360,14 +358,12 @@ function ordersInSets(placement: Placement, constraint: XmlElement, id: string, 
   const hasTargetAction = ({ attributes }: XmlElement): boolean => (attributes.action ?? "start") === targetAction;
   const within = sets.filter(isSequential).flatMap((set) => {
     const members = hasTargetAction(set) ? setMembersOf(set) : [];
-    return members
-      .slice(1)
-      .map((member, index) => ({
-        id,
-        first: members[index]!.id,
-        then: member.id,
-        ...requiredRoleOf(set.attributes.action),
-      }));
+    return members.slice(1).map((member, index) => ({
+      id,
+      first: members[index]!.id,
+      then: member.id,
+      ...requiredRoleOf(set.attributes.action),
+    }));
   });
   const between = sets.slice(1).flatMap((set, index) => {
     const previous = sets[index]!;
