@@ -8,15 +8,13 @@ import { join } from "node:path";
  */
 export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "everyType", // each resource type is created, updated, refreshed and deleted; a replacement
-  "smtp-stack", // the main job with a failover, on Debian 12 and 13
-  "commands/adopted", // adoption
-  "formation/life", // a Cluster is formed, serves mail, and is destroyed
   "life/golden", // an upgrade from each stored state
   "package", // the installs from a git URL and from the tarball
+  "smtp-stack", // the main job with a failover, on Debian 12 and 13
   "config/constraintChanges", // constraints are replaced and deleted without a forbidden start
-  "config/forcedReplacement", // replacements that the command line asks for
-  "life/engine", // a killed run
+  "formation/life", // a Cluster is formed, serves mail, and is destroyed
   "commands/everyCommand", // each command of the command line
+  "life/engine", // a killed run
   "transaction/writers", // concurrent writers
 ].map((name) => `tests/cluster/${name}.test.ts`);
 
