@@ -39,14 +39,15 @@ test("reverting stop-node starts corosync-qdevice only if a quorum device is con
 
 test("reverting a kill cleans up a group member with --force, so that the other members keep their failures", () => {
   const place = { node: "node-01", service: "web", isMember: true };
-  assert.equal(revertFaultCommand("kill", place), "crm_resource --cleanup --resource web --node node-01 --force");
+  assert.match(revertFaultCommand("kill", place), / && crm_resource --cleanup --resource web --node node-01 --force$/);
 });
 
-test("reverting a hang sends SIGCONT, and clears the ban and the failure even if the unit has been stopped", (t) => {
+test("reverting a hang sends SIGCONT, clears the ban, and clears the failure after the stop has ended", (t) => {
+  // The unit may have been stopped already, and the wait may time out.
   const bin = newTools(t, {
     systemctl: `echo "systemctl $*"; exit 1`,
     attrd_updater: `echo "attrd_updater $*"`,
-    crm_resource: `echo "crm_resource $*"`,
+    crm_resource: `echo "crm_resource $*"; [ "$1" != --wait ]`,
   });
   const commands = (more: object): string[] => {
     const place = { node: "node-01", unit: "postfix@-", service: "smtp" };
@@ -55,13 +56,14 @@ test("reverting a hang sends SIGCONT, and clears the ban and the failure even if
     assert.equal(status, 0);
     return stdout.trim().split("\n");
   };
-  const [resume, lift, cleanUp] = [
+  const [resume, lift, wait, cleanUp] = [
     "systemctl kill --signal=CONT postfix@-.service",
     "attrd_updater --name check --delete --node node-01",
+    "crm_resource --wait --timeout 20s",
     "crm_resource --cleanup --resource smtp --node node-01",
   ];
-  assert.deepEqual(commands({}), [resume, cleanUp]);
-  assert.deepEqual(commands({ healthCheck: { id: "check" } }), [...[resume, lift, cleanUp]]);
+  assert.deepEqual(commands({}), [resume, wait, cleanUp]);
+  assert.deepEqual(commands({ healthCheck: { id: "check" } }), [resume, lift, wait, cleanUp]);
 });
 
 test("no fault outlives its drill, even if the inject script runs during or after the end script", (t) => {

@@ -77,15 +77,29 @@ export function revertFaultCommand(kind: DrillKind, target: FaultTarget): string
 }
 
 /**
+ * Waits up to 20 s until the cluster has no actions left. In hot standby the address moves before the failed service has
+ * stopped. A cleanup would cancel that stop, and Pacemaker 3.0 would then wait for the timeout of the following probe.
+ */
+const awaitIdleCommand = "(crm_resource --wait --timeout 20s 2>/dev/null || true)";
+
+/** The script that waits until a failure can be cleaned up. It runs on any node. */
+export const awaitIdleScript = `${prelude}${awaitIdleCommand}\n`;
+
+/**
  * Returns the command that cleans up the service's failure on the node. The failure could otherwise keep the service
  * stopped or off that node.
  */
 function cleanupFailureCommand({ node, service = "", isMember }: FaultTarget): string {
-  return quoteArgv([
-    ...["crm_resource", "--cleanup", "--resource", service],
-    ...["--node", node],
+  const cleanup = [
+    "crm_resource",
+    "--cleanup",
+    "--resource",
+    service,
+    "--node",
+    node,
     ...(isMember ? ["--force"] : []),
-  ]);
+  ];
+  return `${awaitIdleCommand} && ${quoteArgv(cleanup)}`;
 }
 
 /** Returns the command that deletes the node attribute with which a health check bans a node. */

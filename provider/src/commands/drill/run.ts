@@ -4,12 +4,12 @@ import { findLongestOutage, type ClientProbe } from "./outage";
 import { parseFailoverLog, computeFailoverPhases, type FailoverLog } from "./phases";
 import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
-import { deprioritizeNode, type ClusterNode } from "../../cluster/nodes/nodeSet";
+import { deprioritizeNode, withNodeFailover, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import type { Cib } from "../../model/cib";
 import { findNode } from "../../postfix/remote/queues";
 import { cleanUpResource } from "../../cluster/cleanUp";
 import { startDrillClient, type DrillClient, type DrillClientOptions } from "./client";
-import { endFaultScript, injectFaultScript } from "./fault";
+import { awaitIdleScript, endFaultScript, injectFaultScript } from "./fault";
 import {
   hasCrashReport,
   hasMainProcess,
@@ -145,7 +145,7 @@ async function injectAndRevertFault(
   // Reverting a kill only means cleaning up the failure. Any node can do that, even if the target node is
   // unreachable.
   if (killedService === undefined) await revertFault();
-  else await cleanUpResource(session, killedService, target.node).catch(() => undefined);
+  else await cleanUpWhenIdle(session, killedService, target.node).catch(() => undefined);
   try {
     await waitForDrillRecovery(session, target, client, seconds);
   } finally {
@@ -155,6 +155,12 @@ async function injectAndRevertFault(
   }
   if (drillError) throw drillError;
   return { faultAt, revertedAt, servingNode };
+}
+
+/** Cleans up the failure of a killed service, once the cluster has stopped what was left of it. */
+async function cleanUpWhenIdle(session: ClusterSession, service: string, node: string): Promise<void> {
+  await withNodeFailover(session, (member) => runDrillScript(member, "wait for the cluster", awaitIdleScript));
+  await cleanUpResource(session, service, node);
 }
 
 /** Builds the report from the probes of the stopped client and the logs of the nodes. */
