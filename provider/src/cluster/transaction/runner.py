@@ -16,7 +16,7 @@
 #
 # With --ordinary, it makes one such call: pcs's own start script, as it is, with the words of one command, which stand in a
 # file and not in the arguments.
-import json, os, re, runpy, select, shutil, signal, subprocess, sys
+import gc, json, os, re, runpy, select, shutil, signal, subprocess, sys
 from xml.etree import ElementTree
 
 idle = 10
@@ -177,6 +177,8 @@ def answer(work, code):
 
 def serve():
     requests = os.open(home + "/requests", os.O_RDWR)
+    # The imports leave no garbage, and looking for it takes a sixth of their time.
+    gc.disable()
     try:
         try:
             # This puts the modules that Red Hat bundles with pcs on the path. Older versions of pcs lack it.
@@ -193,6 +195,16 @@ def serve():
         usable = True
     except Exception:
         usable = False
+    # Each fork would otherwise import these again, for pcs's start script and its older commands.
+    for name in ("pkgutil", "xml.dom.expatbuilder", "importlib.metadata"):
+        try:
+            __import__(name)
+        except ImportError:
+            pass
+    # A collection in a fork would copy every page that holds an object. Python 3.6 cannot prevent that.
+    if hasattr(gc, "freeze"):
+        gc.freeze()
+    gc.enable()
     while select.select([requests], [], [], idle)[0]:
         for work in os.read(requests, 65536).decode().splitlines():
             try:
