@@ -21,6 +21,9 @@ export const cibadmin = "/usr/sbin/cibadmin";
 const recentMaxAgeMs = 300;
 const sharedMaxAgeMs = 10_000;
 
+/** The preview of a whole program is based on one observation, because each one needs a simulation of its own. */
+const previewMaxAgeMs = 60_000;
+
 /**
  * A large CIB stays cached for longer: one millisecond per this many characters, which is three seconds for 300
  * resources. Otherwise the nodes would spend most of their time printing the CIB.
@@ -48,11 +51,11 @@ export async function observeRecent(session: ClusterSession): Promise<Observatio
 }
 
 /**
- * Like `observe`, but reuses an observation for up to ten seconds, unless this process changes the CIB. Resources that
- * are read at about the same time therefore share one query.
+ * Like `observe`, but reuses an observation for up to ten seconds, or a minute in a preview, unless this process changes
+ * the CIB. Resources that are read at about the same time therefore share one query.
  */
 export async function observeShared(session: ClusterSession): Promise<Observation> {
-  return observeCached(session, sharedMaxAgeMs);
+  return observeCached(session, session.preview.coversWholeProgram() ? previewMaxAgeMs : sharedMaxAgeMs);
 }
 
 /** Returns the cached observation if it is fresh enough. Otherwise starts a new read and caches it. */
