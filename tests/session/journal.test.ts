@@ -186,3 +186,20 @@ test("a late transfer reports a wrongly assumed original value once", () => {
   originalValues.resolve("right", "theirs");
   assert.equal(originalValues.transfer("right", "theirs"), undefined);
 });
+
+test("the unit that a check has read serves one create, unless the configuration has changed or time has passed", (t) => {
+  const { checks } = new RunJournal();
+  const cib = cibWithGroup("a");
+  const changed = { ...cib, version: { ...cib.version, epoch: cib.version.epoch + 1 } };
+  const units = { unit: "a", declared: "a", names: new Set(["a"]), pendingNodes: [], starters: new Map() };
+  const clock = t.mock.method(performance, "now", () => 0);
+  checks.recordUnit("a", cib, units);
+  assert.equal(checks.takeUnit("b", cib), undefined);
+  assert.equal(checks.takeUnit("a", cib), units);
+  assert.equal(checks.takeUnit("a", cib), undefined);
+  checks.recordUnit("a", cib, units);
+  assert.equal(checks.takeUnit("a", changed), undefined);
+  checks.recordUnit("a", cib, units);
+  clock.mock.mockImplementation(() => 60_000);
+  assert.equal(checks.takeUnit("a", cib), undefined);
+});

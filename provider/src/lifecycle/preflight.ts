@@ -24,13 +24,13 @@ export function runPreflight(
 ): Promise<PacemakerError | undefined> {
   const olds = Object.keys(stored).length > 0 ? stored : predecessorOf(session, inputs);
   const previous = olds && asInputs(olds);
-  // In an update the change follows its check, so pcs is loaded on the node while the check runs.
-  if (session.pulumi.engine?.isUpdating() && !type.traits.managesFiles) void warmUpPcsRunner(session);
   const refusal = findPreflightError(
     session,
     () => allowPendingFiles(session, type, inputs, () => type.preflight({ session, inputs, previous })),
     preflightTimeoutOf(type.preflightSeconds),
   );
+  // In an update the change follows its check, so pcs is loaded on the node while the check runs.
+  if (session.pulumi.engine?.isUpdating() && !type.traits.managesFiles) void warmUpPcsRunner(session);
   trackMemberCheck(session, inputs, refusal);
   return refusal;
 }

@@ -2,10 +2,10 @@
 import { randomBytes } from "node:crypto";
 import { isFencingDevice, type Cib } from "../../model/cib";
 import { toStonithCommand, type PcsCommand } from "../../pcs/commands";
-import type { ClusterNode } from "../nodes/nodeSet";
+import { withNodeFailover, type ClusterNode } from "../nodes/nodeSet";
 import { parseStagingOutput, buildStagingScript, buildWarmUpScript, type StagingResult } from "./stage";
 import type { ClusterSession } from "../../session/clusterSession";
-import { observeShared, type Observation } from "../cibReader";
+import type { Observation } from "../cibReader";
 
 /**
  * How long to wait for the pcs runner to start. After this timeout, the runner continues to start in the background.
@@ -21,7 +21,7 @@ export function warmUpPcsRunner(session: ClusterSession): Promise<void> {
 }
 
 async function startPcsRunner(session: ClusterSession): Promise<void> {
-  const { member } = await observeShared(session);
+  const member = await withNodeFailover(session, (chosen) => Promise.resolve(chosen));
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
   await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {

@@ -7,6 +7,7 @@ import { type Observation, observeRecent, observeShared } from "../../cluster/ci
 import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange } from "../../operations/member";
 import { changeUnit, stopAndDisableUnitHook, checkUnitTakeover } from "../../operations/changeUnit";
 import type { ChangeStep } from "../../preview/changePreview";
+import { warmUpConnections } from "../../preview/warmUp";
 import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
 import { awaitHandover, withoutReleasingResources } from "../../operations/handover";
 import { restorePrimitiveCommands } from "../../marks/operations/restore";
@@ -125,23 +126,27 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
   },
 
   async preflight({ session, inputs, previous }) {
+    if (!previous) warmUpConnections(session);
     const observation = await observeShared(session);
     const { cib, status } = observation;
     const { resourceId, followWrapper } = inputs;
     const previousOfSameObject = previousIfSameObject(inputs, previous);
     const cibWithoutReplaced = withoutReleasingResources(session, withoutReplaced(cib, inputs, previous), inputs);
     await assertUnitChangeStrandsNoMail(session, cib, inputs, previousOfSameObject);
+    // The create follows at once, so it can use the result of this check.
+    const isCreatedNext =
+      session.pulumi.engine?.isUpdating() === true && !cib.primitives.has(resourceId) && cibWithoutReplaced === cib;
+    // Otherwise the update reports the warnings about an unchanged unit, and those that the preview has shown.
+    const isQuiet = !isCreatedNext && ((previous && isSameUnit(inputs, previous)) || session.pulumi.previewWasShown());
     const units = await findUnit(
       session,
       { cib: cibWithoutReplaced, status },
       resourceId,
       inputs.unit,
       followWrapper === true,
-      // If the unit is unchanged, the update reports these warnings instead.
-      (previous && isSameUnit(inputs, previous)) || session.pulumi.previewWasShown()
-        ? ignoreWarning
-        : session.reporter.warnOnce,
+      isQuiet ? ignoreWarning : session.reporter.warnOnce,
     );
+    if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
     await checkPostfix(session, status, inputs, units.unit);
     // For an existing resource, `previewWarnings` makes this comparison.
     if (!previous) await warnIfNodesDiffer(session, inputs);
@@ -369,14 +374,16 @@ async function registerUnit(
   void connectToAllHosts(session);
   const before = await awaitHandover(session, inputs);
   await assertUnitChangeStrandsNoMail(session, before.cib, inputs, previous);
-  const units = await findUnit(
-    session,
-    before,
-    resourceId,
-    inputs.unit,
-    inputs.followWrapper === true,
-    session.reporter.warnOnce,
-  );
+  const units =
+    session.journal.checks.takeUnit(resourceId, before.cib) ??
+    (await findUnit(
+      session,
+      before,
+      resourceId,
+      inputs.unit,
+      inputs.followWrapper === true,
+      session.reporter.warnOnce,
+    ));
   await checkPostfix(session, before.status, inputs, units.unit);
   const wanted = desiredPrimitive(inputs, previous, units);
   const baseline = previous
