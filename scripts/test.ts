@@ -33,14 +33,15 @@ async function main(): Promise<number> {
       all: { type: "boolean" },
       restart: { type: "boolean" },
       suite: { type: "string" },
-      lanes: { type: "string", default: "2" },
+      lanes: { type: "string" },
     },
     allowPositionals: true,
   });
-  const { all = false, restart = false, suite } = values;
+  const { all = false, restart = false, suite, lanes } = values;
   if (suite !== undefined && !suites.some((name) => name === suite))
     throw new Error(`--suite needs one of ${suites.join(", ")}.`);
-  if (!/^[1-9]\d*$/.test(values.lanes)) throw new Error("--lanes needs the number of files that run at a time.");
+  if (lanes !== undefined && !/^[1-9]\d*$/.test(lanes))
+    throw new Error("--lanes needs the number of files that run at a time.");
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = all ? "1" : "0";
   process.env.PACEMAKER_TEST_SUITE = suite ?? "";
@@ -62,14 +63,16 @@ async function main(): Promise<number> {
   if (fast.length > 0) await ensureSshd(console.log);
   const prepared = cluster.length > 0 ? prepareCluster(cluster, console.log) : [];
   const signal = abortOnSignals();
-  const options = { concurrency: Number(values.lanes), signal, onResult };
-  await runFiles(fast, { ...options, timeout: FAST_TIMEOUT });
+  const run = (group: readonly string[], defaultLanes: number, timeout: number): Promise<void> =>
+    runFiles(group, { concurrency: Number(lanes ?? defaultLanes), timeout, signal, onResult });
+  await run(fast, 2, FAST_TIMEOUT);
 
   let labsLeft: string[] = [];
   const obstacles = await prepared;
   if (obstacles.length > 0) console.log(`The cluster tests cannot run: ${obstacles.join("; ")}`);
+  // Many files outside the standard list mostly wait for a cluster, so that two of them do not keep two cores busy.
   else if (cluster.length > 0)
-    labsLeft = await withLanes(console.log, () => runFiles(cluster, { ...options, timeout: CLUSTER_TIMEOUT }));
+    labsLeft = await withLanes(console.log, () => run(cluster, all ? 3 : 2, CLUSTER_TIMEOUT));
 
   const ci = isCI(process.env);
   const { lines, code } = summarize({ files, results, labsLeft, ci });
