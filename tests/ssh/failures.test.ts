@@ -2,6 +2,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
+import dns from "node:dns";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { createAgentClient } from "../../provider/src/ssh/agent";
 import type { SshTimeouts } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
 import { answer, listen, relay, startFake, type Fake, type FakeOptions } from "./fake";
+import { listenWithFullQueue } from "./fullQueue";
 import { makeKey, run, scratch } from "./keys";
 import { connectionTo, refused, SHORT, until } from "./support";
 
@@ -72,25 +74,20 @@ describe("before the login", () => {
     );
   });
 
-  test("no such host", async () => {
+  test("no such host", async (t) => {
+    const notFound = Object.assign(new Error("getaddrinfo ENOTFOUND"), { code: "ENOTFOUND" });
+    t.mock.method(dns, "lookup", (...all: unknown[]) => process.nextTick(all.at(-1) as () => void, notFound));
     const connection = connectionTo(22, { hosts: ["no-such-host.invalid"], password: PASSWORD });
-    const open = createPool({ ...SHORT, tcp: 5_000 }).openHost(connection, "no-such-host.invalid");
-    const { message, host } = await refused(open, "connect");
-    assert.match(message, /^no-such-host\.invalid:22: (no such host|the name cannot be resolved now) \(E/);
+    const { message, host } = await refused(createPool(SHORT).openHost(connection, "no-such-host.invalid"), "connect");
+    assert.match(message, /^no-such-host\.invalid:22: no such host \(ENOTFOUND/);
     assert.equal(host, "no-such-host.invalid");
   });
 
-  test("an unreachable address", async () => {
-    // A documentation address: most networks drop what is sent there; some say so at once.
-    const open = createPool({ ...SHORT, tcp: 150 }).openHost(
-      connectionTo(22, { hosts: ["192.0.2.1"], password: PASSWORD }),
-      "192.0.2.1",
-    );
+  test("an address that does not answer", async (t) => {
+    const port = await listenWithFullQueue(t, Infinity);
+    const open = createPool({ ...SHORT, tcp: 200 }).openHost(connectionTo(port, { password: PASSWORD }), address);
     const { message } = await refused(open, "connect");
-    assert.match(
-      message,
-      /^192\.0\.2\.1:22: (no answer to the TCP connection within 0\.2 s|network unreachable|host unreachable|connection refused)/,
-    );
+    assert.match(message, /^127\.0\.0\.1:\d+: no answer to the TCP connection within 0\.2 s/);
   });
 
   test("a silent server", async () => {

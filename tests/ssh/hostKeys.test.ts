@@ -65,11 +65,11 @@ describe("host-keys", () => {
   test("names the hosts that do not answer, and prints the others", async () => {
     const { code, stdout, stderr } = await command(
       ...["host-keys", `--port=${sshd.port}`],
-      ...["no-such-host.invalid", "127.0.0.1", "::1"],
+      ...["127.0.0.9", "127.0.0.1", "::1"],
     );
     assert.equal(code, 1);
     assert.deepEqual(Object.keys(pasted(stdout)), ["127.0.0.1"]);
-    assert.match(stderr, /^connect: no-such-host\.invalid:\d+: (no such host|the name cannot be resolved now) \(E/m);
+    assert.match(stderr, /^connect: 127\.0\.0\.9:\d+: connection refused \(E/m);
     assert.match(stderr, /^connect: \[::1\]:\d+: .* \(E/m);
   });
 

@@ -230,7 +230,7 @@ describe("jump hosts", () => {
 
   test("uses the first jump host that answers", async () => {
     const [jump, node] = await Promise.all([start(), start()]);
-    const proxy = to(jump, { hosts: ["no-such-host.invalid", address] });
+    const proxy = to(jump, { hosts: ["127.0.0.9", address] });
     await (await newPool().openHost(to(node, { proxy }), address)).exec(["true"]);
   });
 
