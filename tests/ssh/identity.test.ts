@@ -1,10 +1,13 @@
 import test from "node:test";
 import assert from "node:assert/strict";
+import { utils } from "ssh2";
 import type { Connection } from "../../provider/src/common/connection";
 import { restoreKeyLineBreaks } from "../../provider/src/ssh/armor";
 import { loadSshCredentials } from "../../provider/src/ssh/identity";
+import { createPool } from "../../provider/src/ssh/pool";
+import { listen } from "./fake";
 import { makeKey } from "./keys";
-import "./support";
+import { connectionTo, refused, SHORT } from "./support";
 
 const passphrase = "open sesame";
 const keys = {
@@ -58,4 +61,17 @@ test("a trailing line break is removed from a password or passphrase, and an emp
     );
   assert.equal(open(`${passphrase}\n`).password, "secret");
   assert.throws(() => open(""), /privateKey is encrypted\. Set `privateKeyPassword`/);
+});
+
+test("a pool decrypts a key once for all hosts, because decrypting blocks the process", async (t) => {
+  const parseKey = t.mock.method(utils, "parseKey");
+  const listener = await listen((socket) => socket.destroy());
+  t.after(() => listener.stop());
+  const privateKey = keys["OpenSSH's format, encrypted"].private;
+  const hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
+  const connection = connectionTo(listener.port, { hosts, privateKey, privateKeyPassword: passphrase });
+  const pool = createPool(SHORT);
+  await Promise.all(hosts.map((host) => refused(pool.openHost(connection, host), "connect")));
+  assert.equal(parseKey.mock.calls.filter((call) => call.arguments[1] === passphrase).length, 1);
+  await refused(pool.openHost({ ...connection, privateKeyPassword: "wrong" }, hosts[0]!), "configuration");
 });

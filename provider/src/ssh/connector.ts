@@ -7,7 +7,7 @@ import { createWarningLogger } from "./debug";
 import { endpointOf, passwordCacheKey, type Endpoint } from "./endpoint";
 import { DroppedError } from "./failures";
 import { hostKeyAlgorithms, keyTypeOfBlob } from "./hostKey";
-import { loadSshCredentials, type SshCredentials } from "./identity";
+import { createCachingKeyParser, loadSshCredentials, type SshCredentials } from "./identity";
 import { createPooledLink, type PooledLink } from "./link";
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import { loadHostTrust, mayHaveOtherPinnedKey, createHostKeyVerifier, type HostKeyVerifier } from "./trust";
@@ -17,6 +17,7 @@ import type { Wire } from "./wire";
 export class Connector {
   private readonly passwordGuards = new Map<string, PasswordGuard>();
   private readonly warnOnce = createWarningLogger();
+  private readonly parseKey = createCachingKeyParser();
   private readSessionsEnabled = false;
 
   constructor(
@@ -36,7 +37,7 @@ export class Connector {
   /** Loads the credentials and the trusted host keys, and connects to the host. */
   async connect(connection: Connection, address: string): Promise<PooledLink> {
     const endpoint = endpointOf(connection, address);
-    const identity = loadSshCredentials(connection, endpoint);
+    const identity = loadSshCredentials(connection, endpoint, this.parseKey);
     const trust = loadHostTrust(connection, endpoint);
     const rejectedKeyTypes: string[] = [];
     let firstMismatch: PacemakerError | undefined;

@@ -22,7 +22,11 @@ export interface SshCredentials {
  *
  * @throws PacemakerError (configuration) if the key is unusable, or if the connection has no credentials.
  */
-export function loadSshCredentials(connection: Connection, endpoint: Endpoint): SshCredentials {
+export function loadSshCredentials(
+  connection: Connection,
+  endpoint: Endpoint,
+  parseKey: LoginKeyParser = parseLoginKey,
+): SshCredentials {
   const { privateKey } = connection;
   const privateKeyPassword = normalizePassword(connection.privateKeyPassword);
   const password = normalizePassword(connection.password);
@@ -31,8 +35,7 @@ export function loadSshCredentials(connection: Connection, endpoint: Endpoint): 
     throw new PacemakerError("configuration", `${endpoint.label}: ${message}`, endpoint.host);
   };
 
-  const parsed =
-    privateKey === undefined ? undefined : parseLoginKey(restoreKeyLineBreaks(privateKey), privateKeyPassword);
+  const parsed = privateKey === undefined ? undefined : parseKey(restoreKeyLineBreaks(privateKey), privateKeyPassword);
   if (typeof parsed === "string") return fail(parsed);
   const selectedAgentKey = parsed && !parsed.isPrivateKey() ? parsed : undefined;
   if (selectedAgentKey && socket === undefined) {
@@ -108,6 +111,22 @@ export function parseLoginKey(text: string, passphrase: string | undefined): Par
     return 'connection.privateKey contains a path. Give the file\'s contents, such as `readFileSync(path, "utf8")`.';
   }
   return `connection.privateKey cannot be read (${reason || "no key in it"}). Give the whole text of an OpenSSH private key file.`;
+}
+
+export type LoginKeyParser = typeof parseLoginKey;
+
+/**
+ * Returns a `parseLoginKey` that parses each key once. Decrypting a key blocks the process for up to several seconds,
+ * and that time would count against the timeouts of the logins to other hosts.
+ */
+export function createCachingKeyParser(): LoginKeyParser {
+  const results = new Map<string, ParsedKey | string>();
+  return (text, passphrase) => {
+    const cacheKey = JSON.stringify([text, passphrase]);
+    const result = results.get(cacheKey) ?? parseLoginKey(text, passphrase);
+    results.set(cacheKey, result);
+    return result;
+  };
 }
 
 /** Records what a login has tried, for the error message if it fails. */

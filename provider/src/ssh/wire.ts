@@ -27,10 +27,14 @@ export function openTcpWire(endpoint: Endpoint, timeouts: SshTimeouts): Promise<
       // for a distant node.
       autoSelectFamilyAttemptTimeout: timeouts.tcpPerAddress,
     });
-    const connectTimer = setTimeout(() => {
+    const failIfConnecting = (): void => {
+      if (!socket.connecting) return;
       socket.destroy();
       reject(loginTimeoutError(endpoint, "connect", timeouts));
-    }, timeouts.tcp);
+    };
+    // If this process was busy, the timer fires before Node reports a connection that the kernel has established in the
+    // meantime. `setImmediate` runs after that report.
+    const connectTimer = setTimeout(() => setImmediate(failIfConnecting), timeouts.tcp);
     // Never remove this listener: the socket can emit an error at any time, and an unhandled error would end the
     // process.
     socket.on("error", (error) => {
