@@ -21,7 +21,7 @@ test("a host name with two addresses connects even if the working address is slo
 test("a connection that was established while this process was busy does not time out", async (t) => {
   const listener = await listen(() => {});
   t.after(() => listener.stop());
-  // Timers run before the next poll for I/O if the process is blocked in this phase of the event loop.
+  // Block the event loop after its poll phase, so that the TCP timeout fires before the "connect" event.
   await setImmediate();
   const endpoint = { host: "127.0.0.1", port: listener.port, user: "root", label: "node-01" };
   const opening = openTcpWire(endpoint, { ...SHORT, tcp: 50 });

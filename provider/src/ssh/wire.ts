@@ -32,8 +32,8 @@ export function openTcpWire(endpoint: Endpoint, timeouts: SshTimeouts): Promise<
       socket.destroy();
       reject(loginTimeoutError(endpoint, "connect", timeouts));
     };
-    // If this process was busy, the timer fires before Node reports a connection that the kernel has established in the
-    // meantime. `setImmediate` runs after that report.
+    // The TCP timeout must not fail a connection that succeeded while the event loop was blocked. Node runs expired
+    // timers before it polls sockets, so `setImmediate` defers the check until after that poll.
     const connectTimer = setTimeout(() => setImmediate(failIfConnecting), timeouts.tcp);
     // Never remove this listener: the socket can emit an error at any time, and an unhandled error would end the
     // process.
