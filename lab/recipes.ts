@@ -27,7 +27,7 @@ const systemPackages = [
 
 const clusterPackages = [...["pacemaker", "corosync", "pcs", "resource-agents"], ...["pacemaker-cli-utils", "postfix"]];
 
-/** A machine with the cluster packages, Postfix and the tools of the tests. */
+/** A machine with the cluster packages, Postfix, the services that a mail server adds to it, and the tools of the tests. */
 export const clusterRecipe: Recipe = {
   prefix: "",
   packages: [
@@ -35,10 +35,12 @@ export const clusterRecipe: Recipe = {
     ...clusterPackages,
     ...["swaks", "libnet-ssleay-perl", "nginx-light", "netcat-openbsd"],
     ...["nftables", "libxml2-utils"],
+    ...["opendkim", "amavisd-new", "dovecot-core"],
   ],
   hooks: [
     { phase: "essential", script: script("essential.sh") },
     { phase: "customize", script: script("customize.sh") },
+    { phase: "customize", script: script("mail.sh") },
   ],
 };
 

@@ -126,8 +126,9 @@ const nodeScript = `
 set -u
 export SYSTEMCTL_SKIP_SYSV=1
 wanted="postfix.service corosync.service pacemaker.service pcsd.service ssh.service"
+optional="nginx opendkim amavis dovecot"
 reload=no
-for unit in postfix postfix@- nginx pacemaker corosync pcsd; do
+for unit in postfix postfix@- $optional pacemaker corosync pcsd; do
   for dir in /etc/systemd/system /run/systemd/system; do
     for path in "$dir/$unit.service" "$dir/$unit.service.d"; do
       if [ -e "$path" ] || [ -L "$path" ]; then rm -rf "$path"; reload=yes; fi
@@ -138,9 +139,9 @@ done
 for unit in $wanted; do
   systemctl is-enabled --quiet $unit || systemctl enable --quiet $unit
 done
-if systemctl is-enabled --quiet nginx.service; then systemctl disable --quiet nginx.service; fi
+if systemctl is-enabled --quiet $optional; then systemctl disable --quiet $optional; fi
 systemctl reset-failed
-if systemctl is-active --quiet nginx.service; then systemctl stop nginx.service; fi
+if systemctl is-active --quiet $optional; then systemctl stop $optional; fi
 
 nft flush ruleset 2>/dev/null
 ip -o -4 address show dev "$2" | while read -r _ _ _ address _; do
