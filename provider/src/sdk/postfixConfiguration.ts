@@ -92,6 +92,12 @@ export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
   /** The id of the address that clients use. The node that holds it is changed last. Default: `service`. */
   address?: pulumi.Input<string | undefined>;
   /**
+   * The ids of the cluster resources that Postfix needs, such as a milter. The trial expects their servers to answer
+   * only on nodes where all of them run, and does not connect to Postfix on other nodes. `SmtpStack` sets it. Default:
+   * none.
+   */
+  requires?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
    * The IP addresses for which Postfix is in hot standby. A change of the configuration is refused if Postfix could then
    * not run on a node without them. A change of this input alone is not an update. `SmtpStack` sets it. Default: none.
    */

@@ -52,6 +52,7 @@ const schema = inputsOf<PostfixConfigurationArgs>()({
   resourceId: id,
   service: id.optional(),
   address: id.optional(),
+  requires: z.array(id).optional(),
   hotAddresses: z.array(ip).optional(),
   unit: unit.optional(),
   ...maxDisruptionSchema,
