@@ -12,6 +12,22 @@ export function hotStandbyCloneId(service: string): string {
   return `${service}-clone`;
 }
 
+/** Whether a primitive is in the clone that hot standby gives it. */
+export function isInHotStandbyClone(cib: Cib, id: string): boolean {
+  return cib.clones.get(hotStandbyCloneId(id))?.content === id;
+}
+
+/** The members of a group, and those among them that its service requires. */
+export interface StandbyMembers {
+  readonly members: readonly string[];
+  readonly requires?: readonly string[] | undefined;
+}
+
+/** Returns the members of a hot standby that run on one node: all but the service and what it requires. */
+export function hotStandbyAddresses({ members, requires = [] }: StandbyMembers): string[] {
+  return members.slice(0, -1).filter((id) => !requires.includes(id));
+}
+
 /** A desired colocation or order constraint between two resources of a hot standby service. */
 export interface StandbyConstraint {
   readonly name: "rsc_colocation" | "rsc_order";
@@ -29,6 +45,42 @@ export function desiredStandbyConstraints([first, ...others]: readonly string[],
     ...[first, ...others].flatMap((address) => [colocationConstraint(address, clone), orderConstraint(address, clone)]),
     ...others.map((address) => colocationConstraint(address, first)),
   ];
+}
+
+/**
+ * Returns the constraints by which the service runs only where all required services run, and starts after them. The
+ * required services start in the given order.
+ */
+export function desiredRequirementConstraints(required: readonly string[], service: string): StandbyConstraint[] {
+  const dependent = hotStandbyCloneId(service);
+  return required
+    .map(hotStandbyCloneId)
+    .flatMap((clone, index, clones) => [
+      colocationConstraint(dependent, clone),
+      orderConstraint(dependent, clone),
+      ...(index > 0 ? [orderConstraint(clone, clones[index - 1]!)] : []),
+    ]);
+}
+
+/** Returns the cloned primitives that a hot standby service is colocated with and starts after, in start order. */
+export function findRequiredServices(cib: Cib, service: string): string[] {
+  const isInCib = (desired: StandbyConstraint): boolean =>
+    constraintsReferencing(cib, [desired.attributes.rsc ?? desired.attributes.then!]).some((constraint) =>
+      matchesStandbyConstraint(constraint, desired),
+    );
+  const required = constraintsReferencing(cib, [hotStandbyCloneId(service)])
+    .flatMap(({ attributes }) => cib.clones.get(attributes["with-rsc"] ?? "")?.content ?? [])
+    .filter((id) => cib.primitives.has(id) && desiredRequirementConstraints([id], service).every(isInCib));
+  const visited = new Set<string>();
+  const withPredecessors = (id: string): string[] => {
+    if (visited.has(id)) return [];
+    visited.add(id);
+    const earlier = required.filter((other) =>
+      isInCib(orderConstraint(hotStandbyCloneId(id), hotStandbyCloneId(other))),
+    );
+    return [...earlier.flatMap(withPredecessors), id];
+  };
+  return required.flatMap(withPredecessors);
 }
 
 function colocationConstraint(resource: string, other: string): StandbyConstraint {

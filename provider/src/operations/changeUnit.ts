@@ -12,6 +12,7 @@ import { observe, observeRecent, type Observation } from "../cluster/cibReader";
 import type { PreCommitHook } from "../cluster/transaction/preCommit";
 import { validateOnCopy, transact } from "../cluster/transaction/transact";
 import type { Plan } from "../cluster/transaction/changes";
+import { earlyStartNodes } from "./requiredService";
 import { withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
 
@@ -19,6 +20,7 @@ import type { ClusterSession } from "../session/clusterSession";
 interface Service {
   readonly resourceId: string;
   readonly group?: string;
+  readonly requiredBy?: string;
 }
 
 /**
@@ -69,7 +71,11 @@ export function stopAndDisableUnitHook(session: ClusterSession, service: Service
     // Read the status again for an existing resource. Pacemaker may have moved it, and its instance must not be
     // stopped.
     const current = isInCib ? await observe(session) : before;
-    const activeNodes = new Set(current.status.resources.get(id)?.nodes ?? []);
+    // A required service may be in use already. Where it is to run, Pacemaker's probe finds it running.
+    const activeNodes = new Set([
+      ...(current.status.resources.get(id)?.nodes ?? []),
+      ...earlyStartNodes(session, current, service),
+    ]);
     const downReason = await checkUnitTakeover(current, service, units);
     await disableUnit(session, id, units, activeNodes, downReason, changedUnits);
   };

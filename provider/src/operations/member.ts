@@ -38,12 +38,12 @@ export async function prepareMember(
 export async function recordAppliedMember(
   session: ClusterSession,
   before: Cib,
-  member: Membership,
+  member: Membership & { readonly requiredBy?: string },
 ): Promise<{ existed: boolean; isStaged: boolean }> {
   const { resourceId, group } = member;
   const existed = before.primitives.has(resourceId);
-  const hasStarted =
-    session.journal.groups.hasPosition(member) && !isStagedIn((await observeRecent(session)).cib, resourceId);
+  const mayStartWithoutGroup = session.journal.groups.hasPosition(member) || member.requiredBy !== undefined;
+  const hasStarted = mayStartWithoutGroup && !isStagedIn((await observeRecent(session)).cib, resourceId);
   // An existing member also counts as new if an interrupted run created it and never added it to its group.
   const isNewMember = group !== undefined && !hasStarted && (!existed || isStagedOutsideGroup(before, resourceId));
   if (isNewMember) session.journal.groups.recordWaiting(resourceId, group);

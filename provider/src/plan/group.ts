@@ -7,6 +7,7 @@ import { setAttributes, setMarks } from "../model/cibEdits";
 import { addToGroup, removeFromGroup, setMeta, type PcsCommand } from "../pcs/commands";
 import { finishMoveCommands, hasStagedMark, movingMark, stagedMark } from "../marks/staged";
 import { diffAttributes } from "./primitive";
+import { releaseJoined } from "./requiredServices";
 
 /** A group as a program declares it. */
 export interface DeclaredGroup {
@@ -15,6 +16,8 @@ export interface DeclaredGroup {
   readonly meta: Readonly<Record<string, string>>;
   /** "hot" for hot standby (see hotStandby.ts). By default, the members form an ordinary group. */
   readonly standby?: "hot";
+  /** The members that the service requires. In hot standby they run on every node. */
+  readonly requires?: readonly string[] | undefined;
   /** The ids of the objects, such as constraints, that must exist before the members start. */
   readonly awaits?: readonly string[];
   /** The id of the clone that the program declares for this group, if any. */
@@ -48,6 +51,7 @@ export function planGroup(
       : Object.keys(meta).length > 0
         ? [setMeta(id, meta)]
         : []),
+    ...releaseJoined(cib, members),
     ...planMemberStarts(
       cib,
       [...members, ...heldForeignMembers(cib, declared, existing, previous?.members ?? [])],

@@ -9,8 +9,13 @@ import { holdsWaitingFor, removeHolds } from "../marks/holds";
 import {
   findStandbyConstraints,
   desiredStandbyConstraints,
+  desiredRequirementConstraints,
+  hotStandbyAddresses,
   hotStandbyCloneId,
+  isInHotStandbyClone,
   matchesStandbyConstraint,
+  type StandbyConstraint,
+  type StandbyMembers,
 } from "../model/hotStandby";
 import { finishMoveCommands, isDisabled, hotToColdMeta } from "../marks/staged";
 import { ungroupCommands, deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
@@ -21,9 +26,10 @@ import { cloneResource, createConstraint, deleteByXPath, setMeta, type PcsComman
 import { retargetConstraints } from "./clone";
 import { planGroup, type DeclaredGroup } from "./group";
 import { diffAttributes } from "./primitive";
+import { findCounterparts, interleavedMeta, planBindings, planRequiredClone, releaseJoined } from "./requiredServices";
 
 /** The previous declaration of a group. It determines which members and meta attributes an update may remove. */
-export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby">;
+export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby" | "requires">;
 
 /**
  * Returns the commands that arrange the members as declared: as a group, or in hot standby. This includes switching
@@ -41,32 +47,50 @@ export function planGroupOrHotStandby(
   if (declared.standby === "hot") return planHotStandby(cib, declared, previous);
   if (previous?.standby !== "hot") return planGroup(cib, declared, previous);
   // Switch from hot to cold. Find the service in the previous member list, because the new list may have members after
-  // it.
-  const { service, clone } = hotStandbyParts(previous, cib);
-  assertNotDisabled(declared, clone);
-  const teardown = planHotStandbyTeardown(cib, previous.members, isDeclaredConstraint);
-  const servicePrimitive = cib.primitives.get(service);
+  // it. A required service that this run has added is already cloned too.
+  const requires = declared.members.filter((id) => [previous, declared].some((group) => group.requires?.includes(id)));
+  const hot = { members: previous.members.filter((id) => !previous.requires?.includes(id)), requires };
+  const cloned = [...requires, hotStandbyParts(hot, cib).service].filter((id) => isInHotStandbyClone(cib, id));
+  for (const id of cloned) assertNotDisabled(declared, cib.clones.get(hotStandbyCloneId(id)));
+  const teardown = planHotStandbyTeardown(cib, hot, isDeclaredConstraint);
   return [
     ...teardown.commands,
     ...planGroup(teardown.cib, declared, { members: [], meta: {} }),
-    // Have Pacemaker stop only the extra instances, so that the service keeps running on the node that has the
+    // Have Pacemaker stop only the extra instances, so that the services keep running on the node that has the
     // addresses.
-    ...(clone && servicePrimitive && declared.members.includes(service)
-      ? [setMarks(teardown.cib, teardown.cib.primitives.get(service)!, hotToColdMeta(declared.id))]
-      : []),
+    ...cloned
+      .filter((id) => declared.members.includes(id))
+      .map((id) => setMarks(teardown.cib, teardown.cib.primitives.get(id)!, hotToColdMeta(declared.id))),
   ];
 }
 
-/**
- * Splits hot standby members into the service, which is the last member, and the addresses. Also returns the service's
- * clone, if it exists.
- */
-export function hotStandbyParts(
-  { members }: Pick<DeclaredGroup, "members">,
-  cib: Cib,
-): { readonly service: string; readonly addresses: readonly string[]; readonly clone: Clone | undefined } {
-  const service = members.at(-1) ?? "";
-  return { service, addresses: members.slice(0, -1), clone: cib.clones.get(hotStandbyCloneId(service)) };
+interface HotStandbyParts {
+  readonly service: string;
+  readonly addresses: readonly string[];
+  readonly required: readonly string[];
+  /** The service's clone, if it exists. */
+  readonly clone: Clone | undefined;
+}
+
+/** Splits hot standby members into the service, which is the last member, what it requires, and the addresses. */
+export function hotStandbyParts(group: StandbyMembers, cib: Cib): HotStandbyParts {
+  const service = group.members.at(-1) ?? "";
+  const clone = cib.clones.get(hotStandbyCloneId(service));
+  return { service, addresses: hotStandbyAddresses(group), required: group.requires ?? [], clone };
+}
+
+/** Returns the constraints between the service of a hot standby and the services that it requires. */
+export function requirementBindings({ members, requires = [] }: StandbyMembers): StandbyConstraint[] {
+  return desiredRequirementConstraints(requires, members.at(-1) ?? "");
+}
+
+/** Returns the constraints in the CIB that make up a hot standby. */
+export function findAllBindings(cib: Cib, group: StandbyMembers): Constraint[] {
+  const { service, addresses } = hotStandbyParts(group, cib);
+  return [
+    ...findStandbyConstraints(cib, addresses, hotStandbyCloneId(service)),
+    ...findCounterparts(cib, requirementBindings(group)),
+  ];
 }
 
 /**
@@ -74,7 +98,7 @@ export function hotStandbyParts(
  * clone only waits for the instance on the same node.
  */
 function cloneMeta({ meta }: Pick<DeclaredGroup, "meta">) {
-  return { interleave: "true", ...meta };
+  return { ...interleavedMeta, ...meta };
 }
 
 /**
@@ -82,7 +106,7 @@ function cloneMeta({ meta }: Pick<DeclaredGroup, "meta">) {
  * bind the addresses to the clone with colocation and order constraints.
  */
 function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGroup | undefined): PcsCommand[] {
-  const { service, addresses, clone } = hotStandbyParts(declared, cib);
+  const { service, addresses, required, clone } = hotStandbyParts(declared, cib);
   const group = cib.groups.get(declared.id);
   const previousHot = previous?.standby === "hot" ? previous : undefined;
   assertHotStandbyPossible(cib, declared, previous, group);
@@ -106,7 +130,7 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
     (constraint) =>
       !kept.includes(constraint) &&
       (missing.some(({ id }) => id === constraint.id) ||
-        previousHot?.members.slice(0, -1).some((member) => bindsRemovedAddress(constraint, member))),
+        (previousHot && hotStandbyAddresses(previousHot).some((member) => bindsRemovedAddress(constraint, member)))),
   );
   function bindsRemovedAddress({ attributes }: (typeof existingBindings)[number], member: string) {
     return !addresses.includes(member) && [attributes.rsc, attributes.then, attributes["with-rsc"]].includes(member);
@@ -124,6 +148,9 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
       .filter((constraint) => !kept.includes(constraint))
       .map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
     ...missing.map(({ name, id, attributes }) => createConstraint(name, { id, ...attributes })),
+    ...releaseJoined(cib, required),
+    ...required.flatMap((id) => planRequiredClone(cib, id)),
+    ...planBindings(cib, requirementBindings(declared), previousHot && requirementBindings(previousHot)),
     ...releaseAddresses(cib, addresses, service),
     ...finishMoveCommands(cib, declared.members),
   ];
@@ -155,7 +182,7 @@ function previousServiceBindings(cib: Cib, previous: PreviousGroup | undefined, 
 }
 
 /**
- * Plans deleting the service's clone and the constraints that bind the addresses to it. Returns the commands, and the
+ * Plans deleting the clones of a hot standby and the constraints between its members. Returns the commands, and the
  * CIB model as it will be afterwards.
  *
  * @param isDeclaredConstraint returns whether the program still declares a constraint. Such a constraint is changed to
@@ -163,33 +190,35 @@ function previousServiceBindings(cib: Cib, previous: PreviousGroup | undefined, 
  */
 export function planHotStandbyTeardown(
   cib: Cib,
-  members: readonly string[],
+  group: StandbyMembers,
   isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): { readonly commands: PcsCommand[]; readonly cib: Cib } {
-  const { service, addresses, clone } = hotStandbyParts({ members }, cib);
-  const bindings = findStandbyConstraints(cib, addresses, hotStandbyCloneId(service));
+  const { service, addresses, required } = hotStandbyParts(group, cib);
+  const bindings = findAllBindings(cib, group);
+  const dissolved = [...required, service]
+    .filter((id) => isInHotStandbyClone(cib, id))
+    .map((id) => cib.clones.get(hotStandbyCloneId(id))!);
   const primitives = new Map(cib.primitives);
-  const servicePrimitive = primitives.get(service);
-  if (servicePrimitive && clone) {
-    const uncloned = { ...servicePrimitive };
-    delete uncloned.parent;
-    primitives.set(service, { ...uncloned, isAlone: true });
-  }
   const clones = new Map(cib.clones);
-  clones.delete(hotStandbyCloneId(service));
+  for (const { id, content } of dissolved) {
+    clones.delete(id);
+    const primitive = primitives.get(content);
+    if (!primitive) continue;
+    const uncloned = { ...primitive, isAlone: true };
+    delete uncloned.parent;
+    primitives.set(content, uncloned);
+  }
   const constraints = cib.constraints.filter((constraint) => !bindings.includes(constraint));
   return {
     commands: [
       ...bindings.map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
       ...releaseAddresses(cib, addresses, service),
-      ...(clone && clone.content === service
-        ? [
-            ...removeFromTagsCommands(cib, clone.id),
-            ...retargetConstraints({ ...cib, constraints }, isDeclaredConstraint, clone.id, service),
-            ...deleteReferencesCommands(clone.id),
-            ...uncloneCommands(cib, clone),
-          ]
-        : []),
+      ...removeFromTagsCommands(cib, ...dissolved.map(({ id }) => id)),
+      ...dissolved.flatMap((clone) => [
+        ...retargetConstraints({ ...cib, constraints }, isDeclaredConstraint, clone.id, clone.content),
+        ...deleteReferencesCommands(clone.id),
+        ...uncloneCommands(cib, clone),
+      ]),
     ],
     cib: { ...cib, primitives, clones, constraints },
   };
@@ -216,8 +245,7 @@ function assertHotStandbyPossible(
   group: Group | undefined,
 ): void {
   const { id, members, meta } = declared;
-  const { service, addresses, clone } = hotStandbyParts(declared, cib);
-  const elementWithCloneId = cib.ids.get(hotStandbyCloneId(service));
+  const { service, addresses, required, clone } = hotStandbyParts(declared, cib);
   assertNotDisabled(declared, group);
   const undeclaredMembers = (group?.members ?? []).filter((member) => !members.includes(member));
   // Pulumi deletes resources that were removed from the program only after this update, so they are still in the group.
@@ -233,8 +261,11 @@ function assertHotStandbyPossible(
       .map(
         (member) =>
           `${member} is ${agentOf(member)}: hot standby allows only addresses (FloatingIp) besides the service, ` +
-          `because any other member would have to run on every node too. Leave it out of members, or set standby to "cold"`,
+          `because any other member would have to run on every node too. Name it in "requires" if it can, leave it out of members, or set standby to "cold"`,
       ),
+    ...required
+      .filter((member) => member === service || agentOf(member) === floatingIpAgent)
+      .map((member) => `requires names ${member}, but can only name services that come before the last member`),
     ...(agentOf(service) === floatingIpAgent
       ? [`its last member ${service} is an address, but the last member must be the service`]
       : []),
@@ -249,18 +280,10 @@ function assertHotStandbyPossible(
     ...(group && !previous
       ? [`${id} is a group in the cluster, but the program declares standby "hot": set adopt to "update" to convert it`]
       : []),
-    ...(!clone && elementWithCloneId !== undefined
-      ? [`the cluster's configuration already uses the id ${hotStandbyCloneId(service)} for a <${elementWithCloneId}>`]
-      : []),
-    ...(clone && clone.content !== service
-      ? [`the clone ${clone.id} contains ${clone.content}, but the program declares ${service}`]
-      : []),
-    ...(clone?.meta.promotable !== undefined && !sameValue("promotable", clone.meta.promotable, "false")
-      ? [`the clone ${clone.id} is promotable, so the service would be "Unpromoted"`]
-      : []),
+    ...[...required, service].flatMap((member) => findCloneProblems(cib, member)),
     ...members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
-      const isInServiceClone = member === service && primitive?.parent?.id === hotStandbyCloneId(service);
+      const isInServiceClone = !addresses.includes(member) && primitive?.parent?.id === hotStandbyCloneId(member);
       const problem = isInServiceClone ? undefined : cloneOrBundleProblem(primitive);
       return [
         ...(problem === undefined ? [] : [problem]),
@@ -284,6 +307,22 @@ function assertHotStandbyPossible(
       "conflict",
       `${id} cannot run in hot standby:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
     );
+}
+
+/** Returns the reasons why a service cannot run in the clone that hot standby gives it. */
+function findCloneProblems(cib: Cib, service: string): string[] {
+  const id = hotStandbyCloneId(service);
+  const clone = cib.clones.get(id);
+  if (!clone)
+    return cib.ids.has(id) ? [`the cluster's configuration already uses the id ${id} for a <${cib.ids.get(id)}>`] : [];
+  return [
+    ...(clone.content === service
+      ? []
+      : [`the clone ${id} contains ${clone.content}, but the program declares ${service}`]),
+    ...(sameValue("promotable", clone.meta.promotable ?? "false", "false")
+      ? []
+      : [`the clone ${id} is promotable, so the service would be "Unpromoted"`]),
+  ];
 }
 
 const floatingIpAgent = "ocf:heartbeat:IPaddr2";

@@ -12,6 +12,11 @@ export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs,
    */
   members: pulumi.Input<pulumi.Input<string>[]>;
   /**
+   * The members that have `requiredBy`, in the order of `members`. In hot standby each runs on every node as the clone
+   * `ID-clone`, and the last member runs only where all of them run. Default: none.
+   */
+  requires?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
    * "cold": the cluster has a group, and all members run on one node. "hot": the last member, a service, runs on
    * every node as the clone `ID-clone`; the addresses before it are on a node where the service is healthy. The
    * service must have the same `standby`. The cluster has no group then, but a colocation and an order constraint for

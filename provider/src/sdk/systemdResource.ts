@@ -22,6 +22,11 @@ export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs
    */
   standby?: pulumi.Input<StandbyKind | undefined>;
   /**
+   * The id of the later member of `group` that needs this service, as a plain id. If that member runs, this service
+   * starts beside it at once, and does not restart it. Name this service in the group's `requires`. Default: none.
+   */
+  requiredBy?: pulumi.Input<string | undefined>;
+  /**
    * The addresses at which the service must be able to answer while another node holds them. This is for hot standby.
    * The preview asks Postfix on each node whether it can; other services are not asked. Default: none.
    */

@@ -1,5 +1,5 @@
 /** Waits for a service in hot standby, which runs as a clone on every node while its addresses run on one. */
-import { hotStandbyCloneId, findHotStandby } from "../../model/hotStandby";
+import { hotStandbyCloneId, findHotStandby, findRequiredServices } from "../../model/hotStandby";
 import { isTrue } from "../../model/placement";
 import { isDisabled, hasStagedMark } from "../../marks/staged";
 import type { Cib } from "../../model/cib";
@@ -35,9 +35,10 @@ export async function waitForHotStandby(
   { service, addresses }: HotStandbyResources,
 ): Promise<StartedResources | undefined> {
   const { cib, status: before } = await observeRecent(session);
-  const resources = [...addresses, service];
+  const services = [...findRequiredServices(cib, service), service];
+  const resources = [...addresses, ...services];
   warnIfHeld(session, label, { status: before, cib }, resources);
-  const disabled = findDisabledResource(cib, { service, addresses });
+  const disabled = findDisabledResource(cib, services, addresses);
   if (disabled !== undefined) {
     session.reporter.warn(
       label,
@@ -65,8 +66,8 @@ export async function waitForHotStandby(
       timeoutSeconds: startTimeoutSeconds(cib, resources),
       reached: (status) => (nodesMissingService(status, service).length === 0 ? findStarted(status) : undefined),
       isResourceReady: (status, id) =>
-        id === service
-          ? nodesMissingService(status, service).length === 0
+        services.includes(id)
+          ? nodesMissingService(status, id).length === 0
           : findCommonStartedNode(status, [id]) !== undefined,
       // Right after a change, a resource that is about to restart still appears as started.
       untilSettled: true,
@@ -80,7 +81,7 @@ export async function waitForHotStandby(
     const started = findStarted(status);
     const missingNodes = nodesMissingService(status, service);
     const hasServiceFailed = status.failures.some(
-      ({ resource, node }) => resource === service && missingNodes.includes(node),
+      ({ resource, node }) => services.includes(resource) && missingNodes.includes(node),
     );
     if (!started && (await tolerateStartIfHeld(session, label, resources, error))) return undefined;
     if (!started || hasServiceFailed) throw error;
@@ -119,10 +120,10 @@ export async function waitForMember(
 }
 
 /** Returns the id of the clone, service or address whose target-role an operator has set to Stopped, if any. */
-function findDisabledResource(cib: Cib, { service, addresses }: HotStandbyResources): string | undefined {
-  const clone = cib.clones.get(hotStandbyCloneId(service));
-  const primitives = [service, ...addresses].flatMap((id) => cib.primitives.get(id) ?? []);
-  return [...(clone ? [clone] : []), ...primitives].find(isDisabled)?.id;
+function findDisabledResource(cib: Cib, services: readonly string[], addresses: readonly string[]): string | undefined {
+  const clones = services.flatMap((id) => cib.clones.get(hotStandbyCloneId(id)) ?? []);
+  const primitives = [...services, ...addresses].flatMap((id) => cib.primitives.get(id) ?? []);
+  return [...clones, ...primitives].find(isDisabled)?.id;
 }
 
 /** Returns the nodes on which an instance of the service is started, has not failed and has no pending operation. */

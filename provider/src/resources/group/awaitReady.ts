@@ -20,7 +20,7 @@ export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Pro
   }
   const started =
     standby === "hot"
-      ? await awaitGroupInHotStandby(session, resourceId, members)
+      ? await awaitGroupInHotStandby(session, resourceId, inputs)
       : // In a program in another language, a Clone may take the group over during the wait. The Clone then waits for the instances itself.
         await waitForStart(session, resourceId, (currentCib) =>
           ownClone(session.program, currentCib.groups.get(resourceId)) === undefined ? members : [],

@@ -13,6 +13,7 @@ export function toDeclaredGroup(inputs: Inputs): DeclaredGroup {
     id: inputs.resourceId,
     members: inputs.members,
     meta: asStrings(inputs.meta),
+    ...(inputs.requires ? { requires: inputs.requires } : {}),
     ...(inputs.standby === "hot" ? { standby: inputs.standby } : {}),
   };
 }

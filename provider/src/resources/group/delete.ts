@@ -84,7 +84,7 @@ export async function deleteGroup({ session, state, isRollback }: DeleteRequest<
     const staying = isBeingReplaced(session, state)
       ? []
       : state.members.filter((member) => cib.primitives.has(member) && mustBeStartedByGroup(session, state, member));
-    await deleteHotStandby(session, state.resourceId, state.members, wasDisabled ? [] : staying);
+    await deleteHotStandby(session, state.resourceId, state, wasDisabled ? [] : staying);
     return startFormerMembers(session, staying, wasDisabled);
   }
   await dissolveGroup(session, state, cib, configuredGroup, container !== undefined && isDisabled(container));

@@ -1,6 +1,7 @@
 /**
  * The steps of a ResourceGroup in hot standby. Such a group has no group element in the CIB: its last member, the
- * service, runs in a clone on every node, and constraints bind the other members, the addresses, to that clone.
+ * service, runs in a clone on every node, and constraints bind the addresses to that clone. Each service that it
+ * requires runs in a clone too.
  */
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { warnAboutLostReferences } from "../../operations/references";
@@ -12,10 +13,11 @@ import { observeRecent, type Observation } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import {
-  findStandbyConstraints,
   desiredStandbyConstraints,
+  hotStandbyAddresses,
   hotStandbyCloneId,
   matchesStandbyConstraint,
+  type StandbyMembers,
 } from "../../model/hotStandby";
 import {
   finishMoveCommands,
@@ -30,9 +32,11 @@ import type { DeclaredGroup } from "../../plan/group";
 import type { PcsCommand } from "../../pcs/commands";
 import { restoreContainerCommands, restoreConstraintsCommands } from "../../marks/operations/restore";
 import {
+  findAllBindings,
   hotStandbyParts,
   planGroupOrHotStandby,
   planHotStandbyTeardown,
+  requirementBindings,
   type PreviousGroup,
 } from "../../plan/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -56,19 +60,16 @@ export async function applyHotStandby(
   planGroupOrHotStandby(cib, wanted, previous);
   // When changing to cold standby, find the service in the old member list: the new list may have members after it.
   const hotDeclaration = wanted.standby === "hot" ? wanted : (previous ?? wanted);
-  const { service, clone } = hotStandbyParts(hotDeclaration, cib);
+  const { service, required, clone } = hotStandbyParts(hotDeclaration, cib);
   // A change to cold standby must stop the service on all nodes but one, so Pacemaker must be managing the service.
-  if (clone && wanted.standby !== "hot") assertStoppable(observation, wanted.id, [service]);
+  if (clone && wanted.standby !== "hot") assertStoppable(observation, wanted.id, [...required, service]);
   await cleanUpFailures(session, status, wanted.members);
-  const removedContainer = wanted.standby === "hot" ? cib.groups.get(wanted.id) : clone;
-  if (removedContainer) {
-    const withoutStandby = withoutStandbyConstraints(cib, hotDeclaration.members);
-    // The program's constraints on a group are deleted with the group, so they are reported. Those on a clone move to
-    // the service.
-    const cibToReport =
-      wanted.standby === "hot" ? withoutStandby : withoutOwnConstraints(session, withoutStandby, service);
-    warnAboutLostReferences(session, cibToReport, removedContainer.id);
-  }
+  // The program's constraints on a group are deleted with the group, so they are reported. Those on a clone move to the
+  // service.
+  if (wanted.standby !== "hot") {
+    const requires = [...new Set([...required, ...(wanted.requires ?? [])])];
+    warnAboutDissolvedClones(session, cib, { members: hotDeclaration.members, requires });
+  } else if (cib.groups.has(wanted.id)) warnAboutLostReferences(session, cib, wanted.id);
   const containerId = wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
   const { cib: before } = await transact(session, wanted.id, (current) => [
     ...planGroupOrHotStandby(current.cib, wanted, previous, isOwnOn(session.program, service)),
@@ -77,8 +78,8 @@ export async function applyHotStandby(
   await cleanUpBlocked(session, status, wanted.members);
   // In hot standby, the service must also start on the nodes on which it had failed. Clean up only after the change,
   // because the service could otherwise have moved to such a node.
-  const hasFailed = status.failures.some((failure) => failure.resource === service);
-  if (wanted.standby === "hot" && hasFailed) await cleanUpResource(session, service);
+  const failed = [...required, service].filter((id) => status.failures.some(({ resource }) => resource === id));
+  if (wanted.standby === "hot") for (const id of failed) await cleanUpResource(session, id);
   return { existed: before.groups.has(wanted.id) || hotStandbyParts(hotDeclaration, before).clone !== undefined };
 }
 
@@ -120,6 +121,14 @@ export function restoreHotStandbyCommands(
   ];
 }
 
+/** Warns of the references that are lost when the clones of a hot standby are deleted. */
+function warnAboutDissolvedClones(session: ClusterSession, cib: Cib, group: StandbyMembers): void {
+  const { service, required } = hotStandbyParts(group, cib);
+  const withoutStandby = withoutStandbyConstraints(cib, group);
+  for (const id of [...required, service])
+    warnAboutLostReferences(session, withoutOwnConstraints(session, withoutStandby, id), hotStandbyCloneId(id));
+}
+
 /**
  * Returns the CIB without the references from the program's own constraints on the service. Those constraints move to
  * the service when its clone is deleted, so they need no warning.
@@ -131,9 +140,8 @@ function withoutOwnConstraints(session: ClusterSession, cib: Cib, service: strin
 }
 
 /** Returns the CIB without the references from the hot standby's own constraints, whose deletion needs no warning. */
-function withoutStandbyConstraints(cib: Cib, members: readonly string[]): Cib {
-  const { service, addresses } = hotStandbyParts({ members }, cib);
-  const standbyConstraints = findStandbyConstraints(cib, addresses, hotStandbyCloneId(service));
+function withoutStandbyConstraints(cib: Cib, group: StandbyMembers): Cib {
+  const standbyConstraints = findAllBindings(cib, group);
   return {
     ...cib,
     references: cib.references.filter((reference) => !standbyConstraints.some(({ id }) => id === reference.id)),
@@ -155,9 +163,9 @@ export async function finishHotToCold(session: ClusterSession, cib: Cib, members
 export async function awaitGroupInHotStandby(
   session: ClusterSession,
   id: string,
-  members: readonly string[],
+  group: StandbyMembers,
 ): Promise<StartedResources | undefined> {
-  const { service, addresses } = hotStandbyParts({ members }, (await observeRecent(session)).cib);
+  const { service, addresses } = hotStandbyParts(group, (await observeRecent(session)).cib);
   return waitForHotStandby(session, id, { service, addresses });
 }
 
@@ -173,10 +181,11 @@ export function detectStandbyMode(cib: Cib, id: string, members: readonly string
 /** Returns one line of text for each difference between the hot standby in the CIB and its declaration. */
 export function describeStandbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
-  const configured = findStandbyConstraints(cib, addresses, hotStandbyCloneId(service));
-  const missing = desiredStandbyConstraints(addresses, hotStandbyCloneId(service)).filter(
-    (desired) => !configured.some((constraint) => matchesStandbyConstraint(constraint, desired)),
-  );
+  const configured = findAllBindings(cib, declared);
+  const missing = [
+    ...desiredStandbyConstraints(addresses, hotStandbyCloneId(service)),
+    ...requirementBindings(declared),
+  ].filter((desired) => !configured.some((constraint) => matchesStandbyConstraint(constraint, desired)));
   const meta = { interleave: "true", ...declared.meta };
   return [
     ...missing.map(({ id }) =>
@@ -214,34 +223,36 @@ export function isHotToColdUnfinished(cib: Cib, members: readonly string[]): boo
 }
 
 /** Returns the node that runs both the addresses and the service, or undefined if there is none. */
-export function hotStandbyActiveNode({ status }: Observation, members: readonly string[]): string | undefined {
-  const node = findCommonStartedNode(status, members.slice(0, -1));
-  return node !== undefined && nodesRunningService(status, members.at(-1) ?? "").includes(node) ? node : undefined;
+export function hotStandbyActiveNode({ status }: Observation, group: StandbyMembers): string | undefined {
+  const node = findCommonStartedNode(status, hotStandbyAddresses(group));
+  return node !== undefined && nodesRunningService(status, group.members.at(-1) ?? "").includes(node)
+    ? node
+    : undefined;
 }
 
 /**
- * Stops the addresses and the service, and then deletes the clone and the constraints. The members stay in the CIB.
+ * Stops the members, and then deletes the clones and the constraints. The members stay in the CIB.
  *
  * @param staying the members to start again as standalone resources
  */
 export async function deleteHotStandby(
   session: ClusterSession,
   id: string,
-  members: readonly string[],
+  group: StandbyMembers,
   staying: readonly string[],
 ): Promise<void> {
+  const { members } = group;
   const { cib } = await observeRecent(session);
   const { clone } = hotStandbyParts({ members }, cib);
   if (!clone) return;
-  const withoutStandby = withoutStandbyConstraints(cib, members);
-  warnAboutLostReferences(session, withoutOwnConstraints(session, withoutStandby, clone.content), clone.id);
+  warnAboutDissolvedClones(session, cib, group);
   const existingMembers = (current: Cib) => members.filter((member) => current.primitives.has(member));
   await withStoppedResourcesInError(session, existingMembers(cib), async () => {
     await stopResources(session, id, existingMembers);
     await transact(session, `delete ${id}`, ({ cib: current }) =>
       hotStandbyParts({ members }, current).clone
         ? [
-            ...planHotStandbyTeardown(current, members, isOwnOn(session.program, clone.content)).commands,
+            ...planHotStandbyTeardown(current, group, isOwnOn(session.program, clone.content)).commands,
             // Start them in the same transaction: if the run is interrupted after it, no later run would start them.
             ...releaseHeldStoppedCommands(
               staying.filter((member) => hasStagedMark(current.primitives.get(member) ?? { meta: {} })),

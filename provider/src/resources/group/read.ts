@@ -1,4 +1,5 @@
 /** Refreshes the state of a ResourceGroup. */
+import { hotStandbyAddresses } from "../../model/hotStandby";
 import { observeShared } from "../../cluster/cibReader";
 import { recheckEndpoints } from "../../cluster/await/serviceCheck";
 import { findActiveNode } from "../../cluster/await/activeNode";
@@ -21,7 +22,7 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
   if (standby === undefined) return undefined;
   const isHot = standby === "hot";
   const group = cib.groups.get(state.resourceId);
-  const node = isHot ? hotStandbyActiveNode(observation, state.members) : findCommonStartedNode(status, state.members);
+  const node = isHot ? hotStandbyActiveNode(observation, state) : findCommonStartedNode(status, state.members);
   const isHealthy =
     node === undefined ||
     (await recheckEndpoints(session, {
@@ -58,6 +59,6 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
       .concat(leaving),
     meta: readAttributes((group ?? clone)?.meta ?? {}, state.meta),
     ...(isHealthy && passesVerify && !needsUpdate ? {} : { incomplete: true }),
-    activeNode: findActiveNode(status, isHot ? state.members.slice(0, -1) : (group?.members ?? [])),
+    activeNode: findActiveNode(status, isHot ? hotStandbyAddresses(state) : (group?.members ?? [])),
   };
 }

@@ -1,4 +1,5 @@
 /** The ResourceGroup resource type: members that run on the same node and start in order. */
+import { hotStandbyAddresses } from "../../model/hotStandby";
 import { define } from "../../lifecycle/define";
 import { previewGroupChange } from "../../preview/resourcePreview";
 import { detectStandbyMode } from "./hotStandby";
@@ -43,7 +44,7 @@ export const resourceGroup = define<GroupState>()({
 
   awaitReady: awaitGroupReady,
 
-  placedResources: ({ members, standby }) => (standby === "hot" ? members.slice(0, -1) : members),
+  placedResources: (inputs) => (inputs.standby === "hot" ? hotStandbyAddresses(inputs) : inputs.members),
 
   read: readGroup,
 

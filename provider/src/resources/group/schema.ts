@@ -18,13 +18,23 @@ export const schema = inputsOf<ResourceGroupArgs>()({
             message: `is "${member}", which is already a member: name each member once`,
           });
     }),
+  requires: z.array(id).optional(),
   standby,
   listeningPorts: z.array(port).optional(),
   strandedMail: strandedMail.optional(),
   survives: survives.optional(),
   ...maxDisruptionSchema,
   ...resourceSchema,
-}).superRefine(checkOwnId);
+})
+  .superRefine(checkOwnId)
+  .superRefine(({ members, requires = [] }, context) => {
+    if (requires.join() !== members.filter((member) => requires.includes(member)).join())
+      context.addIssue({
+        code: "custom",
+        path: ["requires"],
+        message: `must list members of the group, each once and in the order of members`,
+      });
+  });
 
 export type Inputs = z.output<typeof schema>;
 

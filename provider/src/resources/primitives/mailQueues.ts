@@ -2,6 +2,7 @@
  * Reads and checks the mail queues of resources that run Postfix. Mail is "stranded" if it is queued on a node on which
  * Postfix does not run.
  */
+import { hotStandbyAddresses, type StandbyMembers } from "../../model/hotStandby";
 import type { ClusterNode } from "../../cluster/nodes/nodeSet";
 import { readQueues, readQueuesOf, type Queues } from "../../postfix/remote/queues";
 import {
@@ -107,7 +108,7 @@ export async function previewStrandedMail(
 }
 
 /** The inputs of a ResourceGroup that the checks for stranded mail need. */
-interface GroupWithMail extends CommonInputs {
+interface GroupWithMail extends CommonInputs, StandbyMembers {
   members: string[];
   standby?: "hot";
   strandedMail?: StrandedMail;
@@ -141,6 +142,6 @@ export async function assertHotToColdStrandsNoMail(
   previous: GroupWithMail | undefined,
 ): Promise<void> {
   if (previous?.standby !== "hot" || inputs.standby === "hot") return;
-  const activeNode = findActiveNode(status, previous.members.slice(0, -1));
+  const activeNode = findActiveNode(status, hotStandbyAddresses(previous));
   await assertGroupStopStrandsNoMail(session, cib, inputs, (node) => node !== activeNode);
 }

@@ -4,8 +4,15 @@
  */
 import { z } from "zod";
 import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
-import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange } from "../../operations/member";
+import {
+  cleanUpBlocked,
+  cleanUpFailedInstances,
+  recordAppliedMember,
+  prepareMember,
+  cleanUpAfterChange,
+} from "../../operations/member";
 import { changeUnit, stopAndDisableUnitHook, checkUnitTakeover } from "../../operations/changeUnit";
+import { earlyStartCommands, joinOnceStarted, prepareRemoval } from "../../operations/requiredService";
 import type { ChangeStep } from "../../preview/changePreview";
 import { warmUpConnections } from "../../preview/warmUp";
 import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
@@ -28,7 +35,7 @@ import {
   warnOfStrandedMail,
 } from "../../postfix/remote/strandedMail";
 import { withLaterGroupMembers } from "../../model/cib";
-import { hotStandbyCloneId } from "../../model/hotStandby";
+import { hotStandbyCloneId, isInHotStandbyClone } from "../../model/hotStandby";
 import { holdStoppedCommands } from "../../marks/staged";
 import type { ClusterStatus } from "../../model/status";
 import { defaultPostfixInstance } from "../../postfix/instance";
@@ -52,6 +59,7 @@ import {
   asStrings,
   checkOwnId,
   flag,
+  id,
   ip,
   standby,
   strandedMail,
@@ -90,13 +98,23 @@ const schema = inputsOf<SystemdResourceArgs>()({
   unit,
   followWrapper: flag.optional(),
   standby,
+  requiredBy: id.optional(),
   addresses: z.array(ip).optional(),
   strandedMail: strandedMail.optional(),
   verifySync: flag.optional(),
   reportCrashes: flag.optional(),
   ...maxDisruptionSchema,
   ...memberSchema,
-}).superRefine(checkOwnId);
+})
+  .superRefine(checkOwnId)
+  .superRefine(({ resourceId, group, requiredBy }, context) => {
+    if (requiredBy !== undefined && (group === undefined || requiredBy === resourceId))
+      context.addIssue({
+        code: "custom",
+        path: ["requiredBy"],
+        message: `must name another member of the resource's group`,
+      });
+  });
 
 type Inputs = z.output<typeof schema>;
 type Outputs = Partial<SystemdResourceOutputs> & CrashReportState;
@@ -196,13 +214,13 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
   isUnfinished: (state) => (state.pendingNodes ?? []).length > 0 || state.drift !== undefined,
 
   async awaitReady({ session, inputs }) {
+    await joinOnceStarted(session, inputs);
     const { cib } = await observeRecent(session);
     const agent = cib.primitives.get(inputs.resourceId)?.agent ?? "";
     const registeredUnit = unitOfAgent(agent);
     const { resourceId, group = resourceId } = inputs;
     // The resource may still be in its group's hot standby clone, although it no longer declares a group.
-    const isHot = cib.primitives.get(resourceId)?.parent?.id === hotStandbyCloneId(resourceId);
-    if (inputs.group !== undefined || isHot) {
+    if (inputs.group !== undefined || isInHotStandbyClone(cib, resourceId)) {
       const started = await waitForMember(session, resourceId, group);
       await verifyStarted(session, inputs, started);
       return { registeredUnit };
@@ -249,11 +267,9 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
       session.journal.checks.wasMailQueueChecked(resourceId);
     if (!skipsMailCheck) await assertNoMailStranded(session, resourceId, unit, state.strandedMail);
     const crashReport = await planCrashReportRemoval(session, state, unit);
-    await deleteDeclaredPrimitive(
-      session,
-      toDeclaredPrimitive(state, state.registeredUnit ?? state.unit),
-      willMemberReturn(session, state, isRollback === true),
-    );
+    const willReturn = willMemberReturn(session, state, isRollback === true);
+    await prepareRemoval(session, state, isBeingReplaced(session, state) || willReturn);
+    await deleteDeclaredPrimitive(session, toDeclaredPrimitive(state, state.registeredUnit ?? state.unit), willReturn);
     await deleteCrashReport(session, crashReport);
     // A rollback restores the unit as systemd ran it before the cluster took it over.
     const undoWarning = isRollback && (await session.journal.created.restoreUnit(resourceId));
@@ -313,7 +329,10 @@ function toDeclaredPrimitive(inputs: Inputs, registered: string, wrapper = regis
     operations: operationsFromInputs(inputs.monitorInterval, inputs.timeouts),
     meta: asStrings(inputs.meta),
     ...(inputs.group === undefined ? {} : { group: inputs.group }),
-    ...(inputs.standby === "hot" ? { clone: hotStandbyCloneId(inputs.resourceId) } : {}),
+    // A required service joins its group in the mode that the CIB has, which the same run may be about to change.
+    ...(inputs.standby === "hot" || inputs.requiredBy !== undefined
+      ? { clone: hotStandbyCloneId(inputs.resourceId) }
+      : {}),
   };
 }
 
@@ -393,12 +412,14 @@ async function registerUnit(
       : undefined;
   const agent = before.cib.primitives.get(resourceId)?.agent ?? "";
   const isOtherUnit = baseline !== undefined && runsOtherUnit(agent, wanted);
-  const plan: Plan = ({ cib }, createdInBatch) => {
+  const plan: Plan = (current, createdInBatch) => {
+    const { cib } = current;
     assertNoSecondManager(cib, resourceId, units);
     return [
       ...planPrimitive(cib, withStartBlockers(session, cib, inputs, wanted, createdInBatch), baseline),
       ...restorePrimitiveCommands(session, cib, inputs, createdInBatch, replacedId(session, inputs)),
       ...restoreHotStandbyCommands(session, cib, inputs, createdInBatch),
+      ...earlyStartCommands(session, current, inputs),
     ];
   };
   // Plan once and discard the result, so that a conflict throws before the unit is stopped.
@@ -434,6 +455,8 @@ async function registerUnit(
     await disableUnitHook.run();
     await cleanUpAfterChange(session, resourceId, before.status);
     await cleanUpBlocked(session, before.status, [resourceId]);
+    if (inputs.requiredBy !== undefined && isInHotStandbyClone(cib, resourceId))
+      await cleanUpFailedInstances(session, before.status, [resourceId]);
     return recordAppliedMember(session, cib, inputs);
   };
   const outcome = await withCrashReport(session, crashReport, change);

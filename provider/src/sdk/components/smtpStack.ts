@@ -12,6 +12,7 @@ import { ResourceGroup } from "../resourceGroup";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
 import type { StandbyKind, TimeoutsArgs } from "../args";
 import { declareHealthCheck, validateHealthCheck, type HealthCheckArgs } from "./healthCheck";
+import { declareRequiredServices, parseRequires, type RequiredServiceArgs } from "./requiredServices";
 import { withoutStackTrace } from "./errorWithoutStack";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
@@ -44,13 +45,22 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   healthCheck?: HealthCheckArgs | undefined;
   /**
-   * Further members of the group, such as a second address or a milter: their `resourceId` outputs. Create them with
+   * The systemd services that Postfix needs, such as a milter, a content filter or Dovecot. They start before Postfix,
+   * in this order, and stop after it. In hot standby they run on every node, and the address is only where all of them
+   * run. Adding or removing one does not restart Postfix. Default: none.
+   *
+   * @example
+   * requires: ["opendkim", { unit: "amavis", monitorInterval: "10s" }]
+   */
+  requires?: (string | RequiredServiceArgs)[] | undefined;
+  /**
+   * Further members of the group, such as a second address: their `resourceId` outputs. Create them with
    * `group` set to the id of the group, `NAME-stack`. They start after Postfix, in this order. A member with
    * `place: "before"` starts between the address and Postfix. `listeningPorts` are checked at every address of the
    * group. Default: none.
    *
    * @example
-   * members: [{ id: second.resourceId, place: "before" }, milter.resourceId]
+   * members: [{ id: second.resourceId, place: "before" }, exporter.resourceId]
    */
   members?: pulumi.Input<pulumi.Input<SmtpStackMember>[] | undefined>;
   /**
@@ -191,6 +201,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
       );
     if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
+    const requiredEntries = parseRequires(name, args.requires);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
@@ -228,6 +239,17 @@ export class SmtpStack extends pulumi.ComponentResource {
       },
       parent,
     );
+    const crashReports = args.healthCheck ? { reportCrashes: true } : {};
+    // `verify` is left out, because a required service changes before the configuration that the dialogue checks.
+    const defaults = { ...common, ...crashReports, verify: undefined, standby: args.standby, requiredBy: ids.service };
+    const required = declareRequiredServices(
+      name,
+      requiredEntries,
+      { defaults, prefixedId, floatingIp: this.floatingIp },
+      this,
+    );
+    const requiredIds = required.map(({ resourceId }) => resourceId);
+    const requires = required.length > 0 ? { requires: requiredIds } : {};
     this.configuration =
       args.postfix &&
       new PostfixConfiguration(
@@ -241,6 +263,7 @@ export class SmtpStack extends pulumi.ComponentResource {
           service: ids.service,
           address: ids.ip,
           unit: args.unit,
+          ...requires,
           maxDisruption: args.maxDisruption,
         },
         parent,
@@ -250,6 +273,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp },
     };
     const dependsOn = [
+      ...required,
       ...(this.configuration ? [this.configuration] : []),
       ...(args.healthCheck ? declareHealthCheck(name, args.healthCheck, checkedStack, this) : []),
     ];
@@ -265,7 +289,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         ...hotStandbyInputs(args),
         strandedMail,
         verifySync: args.verifySync,
-        ...(args.healthCheck ? { reportCrashes: true } : {}),
+        ...crashReports,
       },
       { ...parent, dependsOn },
     );
@@ -274,7 +298,14 @@ export class SmtpStack extends pulumi.ComponentResource {
       {
         connection,
         resourceId: ids.group,
-        members: orderMembers(name, this.floatingIp.resourceId, this.service.resourceId, args.members, args.standby),
+        members: orderMembers(
+          name,
+          this.floatingIp.resourceId,
+          [...requiredIds, this.service.resourceId],
+          args.members,
+          args.standby,
+        ),
+        ...requires,
         standby: args.standby,
         listeningPorts,
         adopt: args.adopt,
@@ -366,19 +397,20 @@ function portsOrDefault(listeningPorts: SmtpStackArgs["listeningPorts"]): pulumi
 }
 
 /**
- * Returns the ids of the group's members in start order: the address, the members with `place: "before"`, Postfix, and
- * the remaining members. The Output fails if a `place` is invalid, or if a member follows a hot-standby Postfix.
+ * Returns the ids of the group's members in start order: the address, the members with `place: "before"`, the required
+ * services, Postfix, and the remaining members. The Output fails if a `place` is invalid, or if a member follows a
+ * hot-standby Postfix.
  */
 function orderMembers(
   name: string,
   address: pulumi.Output<string>,
-  service: pulumi.Output<string>,
+  services: pulumi.Output<string>[],
   extraMembers: SmtpStackArgs["members"],
   standby: SmtpStackArgs["standby"],
 ): pulumi.Input<pulumi.Input<string>[]> {
-  if (extraMembers === undefined) return [address, service];
-  const inputs = pulumi.all([address, service, extraMembers, standby]);
-  return inputs.apply(([addressId, serviceId, declaredMembers, standbyKind]) => {
+  if (extraMembers === undefined) return [address, ...services];
+  const inputs = pulumi.all([address, pulumi.all(services), extraMembers, standby]);
+  return inputs.apply(([addressId, serviceIds, declaredMembers, standbyKind]) => {
     const members = (declaredMembers ?? []).map((member) =>
       typeof member === "string" ? { id: member, place: undefined } : member,
     );
@@ -394,11 +426,11 @@ function orderMembers(
       throw withoutStackTrace(
         new pulumi.RunError(
           `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
-            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before"; for any other resource, set standby to "cold".`,
+            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before", and a service that Postfix needs belongs into "requires"; for any other resource, set standby to "cold".`,
         ),
       );
     const idsPlaced = (isBefore: boolean): string[] =>
       members.filter(({ place }) => (place === "before") === isBefore).map(({ id }) => id);
-    return [addressId, ...idsPlaced(true), serviceId, ...idsPlaced(false)];
+    return [addressId, ...idsPlaced(true), ...serviceIds, ...idsPlaced(false)];
   });
 }

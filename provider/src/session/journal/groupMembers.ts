@@ -49,7 +49,8 @@ export class GroupMembers {
     const group = cib.primitives.get(id)?.group;
     // A member of a group element is in cold standby, even if it is colocated with a clone.
     const hotStandby = group === undefined ? findHotStandby(cib, id) : undefined;
-    if (hotStandby && ownGroup !== undefined && !this.hotStandbys.has(ownGroup))
+    // The clone of a required service has no addresses, and is not the hot standby of its group.
+    if (hotStandby?.addresses.length && ownGroup !== undefined && !this.hotStandbys.has(ownGroup))
       this.hotStandbys.set(ownGroup, snapshotHotStandby(cib, hotStandby));
     const snapshot = snapshotGroup(cib, id, this.snapshots.get(group ?? ""));
     if (snapshot) this.snapshots.set(group ?? "", snapshot);
