@@ -1,0 +1,106 @@
+/** Checks what stops and starts when the services that an SmtpStack requires change. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { configuration, makeProject, oneSuite, onFileCluster, succeeded, whereAre, type Project } from "../harness";
+import { byId, membersOf } from "../life/observe";
+import { Operations } from "../life/operations";
+import { program } from "../postfix/stack";
+import { assertUpToDate, deploy, shell } from "./helpers";
+
+const urnOf = (name: string) => `**::${name}`;
+
+onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) => {
+  /** Returns what a step has stopped and started on the node that had the address, or that gets it. */
+  async function tasksOf(step: () => Promise<unknown>): Promise<string[]> {
+    const operations = await Operations.watch(lab());
+    const before = (await byId(lab(), "smtp_ip")) && (await whereAre(lab(), ["smtp_ip"]));
+    await step();
+    const active = before ?? (await whereAre(lab(), ["smtp_ip"]));
+    assert.doesNotMatch(await configuration(lab()), /pulumi-(staged|waiting|leaves)/);
+    return (await operations.all())
+      .filter(({ node }) => node === active)
+      .map(({ task, resource }) => `${task} ${resource.replace(/^smtp_|:\d+$/g, "")}`);
+  }
+  const up = (project: Project, inputs: object, args: string[] = []) =>
+    tasksOf(() => deploy(project, program({ listeningPorts: [], ...inputs }), args));
+  const withoutAddress = (tasks: string[]) => tasks.filter((task) => !task.endsWith(" ip"));
+
+  test("in cold standby", async (t) => {
+    const empty = await configuration(lab());
+    const project = await makeProject(t, lab(), { program: "" });
+    await deploy(
+      project,
+      `const dkim = new pacemaker.SystemdResource("dkim", { connection, unit: "opendkim", group: "smtp-stack" });
+      new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, listeningPorts: [], members: [dkim.resourceId] });`,
+    );
+
+    // A member moves to `requires`, and a new service comes before it.
+    const dkim = { unit: "opendkim", resourceId: "dkim" };
+    const added = { requires: ["dovecot", dkim], maxDisruption: "reload" };
+    assert.deepEqual(await up(project, added), ["start dovecot"]);
+    assert.deepEqual(await membersOf(lab(), "smtp-stack"), ["smtp_ip", "smtp_dovecot", "dkim", "smtp_service"]);
+    await assertUpToDate(project);
+
+    // A service that has joined in a run without its group leaves again without a restart of Postfix.
+    const three = { requires: ["dovecot", dkim, "amavis"] };
+    assert.deepEqual(await up(project, three, ["--target", urnOf("smtp_amavis")]), ["start amavis"]);
+    assert.deepEqual((await membersOf(lab(), "smtp-stack"))?.slice(-2), ["smtp_amavis", "smtp_service"]);
+    assert.deepEqual(await up(project, { requires: [dkim] }), ["stop dovecot", "stop amavis"]);
+
+    assert.deepEqual(await up(project, { requires: ["opendkim"] }), [
+      ...["stop service", "stop dkim", "start opendkim", "start service"],
+    ]);
+    assert.deepEqual(await tasksOf(async () => succeeded(await project.destroy())), [
+      ...["stop service", "stop opendkim", "stop ip"],
+    ]);
+    assert.equal(await configuration(lab()), empty);
+  });
+
+  test("in hot standby", async (t) => {
+    const empty = await configuration(lab());
+    const project = await makeProject(t, lab(), { program: "" });
+    const hot = (...requires: unknown[]) => ({ standby: "hot", requires });
+    assert.deepEqual(await up(project, hot("dovecot", "opendkim")), [
+      ...["start dovecot", "start opendkim", "start service", "start ip"],
+    ]);
+    await assertUpToDate(project);
+
+    // The address is only where all of them run.
+    const first = await whereAre(lab(), ["smtp_ip"]);
+    const ban = () => shell(lab(), `crm_resource --ban --resource smtp_opendkim-clone --node ${first}`);
+    assert.deepEqual(await tasksOf(ban), ["stop ip", "stop service", "stop opendkim"]);
+    await shell(lab(), "crm_resource --clear --resource smtp_opendkim-clone");
+
+    // One service is swapped for another, and a constraint that was deleted by hand is restored.
+    const colocation = "colocation-smtp_service-clone-smtp_opendkim-clone-INFINITY";
+    await shell(lab(), `cibadmin --delete --xpath '//*[@id="${colocation}"]'`);
+    assert.ok(succeeded(await project.refresh()).output.includes(`the constraint ${colocation} is missing`));
+    assert.deepEqual(await up(project, hot("opendkim", "amavis")), ["start amavis", "stop dovecot"]);
+    assert.ok(await byId(lab(), colocation));
+
+    // Postfix does not run while a required service is replaced, with the same id or another one.
+    const forced = await up(project, hot("opendkim", "amavis"), ["--target-replace", urnOf("smtp_amavis")]);
+    assert.deepEqual(withoutAddress(forced), ["stop service", "stop amavis", "start amavis", "start service"]);
+    const filter = { unit: "amavis", resourceId: "filter" };
+    const renamed = await up(project, hot("opendkim", filter));
+    assert.deepEqual(withoutAddress(renamed), ["stop service", "stop amavis", "start filter", "start service"]);
+    const postfix = await up(project, hot("opendkim", filter), ["--target-replace", urnOf("smtp_service")]);
+    assert.deepEqual(withoutAddress(postfix), ["stop service", "start service"]);
+    await assertUpToDate(project);
+
+    // The mode changes together with the list.
+    assert.deepEqual(await up(project, { requires: ["opendkim", "dovecot"] }), ["start dovecot", "stop filter"]);
+    assert.deepEqual(await membersOf(lab(), "smtp-stack"), [
+      "smtp_ip",
+      "smtp_opendkim",
+      "smtp_dovecot",
+      "smtp_service",
+    ]);
+    assert.deepEqual(await up(project, hot("opendkim", "dovecot", "amavis")), ["start amavis"]);
+
+    assert.deepEqual(await tasksOf(async () => succeeded(await project.destroy())), [
+      ...["stop ip", "stop service", "stop amavis", "stop dovecot", "stop opendkim"],
+    ]);
+    assert.equal(await configuration(lab()), empty);
+  });
+});
