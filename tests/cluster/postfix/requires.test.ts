@@ -1,0 +1,91 @@
+/** A milter comes and goes in a running stack, while a client sends mail. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { emptyMailboxes } from "../../../soak/mail/census";
+import { startSender } from "../../../soak/mail/sender";
+import { deploy } from "../config/helpers";
+import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot } from "../harness";
+import { addressNode, everywhere, masters, program } from "./stack";
+
+const suite = oneSuite("bookworm");
+
+const stack = (standby: string, requires: string[], milters: string | null) =>
+  program({ standby, requires, postfix: { main: { smtpd_milters: milters } } });
+const withMilter = (standby: string) => stack(standby, ["opendkim"], "inet:127.0.0.1:8891");
+const withoutMilter = (standby: string) => stack(standby, [], null);
+
+test(`a required milter in a running stack (${suite})`, async (t) => {
+  const lab = await freshLab(t, suite);
+  await onEveryNode(lab, "cp -p /etc/opendkim.conf /run/");
+  t.after(() => onEveryNode(lab, "mv /run/opendkim.conf /etc/"));
+  t.after(() => emptyMailboxes(lab));
+  const configureMilter = (mode: string) =>
+    onEveryNode(
+      lab,
+      `printf '%s\\n' 'Mode ${mode}' 'Socket inet:8891@127.0.0.1' 'PidFile /run/opendkim/opendkim.pid' >/etc/opendkim.conf`,
+    );
+  const milters = () => onEveryNode(lab, "pgrep -x opendkim || :");
+  const nodesWithMilter = async () => Object.entries(await milters()).flatMap(([node, pid]) => (pid ? [node] : []));
+
+  const project = await makeProject(t, lab, { program: "" });
+  await deploy(project, withoutMilter("cold"));
+  const active = await addressNode(lab);
+  const master = (await masters(lab))[active];
+
+  /** Asserts that every message around a step is accepted at its first attempt, by the same Postfix. */
+  async function withoutRefusedMail(step: () => Promise<unknown>): Promise<void> {
+    const sender = startSender(lab, `requires-${Date.now().toString(36)}`);
+    const acceptMore = (goal = sender.accepted() + 2) =>
+      eventually(`${goal} accepted messages`, () => sender.accepted() >= goal || undefined);
+    try {
+      await acceptMore();
+      await step();
+      await acceptMore();
+    } finally {
+      await sender.finish();
+    }
+    assert.deepEqual(
+      (await sender.finish()).filter(({ attempts }) => attempts.join() !== "accepted"),
+      [],
+    );
+    await assertUndisturbed();
+  }
+  async function assertUndisturbed(): Promise<void> {
+    assert.equal(await addressNode(lab), active);
+    assert.equal((await masters(lab))[active], master);
+  }
+
+  await t.test("a milter that does not start leaves Postfix and its configuration alone", async () => {
+    await configureMilter("invalid");
+    project.writeProgram(withMilter("cold"));
+    failedWith(await project.up(), "smtp_opendkim");
+    assert.deepEqual(await onEveryNode(lab, "postconf -h smtpd_milters"), everywhere(lab, "\n"));
+    await assertUndisturbed();
+  });
+
+  await t.test("one update adds the milter and its setting", async () => {
+    await configureMilter("v");
+    await withoutRefusedMail(() => deploy(project, withMilter("cold")));
+    assert.deepEqual(await nodesWithMilter(), [active]);
+  });
+
+  await t.test("a change to hot standby starts it on the other nodes", async () => {
+    await deploy(project, withMilter("hot"));
+    await servesHot(lab);
+    assert.equal((await nodesWithMilter()).length, lab.nodes.length);
+    await assertUndisturbed();
+  });
+
+  await t.test("one update removes both", async () => {
+    await withoutRefusedMail(() => deploy(project, withoutMilter("hot")));
+    assert.deepEqual(await nodesWithMilter(), []);
+  });
+
+  await t.test("a milter that systemd has started goes on through its takeover and a change to cold", async () => {
+    await onEveryNode(lab, "systemctl start opendkim");
+    const before = await milters();
+    await deploy(project, withMilter("cold"));
+    assert.deepEqual(await milters(), { ...everywhere(lab, ""), [active]: before[active] });
+    await assertUndisturbed();
+  });
+});
