@@ -42,6 +42,12 @@ const mail = primitive("mail", "systemd:postfix@-");
 const oracle = primitive("db", "ocf:heartbeat:oracle");
 const stack = `<group id="stack">${address("ip", "192.0.2.25")}${mail}</group>`;
 
+const dkim = primitive("dkim", "systemd:opendkim");
+const signedBy = (members: string): Given => ({
+  resources: `<group id="stack">${members}</group>`,
+  nodes: { "node-01": { postfix: postfix({ smtpd_milters: "inet:127.0.0.1:8891" }) } },
+});
+
 /** A cold stack with a health check. `operations` are those of Postfix. */
 export function checkedStack({ operations = monitor(), values = {} } = {}): Given {
   const service = primitive("mail", "systemd:postfix@-", { operations });
@@ -725,6 +731,10 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       },
     ],
+  },
+  "after-postfix": {
+    has: [["dkim", undefined, signedBy(mail + dkim)]],
+    hasNot: [signedBy(dkim + mail), signedBy(mail + web()), { ...signedBy(mail + dkim), nodes: {} }],
   },
   "no-health-check": {
     has: [

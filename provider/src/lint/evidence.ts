@@ -9,6 +9,7 @@ import type { Unit } from "../model/unit";
 import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
 import type { PerNodeValues, PostfixSetup } from "../postfix/sync";
+import type { Listener } from "./servers/listeners";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
 export interface LintEvidence {
@@ -64,6 +65,8 @@ export interface PostfixSnapshot {
   readonly folder: string;
   readonly settings: PostfixSettings;
   readonly setup: PostfixSetup;
+  /** The sockets of the node's services, to which Postfix may connect. */
+  readonly listeners?: readonly Listener[];
 }
 
 /** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */

@@ -2,6 +2,7 @@
  * Lists and runs all lint rules. Rule names must never change, because users ignore rules by name. docs/lint.md has a
  * section for each rule.
  */
+import { afterPostfixRules } from "./rules/afterPostfix";
 import { clusterRules } from "./rules/cluster";
 import { constraintRules } from "./rules/constraints";
 import type { LintEvidence, LintProblem, LintRule } from "./evidence";
@@ -18,6 +19,7 @@ const findingRules: Rules = {
   ...constraintRules,
   ...nodeRules,
   ...unitStarterRules,
+  ...afterPostfixRules,
 };
 
 /**

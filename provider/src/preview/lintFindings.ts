@@ -1,6 +1,6 @@
 /** Reports the findings of `pulumi-pacemaker lint` for a resource of the program when Pulumi diffs that resource. */
 import { findAddressesInUse } from "../cluster/preflight/addresses";
-import { observeShared } from "../cluster/cibReader";
+import { observeShared, type Observation } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
 import { createLintEvidence, parsePromisedOutage } from "../lint/evidence";
 import { addressInUseProblem } from "../lint/rules/nodes";
@@ -61,13 +61,18 @@ export async function reportAddressesInUse(
     session.reporter.finding({ name: addressInUseRule, ...addressInUseProblem(addresses.get(ip)!, ip) });
 }
 
-async function lintCluster(session: ClusterSession): Promise<readonly Finding[]> {
-  const observation = await withTimeoutFallback(
+/** Observes the cluster. Returns undefined if it does not answer in time. */
+export function observeForLint(session: ClusterSession): Promise<Observation | undefined> {
+  return withTimeoutFallback(
     lintTimeoutMs,
     // An unreachable cluster is reported by the checks that depend on the cluster.
     observeShared(session).catch(() => undefined),
     () => undefined,
   );
+}
+
+async function lintCluster(session: ClusterSession): Promise<readonly Finding[]> {
+  const observation = await observeForLint(session);
   if (!observation) return [];
   const longestOutage = session.program.longestOutageMs;
   return runLintRules(

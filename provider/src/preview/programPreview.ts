@@ -12,6 +12,7 @@ import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { disruptionError, type DisruptionViolation } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
+import { reportMembersAfterPostfix } from "./afterPostfix";
 import { reportAddressesInUse } from "./lintFindings";
 import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
 import { changesCluster, isNewResource, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
@@ -63,8 +64,7 @@ export async function recordCheck(
         : { verb: "create" };
   const checked: CheckedResource = { name, type, urn: urn ?? name, inputs, outcome };
   deployment.checkedResources.recordCheck(checked, resourceCount);
-  if (isNew) warmUpIfNeeded(deployment, checked);
-  return isNew ? previewIfComplete(deployment) : undefined;
+  return isNew ? previewOutcome(deployment, checked) : undefined;
 }
 
 /**
@@ -81,9 +81,15 @@ export async function recordDiff(
     verb: replaces.length > 0 ? "replace" : changes ? "update" : "same",
     previous: withoutHiddenInputs(previous),
   });
-  if (!checked) return undefined;
+  return checked && previewOutcome(deployment, checked);
+}
+
+/** Runs the previews that were waiting for the outcome of this resource. Returns the error if the program is refused. */
+async function previewOutcome(deployment: Deployment, checked: CheckedResource): Promise<PacemakerError | undefined> {
   warmUpIfNeeded(deployment, checked);
-  return previewIfComplete(deployment);
+  // Nothing may be awaited first, or several resources could each find the program complete.
+  const [refusal] = await Promise.all([previewIfComplete(deployment), reportMembersAfterPostfix(deployment, checked)]);
+  return refusal;
 }
 
 /** Starts preparing the dry run in the background if this resource will need one. */

@@ -27,6 +27,10 @@ export class CheckedResources {
     return this.byName.get(name);
   }
 
+  filter(matches: (resource: CheckedResource) => boolean): CheckedResource[] {
+    return [...this.byName.values()].filter(matches);
+  }
+
   /** @param resourceCount the number of resources that the program has sent with this one, or 0 */
   recordCheck(resource: CheckedResource, resourceCount: number): void {
     this.expectedCount = Math.max(this.expectedCount, resourceCount);

@@ -1,6 +1,12 @@
 /** Collects the evidence for the lint rules from a running cluster. */
 import { PacemakerError } from "../../common/errors";
-import { createLintEvidence, votingNodeNames, type LintEvidence, type NodeSnapshot } from "../evidence";
+import {
+  createLintEvidence,
+  votingNodeNames,
+  type LintEvidence,
+  type NodeSnapshot,
+  type PostfixSnapshot,
+} from "../evidence";
 import type { ClusterStatus } from "../../model/status";
 import { parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
@@ -79,6 +85,22 @@ function withoutChangedResources(before: ClusterStatus, after: ClusterStatus): C
 async function readQuorumFlags({ host }: ClusterNode): Promise<string[] | undefined> {
   const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], { rights: "cluster", reads: true });
   return parseQuorumFlags(stdout);
+}
+
+/** Inspects only one Postfix instance on a node. Returns undefined if its configuration cannot be read. */
+export async function inspectPostfix(
+  session: ClusterSession,
+  node: string,
+  instance: string,
+): Promise<PostfixSnapshot | undefined> {
+  const targets: InspectionTargets = {
+    units: [],
+    addresses: [],
+    stoppedAddresses: [],
+    agents: new Map(),
+    postfix: [instance],
+  };
+  return (await inspectNode(session, node, targets)).postfix.get(instance);
 }
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */

@@ -15,6 +15,7 @@ import { findConfigFolderCommand, postfixInstanceOfUnit, emptyMynetworksOption }
 import { postfixSetupScript, type PostfixSetup } from "../../postfix/sync";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
+import { parseListeners, showListenersCommand } from "../servers/listeners";
 
 /** A command that batch.py runs on the node. */
 interface Job {
@@ -123,6 +124,7 @@ export function buildInspectionScript(targets: InspectionTargets): string {
       argv: ["ip", addressFamilyFlag(ip), "-json", "route", "show", "match", ip],
     })),
     ...jobsFor(silent, "ping", (ip) => ({ argv: ["ping", addressFamilyFlag(ip), "-c", "1", "-W", "1", "--", ip] })),
+    ...(postfix.length > 0 && { listeners: { argv: showListenersCommand } }),
     ...jobsFor(postfix, "folder", (instance) => ({ argv: findConfigFolderCommand(instance) })),
     ...jobsFor(postfix, "setup", (instance) => ({ argv: pythonCommand("-"), stdin: postfixSetupScript(instance) })),
     ...jobsFor(postfix, "settings", (instance) => ({
@@ -167,6 +169,7 @@ export function parseNodeSnapshot(targets: InspectionTargets, results: JobResult
         const snapshot = {
           folder: folder.trim().split("\n").at(-1)!,
           setup: parsedSetup,
+          listeners: parseListeners(stdoutOf("listeners") ?? ""),
           settings: { parameters: parsePostconfOutput(settings), services: Object.values(parsedSetup.master) },
         };
         return [[instance, snapshot] as const];

@@ -1,0 +1,115 @@
+/**
+ * Applies the lint rule "after-postfix" to what the program declares, so that the preview also reports a member or a
+ * setting that the cluster does not have yet.
+ */
+import { sessionIfKnown } from "../lifecycle/context";
+import { holdsUnknown } from "../lifecycle/schema";
+import { inspectPostfix } from "../lint/collect/collect";
+import type { PostfixSnapshot } from "../lint/evidence";
+import { afterPostfixRule, findFollowedPostfixes, findLateServers } from "../lint/rules/afterPostfix";
+import type { GroupMember } from "../lint/servers/owners";
+import { mainParametersForNode, type DeclaredPostfix } from "../postfix/desiredFiles";
+import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../postfix/instance";
+import { joinServiceFields } from "../postfix/masterCf";
+import type { PostfixSetup } from "../postfix/sync";
+import type { CheckedResource } from "../session/checkedResources";
+import type { ClusterSession } from "../session/clusterSession";
+import type { Deployment } from "../session/deployment";
+import { observeForLint } from "./lintFindings";
+
+const isGroup = ({ type }: CheckedResource): boolean => type.traits.container === "group";
+const isConfiguration = ({ type }: CheckedResource): boolean => type.name === "postfixConfiguration";
+
+/**
+ * Reports the members that start after a Postfix that uses them. Pulumi checks a group after its members, and a
+ * configuration before or after the group, so both cause this check. Never throws.
+ *
+ * @param checked the resource whose outcome has just become known
+ */
+export async function reportMembersAfterPostfix(deployment: Deployment, checked: CheckedResource): Promise<void> {
+  const { pulumi, checkedResources } = deployment;
+  if (!isGroup(checked) && !isConfiguration(checked)) return;
+  const session = sessionIfKnown(deployment, checked.inputs);
+  if (!session || session.program.ignoredFindings.includes(afterPostfixRule)) return;
+  if (pulumi.previewWasShown() || pulumi.isForCliPreview()) return;
+  const inCluster = (matches: (resource: CheckedResource) => boolean): CheckedResource[] =>
+    checkedResources.filter(
+      (resource) => matches(resource) && sessionIfKnown(deployment, resource.inputs)?.nodes.key === session.nodes.key,
+    );
+  for (const group of isGroup(checked) ? [checked] : inCluster(isGroup)) {
+    const ids: unknown[] = Array.isArray(group.inputs.members) ? group.inputs.members : [];
+    const parts = inCluster(({ type, inputs }) => type.hasCibId !== false && ids.includes(inputs.resourceId));
+    const members = ids.flatMap((id) => parts.find(({ inputs }) => inputs.resourceId === id) ?? []).map(toMember);
+    for (const { id, instance } of findFollowedPostfixes(members)) {
+      const configurations = inCluster((resource) => isConfiguration(resource) && configures(resource, instance));
+      // An update without changes must not contact the cluster.
+      const hasChanges = [group, ...parts, ...configurations].some(({ outcome }) => outcome && outcome.verb !== "same");
+      if (!hasChanges && !pulumi.isPreviewCommand()) continue;
+      const { node, snapshot } = await readCurrentPostfix(session, id, instance);
+      const settings = configurations.reduce<Settings>(
+        (current, configuration) => withDeclared(current, configuration, node),
+        snapshot?.setup ?? { main: {}, master: {} },
+      );
+      for (const problem of findLateServers(members, id, settings, snapshot?.listeners))
+        if (session.reporter.isFirst("finding", afterPostfixRule, problem.object))
+          session.reporter.finding({ name: afterPostfixRule, ...problem });
+    }
+  }
+}
+
+function toMember({ type, inputs }: CheckedResource): GroupMember {
+  const unit = inputs.unit ?? /^(?:systemd|service|lsb):(.+)$/.exec(String(inputs.agent))?.[1];
+  return {
+    id: String(inputs.resourceId),
+    unit: typeof unit === "string" ? unit : undefined,
+    ip: type.networkAddress?.(inputs),
+  };
+}
+
+function configures({ inputs }: CheckedResource, instance: string): boolean {
+  const configured = postfixInstanceOfUnit(String(inputs.unit)) ?? defaultPostfixInstance;
+  return postfixConfigFolder(configured) === postfixConfigFolder(instance);
+}
+
+/** Reads Postfix on the node that runs it, or on any node. Other checks report a node that cannot be read. */
+async function readCurrentPostfix(
+  session: ClusterSession,
+  service: string,
+  instance: string,
+): Promise<{ node: string; snapshot?: PostfixSnapshot | undefined }> {
+  const observation = await observeForLint(session);
+  if (!observation) return { node: "" };
+  const node = observation.status.resources.get(service)?.nodes[0] ?? observation.member.node;
+  return { node, snapshot: await inspectPostfix(session, node, instance).catch(() => undefined) };
+}
+
+type Settings = Pick<PostfixSetup, "main" | "master">;
+
+/** Returns a node's settings as they are after the rollout. A value that is not known for the node counts as unset. */
+function withDeclared(current: Settings, { name, inputs }: CheckedResource, node: string): Settings {
+  const { main = {}, master = {} } = inputs as Partial<DeclaredPostfix>;
+  return {
+    main: overlay(current.main, main, (value) =>
+      typeof value === "object" && "perNode" in value && !(node in value.perNode)
+        ? undefined
+        : mainParametersForNode(name, { folder: "", main: { value } }, node).value,
+    ),
+    master: overlay(current.master, master, joinServiceFields),
+  };
+}
+
+function overlay<Value>(
+  current: Readonly<Record<string, string>>,
+  declared: Readonly<Record<string, Value | null>>,
+  format: (value: Value) => string | null | undefined,
+): Record<string, string> {
+  // The whole input is unknown, and may replace any value.
+  if (typeof declared !== "object") return {};
+  const result = new Map(Object.entries(current));
+  for (const [key, value] of Object.entries(declared)) {
+    const text = value === null || holdsUnknown(value) ? undefined : format(value);
+    if (typeof text === "string") result.set(key, text);
+    else result.delete(key);
+  }
+  return Object.fromEntries(result);
+}
