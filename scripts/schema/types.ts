@@ -12,6 +12,8 @@ export interface TypeSpec {
   readonly items?: TypeSpec;
   readonly additionalProperties?: TypeSpec;
   readonly oneOf?: readonly TypeSpec[];
+  /** Whether the value cannot be an Output. */
+  readonly plain?: true;
 }
 
 export interface PropertySpec extends TypeSpec {
@@ -46,6 +48,16 @@ interface Place extends Known {
 
 /** What stands for a value that comes later. */
 const eventual = ["Promise", "OutputInstance"];
+
+/** The inputs that decide which children a component has. They must be known when it is constructed. */
+const plainInputs = ["SmtpStackRequires", "RequiredServiceUnit"];
+
+const asPlain = (spec: TypeSpec): TypeSpec => ({
+  ...spec,
+  ...(spec.items && { items: asPlain(spec.items) }),
+  ...(spec.oneOf && { oneOf: spec.oneOf.map(asPlain) }),
+  plain: true,
+});
 
 const anything: TypeSpec = { $ref: "pulumi.json#/Any" };
 
@@ -86,7 +98,7 @@ export class Types {
       name: symbol.name,
       isRequired: !this.mayBeMissing(symbol, type),
       spec: {
-        ...spec,
+        ...(plainInputs.includes(pathTo(symbol.declarations?.[0])) ? asPlain(spec) : spec),
         ...(description === "" ? {} : { description }),
         // Pulumi's generator for Go cannot write one where there are several types. The provider knows it anyway.
         ...(spec.oneOf ? {} : defaultOf(known.schema)),

@@ -8,6 +8,8 @@ import { adoptCib, mapDeclarations } from "../../provider/src/adopt";
 import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { buildStatements } from "../../provider/src/adopt/statements";
 import { parseCib } from "../../provider/src/model/cib";
+import { desiredRequirementConstraints } from "../../provider/src/model/hotStandby";
+import { renderXml } from "../../provider/src/model/xml";
 import { cibWith, suites } from "../model/fixtures";
 import { dummy, primitive } from "./primitives";
 import { resourceTypes } from "../../provider/src/resources/registry";
@@ -90,6 +92,28 @@ const joined = (...parts: (typeof cold)[]) => ({
   constraints: parts.map(({ constraints }) => constraints).join(""),
 });
 
+const unit = (name: string, meta = {}, id = `smtp_${name}`) =>
+  primitive(id, `systemd:${name}`, { monitor: "30s", meta });
+const hotMeta = { "migration-threshold": "1", "failure-timeout": "60s" };
+
+/** A hot standby that requires these units, each with its meta attributes. */
+const hotRequiring = (units: Record<string, object>) =>
+  joined(hot, {
+    resources: Object.entries(units)
+      .map(
+        ([name, meta]) =>
+          `<clone id="smtp_${name}-clone"><meta_attributes id="${name}-m"><nvpair id="${name}-i" name="interleave" value="true"/></meta_attributes>${unit(name, meta)}</clone>`,
+      )
+      .join(""),
+    constraints: desiredRequirementConstraints(
+      Object.keys(units).map((name) => `smtp_${name}`),
+      "smtp_service",
+    )
+      .map(({ name, id, attributes }) => renderXml({ name, attributes: { id, ...attributes }, children: [] }))
+      .reverse()
+      .join(""),
+  });
+
 const timesOf = { bookworm: ["60", "100"], trixie: ["60s", "100s"] } as const;
 
 const cases: Record<
@@ -115,6 +139,36 @@ const cases: Record<
     args: { unit: "postfix@mx" },
   },
   "a hot standby": { ...hot, args: { standby: "hot" } },
+  "only the services directly before Postfix are required": {
+    resources: group(
+      ip,
+      unit("cron"),
+      dummy("disk"),
+      unit("opendkim"),
+      unit("amavis", { priority: "1" }, "filter"),
+      service("systemd:postfix"),
+      unit("nginx"),
+    ),
+    args: {
+      members: [{ id: "smtp_cron", place: "before" }, { id: "disk", place: "before" }, "smtp_nginx"],
+      requires: ["opendkim", { unit: "amavis", resourceId: "filter", meta: { priority: 1 } }],
+    },
+  },
+  "a required service with another interval than the stack": {
+    resources: group(address("smtp_ip", "192.0.2.25", "10s"), unit("opendkim"), service("systemd:postfix", "10s")),
+    args: { monitorInterval: "10s", requires: [{ unit: "opendkim", monitorInterval: "30s" }] },
+  },
+  "a hot standby with required services": {
+    ...hotRequiring({
+      opendkim: { ...hotMeta, "target-role": "Stopped" },
+      amavis: { ...hotMeta, "migration-threshold": "3" },
+    }),
+    args: { standby: "hot", requires: ["opendkim", { unit: "amavis", meta: { "migration-threshold": 3 } }] },
+  },
+  "a hot standby with a clone that requires would change": {
+    ...hotRequiring({ opendkim: hotMeta, amavis: {} }),
+    args: { standby: "hot", requires: ["opendkim"] },
+  },
   "a hot standby without interleave": {
     ...hot,
     resources: hot.resources.replace('value="true"', 'value="false"'),
@@ -267,6 +321,23 @@ function written({ resources, constraints }: typeof cold, ids: string[] = []) {
   const { sections } = ids.length > 0 ? selectObjects(cib, all, ids) : all;
   return buildStatements(sections.flatMap((one) => one.declarations));
 }
+
+test("the clone of a required service selects its stack, and a constraint on it comes after the stack", () => {
+  const constraints = `<rsc_location id="l" rsc="smtp_opendkim-clone" node="node-03" score="-INFINITY"/>`;
+  const cluster = joined(hotRequiring({ opendkim: hotMeta, amavis: hotMeta }), { resources: "", constraints });
+  assert.deepEqual(
+    written(cluster, ["smtp_amavis-clone"]).map(({ name, dependsOn }) => [name, dependsOn]),
+    [
+      ["smtp", undefined],
+      ["l", ["smtp-stack"]],
+    ],
+  );
+});
+
+test("a required service without a crash report does not get one from the health check", () => {
+  const [stack] = written(joined(hotRequiring({ opendkim: hotMeta }), check()));
+  assert.deepEqual(stack?.inputs.requires, [{ unit: "opendkim", reportCrashes: false }]);
+});
 
 test("a stack and its health check are chosen together, by the id of either", () => {
   for (const stack of [cold, hot])

@@ -11,6 +11,8 @@ interface Property {
   readonly default?: unknown;
   readonly oneOf?: readonly Property[];
   readonly secret?: boolean;
+  readonly plain?: boolean;
+  readonly items?: Property;
 }
 
 interface Schema {
@@ -62,6 +64,18 @@ test("it has the descriptions, defaults, enumerations and secrets", () => {
   assert.deepEqual(secret, ["privateKey", "privateKeyPassword", "password"]);
   assert.equal(SynchronizedFile?.properties?.content?.secret, true);
   assert.deepEqual(StandbyKind?.enum, [{ value: "cold" }, { value: "hot" }]);
+});
+
+test("the list in requires and its units cannot be Outputs, but the other settings can", () => {
+  const { requires } = schema.resources["pacemaker:index:SmtpStack"]!.inputProperties;
+  const { unit, monitorInterval } = schema.types["pacemaker:index:RequiredService"]!.properties!;
+  assert.deepEqual(requires?.items?.oneOf, [
+    { type: "string", plain: true },
+    { $ref: "#/types/pacemaker:index:RequiredService", plain: true },
+  ]);
+  assert.deepEqual([requires.plain, unit?.plain, monitorInterval?.plain], [true, true, undefined]);
+  // A default in the schema would override the interval of the stack.
+  assert.equal(monitorInterval?.default, undefined);
 });
 
 /** All that says of which type something is, at any depth. */

@@ -1,23 +1,32 @@
 /** Recognizes a hot-standby SmtpStack in a CIB: a Postfix clone, and a floating IP that constraints tie to it. */
 import { isDeepStrictEqual } from "node:util";
-import type { Cib } from "../model/cib";
+import type { Cib, Primitive } from "../model/cib";
 import { indexById } from "../model/lookup";
-import { desiredStandbyConstraints, hotStandbyCloneId, matchesStandbyConstraint } from "../model/hotStandby";
+import {
+  desiredRequirementConstraints,
+  desiredStandbyConstraints,
+  findRequiredServices,
+  isInHotStandbyClone,
+  hotStandbyCloneId,
+  matchesStandbyConstraint,
+  type StandbyConstraint,
+} from "../model/hotStandby";
 import { primitiveUtilization } from "../plan/primitive";
 import { hotStandbyMeta } from "../postfix/hotStandby";
+import { postfixInstanceOfUnit } from "../postfix/instance";
 import type { ConvertedObject } from "./declaration";
 import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
-import { asAddressOrService } from "./resources";
+import { asAddressOrService, withoutOperatorMeta } from "./resources";
 import { toTypedValues } from "../model/typedValues";
 
 export interface HotStack {
-  /** The CIB ids of the address, the service, the clone and the constraints. */
+  /** The CIB ids of the address, the services, their clones and the constraints. */
   readonly ids: readonly string[];
-  /** The id of the clone. The stack's declarations take the clone's position in the program. */
+  /** The id of Postfix's clone. The stack's declarations take the clone's position in the program. */
   readonly clone: string;
-  /** The address, the service and the group that declare the stack. */
+  /** The address, the services and the group that declare the stack. */
   readonly declarations: readonly ConvertedObject[];
 }
 
@@ -27,6 +36,10 @@ export interface HotStack {
  */
 export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] {
   const constraintsById = indexById(cib.constraints);
+  const isInCib = (binding: StandbyConstraint): boolean =>
+    constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
+  /** A service that several stacks require can be declared by only one of them. */
+  const declaredIds = new Set<string>();
   return [...cib.clones.values()].flatMap((cloneResource) => {
     const { id: clone, content, meta } = cloneResource;
     const [, name] = /^(.+)_service$/.exec(content) ?? [];
@@ -40,35 +53,40 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] 
       service.agent.startsWith("systemd:postfix") &&
       isDeepStrictEqual(toTypedValues(service.meta), hotStandbyMeta) &&
       Object.keys(address.meta).length === 0 &&
-      bindings.every((binding) =>
-        constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding)),
-      );
-    const [addressCandidate, serviceCandidate] = [address, service].map((primitive) => {
-      const candidate = asAddressOrService(cib, primitive, agentActions);
-      return (
-        candidate && {
-          ...candidate,
-          left: [
-            ...[...candidate.left, ...describeUndeclaredParts(primitive)],
-            ...Object.keys(primitiveUtilization(primitive)).map((name) => `utilization.${name}`),
-          ],
-        }
-      );
-    });
+      bindings.every(isInCib);
+    const [addressCandidate, serviceCandidate] = [address, service].map((primitive) =>
+      asMember(cib, primitive, agentActions),
+    );
     if (!matchesSmtpStack || !addressCandidate || !serviceCandidate) return [];
     const group = `${name}-stack`;
     const standby = "hot";
-    const members = [address.id, content];
+    // A service that `requires` cannot express stays a Primitive, with its Clone and its constraints.
+    const requires: string[] = [];
+    const required = findRequiredServices(cib, content).flatMap((id) => {
+      const candidate = asRequiredService(cib, cib.primitives.get(id)!, agentActions);
+      const isBound = desiredRequirementConstraints([...requires, id], content).every(isInCib);
+      if (!candidate || !isBound || declaredIds.has(id)) return [];
+      requires.push(id);
+      declaredIds.add(id);
+      return fitDeclaration(id, [withInputs(candidate, { group, standby, requiredBy: content })]);
+    });
+    const constraints = [...bindings, ...desiredRequirementConstraints(requires, content)];
+    const members = [address.id, ...requires, content];
     const hotInputs = { meta: hotStandbyMeta, addresses: [addressCandidate.inputs.ip], standby };
     return [
       {
-        ids: [...members, clone, ...bindings.map(({ id }) => id)],
+        ids: [...members, clone, ...requires.map(hotStandbyCloneId), ...constraints.map(({ id }) => id)],
         clone,
         declarations: [
           fitDeclaration(address.id, [withInputs(addressCandidate, { group })]),
+          ...required,
           fitDeclaration(content, [withInputs(serviceCandidate, { group, ...hotInputs })]),
           fitDeclaration(group, [
-            { kind: "resourceGroup", inputs: { members, standby }, left: describeUndeclaredParts(cloneResource) },
+            {
+              kind: "resourceGroup",
+              inputs: { members, requires, standby },
+              left: describeUndeclaredParts(cloneResource),
+            },
           ]),
         ],
       },
@@ -76,7 +94,31 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] 
   });
 }
 
-const withInputs = (candidate: NonNullable<ReturnType<typeof asAddressOrService>>, inputs: object) => ({
+type Candidate = NonNullable<ReturnType<typeof asAddressOrService>>;
+
+function asMember(cib: Cib, primitive: Primitive, agentActions: AgentActions): Candidate | undefined {
+  const candidate = asAddressOrService(cib, primitive, agentActions);
+  const utilization = Object.keys(primitiveUtilization(primitive)).map((name) => `utilization.${name}`);
+  return (
+    candidate && { ...candidate, left: [...candidate.left, ...withoutOperatorMeta(primitive).left, ...utilization] }
+  );
+}
+
+/** Returns undefined unless the primitive and its clone have all that `requires` would give them. */
+function asRequiredService(cib: Cib, primitive: Primitive, agentActions: AgentActions): Candidate | undefined {
+  const candidate = asMember(cib, primitive, agentActions);
+  if (candidate?.kind !== "systemdResource" || !isInHotStandbyClone(cib, primitive.id)) return undefined;
+  const clone = withoutOperatorMeta(cib.clones.get(hotStandbyCloneId(primitive.id))!);
+  const meta = toTypedValues(withoutOperatorMeta(primitive).declarable);
+  const matches =
+    // Another instance of Postfix may be the service of its own stack.
+    postfixInstanceOfUnit(String(candidate.inputs.unit)) === undefined &&
+    isDeepStrictEqual(toTypedValues(clone.declarable), { interleave: true }) &&
+    Object.keys(hotStandbyMeta).every((name) => name in meta);
+  return matches ? { ...withInputs(candidate, { meta }), left: [...candidate.left, ...clone.left] } : undefined;
+}
+
+const withInputs = (candidate: Candidate, inputs: object): Candidate => ({
   ...candidate,
   inputs: { ...candidate.inputs, ...inputs },
 });

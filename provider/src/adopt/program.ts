@@ -3,6 +3,7 @@ import { lineComment, printNewStatement, stringLiteral, type Code } from "./code
 import type { Declaration, Inputs, Undeclared } from "./declaration";
 import { camelCase, createNameAllocator } from "./names";
 import { isSecretInput } from "../model/secrets";
+import { freeFormInputs, idReferenceInputs, listReferences, resourceReferenceInputs } from "./references";
 import { buildStatements, type Statement } from "./statements";
 
 /** A titled part of the program, such as "Constraints". */
@@ -22,15 +23,6 @@ export interface ConfigSecret {
   /** Whether the secret is an option of a cluster resource, which crm_resource can read on a node. */
   readonly isOption: boolean;
 }
-
-/** Inputs that refer to another object by its Pulumi resource. */
-const resourceReferenceInputs = "resource withResource first then resources with after".split(" ");
-
-/** Inputs that refer to another object by its `resourceId` output. */
-const idReferenceInputs = "members devices reference id".split(" ");
-
-/** Inputs that hold free-form names and values. Nothing inside them is treated as a reference to another object. */
-const freeFormInputs = "options meta properties values attributes utilization operations hosts timeouts".split(" ");
 
 /**
  * Returns the source text of the program.
@@ -196,17 +188,8 @@ function createStatementPrinter(
 function findReferencedIds(statements: readonly Statement[]): Set<string> {
   const declaredIds = new Set<string>();
   const referencedIds = new Set<string>();
-  const visit = (value: unknown, name: string): void => {
-    if (Array.isArray(value)) for (const element of value) visit(element, name);
-    else if (typeof value === "object" && value !== null)
-      for (const [key, field] of Object.entries(value as Inputs)) {
-        if (!freeFormInputs.includes(key)) visit(field, key);
-      }
-    else if ([...resourceReferenceInputs, ...idReferenceInputs].includes(name) && declaredIds.has(String(value)))
-      referencedIds.add(String(value));
-  };
   for (const { inputs, dependsOn = [], objects } of statements) {
-    visit(inputs, "");
+    for (const id of listReferences(inputs)) if (declaredIds.has(id)) referencedIds.add(id);
     for (const id of dependsOn) referencedIds.add(id);
     for (const id of Object.keys(objects)) declaredIds.add(id);
   }

@@ -190,7 +190,7 @@ function convertClone(clone: Clone): ConvertedObject {
 }
 
 /** Returns the meta attributes to declare, and notes on the operator's meta attributes and the other omitted parts. */
-function withoutOperatorMeta(resource: Primitive | Group | Clone) {
+export function withoutOperatorMeta(resource: Primitive | Group | Clone) {
   const { meta } = resource;
   return {
     declarable: omit(meta, ...operatorMetaAttributes),

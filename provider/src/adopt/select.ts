@@ -12,10 +12,10 @@ import type { Declaration, Undeclared } from "./declaration";
 export function selectableNames(object: Declaration | Undeclared): readonly string[] {
   if (!("kind" in object)) return object.owner === undefined ? [object.id] : [object.id, object.owner];
   if (object.kind === "nodeAttributes") return [object.id, String(object.inputs.node)];
-  // A hot-standby group exists in the CIB as a clone, so the clone's id selects it too.
-  return object.inputs.standby === "hot" && object.kind === "resourceGroup"
-    ? [object.id, hotStandbyCloneId((object.inputs.members as string[]).at(-1)!)]
-    : [object.id];
+  if (object.inputs.standby !== "hot" || object.kind !== "resourceGroup") return [object.id];
+  // A hot-standby group exists in the CIB as clones, so the id of each clone selects it too.
+  const { members, requires = [] } = object.inputs as { members: string[]; requires?: string[] };
+  return [object.id, ...[members.at(-1)!, ...requires].map(hotStandbyCloneId)];
 }
 
 /** Returns the ids that match no object of the program, declared or undeclared. */

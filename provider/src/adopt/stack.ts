@@ -5,6 +5,7 @@ import { hotStandbyMeta } from "../postfix/hotStandby";
 import { defaultMonitorInterval } from "../resources/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
 import { asHealthCheck, checkedServiceId, isHealthCheckDeclaration, type AdoptedHealthCheck } from "./healthCheck";
+import { toRequiresEntry, trailingServices } from "./requiredServices";
 
 /** An SmtpStack, and the separate declarations that it replaces. */
 export interface AdoptedSmtpStack {
@@ -15,7 +16,9 @@ export interface AdoptedSmtpStack {
   readonly address: Declaration;
   readonly service: Declaration;
   readonly group: Declaration;
-  /** All replaced declarations: the address, the service, the group, and the objects of the health check. */
+  /** The services in `requires`. */
+  readonly required: readonly Declaration[];
+  /** All replaced declarations: the address, the services, the group, and the objects of the health check. */
   readonly parts: readonly Declaration[];
 }
 
@@ -27,21 +30,24 @@ const isPostfix = ({ inputs }: Declaration) => /^postfix(@|$)/.test(String(input
 
 /**
  * Returns a function that gives a service or group the inputs that an SmtpStack would give it (`unit`, `followWrapper`,
- * `listeningPorts`), if an SmtpStack can express its group. Other declarations are returned unchanged.
+ * `listeningPorts`, `requires`, `requiredBy`), if an SmtpStack can express its group. Other declarations are returned
+ * unchanged.
  */
 export function createSmtpStackAdjuster(
   declarations: readonly Declaration[],
 ): (declaration: Declaration) => Declaration {
   const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
   const adjustedById = new Map(
-    findStackCandidates(declarations).flatMap(({ address, service, group, check }) => {
+    findStackCandidates(declarations).flatMap(({ address, service, group, required, check }) => {
       // If the cluster has several Postfix instances, each stack must name its unit.
       const usesDefaultUnit = hasSinglePostfix && ["postfix", "postfix@-"].includes(String(service.inputs.unit));
       const parts = [
         withInputs(service, usesDefaultUnit ? defaultServiceInputs : { followWrapper: false }),
-        withInputs(group, { listeningPorts: defaultPorts }),
+        withInputs(group, { listeningPorts: defaultPorts, ...requiresInput(required) }),
       ] as const;
-      return toSmtpStackInputs(address, ...parts, check) ? parts.map((part) => [part.id, part] as const) : [];
+      if (!toSmtpStackInputs(address, ...parts, required, check)) return [];
+      const services = required.map((part) => withInputs(part, { requiredBy: service.id }));
+      return [...parts, ...services].map((part) => [part.id, part] as const);
     }),
   );
   return (declaration) => {
@@ -55,10 +61,15 @@ const withInputs = (declaration: Declaration, inputs: Inputs): Declaration => ({
   inputs: { ...declaration.inputs, ...inputs },
 });
 
+const requiresInput = (required: readonly Declaration[]): Inputs =>
+  required.length > 0 ? { requires: required.map(({ id }) => id) } : {};
+
 /** Finds the groups whose first member is a floating IP and that contain a Postfix service, whatever their ids are. */
 function findStackCandidates(
   declarations: readonly Declaration[],
-): (Pick<AdoptedSmtpStack, "address" | "service" | "group"> & { readonly check: AdoptedHealthCheck | undefined })[] {
+): (Pick<AdoptedSmtpStack, "address" | "service" | "group" | "required"> & {
+  readonly check: AdoptedHealthCheck | undefined;
+})[] {
   const lookUpById = indexById(declarations);
   const checksByService = indexBy(declarations.filter(isHealthCheckDeclaration), (check) => [checkedServiceId(check)]);
   return declarations.flatMap((group) => {
@@ -71,15 +82,16 @@ function findStackCandidates(
     if (address?.kind !== "floatingIp" || !service) return [];
     const [checkPrimitive] = checksByService([service.id]);
     const check = checkPrimitive && asHealthCheck(checkPrimitive, address, lookUpById);
-    return [{ address, service, group, check }];
+    const required = trailingServices(members.slice(0, members.indexOf(service)));
+    return [{ address, service, group, required, check }];
   });
 }
 
 /** Returns an SmtpStack for each group whose declarations are exactly what that component would create. */
 export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmtpStack[] {
   const groupIds = new Set(declarations.filter(({ kind }) => kind === "resourceGroup").map(({ id }) => id));
-  return findStackCandidates(declarations).flatMap(({ address, service, group, check }) => {
-    const inputs = toSmtpStackInputs(address, service, group, check);
+  return findStackCandidates(declarations).flatMap(({ address, service, group, required, check }) => {
+    const inputs = toSmtpStackInputs(address, service, group, required, check);
     if (!inputs) return [];
     const baseName = group.id.replace(/(?<=.)-stack$/, "");
     const name = groupIds.has(baseName) ? group.id : baseName;
@@ -91,9 +103,13 @@ export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmt
     };
     return [
       {
-        ...{ name, address, service, group },
-        inputs: Object.keys(ids).length > 0 ? { ...inputs, ids } : inputs,
-        parts: [address, service, group, ...(check?.parts ?? [])],
+        ...{ name, address, service, group, required },
+        inputs: {
+          ...inputs,
+          ...(required.length > 0 && { requires: required.map((part) => toRequiresEntry(part, name, inputs)) }),
+          ...(Object.keys(ids).length > 0 && { ids }),
+        },
+        parts: [address, ...required, service, group, ...(check?.parts ?? [])],
       },
     ];
   });
@@ -101,11 +117,13 @@ export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmt
 
 /**
  * Returns the SmtpStack inputs that reproduce these declarations, or undefined if the component cannot express them.
+ * `ids` and `requires` are left out, because they depend on the name of the stack.
  */
 function toSmtpStackInputs(
   address: Declaration,
   service: Declaration,
   group: Declaration,
+  required: readonly Declaration[],
   check: AdoptedHealthCheck | undefined,
 ): Inputs | undefined {
   const { ip, cidrNetmask, nic, monitorInterval: addressInterval, ...otherAddressInputs } = address.inputs;
@@ -126,10 +144,10 @@ function toSmtpStackInputs(
       ...(standby === undefined ? {} : { standby, meta: hotStandbyMeta, addresses: [ip] }),
     }) &&
     listeningPorts !== undefined &&
-    isDeepStrictEqual(otherGroupInputs, {});
+    isDeepStrictEqual(otherGroupInputs, requiresInput(required));
   if (!isExpressible) return undefined;
   const extraMembers = [
-    ...members.slice(1, serviceIndex).map((id) => ({ id, place: "before" })),
+    ...members.slice(1, serviceIndex - required.length).map((id) => ({ id, place: "before" })),
     ...members.slice(serviceIndex + 1),
   ];
   return Object.fromEntries(

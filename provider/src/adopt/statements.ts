@@ -6,6 +6,7 @@ import { propertyNames } from "../model/propertyNames";
 import { isDeepStrictEqual } from "node:util";
 import type { Declaration, Inputs } from "./declaration";
 import { withAgentFilesNote } from "./healthCheck";
+import { listReferences } from "./references";
 import { makeOptionsCompile } from "./typedOptions";
 import { indexBy } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
@@ -24,6 +25,8 @@ export interface Statement {
    * ".group". An empty path means the variable itself.
    */
   readonly objects: Readonly<Record<string, string>>;
+  /** Maps the CIB id of each object that an SmtpStack creates but has no property for to the id of the stack's group. */
+  readonly innerObjects?: Readonly<Record<string, string>>;
   /** The ids of objects that must be created first, although no input refers to them. */
   readonly dependsOn?: readonly string[];
   /** Whether `agent` is cast to `string`, so that the class accepts any options instead of that agent's typed ones. */
@@ -33,26 +36,17 @@ export interface Statement {
 }
 
 export function buildStatements(declarations: readonly Declaration[]): Statement[] {
-  return addHotStackDependencies(addFenceDeviceDependencies(inlineConstraints(toStatements(declarations))));
+  return addStackDependencies(addFenceDeviceDependencies(inlineConstraints(toStatements(declarations))));
 }
 
 /**
- * Makes a statement that refers to the clone of a hot-standby SmtpStack depend on that stack's group. The clone has no
- * Pulumi resource that could be passed as an input, so there is no implicit dependency.
+ * Makes a statement that refers to a clone or a required service of an SmtpStack depend on that stack's group. The stack
+ * has no property for these that could be passed as an input, so there is no implicit dependency.
  */
-function addHotStackDependencies(statements: readonly Statement[]): Statement[] {
-  const groupsByClone = new Map(
-    statements
-      .filter(({ inputs }) => inputs.standby === "hot")
-      .flatMap(({ objects }) => {
-        const idAtPath = (accessPath: string) => Object.keys(objects).find((id) => objects[id] === accessPath);
-        const [service, group] = [idAtPath(".service"), idAtPath(".group")];
-        return service === undefined || group === undefined ? [] : [[hotStandbyCloneId(service), group] as const];
-      }),
-  );
+function addStackDependencies(statements: readonly Statement[]): Statement[] {
+  const groupsById = new Map(statements.flatMap(({ innerObjects = {} }) => Object.entries(innerObjects)));
   return statements.map((statement) => {
-    const { resource, withResource, first, then } = statement.inputs;
-    const stackGroups = [resource, withResource, first, then].flatMap((id) => groupsByClone.get(String(id)) ?? []);
+    const stackGroups = listReferences(statement.inputs).flatMap((id) => groupsById.get(id) ?? []);
     return stackGroups.length === 0
       ? statement
       : { ...statement, dependsOn: [...(statement.dependsOn ?? []), ...new Set(stackGroups)] };
@@ -100,10 +94,13 @@ function toStatements(declarations: readonly Declaration[]): Statement[] {
   });
 }
 
-function smtpStackStatement({ name, inputs, parts, address, service, group }: AdoptedSmtpStack): Statement {
+function smtpStackStatement({ name, inputs, parts, address, service, group, required }: AdoptedSmtpStack): Statement {
+  const requiredIds = required.map(({ id }) => id);
+  const cloneIds = inputs.standby === "hot" ? [...requiredIds, service.id].map(hotStandbyCloneId) : [];
   return {
     ...{ className: "SmtpStack", name, inputs, parts },
     objects: { [address.id]: ".floatingIp", [service.id]: ".service", [group.id]: ".group" },
+    innerObjects: Object.fromEntries([...requiredIds, ...cloneIds].map((id) => [id, group.id])),
     left: parts.flatMap(({ id, left }) => left.map((note) => `${id}: ${note}`)),
   };
 }
