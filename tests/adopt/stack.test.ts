@@ -335,7 +335,7 @@ test("the clone of a required service selects its stack, and a constraint on it 
 });
 
 test("a required service without a crash report does not get one from the health check", () => {
-  const [stack] = written(joined(hotRequiring({ opendkim: hotMeta }), check()));
+  const [stack] = written(joined(hotRequiring({ opendkim: hotMeta }), check()), ["smtp-stack"]);
   assert.deepEqual(stack?.inputs.requires, [{ unit: "opendkim", reportCrashes: false }]);
 });
 

@@ -167,3 +167,31 @@ test("reports no unknown reason for a surplus clone instance", () => {
     [],
   );
 });
+
+for (const suite of suites)
+  describe(`a resource that another one requires (${suite})`, () => {
+    test("is the cause if its software is missing", () => {
+      const missing = nightOn(suite, (cib) =>
+        cib
+          .replaceAll(/<rsc_location id="ban-\d"[^>]*>/g, "")
+          .replaceAll(/(<lrm_rsc_op id="banned_[^>]*) rc-code="7"/g, `$1 rc-code="5"`)
+          .replace("</constraints>", `<rsc_order id="c" first="banned" then="off"/>$&`),
+      );
+      assert.match(causesOf(missing, "off").at(-1)!.why, /^banned needs something that is missing on node-01/);
+    });
+
+    test("has its ban noted once, and offered for deletion instead of the colocation", () => {
+      const constraints = `<rsc_colocation id="c" rsc="mail" with-rsc="web_ip" score="INFINITY"/>
+        <rsc_colocation id="d" rsc="web_ip" with-rsc="mail" score="INFINITY"/>
+        <rsc_location id="cli-ban-web_ip" rsc="web_ip" node="node-01" score="-INFINITY"/>`;
+      const banned = nightOn(
+        suite,
+        (cib) => cib.replace("</constraints>", `${constraints}$&`),
+        (seen) => seen.replace(/(<resource id="web_ip"[^>]*>\s*<node name=)"node-01" id="1"/g, `$1"node-02" id="2"`),
+      );
+      const lift = "pcs constraint delete cli-ban-web_ip";
+      const offered = explainAsJson(banned, ["mail"]).answers[0]!.elsewhere[0]!.why.flatMap(({ commands }) => commands);
+      assert.ok(offered.includes(lift) && !offered.includes("pcs constraint delete c"), offered.join());
+      assert.equal(explainAsJson(banned).remarks.filter(({ commands }) => commands.includes(lift)).length, 1);
+    });
+  });

@@ -3,6 +3,7 @@ import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { constructComponent } from "../../provider/src/plugin/components";
 import { patchProviderService, PluginConfig } from "../../provider/src/plugin/service";
+import type { ResourceGroup } from "../../provider/src/sdk/resourceGroup";
 import { configure } from "./configure";
 
 const config = new PluginConfig();
@@ -38,6 +39,19 @@ test("a component's children get the configured plugin version, so they share th
   const inputs = { ip: "192.0.2.25", cidrNetmask: 24 };
   constructComponent(config, "smtp", "pacemaker:index:SmtpStack", inputs, { parent });
   for (const part of ["smtp_ip", "smtp_service", "smtp-stack"]) assert.equal(versions.get(part), "0.1.0");
+});
+
+test("an entry of requires is a unit, or an object whose settings may be Outputs", async () => {
+  const requires = ["opendkim", { unit: "amavis", resourceId: pulumi.output("filter") }];
+  const { state } = constructComponent(
+    config,
+    "in",
+    "pacemaker:index:SmtpStack",
+    { ip: "192.0.2.27", cidrNetmask: 24, requires },
+    {},
+  );
+  const members = await new Promise((resolve) => (state.group as ResourceGroup).members.apply(resolve));
+  assert.deepEqual(members, ["in_ip", "in_opendkim", "filter", "in_service"]);
 });
 
 test("the ids of an SmtpStack may be one Output, and an omitted id keeps its default", async () => {

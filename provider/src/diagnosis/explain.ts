@@ -35,7 +35,7 @@ export interface Findings {
   readonly absent: readonly Diagnostic[];
   /** Settings, constraints, fail counts and node states that forbid a start. */
   readonly reasons: readonly Diagnostic[];
-  /** The failed operations of the resources. */
+  /** The failed operations that keep a dependency stopped, followed by those of the resources themselves. */
   readonly failures: readonly Diagnostic[];
 }
 
@@ -51,15 +51,18 @@ export function collectFindings(
   resources: readonly string[],
   evidence?: Evidence,
 ): Findings {
+  const reasons = evidence
+    ? findReasonsNotStarted(evidence, resources)
+    : [...diagnosePlainBans(cib, resources), ...resources.flatMap((id) => diagnoseDisabled(cib, id))];
+  const failed = reasons.filter(({ code }) => code === "fail-count" || code === "misconfigured");
+  const failedDependencies = new Set(failed.map(({ subject }) => subject).filter((id) => !resources.includes(id)));
   return {
     states: resources.map((id) => diagnoseState(status, id)),
     holds: diagnoseAllHolds(status, cib, resources, evidence),
     cluster: diagnoseCluster(status, cib),
     absent: diagnoseAbsentNodes(status, evidence),
-    reasons: evidence
-      ? findReasonsNotStarted(evidence, resources)
-      : [...diagnosePlainBans(cib, resources), ...resources.flatMap((id) => diagnoseDisabled(cib, id))],
-    failures: resources.flatMap((id) => diagnoseFailures(status, cib, id)),
+    reasons,
+    failures: [...failedDependencies, ...resources].flatMap((id) => diagnoseFailures(status, cib, id)),
   };
 }
 

@@ -178,7 +178,12 @@ function classifyFindings(
   const replacesUnknown = notInstalled.length > 0 || primitives.some((id) => bundleOf(evidence, id) !== undefined);
   const specific = reasons
     .filter((reason) => !isAboutNode(reason))
-    .flatMap((reason) => (replacesUnknown && reason.code === "unknown-reason" ? notInstalled : [reason]));
+    .flatMap((reason) => {
+      if (reason.code !== "unknown-reason") return [reason];
+      if (replacesUnknown) return notInstalled;
+      // The reason may be about a resource that the primitives depend on.
+      return diagnoseMissingSoftware(inspection, reason.subject)[0] ?? reason;
+    });
   const bundleFailures = primitives
     .flatMap((id) => implicitSiblingsOf(evidence, id))
     .flatMap((id) => diagnoseFailures(status, cib, id));

@@ -144,6 +144,7 @@ export function colocationCauses(
         return {
           key: `${subject} ${id} ${primaryId}`,
           nodes: isMandatory ? allNodes.filter((name) => !nodes.includes(name)) : nodes,
+          ...(isMandatory && { requiredId: primaryId }),
           diagnose: (excluded: readonly string[]): Diagnostic => ({
             code: "colocation",
             nodes: excluded,

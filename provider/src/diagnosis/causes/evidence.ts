@@ -25,6 +25,8 @@ export interface Evidence extends ConfigurationEvidence {
 
 /** A cause that keeps a resource off some nodes. */
 export interface NodeCause {
+  /** The resource that the subject must run with, if the cause is that it does not run on these nodes. */
+  readonly requiredId?: string;
   /** Identifies the constraint or setting. Causes with the same key are merged into one diagnostic. */
   readonly key: string;
   readonly nodes: readonly string[];

@@ -7,7 +7,7 @@ import { activeNodesOf, placementSubjectsOf, unstandbyCommand, usableNodes, type
 import { findPreferences } from "./location";
 import { diagnoseCloneLimits } from "./settings";
 import { findNodeCauses, diagnoseUnusableNodes } from "./notStarted";
-import { commandRemedy, subjectIs, uniqueDiagnostics, type Diagnostic } from "../diagnostic";
+import { commandRemedy, subjectIs, uniqueDiagnostics, withoutRemedy, type Diagnostic } from "../diagnostic";
 
 /** A node on which a resource does not run, and the reasons. */
 export interface OtherNode {
@@ -47,6 +47,40 @@ export function diagnoseIdleNode(evidence: Evidence, name: string): Diagnostic[]
   ];
 }
 
+/**
+ * Diagnoses what excludes a resource from a node. If that is a colocation with a resource that is itself excluded, the
+ * causes of that resource follow, and their remedy replaces the advice to delete the colocation.
+ *
+ * @param known The results so far, by resource ID. A resource that is being diagnosed has none, which ends a cycle.
+ */
+function diagnoseExclusion(
+  evidence: Evidence,
+  id: string,
+  node: string,
+  known: Map<string, Diagnostic[]>,
+): Diagnostic[] {
+  if (known.has(id)) return known.get(id)!;
+  known.set(id, []);
+  const primitives = primitivesIn(evidence.placement, id);
+  const causes = (primitives.length > 0 ? primitives : [id])
+    .flatMap((primitive) => findNodeCauses(evidence, primitive))
+    .filter(({ nodes }) => nodes.includes(node))
+    .map(({ diagnose, requiredId }) => ({
+      diagnostic: diagnose([node]),
+      roots: requiredId === undefined ? [] : diagnoseExclusion(evidence, requiredId, node, known),
+    }));
+  // Another required resource may be absent only because it starts after the excluded one.
+  const hasRoot = causes.some(({ roots }) => roots.length > 0);
+  const diagnostics = uniqueDiagnostics(
+    causes.flatMap(({ diagnostic, roots }) => [
+      hasRoot && diagnostic.remedy?.isLastResort ? withoutRemedy(diagnostic) : diagnostic,
+      ...roots,
+    ]),
+  );
+  known.set(id, diagnostics);
+  return diagnostics;
+}
+
 /** Diagnoses why a resource that runs on `activeNodes` does not run on `node`, which is usable. */
 function diagnoseAvoidedNode(
   evidence: Evidence,
@@ -55,10 +89,8 @@ function diagnoseAvoidedNode(
   node: string,
 ): Diagnostic[] {
   const primitives = primitivesIn(evidence.placement, id);
-  const causes = (primitives.length > 0 ? primitives : [id])
-    .flatMap((primitive) => findNodeCauses(evidence, primitive))
-    .filter(({ nodes }) => nodes.includes(node));
-  if (causes.length > 0) return uniqueDiagnostics(causes.map(({ diagnose }) => diagnose([node])));
+  const causes = diagnoseExclusion(evidence, id, node, new Map());
+  if (causes.length > 0) return causes;
   // A group member is placed with its group.
   const { parent = "" } = evidence.placement.objects.get(id) ?? {};
   if (evidence.placement.objects.get(parent)?.kind === "group")

@@ -62,13 +62,14 @@ export function findLateServers(
   return members.slice(members.findIndex(({ id }) => id === service) + 1).flatMap((member) => {
     const [use] = owners.find(([, owner]) => owner === member) ?? [];
     if (!use) return [];
+    const entry = `{ unit: ${JSON.stringify(shortUnitName(member.unit ?? ""))}, resourceId: "${member.id}" }`;
     return {
       object: member.id,
       why:
         `It starts after ${service} and stops before it, but Postfix uses it as a ${use.role} (${use.setting}): ` +
         `during each start and move, ${consequences[use.role]}.`,
       otherwise:
-        `Declare it with requires: [${JSON.stringify(shortUnitName(member.unit ?? ""))}] on the SmtpStack, instead of in "members". ` +
+        `Declare it with requires: [${entry}] on the SmtpStack, instead of as a resource in "members". ` +
         `In any other group, list it before ${service}.`,
     };
   });
