@@ -28,6 +28,7 @@ import {
 import type { ClusterSession } from "../session/clusterSession";
 import { leaveGroup } from "./leaveGroup";
 import { stopResources } from "./stop";
+import { assertNotUsedByPostfix } from "./usedByPostfix";
 
 /** A member of a group. The functions of this file do nothing for one without `requiredBy`. */
 interface Member {
@@ -111,7 +112,8 @@ export async function joinOnceStarted(session: ClusterSession, member: Member): 
 export async function prepareRemoval(session: ClusterSession, member: Member, isReplaced: boolean): Promise<void> {
   const { resourceId: id, group, requiredBy: service } = member;
   if (service === undefined || group === undefined) return;
-  const { cib } = await observeRecent(session);
+  const observation = await observeRecent(session);
+  const { cib } = observation;
   const isBoundInHotStandby = findRequiredServices(cib, service).includes(id);
   if (isReplaced) {
     // With the same id, holds stand in for the constraints. With another id, the update of the group starts the service.
@@ -119,8 +121,10 @@ export async function prepareRemoval(session: ClusterSession, member: Member, is
       await stopResources(session, id, () => [id, service], group);
     return;
   }
-  if (!staysInProgram(session.program, service)) return;
+  const hasJoined = isBoundInHotStandby || cib.primitives.get(id)?.group === group;
+  if (!hasJoined || !staysInProgram(session.program, service)) return;
+  await assertNotUsedByPostfix(session, observation, [id], [service]);
   if (isBoundInHotStandby)
     await transact(session, `take ${id} out of ${group}`, (current) => planUnbinding(current.cib, id, service));
-  else if (cib.primitives.get(id)?.group === group) await leaveGroup(session, group, [id]);
+  else await leaveGroup(session, group, [id]);
 }

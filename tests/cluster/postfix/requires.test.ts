@@ -28,7 +28,7 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
   const nodesWithMilter = async () => Object.entries(await milters()).flatMap(([node, pid]) => (pid ? [node] : []));
 
   const project = await makeProject(t, lab, { program: "" });
-  await deploy(project, withoutMilter("cold"));
+  await deploy(project, program({}));
   const active = await addressNode(lab);
   const master = (await masters(lab))[active];
 
@@ -76,6 +76,15 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     await assertUndisturbed();
   });
 
+  await t.test("it is not removed while Postfix uses it", async () => {
+    project.writeProgram(program({ standby: "hot" }));
+    failedWith(
+      await project.up(),
+      /smtp_opendkim cannot be removed, because Postfix on \S+ still uses it: smtpd_milters/,
+    );
+    assert.equal((await nodesWithMilter()).length, lab.nodes.length);
+  });
+
   await t.test("one update removes both", async () => {
     await withoutRefusedMail(() => deploy(project, withoutMilter("hot")));
     assert.deepEqual(await nodesWithMilter(), []);
@@ -84,7 +93,7 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
   await t.test("a milter that systemd has started goes on through its takeover and a change to cold", async () => {
     await onEveryNode(lab, "systemctl start opendkim");
     const before = await milters();
-    await deploy(project, withMilter("cold"));
+    await deploy(project, program({ requires: ["opendkim"] }));
     assert.deepEqual(await milters(), { ...everywhere(lab, ""), [active]: before[active] });
     await assertUndisturbed();
   });

@@ -72,6 +72,18 @@ export function findServingMembers(
   return owners;
 }
 
+/** Returns the uses at whose endpoints the unit is seen to listen. Unlike `findServingMembers`, it does not guess. */
+export function findUsesServedBy(
+  uses: readonly ServerUse[],
+  unit: string,
+  listeners: readonly Listener[],
+): ServerUse[] {
+  const own = listeners.filter((listener) => listener.unit === fullUnitName(unit));
+  return uses.filter(({ endpoint }) =>
+    own.some(({ address }) => listensAt(address, endpoint, isLocalEndpoint(endpoint, []))),
+  );
+}
+
 const isLoopback = (host: string): boolean => /^(localhost|127\.[\d.]+|::1)$/.test(host);
 
 const isSameHost = (one: string, other: string): boolean =>

@@ -5,6 +5,7 @@ import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { restoreContainerCommands } from "../../marks/operations/restore";
 import { leaveGroup } from "../../operations/leaveGroup";
 import { assertStoppable } from "../../operations/stop";
+import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -53,6 +54,8 @@ export async function applyGroup({
   const wanted = desiredGroup(session, cib, inputs);
   const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
   await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
+  const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
+  await assertNotUsedByPostfix(session, observation, noLongerRequired, members);
   if (inputs.standby === "hot" || previous?.standby === "hot") {
     const result = await applyHotStandby(session, observation, wanted, baseline, replacedId(session, inputs));
     if (inputs.standby === "hot") await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);

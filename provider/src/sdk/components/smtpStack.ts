@@ -426,7 +426,7 @@ function orderMembers(
       throw withoutStackTrace(
         new pulumi.RunError(
           `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
-            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before", and a service that Postfix needs belongs into "requires"; for any other resource, set standby to "cold".`,
+            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before", and a service that Postfix needs belongs in "requires"; for any other resource, set standby to "cold".`,
         ),
       );
     const idsPlaced = (isBefore: boolean): string[] =>
