@@ -53,7 +53,14 @@ function wanted(declared: object, main = "", master = "", altered: string[] = []
     ...planPostfixFiles(
       "p",
       { folder, main: {}, master: {}, maps: {}, files: {}, ...declared },
-      { name: "node-01", types, defaultType: "hash", altered, seen },
+      {
+        name: "node-01",
+        types,
+        defaultType: "hash",
+        directories: { data_directory: "/var/lib/postfix" },
+        altered,
+        seen,
+      },
     ),
   };
 }
@@ -77,6 +84,31 @@ describe("a table is built with", () => {
       assert.equal(builds[0]?.argv[3], tool);
       assert.equal(files.at(-1)?.content, tool === "postalias" ? "a: b\n" : content);
     });
+});
+
+describe("variables are expanded", () => {
+  const table = { ...owned, content: "a b\n" };
+
+  for (const [main, master] of [
+    ["indexed = ${default_database_type}:${config_directory}/\ntls_server_sni_maps = ${indexed}sni", ""],
+    ["", "smtp inet n - y - - smtpd -o tls_server_sni_maps=hash:$config_directory/sni"],
+    ["tls_server_sni_maps = $names", "smtp inet n - y - - smtpd -o names=hash:/etc/postfix/sni"],
+  ] as const)
+    test(`to find a built table of certificates in ${JSON.stringify(main + master)}`, () =>
+      assert.throws(() => wanted({ maps: { sni: table } }, main, master), /Set its type to "texthash"/));
+
+  test("in the default type", () => {
+    const { builds } = wanted({ maps: { table } }, "kind = hash\ndefault_database_type = $kind");
+    assert.equal(builds[0]?.makes, `${folder}/table.db`);
+  });
+
+  test("to find a type that the node lacks", () =>
+    assert.throws(() => wanted({ main: { relay_domains: "${sql}a.cf" } }, "sql = mysql:/etc/"), /postfix-mysql/));
+
+  test("with the node's built-in directories", () => {
+    const maps = { "/var/lib/postfix/t": table };
+    assert.deepEqual(wanted({ maps }, "header_checks = pcre:$data_directory/t").builds, []);
+  });
 });
 
 test("a main.cf that is declared as a file can name a table of aliases", () => {

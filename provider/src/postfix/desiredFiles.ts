@@ -2,11 +2,11 @@
 import { PacemakerError } from "../common/errors";
 import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
-import { editMainCf, parseMainCf } from "./mainCf";
+import { editMainCf } from "./mainCf";
 import { editMasterCf } from "./masterCf";
 import { builtTableExtensions, findTableTypes } from "./maps";
 import { normalizeMapText } from "./mapText";
-import { findTableUses } from "./tableUses";
+import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
 import { planTable } from "./desiredTable";
 
 /**
@@ -42,6 +42,8 @@ export interface PostfixNode {
   readonly types: readonly string[];
   /** The built-in `default_database_type` of the node's Postfix, which applies unless main.cf sets one. */
   readonly defaultType: string;
+  /** The built-in values of the parameters that name a directory, such as `data_directory`. */
+  readonly directories?: Readonly<Record<string, string>>;
   /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
   readonly altered: readonly string[];
   /** The files as they are on the node now, by path. */
@@ -136,17 +138,8 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
         `Nothing was changed.`,
     );
   const values = mainParametersForNode(resource, declared, node.name);
-  for (const [name, value] of Object.entries(values))
-    for (const type of findTableTypes(value ?? ""))
-      if (!node.types.includes(type) && isKnownTableType(type))
-        throw new PacemakerError(
-          "conflict",
-          `${resource}: ${name} refers to a map of the type "${type}", but Postfix on ${node.name} supports only ` +
-            `${node.types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
-        );
   const ineffective = findIneffectiveParameters(node.effective, values);
   const newMain = editMainCf(main.text, values, ineffective);
-  const defaultType = parseMainCf(newMain).get("default_database_type") ?? node.defaultType;
   const declaredFiles = declaredPostfixFiles(declared);
   const editedFiles = [
     withExistingPermissions(mainPath, newMain, main),
@@ -156,7 +149,17 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   const [nextMain = "", nextMaster = ""] = editedFiles.map(
     (file) => (declaredFiles.find(({ path }) => path === file.path) ?? file).content,
   );
-  const defaults = { config_directory: folder, default_database_type: node.defaultType };
+  const defaults = { ...node.directories, config_directory: folder, default_database_type: node.defaultType };
+  const expanded = expandMainCf(nextMain, defaults);
+  for (const name of Object.keys(values))
+    for (const type of findTableTypes(expanded.get(name) ?? ""))
+      if (!node.types.includes(type) && isKnownTableType(type))
+        throw new PacemakerError(
+          "conflict",
+          `${resource}: ${name} refers to a map of the type "${type}", but Postfix on ${node.name} supports only ` +
+            `${node.types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
+        );
+  const defaultType = expanded.get("default_database_type") ?? node.defaultType;
   const context = {
     ...{ resource, node, folder, defaultType },
     configuration: [mainPath, masterPath],
@@ -166,7 +169,7 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   const maps = new Map(Object.entries(declared.maps).map(([name, map]) => [resolvePostfixPath(folder, name), map]));
   const tables = declaredFiles.map((file) => planTable(context, file, maps.get(file.path)));
   for (const { file, build } of tables)
-    if (build && isBuiltSniTable(newMain, file.path))
+    if (build && isBuiltSniTable(context.uses, file.path))
       throw new PacemakerError(
         "conflict",
         `${resource}: ${file.path} is used in tls_server_sni_maps, where certificate paths do not work in a table that is ` +
@@ -183,9 +186,8 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
  * Whether tls_server_sni_maps names the path with a type other than texthash. Such a table must be built with "postmap
  * -F", which copies the certificates into it, so it would be stale after the next renewal. See postconf(5).
  */
-function isBuiltSniTable(main: string, path: string): boolean {
-  const tables = parseMainCf(main).get("tls_server_sni_maps") ?? "";
-  return tables.split(/[\s,]+/).some((table) => table.endsWith(`:${path}`) && !table.startsWith("texthash:"));
+function isBuiltSniTable(uses: readonly TableUse[], path: string): boolean {
+  return uses.some((use) => use.parameter === "tls_server_sni_maps" && use.path === path && use.type !== "texthash");
 }
 
 /**

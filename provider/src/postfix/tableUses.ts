@@ -18,14 +18,25 @@ export interface TableUse {
  */
 export function findTableUses(main: string, master: string, defaults: Readonly<Record<string, string>>): TableUse[] {
   const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
-  const options = [...parseMasterCf(master).values()].flatMap(parseOptions);
-  return [...values, ...options].flatMap(([parameter, value]) =>
+  // The options of a service also apply to the variables in its other options, and in main.cf.
+  const services = [...parseMasterCf(master).values()].map(parseOptions).filter((options) => options.length > 0);
+  return [[], ...services].flatMap((options) => findUses(new Map([...values, ...options])));
+}
+
+function findUses(values: ReadonlyMap<string, string>): TableUse[] {
+  return [...values].flatMap(([parameter, value]) =>
     [...expandVariables(value, values, [parameter]).matchAll(typeAndPathPattern)].map(([, type, path = ""]) => ({
       parameter,
       type,
       path: posix.normalize(path),
     })),
   );
+}
+
+/** Returns the parameters of main.cf and the defaults, with their variables expanded. */
+export function expandMainCf(main: string, defaults: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
+  const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
+  return new Map([...values].map(([name, value]) => [name, expandVariables(value, values, [name])]));
 }
 
 const typeAndPathPattern = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
