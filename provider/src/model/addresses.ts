@@ -9,13 +9,15 @@ import { isLinkLocal, sameAddress } from "./network";
  */
 const addressAgentPattern = /^ocf:(heartbeat|percona):(IPaddr2?|IPv6addr|AliasIP)$/;
 
+export const isAddressAgent = (agent: string): boolean => addressAgentPattern.test(agent);
+
 /**
  * Returns the IP address that a primitive adds to its node, without the prefix length. Returns undefined if the
  * primitive does not use an IP address agent.
  */
 export function managedIpAddress({ agent, options }: Primitive): string | undefined {
   const address = options.ip ?? options.ipv6addr;
-  return addressAgentPattern.test(agent) ? address?.split("/")[0] : undefined;
+  return isAddressAgent(agent) ? address?.split("/")[0] : undefined;
 }
 
 /**

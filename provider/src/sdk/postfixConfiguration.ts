@@ -72,9 +72,9 @@ export interface PostfixArgs {
   files?: pulumi.Input<Record<string, pulumi.Input<SynchronizedFileArgs>> | undefined>;
   /**
    * Whether a change is tried before it goes live. Each node runs a throw-away Postfix on the new files and holds an
-   * SMTP dialogue with each of its services, also in the preview. After the rollout, the running Postfix gets the same
-   * dialogue, and the old files are restored if it answers worse. With false, both are skipped, and `postfix check`
-   * still runs. Default true.
+   * SMTP dialogue with each of its services, also in the preview. A milter, filter or other server that the change adds
+   * must answer. After the rollout, the running Postfix gets the same dialogue, and the old files are restored if it
+   * answers worse. With false, all this is skipped, and `postfix check` still runs. Default true.
    */
   trial?: pulumi.Input<boolean | undefined>;
 }
@@ -92,9 +92,9 @@ export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
   /** The id of the address that clients use. The node that holds it is changed last. Default: `service`. */
   address?: pulumi.Input<string | undefined>;
   /**
-   * The ids of the cluster resources that Postfix needs, such as a milter. The trial expects their servers to answer
-   * only on nodes where all of them run, and does not connect to Postfix on other nodes. `SmtpStack` sets it. Default:
-   * none.
+   * The ids of the cluster resources that Postfix needs, such as a milter. The trial does not connect to a Postfix
+   * on whose node one of them is stopped, and gives their servers up to 60 s to start listening. `SmtpStack` sets it.
+   * Default: none.
    */
   requires?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**

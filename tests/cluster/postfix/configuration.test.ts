@@ -17,6 +17,7 @@ import {
   type Outcome,
 } from "../harness";
 import { oursIn } from "./command";
+import { startListener } from "./listener";
 import { everywhere, masters, otherNodes, program, reloadCounts, sh } from "./stack";
 
 const suite = oneSuite("bookworm");
@@ -155,13 +156,27 @@ test(`the Postfix configuration of a cold standby (${suite})`, async (t) => {
     assert.deepEqual(await reloadCounts(lab), reloads);
   });
 
-  await t.test("the old files are restored on every node if the running Postfix fails an SMTP test", async () => {
+  await t.test("a new policy server that is down is refused before the files go live", async () => {
+    const reloads = await reloadCounts(lab);
+    const restrictions = "permit_mynetworks, reject_unauth_destination, check_policy_service inet:127.0.0.1:10023";
+    const { output } = failedWith(
+      await up({ main: { smtpd_recipient_restrictions: restrictions }, trial: true }),
+      `Nothing was changed on any node. On ${active}: the change makes Postfix depend on a policy server that it cannot reach: inet:127.0.0.1:10023`,
+      `add it to "requires"`,
+    );
+    assert.ok(!output.includes(`On ${passive}:`), output);
+    assert.deepEqual(await reloadCounts(lab), reloads);
+  });
+
+  await t.test("the old files are restored on every node if the running Postfix fails an SMTP test", async (t) => {
+    // This milter accepts each connection, and closes it.
+    t.after(await startListener(lab, active, "127.0.0.1:8891"));
     const before = await files();
     failedWith(
-      await up({ main: { smtpd_milters: "inet:127.0.0.1:8891", milter_default_action: "tempfail" }, trial: true }),
-      "on node-01, node-02, node-03, Postfix depends on a milter that is not responding",
+      await up({ main: { smtpd_milters: "inet:127.0.0.1:8891", milter_default_action: "reject" }, trial: true }),
       `smtp_postfix: the new files do not work on ${active}: smtp/inet fails an SMTP test that passed before the change:`,
-      "connect to Milter service inet:127.0.0.1:8891: Connection refused",
+      "greeting: 554 ",
+      "milter inet:127.0.0.1:8891",
       "The old files were restored on every node.",
     );
     assert.deepEqual(await files(), before);

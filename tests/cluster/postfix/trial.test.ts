@@ -5,13 +5,16 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
+import type { FilesNode } from "../../../provider/src/cluster/files/inspect";
 import type { TrialFinding } from "../../../provider/src/cluster/files/trial";
 import { editMainCf, type MainChanges } from "../../../provider/src/postfix/mainCf";
 import { editMasterCf, type MasterChanges } from "../../../provider/src/postfix/masterCf";
 import { postfixTrial } from "../../../provider/src/postfix/trial";
+import type { ServerExpectation } from "../../../provider/src/postfix/trial/expectation";
 import { postfixConfiguration } from "../../support/provider";
 import { bringUp, eventually, linesInLogs, oneSuite, onNode } from "../harness";
 import { startRun } from "../../support/deployment";
+import { startListener } from "./listener";
 import { tls } from "./stack";
 
 const smtpd = (...options: string[]) => ["n - y - - smtpd", ...options.map((one) => `-o ${one}`)].join(" ");
@@ -37,9 +40,43 @@ const certificate = { smtpd_tls_security_level: "may", smtpd_tls_chain_files: "/
 interface Variant {
   main?: MainChanges;
   master?: MasterChanges;
+  files?: Record<string, string>;
+  /** By default the node is passive, and the cluster starts no server on it. */
+  expected?: Partial<ServerExpectation>;
 }
 
+const serving = { serves: true };
+const deadMilter = "inet:127.0.0.1:8891";
+const socketmap = (name: string) => `socketmap:inet:127.0.0.1:10041:${name}`;
+
 const refused: [string, Variant, RegExp][] = [
+  [
+    "a fault behind a milter whose absence rejects all clients",
+    { main: { smtpd_milters: deadMilter, milter_default_action: "reject", smtpd_recipient_restrictions: typo } },
+    /reject_unauth_destinaton/,
+  ],
+  [
+    "a fault behind a database whose name has a variable",
+    {
+      main: {
+        virtual_alias_domains: "proxy:socketmap:unix:${config_directory}/b:b",
+        smtpd_recipient_restrictions: typo,
+      },
+    },
+    /reject_unauth_destinaton/,
+  ],
+  [
+    // Up to Postfix 3.5.9 the name must resolve. The restriction shows that it does, because it is also our HELO name.
+    "a fault that shows only if the name of a milter resolves in the sandbox",
+    {
+      main: {
+        smtpd_milters: "inet:trial.example.invalid:11332",
+        smtpd_helo_restrictions: "check_helo_a_access inline:{127.0.0.1=resolved}",
+      },
+      expected: { servers: "none" },
+    },
+    /unknown smtpd restriction: "resolved"/,
+  ],
   [
     "a missing table",
     { main: access("hash:/etc/postfix/absent") },
@@ -109,6 +146,34 @@ const refused: [string, Variant, RegExp][] = [
 ];
 
 const passed: [string, Variant, RegExp?][] = [
+  [
+    "a union of databases that do not run",
+    { main: { virtual_alias_maps: `unionmap:{${socketmap("a")},${socketmap("b")}}` } },
+    /:10041:a\n.*\n.*:10041:b$/,
+  ],
+  [
+    "local servers that the cluster starts later",
+    {
+      main: { smtpd_milters: `${deadMilter}, unix:dkim/socket`, content_filter: "smtp:[localhost]:10024" },
+      expected: { servers: "remote" },
+    },
+  ],
+  [
+    "new servers that master.cf provides, and one that no service uses",
+    {
+      main: {
+        smtpd_data_restrictions: "check_policy_service inet:localhost:9998",
+        content_filter: "smtp:[127.0.0.1]:2525",
+        smtpd_milters: deadMilter,
+        receive_override_options: "no_milters",
+      },
+      master: {
+        "127.0.0.1:9998/inet": "n n n - 0 spawn user=nobody argv=/bin/cat",
+        "2525/inet": smtpd("content_filter="),
+      },
+      expected: serving,
+    },
+  ],
   [
     "an address that is on another node",
     {
@@ -200,7 +265,7 @@ const passed: [string, Variant, RegExp?][] = [
   [
     "a policy server that does not run",
     { main: { smtpd_recipient_restrictions: "check_policy_service inet:127.0.0.1:10023" } },
-    /depends on a policy server that is not responding.*\n127\.0\.0\.1:10023$/,
+    /depends on a policy server that is not responding.*\ninet:127\.0\.0\.1:10023$/,
   ],
   [
     "a proxy filter that does not run",
@@ -247,15 +312,23 @@ describe(`the trial of a Postfix configuration (${suite})`, () => {
   }
 
   /** Runs the trial's command on an edited copy of the node's configuration. */
-  async function runTrial({ main = {}, master = {} }: Variant) {
+  async function runTrial({ main = {}, master = {}, files: further, expected }: Variant) {
     const folder = "/etc/postfix";
     const files = {
       "main.cf": editMainCf(await shell(`cat ${folder}/main.cf`), main),
       "master.cf": editMasterCf(await shell(`cat ${folder}/master.cf`), master),
       "chain.pem": tls.key + tls.cert,
+      ...further,
     };
     const paths = Object.keys(files).map((name) => `${folder}/${name}`);
-    const trial = postfixTrial({ folder, paths, pathsOfOthers: [], warn: assert.fail });
+    const expectation = (): ServerExpectation => ({
+      servers: "all",
+      serves: false,
+      seconds: 0,
+      addresses: [],
+      ...expected,
+    });
+    const trial = postfixTrial({ folder, paths, pathsOfOthers: [], expectation, warn: assert.fail });
     const copy = `/run/variant${folder}`;
     // Postfix waits before it reads a file that has just been written, so the files get an earlier time.
     await shell(`rm -rf /run/variant; mkdir -p /run/variant/etc; cp -a ${folder} ${copy}; cd ${copy}
@@ -263,9 +336,11 @@ ${Object.entries(files)
   .map(([name, text]) => `cat >${name} <<'END'\n${text}END`)
   .join("\n")}
 touch -d '1 hour ago' *.cf`);
-    const printed = await onNode(lab, "node-01", ...trial.staged.map((word) => (word === `{${folder}}` ? copy : word)));
+    const command = trial.staged({} as FilesNode, false);
+    const printed = await onNode(lab, "node-01", ...command.map((word) => (word === `{${folder}}` ? copy : word)));
     const { findings } = JSON.parse(printed.trim().split("\n").at(-1)!) as { findings: TrialFinding[] };
     return {
+      servers: findings.map(({ kind, subject, lines }) => `${kind} ${subject} ${lines[0]}`).sort(),
       isRefused: findings.some(({ kind }) => trial.refusing.includes(kind)),
       text: findings.flatMap((finding) => [trial.describe(finding), ...finding.lines]).join("\n"),
     };
@@ -297,6 +372,96 @@ touch -d '1 hour ago' *.cf`);
       assert.match(text, warning ?? /^$/);
       assert.ok(!isRefused, text);
     });
+
+  test("refuses each kind of new server that is down, also if no session gets to it", async () => {
+    const { isRefused, servers } = await runTrial({
+      main: {
+        smtpd_milters: "$own",
+        own: `{ ${deadMilter}, default_action=accept }`,
+        non_smtpd_milters: "inet:127.0.0.1:8892",
+        content_filter: "lmtp:inet:127.0.0.1:10024",
+        smtpd_end_of_data_restrictions: "check_policy_service { inet:127.0.0.1:10023, timeout=5s }",
+        smtpd_milter_maps: "cidr:$config_directory/clients",
+        cached: "memcache:$config_directory/",
+        smtp_generic_maps: "${cached}cache.cf",
+      },
+      master: { "2525/inet": smtpd("own=inet:127.0.0.1:8893", ...dovecot.slice(1)) },
+      files: {
+        clients: "0.0.0.0/0 inet:127.0.0.1:8894\n",
+        "cache.cf": "memcache = inet:127.0.0.1:11211\nmax_try = 1\n",
+      },
+      expected: serving,
+    });
+    assert.deepEqual(servers, [
+      "new-server content-filter inet:127.0.0.1:10024",
+      "new-server database memcache:/etc/postfix/cache.cf",
+      "new-server milter inet:127.0.0.1:8891",
+      "new-server milter inet:127.0.0.1:8892",
+      "new-server milter inet:127.0.0.1:8893",
+      "new-server milter inet:127.0.0.1:8894",
+      "new-server policy inet:127.0.0.1:10023",
+      "new-server sasl private/auth",
+    ]);
+    assert.ok(isRefused);
+  });
+
+  test("only warns of a server that was in use before, unless mail no longer passes without it", async (t) => {
+    const milters = (first: string, second: string) =>
+      `{ unix:a, default_action=${first} }, { unix:b, default_action=${second} }, unix:c`;
+    await shell(`cp -p /etc/postfix/main.cf /run/; postconf -e 'smtpd_milters=${milters("accept", "reject")}'`);
+    t.after(() => shell("mv /run/main.cf /etc/postfix/"));
+    const { servers } = await runTrial({ main: { smtpd_milters: milters("reject", "accept") }, expected: serving });
+    assert.deepEqual(servers, ["new-server milter unix:a", "server milter unix:b", "server milter unix:c"]);
+  });
+
+  test("opens a socket as the user postfix, and from within the chroot", async (t) => {
+    t.after(await startListener(lab, "node-01", "/run/closed", "SocketMode=0660"));
+    t.after(await startListener(lab, "node-01", "/run/open", "SocketMode=0660", "SocketGroup=postfix"));
+    t.after(await startListener(lab, "node-01", "/var/spool/postfix/jailed"));
+    const { servers, text } = await runTrial({
+      main: { milter_default_action: "accept" },
+      master: {
+        "smtp/inet": "n - n - - smtpd -o smtpd_milters=unix:/run/closed,unix:/run/open,unix:jailed",
+        "2525/inet": smtpd("smtpd_milters=unix:/jailed,local:/run/open"),
+      },
+    });
+    assert.deepEqual(servers, ["new-server milter local:/run/open", "new-server milter unix:/run/closed"]);
+    assert.match(text, /closed\n.The user postfix may not open this socket/);
+    assert.match(text, /open\n.This socket is outside of the queue directory/);
+  });
+
+  test("waits for a server that is starting", async (t) => {
+    await shell(
+      "nft 'add table inet late; add chain inet late in { type filter hook input priority 0; }; add rule inet late in tcp dport 10024 counter'",
+    );
+    t.after(() => shell("nft delete table inet late"));
+    const tried = runTrial({
+      main: { content_filter: "smtp:[127.0.0.1]:10024" },
+      expected: { ...serving, seconds: 60 },
+    });
+    await eventually(
+      "a refused connection",
+      async () => /packets [1-9]/.test(await shell("nft list table inet late")) || undefined,
+    );
+    t.after(await startListener(lab, "node-01", "127.0.0.1:10024"));
+    assert.equal((await tried).text, "");
+  });
+
+  test("accepts existing tables below the data and the queue directory", async (t) => {
+    await shell(`mkdir /var/spool/postfix/own
+      for table in /var/lib/postfix/acc /var/spool/postfix/own/acc; do echo 'a@b.example OK' >$table; postmap hash:$table; done`);
+    t.after(() => shell("rm -r /var/lib/postfix/acc* /var/spool/postfix/own"));
+    const main = { ...access("hash:$data_directory/acc"), relay_recipient_maps: "hash:$queue_directory/own/acc" };
+    assert.equal((await runTrial({ main })).text, "");
+  });
+
+  test("only warns of a new server in the preview, and not at all if a required service is yet to start", async () => {
+    const main = { non_smtpd_milters: deadMilter };
+    assert.equal(await refusalOf({ main }), "");
+    assert.match(warnings.join(), /The update refuses the change unless it can by then/);
+    assert.equal(await refusalOf({ main, requires: ["dkim"] }), "");
+    assert.deepEqual(warnings, []);
+  });
 
   test("refuses a table that is built with another type than the one that is used", async () => {
     const maps = { list: { content: "a@b.example OK\n", type: "hash" } };
@@ -409,7 +574,8 @@ touch -d '1 hour ago' *.cf`);
     assert.match(warnings.join("\n"), /not tested, because Linux namespaces are not permitted/);
   });
 
-  test("applies a restriction that defers all recipients, and warns of a new service that does not work yet", async () => {
+  test("applies a restriction that defers all recipients, and warns of a new service that does not work yet", async (t) => {
+    t.after(await startListener(lab, "node-01", "127.0.0.1:8891"));
     await postfixConfiguration.create(
       inputsOf({
         main: { smtpd_recipient_restrictions: "defer" },
@@ -424,5 +590,17 @@ touch -d '1 hour ago' *.cf`);
       warnings.flatMap((text) => /\S+(?= does not work, but it is new)/.exec(text) ?? []),
       ["2525/inet"],
     );
+  });
+
+  test("holds no session with a Postfix whose required service or SASL server is down", async () => {
+    const sessions = () =>
+      shell("journalctl --sync; journalctl -q -t postfix/smtpd | grep -cE ': (connect from|fatal)' || :");
+    const before = await sessions();
+    const main = { smtpd_sasl_auth_enable: true, smtpd_sasl_type: "dovecot", smtpd_sasl_path: "private/auth" };
+    await postfixConfiguration.create(inputsOf({ main, requires: ["dovecot"] }));
+    assert.equal(warnings.join(), "");
+    await postfixConfiguration.create(inputsOf({ main: { ...main, smtpd_helo_required: true } }));
+    assert.match(warnings.join(), /SASL: private\/auth cannot be reached/);
+    assert.equal(await sessions(), before);
   });
 });

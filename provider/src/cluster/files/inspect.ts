@@ -1,7 +1,7 @@
 /** Inspects files on every node, and works out which nodes are active or down. */
 import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
-import { parseStatus, type ClusterStatus } from "../../model/status";
+import { parseStatus, type ClusterStatus, type ResourceStatus } from "../../model/status";
 import { asPacemakerError, noUsableHostError } from "../nodes/nodeSet";
 import { findMaintenanceHold, findUnmanagedResources, type OperatorHold } from "../../diagnosis/explain";
 import { inspectFiles, type FileInspection, type FileInspectionRequest, type FileScriptTarget } from "./script";
@@ -22,8 +22,8 @@ export interface FilesNode {
    * Returns the reason why Pacemaker would not stop or start a resource (maintenance or unmanaged), if there is one.
    */
   readonly findHold: (resource: string) => OperatorHold | undefined;
-  /** The resource agents of all the cluster's resources, such as "systemd:postfix". */
-  readonly agents: readonly string[];
+  /** All the cluster's resources, with their agents, such as "systemd:postfix". */
+  readonly resources: readonly Pick<ResourceStatus, "id" | "agent">[];
 }
 
 export interface ClusterFileInspection {
@@ -75,13 +75,13 @@ export async function inspectFilesOnAllNodes(
   const fatal = lost.find(({ error }) => !hostDownErrorKinds.includes(error.kind));
   if (fatal) throw fatal.error;
   const status = chooseClusterStatus(answered);
-  const agents = [...(status?.resources.values() ?? [])].map(({ agent }) => agent);
+  const resources = [...(status?.resources.values() ?? [])];
   const nodes = answered.map(({ who: target, looked: inspection }): FilesNode => {
     const node = resolveNodeName(inspection, status);
     const nodesRunning = (id: string) => status?.resources.get(id)?.nodes ?? [];
     const isActive = nodesRunning(activeResource ?? "").includes(node);
     const findHold = (id: string) => status && findHoldInStatus(status, id);
-    return { target, node, inspection, isActive, nodesRunning, findHold, agents };
+    return { target, node, inspection, isActive, nodesRunning, findHold, resources };
   });
   assertHostsAreClusterNodes(resource, nodes, status);
   const missing = (status?.nodes ?? []).filter(

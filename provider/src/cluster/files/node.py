@@ -311,9 +311,9 @@ def try_out(root):
     return files, failed, reports
 
 
-def findings_of(argv):
+def findings_of(argv, seconds=60):
     """Runs a command of a trial (trial.ts). Only the lines that it quotes can hold a secret."""
-    result = command(argv, seconds=60)
+    result = command(argv, seconds=seconds)
     last = result["words"].strip().split("\n")[-1]
     try:
         answer = json.loads(last)
@@ -336,7 +336,7 @@ def stage():
         files, failed, reports = try_out(root)
         answer = {"failed": [without_root(one, root) for one in failed], "reports": [without_root(one, root) for one in reports]}
         if not failed and request.get("trial"):
-            answer["findings"] = findings_of(filled(request["trial"], root))["findings"]
+            answer["findings"] = findings_of(filled(request["trial"], root), 130)["findings"]
         if failed or request["isTrial"]:
             return answer
         create_folders()

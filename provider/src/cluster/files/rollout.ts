@@ -253,7 +253,7 @@ async function stageOnAllNodes(
       stageFiles(at.target, at.node, {
         ...{ files, paths, folders, builds, reports, isTrial },
         checks: [...fileChecks, ...checks],
-        trial: trial?.staged,
+        trial: trial?.staged(at, isTrial),
       }),
     ),
   );
@@ -272,7 +272,7 @@ async function stageOnAllNodes(
     const nodeFindings = trial && isTrial ? stagedFindings.map(trial.inPreview) : stagedFindings;
     findings.set(node.at.node, nodeFindings);
     const refusals = trial ? formatBlockingFindings(trial, nodeFindings) : [];
-    if (trial && refusals.length > 0) advice = `Correct the files. ${trial.howToSkip}`;
+    if (trial && refusals.length > 0) advice = `${trial.remedy([...findings.values()].flat())} ${trial.howToSkip}`;
     if (failed.length > 0) refusals.push(formatFailedCommands(failed));
     if (refusals.length === 0) reportsByNode.set(node, reports);
     else nodeFailures.push(`On ${node.at.node}:\n${refusals.join("\n")}`);

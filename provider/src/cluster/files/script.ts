@@ -177,7 +177,7 @@ export async function stageFiles(
     target,
     { do: "stage", ...request },
     request.isTrial,
-    180,
+    250,
   );
   assertNoFileProblems(target.resource, [{ node, problems: response.problems ?? [] }]);
   return response;

@@ -1,6 +1,7 @@
 /** Tests the service that reads the files during a rollout, and turns the findings into errors or warnings. */
 import { PacemakerError } from "../../common/errors";
 import { indent, type Warn } from "../../common/reporter";
+import type { FilesNode } from "./inspect";
 import type { NodeRollout } from "./rollout";
 import { probeService, type TrialFinding } from "./script";
 
@@ -11,8 +12,12 @@ export type { TrialFinding };
  * `{ findings: TrialFinding[], state: unknown }`. Any other output yields a finding of kind "incomplete".
  */
 export interface Trial {
-  /** The command that runs on the temporary copy of the files, after the checks have passed. */
-  readonly staged: readonly string[];
+  /**
+   * Returns the command that runs on the temporary copy of a node's files, after the checks have passed.
+   *
+   * @param isPreflight whether the files are only checked, and not rolled out afterwards
+   */
+  readonly staged: (node: FilesNode, isPreflight: boolean) => readonly string[];
   /**
    * The command that probes the running service. It runs before the files are replaced, and again afterwards with the
    * first run's `state` as an extra argument.
@@ -23,6 +28,8 @@ export interface Trial {
   /** Adjusts a finding for a preview, in which other resources have not written their files yet. */
   readonly inPreview: (finding: TrialFinding) => TrialFinding;
   readonly describe: (finding: TrialFinding) => string;
+  /** Returns what the user can do about the findings that refused the staged files. */
+  readonly remedy: (findings: readonly TrialFinding[]) => string;
   /** The last sentence of an error, which tells the user how to turn the trial off. */
   readonly howToSkip: string;
   readonly warn: Warn;

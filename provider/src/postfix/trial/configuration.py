@@ -3,9 +3,10 @@
 import re
 import socket
 import subprocess
-from typing import Dict, List, NamedTuple, Optional
+from typing import Dict, List, NamedTuple, Optional, Set
 
 PARAMETERS = [
+    "compatibility_level",
     "daemon_directory",
     "data_directory",
     "inet_interfaces",
@@ -17,6 +18,8 @@ PARAMETERS = [
     "postscreen_upstream_proxy_protocol",
     "queue_directory",
     "setgid_group",
+    "smtpd_sasl_path",
+    "smtpd_sasl_type",
     "smtpd_tls_req_ccert",
     "smtpd_tls_wrappermode",
     "smtpd_upstream_proxy_protocol",
@@ -40,6 +43,8 @@ class Configuration(NamedTuple):
     settings: Dict[str, str]
     # Without those that master_service_disable turns off.
     services: List[Service]
+    # The names of the parameters that Postfix itself defines.
+    built_in: Set[str]
 
 
 def postconf(folder: str, *arguments: str) -> List[str]:
@@ -49,22 +54,31 @@ def postconf(folder: str, *arguments: str) -> List[str]:
     return [line for line in output.decode("utf-8", "surrogateescape").split("\n") if line]
 
 
-def read_configuration(folder: str) -> Configuration:
+def read_configuration(folder: str, copy: Optional[str] = None) -> Configuration:
+    """Reads the folder, or a copy as it will be read once it is in the place of the folder."""
+    source = copy or folder
+
     def read(*arguments: str) -> List[str]:
         # To compute the default of mynetworks, postconf needs every address of inet_interfaces on this node.
-        return postconf(folder, "-omynetworks=", *arguments)
+        lines = postconf(source, "-omynetworks=", *arguments)
+        # postconf expands $config_directory to the folder that it reads.
+        return [line.replace(source, folder) for line in lines]
 
     settings = dict.fromkeys(PARAMETERS, "")
     settings.update(assignments(read("-nx") + read("-x", *PARAMETERS)))
+    referenced = set(re.findall(r"\$[{(]?(\w+)", "\n".join(read("-n"))))
     options = assignments(read("-Px"))
     services = []
     for line in read("-M"):
         name, kind, *columns, program, arguments = (line.split(None, 8) + [""])[:9]
         prefix = f"{name}/{kind}/"
         own = {key[len(prefix) :]: value for key, value in options.items() if key.startswith(prefix)}
+        # An option also changes the parameters of main.cf that refer to it.
+        overrides = [f"-o{key}={value.replace('$', '$$')}" for key, value in own.items() if key in referenced]
+        derived = assignments(read(*overrides, "-nx")) if overrides else {}
         if not is_disabled(name, kind, settings["master_service_disable"]):
-            services.append(Service(name, kind, columns, program, arguments, {**settings, **own}))
-    return Configuration(settings, services)
+            services.append(Service(name, kind, columns, program, arguments, {**settings, **derived, **own}))
+    return Configuration(settings, services, set(postconf(source, "-dH")))
 
 
 def assignments(lines: List[str]) -> Dict[str, str]:
@@ -89,6 +103,16 @@ def label(service: Service) -> str:
 def speaks_smtp(service: Service) -> bool:
     """Whether clients connect to it. An smtpd of the type "pass" is reached through its postscreen."""
     return service.program in ("smtpd", "postscreen") and service.type in ("inet", "unix")
+
+
+def with_helpers(service: Service, services: List[Service]) -> List[Service]:
+    """The service, and after it those to which it hands its clients: behind postscreen, an smtpd of the type "pass"."""
+    name = service.settings.get("smtpd_service_name", "smtpd") if service.program == "postscreen" else None
+    return [service] + [one for one in services if (one.name, one.type) == (name, "pass")]
+
+
+def is_chrooted(service: Service) -> bool:
+    return service.columns[2] == "y" or (service.columns[2] == "-" and service.settings["compatibility_level"] == "0")
 
 
 def socket_path(service: Service) -> str:

@@ -5,6 +5,8 @@ import re
 from typing import List, NamedTuple
 
 MOST_LINES = 12
+# Starts a line that has no content of a file, and is therefore not censored: `ownWords` in model/files.ts.
+OWN_WORDS = "\x1e"
 
 
 class Finding(NamedTuple):

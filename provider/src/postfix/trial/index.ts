@@ -1,8 +1,10 @@
 /** Defines the trial that tests a new Postfix configuration with SMTP sessions, before and after it goes live. */
+import type { FilesNode } from "../../cluster/files/inspect";
 import type { TrialFinding, Trial } from "../../cluster/files/trial";
 import type { Warn } from "../../common/reporter";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
+import type { ServerExpectation } from "./expectation";
 
 /**
  * A Python program that loads the sources in its first argument as modules, and calls `main` of the last one. Nothing
@@ -20,23 +22,27 @@ module.main()`;
  * @param modules The module names in dependency order. The last module has the `main` function.
  */
 function trialCommand(...modules: readonly string[]): string[] {
-  const sources = ["findings", "configuration", "session", ...modules].map((name) => [
+  const sources = ["findings", "configuration", "session", "servers", "reach", ...modules].map((name) => [
     name,
     readNodeScript(__dirname, `${name}.py`),
   ]);
   return pythonCommand("-c", loader, JSON.stringify(sources));
 }
 
-/** The wording for each external server that Postfix may depend on, keyed by the `kind` of the finding. */
+/** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */
 const serverDescriptions: Readonly<Record<string, string>> = {
   milter: "a milter",
   sasl: "the SASL server",
   policy: "a policy server",
   filter: "the proxy filter",
+  "content-filter": "the content filter",
   database: "a database",
 };
 
+const requiresAdvice = `If the cluster is to start that server before Postfix, add it to "requires"`;
+
 function describeFinding({ kind, subject }: TrialFinding): string {
+  const server = serverDescriptions[subject] ?? subject;
   switch (kind) {
     case "fails":
       return `${subject} fails in a trial of the new configuration`;
@@ -50,8 +56,12 @@ function describeFinding({ kind, subject }: TrialFinding): string {
       return "the new configuration was not tested, because Linux namespaces are not permitted";
     case "incomplete":
       return "the trial of the new configuration could not be completed";
+    case "new-server":
+      return `the change makes Postfix depend on ${server} that it cannot reach`;
+    case "awaited-server":
+      return `the change makes Postfix depend on ${server} that it cannot reach now. The update refuses the change unless it can by then. ${requiresAdvice}`;
     default:
-      return `Postfix depends on ${serverDescriptions[kind] ?? kind} that is not responding, and may refuse mail until it responds`;
+      return `Postfix depends on ${server} that is not responding, and may refuse mail until it responds`;
   }
 }
 
@@ -62,6 +72,7 @@ export interface TrialOptions {
   readonly paths: readonly string[];
   /** The paths of the files that other resources of the program install on the nodes. */
   readonly pathsOfOthers: readonly string[];
+  readonly expectation: (node: FilesNode, isPreflight: boolean) => ServerExpectation;
   readonly warn: Warn;
 }
 
@@ -69,15 +80,27 @@ export interface TrialOptions {
  * Returns the trial of a Postfix configuration. It holds an SMTP dialogue with each service, first of a temporary
  * Postfix that runs on the staged copy of the files, and then of the live Postfix.
  */
-export function postfixTrial({ folder, paths, pathsOfOthers, warn }: TrialOptions): Trial {
+export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn }: TrialOptions): Trial {
   const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
-    staged: [...trialCommand("sandbox", "throwaway", "dependencies", "staged"), ...[folder, `{${folder}}`, ...paths]],
+    staged: (node, isPreflight) => [
+      ...trialCommand("sandbox", "throwaway", "dependencies", "verdict", "staged"),
+      ...[JSON.stringify(expectation(node, isPreflight)), folder, `{${folder}}`, ...paths],
+    ],
     live: [...trialCommand("live"), folder],
-    refusing: ["fails", "worse"],
-    inPreview: (finding) =>
-      finding.kind === "fails" && mentionsFileOfOtherResource(finding) ? { ...finding, kind: "awaited" } : finding,
+    refusing: ["fails", "worse", "new-server"],
+    inPreview(finding) {
+      // Any resource of the program, also one of another provider, may start the server before the rollout.
+      if (finding.kind === "new-server") return { ...finding, kind: "awaited-server" };
+      return finding.kind === "fails" && mentionsFileOfOtherResource(finding)
+        ? { ...finding, kind: "awaited" }
+        : finding;
+    },
+    remedy: (findings) =>
+      findings.some(({ kind }) => kind === "new-server")
+        ? `Make the server reachable first, or correct the files. ${requiresAdvice}.`
+        : "Correct the files.",
     describe: describeFinding,
     howToSkip: `If the configuration is right as it is, set "trial" to false.`,
     warn,

@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Dict, List, NamedTuple, Optional
 
 from configuration import (
+    Configuration,
     Service,
     has_ipv4,
     items,
@@ -21,9 +22,12 @@ from configuration import (
     read_configuration,
     socket_path,
     speaks_smtp,
+    with_helpers,
 )
 from findings import Finding, is_complaint, print_findings
-from session import Address, Session
+from reach import Origin, Outcome, reach_all
+from servers import sasl_servers
+from session import Address, Fault, Session
 
 MOST_LOG_LINES = 8
 
@@ -33,6 +37,7 @@ class Record(NamedTuple):
     port: Optional[int]
     passed: List[str]
     is_healthy: bool
+    is_welcoming: bool
 
 
 def address_of(service: Service, settings: Dict[str, str]) -> Address:
@@ -48,14 +53,24 @@ def address_of(service: Service, settings: Dict[str, str]) -> Address:
 def record_of(session: Session) -> Record:
     port = None if isinstance(session.address, str) else session.address[1]
     failed = {fault.step for fault in session.faults}
-    return Record(label(session.service), port, sorted(set(session.passed) - failed), not failed)
+    passed = sorted(set(session.passed) - failed)
+    return Record(label(session.service), port, passed, not failed, session.greeting.startswith("2"))
 
 
-def is_worse(session: Session, before: List[Record]) -> bool:
+def earlier_records(session: Session, before: List[Record]) -> List[Record]:
     now = record_of(session)
     # A service that is bound to another address has another name.
     same = [one for one in before if one.service == now.service]
-    same = same or [one for one in before if now.port is not None and one.port == now.port]
+    return same or [one for one in before if now.port is not None and one.port == now.port]
+
+
+def has_stopped_welcoming(session: Session, before: List[Record]) -> bool:
+    """Whether a greeting has turned into a refusal. It looks like policy, but a milter that fails has this effect."""
+    return session.greeting[:1] in ("4", "5") and any(one.is_welcoming for one in earlier_records(session, before))
+
+
+def is_worse(session: Session, before: List[Record]) -> bool:
+    same = earlier_records(session, before)
     return any(one.is_healthy or fault.step in one.passed for one in same for fault in session.faults)
 
 
@@ -80,19 +95,35 @@ def complaints_since(since: float, path: str, offset: int) -> List[str]:
     return lines[-MOST_LOG_LINES:]
 
 
+def hold_sessions(configuration: Configuration, folder: str) -> List[Session]:
+    settings, services = configuration.settings, configuration.services
+    sessions = [Session(service, address_of(service, settings)) for service in services if speaks_smtp(service)]
+    origin = Origin(settings["mail_owner"], settings["queue_directory"], folder, [])
+    needs = [(one, server) for one in sessions for server in sasl_servers(with_helpers(one.service, services)[-1])]
+    outcomes = reach_all([server for _, server in needs], origin)
+    for session, server in needs:
+        # A session would end the smtpd with a fatal error, and the master would then start no other for a minute.
+        if outcomes[server] not in (Outcome.ANSWERS, Outcome.UNKNOWN):
+            session.faults.append(Fault("SASL", f"SASL: {server.endpoint} cannot be reached"))
+    with ThreadPoolExecutor(32) as pool:
+        list(pool.map(Session.run, [session for session in sessions if not session.faults]))
+    return sessions
+
+
 def main() -> None:
     folder, *state = sys.argv[1:]
-    settings, services = read_configuration(folder)
-    sessions = [Session(service, address_of(service, settings)) for service in services if speaks_smtp(service)]
-    with ThreadPoolExecutor(32) as pool:
-        list(pool.map(Session.run, sessions))
-    log_file = settings["maillog_file"]
+    configuration = read_configuration(folder)
+    sessions = hold_sessions(configuration, folder)
+    log_file = configuration.settings["maillog_file"]
     if not state:
         records = [record_of(session) for session in sessions]
         print_findings([], {"time": time.time(), "offset": log_size(log_file), "records": records})
         return
     before = json.loads(state[0])
     records = [Record(*one) for one in before["records"]]
+    for session in sessions:
+        if not session.faults and has_stopped_welcoming(session, records):
+            session.faults.append(Fault("greeting", f"greeting: {session.greeting}"))
     faulty = [session for session in sessions if session.faults]
     log = complaints_since(before["time"], log_file, before["offset"]) if faulty else []
     print_findings(

@@ -4,6 +4,7 @@ import contextlib
 import ctypes
 import os
 import re
+import shutil
 import signal
 import stat
 import subprocess
@@ -98,6 +99,17 @@ def copy_permissions(source: str, target: str) -> None:
     found = os.stat(source)
     os.chown(target, found.st_uid, found.st_gid)
     os.chmod(target, stat.S_IMODE(found.st_mode))
+
+
+def copy_with_parents(source: str, target: str) -> None:
+    """Copies a file, or a folder without its content, and the parents that are missing, with their permissions."""
+    if not os.path.isdir(os.path.dirname(target)):
+        copy_with_parents(os.path.dirname(source), os.path.dirname(target))
+    if os.path.isdir(source):
+        os.mkdir(target)
+    else:
+        shutil.copy2(source, target)
+    copy_permissions(source, target)
 
 
 @contextlib.contextmanager

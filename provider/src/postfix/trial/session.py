@@ -34,6 +34,8 @@ class Session:
         self.source = source
         self.passed: List[str] = []
         self.faults: List[Fault] = []
+        # The last line of the greeting, if there was one.
+        self.greeting = ""
         self.step = "greeting"
         self.is_encrypting = False
 
@@ -75,7 +77,9 @@ class Session:
         is_wrapped = self.service.program == "smtpd" and self.is_on("smtpd_tls_wrappermode")
         if is_wrapped:
             self.encrypt()
-        if not self.is_accepted(self.reply()):
+        greeting = self.reply()
+        self.greeting = greeting[-1]
+        if not self.is_accepted(greeting):
             return
         host = self.service.settings["myhostname"]
         hello = "EHLO trial.example.invalid"

@@ -1,33 +1,51 @@
-"""The trial of a configuration before it replaces anything. Arguments: FOLDER COPY_OF_FOLDER DECLARED_PATH..."""
+"""The trial of a configuration before it replaces anything.
+
+Arguments: EXPECTATION FOLDER COPY_OF_FOLDER DECLARED_PATH...
+"""
 
 import contextlib
 import functools
+import json
 import os
 import signal
 import socket
 import subprocess
 import sys
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
-from typing import List, Optional
+import time
+from typing import List, NamedTuple, Optional
 
 import sandbox
-from configuration import Service, has_ipv4, label, read_configuration, speaks_smtp
-from dependencies import Dependency, answers, dependencies_in
+from configuration import Configuration, Service, has_ipv4, label, read_configuration, speaks_smtp, with_helpers
+from dependencies import BYPASSES, dependencies_in
 from findings import Finding, is_complaint, print_findings
+from reach import ATTEMPT_SECONDS, Origin
+from servers import Server, is_new, is_same, named_servers, sockets_of
 from session import REPLY_SECONDS, Address, Session
 from throwaway import ThrowawayPostfix, is_fatal
+from verdict import Expectation, judge_servers
 
-# node.py ends a command after 60 s.
+# The wait for servers comes before this. node.py ends the whole command after 130 s.
 TRIAL_SECONDS = 50
+
+
+class Change(NamedTuple):
+    folder: str
+    # The new files are below this folder, at their full paths.
+    root: str
+    paths: List[str]
+    configuration: Configuration
+    servers: List[Server]
+    old_servers: List[Server]
+    expectation: Expectation
 
 
 def failure(subject: str, log: List[str], replies: List[str]) -> Finding:
     complaints = [line for line in log if is_complaint(line)]
     # The cause comes first, because only the first lines are quoted.
     complaints.sort(key=lambda line: ": warning: " in line)
-    # Postfix wanted to write outside of its queue and data directories, which only the sandbox forbids.
-    is_ours = any("Read-only file system" in line for line in complaints)
+    # Only the sandbox forbids writing outside of the queue and data directories, and has no DNS.
+    is_ours = any("Read-only file system" in line or "fatal: host/service " in line for line in complaints)
     return Finding("incomplete" if is_ours else "fails", subject, replies + complaints)
 
 
@@ -45,9 +63,7 @@ def wake(address: Address) -> None:
         connection.recv(1)
 
 
-def try_session(
-    postfix: ThrowawayPostfix, service: Service, source: str, needed: List[Dependency]
-) -> Optional[Finding]:
+def try_session(postfix: ThrowawayPostfix, service: Service, source: str, needed: List[Server]) -> Optional[Finding]:
     """Holds one session. If it fails for lack of another server, it is held again without that server."""
     while True:
         begin = len(postfix.log)
@@ -55,19 +71,22 @@ def try_session(
         has_ended = postfix.run_client(session.run)
         replies = [fault.text for fault in session.faults] if has_ended else []
         log = postfix.log[begin:]
-        # Behind postscreen, it is an smtpd of the type "pass" that asks other servers.
-        servers = [one for one in postfix.services if one.type == "pass" and service.program == "postscreen"]
-        missing = dependencies_in(log, (servers or [service])[0])
+        involved = with_helpers(service, postfix.services)
+        missing = dependencies_in(log, involved[-1])
         needed.extend(missing)
-        if not replies and not has_errors(postfix.log):
+        has_passed = not replies and not has_errors(postfix.log)
+        # A missing server can cause a refusal that looks like policy, and that hides the faults behind it.
+        if has_passed and not missing:
             return None
         options_before = repr(postfix.options)
         for dependency in missing:
             if dependency.kind == "database":
                 postfix.replace_table(dependency.endpoint)
-            for one in [service, *servers]:
-                postfix.options[label(one)].update(dependency.bypass)
+            for one in involved:
+                postfix.options[label(one)].update(BYPASSES[dependency.kind])
         if repr(postfix.options) == options_before:
+            if has_passed:
+                return None
             # A database that is named in another table cannot be replaced.
             lacks_database = any(dependency.kind == "database" for dependency in dependencies_in(postfix.log, service))
             if lacks_database and all("451 4.3." in reply for reply in replies) and not has_errors(postfix.log):
@@ -78,7 +97,7 @@ def try_session(
             return failure("master", postfix.log, [])
 
 
-def try_services(postfix: ThrowawayPostfix, stranger: str, needed: List[Dependency]) -> Optional[Finding]:
+def try_services(postfix: ThrowawayPostfix, stranger: str, needed: List[Server]) -> Optional[Finding]:
     """Returns the first failure: after it, the master delays the start of daemons."""
     if not postfix.start():
         return failure("master", postfix.log, [])
@@ -96,52 +115,91 @@ def try_services(postfix: ThrowawayPostfix, stranger: str, needed: List[Dependen
     return None
 
 
-def run_trial(folder: str, copy: str, paths: List[str], scratch: str) -> List[Finding]:
-    configuration = read_configuration(copy)
-    real_queue = "/proc/self/fd/%d" % os.open(configuration.settings["queue_directory"], os.O_RDONLY)
+def is_mentioned(server: Server, paths: List[str]) -> bool:
+    for path in filter(os.path.isfile, paths):
+        with open(path, "rb") as file:
+            if os.fsencode(server.endpoint) in file.read():
+                return True
+    return False
+
+
+def judge(change: Change, servers: List[Server], origin: Origin, seconds: int, old_root: str = "") -> List[Finding]:
+    """`old_root` leads to the node's own files, if the sandbox covers them."""
+
+    def is_added(server: Server) -> bool:
+        if server in change.servers:
+            return is_new(server, change.old_servers)
+        old, new = ([root + path for path in change.paths] for root in (old_root, change.root))
+        return is_mentioned(server, new) and not is_mentioned(server, old)
+
+    return judge_servers(servers, is_added, change.configuration, origin, change.expectation._replace(seconds=seconds))
+
+
+def run_trial(change: Change, origin: Origin, old_root: str, scratch: str) -> List[Finding]:
+    last_attempt = time.monotonic() + TRIAL_SECONDS - ATTEMPT_SECONDS - 1
+    configuration = change.configuration
     sandbox.make_read_only_except(scratch)
-    postfix = ThrowawayPostfix(configuration, folder, scratch)
-    postfix.install(copy[: -len(folder)], paths)
+    postfix = ThrowawayPostfix(configuration, change.folder, scratch)
+    postfix.install(change.root, change.paths)
     # These addresses are reserved for documentation, so that they are not in mynetworks.
     stranger = "203.0.113.113" if has_ipv4(configuration.settings) else "2001:db8:113::113"
-    needed: List[Dependency] = []
-    with sandbox.private_network(stranger):
+    needed: List[Server] = []
+    hosts = sorted({one[0] for server in change.servers for one in sockets_of(server) if not isinstance(one, str)})
+    with sandbox.private_network(stranger), postfix.resolving(hosts):
         finding = try_services(postfix, stranger, needed)
         postfix.stop()
     if finding:
         return [finding]
-    distinct = list({(one.endpoint, one.is_chrooted): one for one in needed}.values())
-    with ThreadPoolExecutor(8) as pool:
-        answered = list(pool.map(lambda one: answers(one, configuration, real_queue, scratch), distinct))
-    return [Finding(one.kind, "", [one.endpoint]) for one, is_up in zip(distinct, answered) if not is_up]
+    # The lookup in a database reads its new files at their real paths, so it needs the sandbox's mounts.
+    remaining = [server for server in change.servers if not sockets_of(server)]
+    remaining += [server for server in needed if not any(is_same(server, named) for named in change.servers)]
+    seconds = min(change.expectation.seconds, int(last_attempt - time.monotonic()))
+    return judge(change, remaining, origin, seconds, old_root)
+
+
+def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change:
+    new = read_configuration(folder, copy)
+    try:
+        old_servers = named_servers(read_configuration(folder))
+    except subprocess.CalledProcessError:
+        # The change may be the repair of a configuration that postconf cannot read.
+        old_servers = []
+    root = copy[: -len(folder)]
+    return Change(
+        folder, root, list(paths), new, named_servers(new), old_servers, Expectation(**json.loads(expectation))
+    )
 
 
 def main() -> None:
-    folder, copy, *paths = sys.argv[1:]
+    sandbox.end_with_parent()
     os.umask(0o022)
-    scratch = tempfile.mkdtemp(prefix="trial-", dir=copy[: -len(folder)])
+    change = read_change(*sys.argv[1:])
+    settings, expectation = change.configuration.settings, change.expectation
+    scratch = tempfile.mkdtemp(prefix="trial-", dir=change.root)
+    # The sandbox's mounts do not cover what is opened before it exists.
+    old_root = "/proc/self/fd/%d" % os.open("/", os.O_RDONLY)
+    queue = "/proc/self/fd/%d" % os.open(settings["queue_directory"], os.O_RDONLY)
+    origin = Origin(settings["mail_owner"], queue, scratch, expectation.addresses)
+    findings = judge(change, list(filter(sockets_of, change.servers)), origin, expectation.seconds)
     try:
         child = sandbox.fork_into_namespaces()
     except OSError as error:
-        print_findings([Finding("no-sandbox", "", [str(error)])])
+        print_findings(findings + [Finding("no-sandbox", "", [str(error)])])
         return
     if child != 0:
-        supervise(child)
+        supervise(child, findings)
         return
     try:
-        print_findings(run_trial(folder, copy, paths, scratch))
-    except subprocess.CalledProcessError as error:
-        print_findings([Finding("incomplete", "", [str(error)])])
-    except OSError as error:
-        print_findings(
-            [Finding("no-sandbox" if isinstance(error, PermissionError) else "incomplete", "", [str(error)])]
-        )
+        findings += run_trial(change, origin, old_root, scratch)
+    except (subprocess.CalledProcessError, OSError) as error:
+        findings.append(Finding("no-sandbox" if isinstance(error, PermissionError) else "incomplete", "", [str(error)]))
+    print_findings(findings)
 
 
-def supervise(child: int) -> None:
+def supervise(child: int, findings: List[Finding]) -> None:
     def give_up(*_: object) -> None:
         os.kill(child, signal.SIGKILL)
-        print_findings([Finding("incomplete", "", [f"it did not end within {TRIAL_SECONDS} s"])])
+        print_findings(findings + [Finding("incomplete", "", [f"it did not end within {TRIAL_SECONDS} s"])])
 
     signal.signal(signal.SIGALRM, give_up)
     signal.alarm(TRIAL_SECONDS)

@@ -1,6 +1,7 @@
 """A Postfix that runs on the private copy inside the sandbox, with an empty queue and without delivery agents."""
 
 import contextlib
+import glob
 import os
 import pwd
 import re
@@ -11,10 +12,10 @@ import socket
 import subprocess
 import threading
 import time
-from typing import Callable, Dict, List, Optional
+from typing import Callable, Dict, Iterator, List, Optional
 
 from configuration import Configuration, Service, has_ipv4, label, port_number, postconf, socket_path
-from sandbox import copy_permissions, replace_paths
+from sandbox import copy_permissions, copy_with_parents, replace_paths
 from session import REPLY_SECONDS, Address
 
 # The daemons that take mail in. Nothing that delivers mail or runs a command is among them.
@@ -22,6 +23,8 @@ PROGRAMS = "anvil cleanup dnsblog pickup postscreen proxymap qmgr smtpd tlsmgr t
 QUEUES = "active bounce corrupt defer deferred flush hold incoming maildrop private public saved trace".split()
 JAIL_FILES = "host.conf hosts localtime nsswitch.conf resolv.conf services".split()
 FIRST_PORT = 20000
+# The parameters that name tables to which Postfix writes.
+CACHES = r"address_verify_map|.*_cache_(map|database)|proxy_write_maps"
 
 OVERRIDES = {
     # The node's addresses are not in the sandbox, and names cannot be resolved there.
@@ -68,6 +71,8 @@ class ThrowawayPostfix:
             overrides["data_directory"] = scratch + "/data"
         postconf(scratch, "-e", *(f"{name}={value}" for name, value in overrides.items()))
         self.make_directories()
+        self.copy_named_files(self.settings["queue_directory"], scratch + "/queue")
+        self.copy_named_files(self.settings["data_directory"], scratch + "/data")
         self.log_socket.bind(scratch + "/log")
         os.chmod(scratch + "/log", 0o666)
         copies = {path: root + path for path in paths if os.path.isfile(root + path)}
@@ -90,6 +95,29 @@ class ThrowawayPostfix:
         for name in JAIL_FILES:
             with contextlib.suppress(FileNotFoundError):
                 shutil.copyfile("/etc/" + name, f"{queue}/etc/{name}")
+
+    def copy_named_files(self, directory: str, substitute: str) -> None:
+        """Copies the tables and other files that the configuration reads from a directory that we cover."""
+        directory = os.path.normpath(directory)
+        pattern = re.compile(re.escape(directory) + r"/[^\s,{}]+")
+        settings = {setting for service in self.services for setting in service.settings.items()}
+        named = [(name, os.path.normpath(path)) for name, value in settings for path in pattern.findall(value)]
+        caches = {path for name, path in named if re.fullmatch(CACHES, name)}
+        for path in {path for _, path in named if path.startswith(directory + "/")} - caches:
+            # The file of an indexed table has an extension.
+            for file in filter(os.path.isfile, [path, *glob.glob(glob.escape(path) + ".*")]):
+                copy_with_parents(file, substitute + file[len(directory) :])
+
+    @contextlib.contextmanager
+    def resolving(self, hosts: List[str]) -> Iterator[None]:
+        """Within the block, the hosts have the loopback address. Up to Postfix 3.5.9, a failed lookup is fatal."""
+        jailed = self.scratch + "/queue/etc/hosts"
+        with open(jailed, "ab", buffering=0) as file:
+            size = file.tell()
+            file.write(os.fsencode("".join(f"\n{self.loopback} {host}\n" for host in hosts)))
+            replace_paths({"/etc/hosts": jailed}, self.scratch)
+            yield
+            file.truncate(size)
 
     def address_of(self, service: Service) -> Address:
         if service.type == "inet":

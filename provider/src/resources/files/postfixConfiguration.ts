@@ -13,7 +13,7 @@ import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/n
 import { postfixCheckScript } from "../../postfix/check";
 import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "../../postfix/effective";
 import { parseInterfaceAddresses, addressChangeAdvice } from "../../postfix/hotStandby";
-import { restartRequiredParameters } from "../../postfix/mainCf";
+import { parseMainCf, restartRequiredParameters } from "../../postfix/mainCf";
 import {
   findConfigFolderCommand,
   findPostfixServiceCommand,
@@ -34,6 +34,7 @@ import {
 } from "../../postfix/desiredFiles";
 import { compareTablesCommand } from "../../postfix/maps";
 import { postfixTrial } from "../../postfix/trial";
+import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
 import { maxDisruptionSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -41,6 +42,7 @@ import { withPaddedModes } from "./schema";
 import { filesLifecycle, limitRolloutDisruption, type DeclaredFiles, isServiceStopped } from "./lifecycle";
 import { connection, flag, id, ip, unit, unknownValue } from "../../lifecycle/schema";
 import { postfixSchema, checkDuplicateFiles } from "./postfixSchema";
+import { findServerProviders } from "./postfixServers";
 import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { ClusterStatus } from "../../model/status";
@@ -105,8 +107,8 @@ const startupParametersCommand = (folder: string): string[] => [
 /** Returns the commands to run on each node before planning. Their reports are read by position. */
 const inspectionCommands = (instance: string, folder: string): string[][] => [
   findConfigFolderCommand(instance),
-  // Query the built-in default. A value in main.cf applies only as long as it stays in that file.
-  [postconf, "-d", "-h", "default_database_type"],
+  // Query the built-in defaults. A value in main.cf applies only as long as it stays in that file.
+  [postconf, "-d", "default_database_type", "data_directory", "meta_directory", "queue_directory"],
   // With the real main.cf, postconf fails if inet_interfaces names an address that is on another node now.
   ["/bin/sh", "-c", listTableTypesScript],
   startupParametersCommand(folder),
@@ -117,7 +119,7 @@ const inspectionCommands = (instance: string, folder: string): string[][] => [
 ];
 
 function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
-  const { resourceId, service, address } = inputs;
+  const { resourceId, service, address, requires = [] } = inputs;
   const instance = instanceOfUnit(inputs.unit);
   const folder = postfixConfigFolder(instance);
   const commands = inspectionCommands(instance, folder);
@@ -159,6 +161,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
             pathsOfOthers: [...session.program.resources.values()].flatMap(
               (other) => other.type.providedFiles?.(other.inputs) ?? [],
             ),
+            expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),
             warn: session.reporter.warnOnce,
           }),
     reports: [startupParametersCommand(`{${folder}}`), showAddressesCommand, effectiveSettingsCommand(`{${folder}}`)],
@@ -174,10 +177,30 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       ),
     activation: (node, reports) => ({
       ...planActivation(session, inputs, node, reports),
-      isServing: isServing(service, node.at),
+      // Without a service that it requires, a session can end an smtpd, and the master then throttles the port.
+      isServing:
+        isServing(service, node.at) &&
+        requires.every((required) => node.at.nodesRunning(required).includes(node.at.node)),
     }),
     permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
+}
+
+function serverExpectation(
+  session: ClusterSession,
+  { service, unit, requires = [] }: Inputs,
+  target: FilesNode,
+  isPreflight: boolean,
+): ServerExpectation {
+  const isClustered = service !== undefined || isManagedByPacemaker(instanceOfUnit(unit), target);
+  return expectServers({
+    phase: !isPreflight ? "rollout" : session.pulumi.engine?.isUpdating() ? "check" : "preview",
+    postfix: !isServing(service, target) ? "idle" : isClustered ? "clustered" : "standalone",
+    node: target.node,
+    nodesRunning: target.nodesRunning,
+    requires,
+    ...findServerProviders(session.program, target),
+  });
 }
 
 /** Throws unless every node has the Postfix instance, with the configuration folder that the files are written to. */
@@ -204,18 +227,22 @@ function assertInstanceExists(resource: string, instance: string, nodes: readonl
 
 /** Returns the facts about a node's Postfix from the inspection reports. Throws if postconf failed there. */
 function parseNodePostfix(resource: string, { node, target: who, inspection: looked }: FilesNode) {
-  const [, defaultType, tableTypes] = looked.reports;
+  const [, builtIn, tableTypes] = looked.reports;
   const altered = looked.reports.at(-1);
-  if (defaultType?.code !== 0 || tableTypes?.code !== 0)
+  if (builtIn?.code !== 0 || tableTypes?.code !== 0)
     throw new PacemakerError(
       "configuration",
-      `${resource}: Postfix on ${node} could not be queried: ${[defaultType, tableTypes].map((report) => report?.words.trim().split("\n").at(-1)).join("; ")}. Install Postfix there, or fix its ` +
+      `${resource}: Postfix on ${node} could not be queried: ${[builtIn, tableTypes].map((report) => report?.words.trim().split("\n").at(-1)).join("; ")}. Install Postfix there, or fix its ` +
         `main.cf. Nothing was changed.`,
       who.host.address,
     );
+  const { default_database_type: defaultType = "", ...directories } = Object.fromEntries(
+    parseMainCf(outputWithoutWarnings(builtIn)),
+  );
   return {
     name: node,
-    defaultType: lastValueLine(defaultType.words),
+    defaultType,
+    directories,
     types: tableTypes.words.split(/\s+/).filter(Boolean),
     altered: altered?.words.split("\n").filter(Boolean) ?? [],
     seen: looked.files,
@@ -270,8 +297,8 @@ const reloadCommand = (instance: string, mustKeepRunning: boolean): string[] => 
 ];
 
 /** Whether any Pacemaker resource runs this instance. If so, only Pacemaker may start it. */
-const isManagedByPacemaker = (instance: string, { agents }: FilesNode): boolean =>
-  agents.some((agent) => {
+const isManagedByPacemaker = (instance: string, { resources }: FilesNode): boolean =>
+  resources.some(({ agent }) => {
     const agentInstance = postfixInstanceOfUnit(agent.replace(/^.*:/, ""));
     return agentInstance !== undefined && postfixConfigFolder(agentInstance) === postfixConfigFolder(instance);
   });

@@ -1,0 +1,132 @@
+"""Tries to reach servers from the node as Postfix's daemons do: as the mail owner, and from within their chroot."""
+
+import enum
+import ipaddress
+import os
+import pwd
+import signal
+import socket
+import subprocess
+from typing import Dict, List, NamedTuple, Tuple
+
+from servers import Server, sockets_of
+
+CONNECT_SECONDS = 3
+# This includes the lookup of a name, and each of its addresses.
+ATTEMPT_SECONDS = 10
+
+
+class Outcome(enum.IntEnum):
+    """The exit code of an attempt."""
+
+    ANSWERS = 0
+    # The server is on this node, or only its client library knows where it is.
+    DOWN_HERE = 1
+    DOWN_ELSEWHERE = 2
+    DENIED = 3
+    OUTSIDE_CHROOT = 4
+    UNKNOWN = 5
+
+
+class Origin(NamedTuple):
+    """From where Postfix connects."""
+
+    owner: str
+    # A path that leads to the node's own queue directory.
+    queue: str
+    # The configuration with which postmap looks up a key.
+    folder: str
+    # The addresses that the cluster may bring to this node.
+    addresses: List[str]
+
+
+def reach_all(servers: List[Server], origin: Origin) -> Dict[Server, Outcome]:
+    """Tries the servers at the same time. Each attempt is a process, because it gives up its rights."""
+    targets = {server: server._replace(client="", is_optional=False) for server in servers}
+    children = {target: start_attempt(target, origin) for target in set(targets.values())}
+    outcomes = {}
+    for target, child in children.items():
+        status = os.waitpid(child, 0)[1]
+        outcomes[target] = Outcome(os.WEXITSTATUS(status)) if os.WIFEXITED(status) else Outcome.DOWN_ELSEWHERE
+    return {server: outcomes[target] for server, target in targets.items()}
+
+
+def start_attempt(server: Server, origin: Origin) -> int:
+    child = os.fork()
+    if child == 0:
+        outcome = Outcome.UNKNOWN
+        try:
+            signal.alarm(ATTEMPT_SECONDS)
+            outcome = reach(server, origin)
+        finally:
+            os._exit(outcome)
+    return child
+
+
+def reach(server: Server, origin: Origin) -> Outcome:
+    sockets = sockets_of(server)
+    if not sockets:
+        return look_up(server.endpoint, origin.folder)
+    outcomes = [reach_port(one, origin) for one in sockets if not isinstance(one, str)]
+    paths = [one for one in sockets if isinstance(one, str)]
+    return min(outcomes + ([reach_paths(paths, server, origin)] if paths else []))
+
+
+def reach_port(address: Tuple[str, int], origin: Origin) -> Outcome:
+    try:
+        socket.create_connection(address, CONNECT_SECONDS).close()
+        return Outcome.ANSWERS
+    except (OSError, UnicodeError):
+        return Outcome.DOWN_HERE if is_this_node(address[0], origin) else Outcome.DOWN_ELSEWHERE
+
+
+def is_this_node(host: str, origin: Origin) -> bool:
+    try:
+        family, kind, _, _, address = socket.getaddrinfo(host, 25, type=socket.SOCK_DGRAM)[0]
+        found = ipaddress.ip_address(address[0])
+        if found.is_loopback or found in map(ipaddress.ip_address, origin.addresses):
+            return True
+        with socket.socket(family, kind) as route:
+            # This sends nothing. The kernel chooses a local address as its own source.
+            route.connect(address)
+            return bool(route.getsockname()[0] == route.getpeername()[0])
+    except (OSError, ValueError):
+        return False
+
+
+def reach_paths(paths: List[str], server: Server, origin: Origin) -> Outcome:
+    os.chdir(origin.queue)
+    owner = pwd.getpwnam(origin.owner)
+    os.setgid(owner.pw_gid)
+    os.initgroups(origin.owner, owner.pw_gid)
+    listens_outside = any(map(listens, paths))
+    # Any daemon may read a table, so its socket may be in either place.
+    if server.is_chrooted or (server.kind == "database" and not listens_outside):
+        os.chroot(".")
+        if not any(map(listens, paths)):
+            return Outcome.OUTSIDE_CHROOT if listens_outside else Outcome.DOWN_HERE
+    elif not listens_outside:
+        return Outcome.DOWN_HERE
+    os.setuid(owner.pw_uid)
+    return Outcome.ANSWERS if any(os.access(path, os.W_OK) for path in paths) else Outcome.DENIED
+
+
+def listens(path: str) -> bool:
+    try:
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.settimeout(CONNECT_SECONDS)
+            connection.connect(path)
+    except OSError as error:
+        # A busy server has a full backlog.
+        return isinstance(error, BlockingIOError)
+    return True
+
+
+def look_up(table: str, folder: str) -> Outcome:
+    lookup = subprocess.run(
+        ["/usr/sbin/postmap", "-c", folder, "-q", "postmaster@example.invalid", table],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.PIPE,
+    )
+    # The exit code is 1 both for a key that is not found and for an error.
+    return Outcome.DOWN_HERE if b"fatal: " in lookup.stderr else Outcome.ANSWERS
