@@ -147,8 +147,8 @@ export const faults: readonly Fault[] = [
     name: "drain-sends-from-other-address",
     harm: "A drain sends mail from the node's own address instead of the floating one, and the recipient may bounce it.",
     file: "provider/src/postfix/drain.ts",
-    text: "master_service_disable=inet smtp_bind_address_enforce=yes",
-    replacement: "master_service_disable=inet",
+    text: "-e smtp_bind_address_enforce=yes",
+    replacement: "-e",
     tests: ["tests/postfix/queues.test.ts"],
   },
   {

@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { findConnection } from "../../provider/src/commands/connection";
+import { findConnection, formatConnectionOptions } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import { createStatusReader } from "../../provider/src/commands/status/command";
 import { parseClusterResources } from "../../provider/src/commands/stackState";
@@ -156,6 +156,32 @@ test("treats the same private addresses behind another jump host as another clus
   const key = (one: Connection) => sessionFor(one).nodes.key;
   assert.notEqual(key(behind("a")), key(behind("b")));
   assert.equal(key(behind("a", "b")), key(behind("b", "a")));
+});
+
+test("reaches a node that has left the hosts of a Cluster, with its recorded key, until it is removed", async (t) => {
+  const hosts = ["192.0.2.11", "192.0.2.12"];
+  const key = `SHA256:${"A".repeat(43)}`;
+  const outputs = {
+    nodes: hosts.map((host) => ({ host })),
+    trustedKeys: Object.fromEntries([...hosts, "192.0.2.99"].map((host) => [host, { key }])),
+  };
+  const state = { deployment: { resources: [{ ...resource("pacemaker:index:Cluster", { connection }), outputs }] } };
+  for (const configured of [{}, { "config get pacemaker:connection": { value: JSON.stringify(connection) } }]) {
+    stubPulumi(t, { ...configured, "stack export": state });
+    assert.deepEqual(await findConnection(createCli(), {}, { withLeavingNodes: true }), {
+      ...connection,
+      hosts,
+      hostKeys: { "192.0.2.11": key, "192.0.2.12": key },
+    });
+  }
+});
+
+test("a recommended command repeats the connection options", () => {
+  assert.equal(formatConnectionOptions({}), "");
+  assert.equal(
+    formatConnectionOptions({ host: ["a", "b"], identity: "my key" }),
+    " --host a --host b --identity 'my key'",
+  );
 });
 
 test("status --watch compares with the current state of the stack", async (t) => {

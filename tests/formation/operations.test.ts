@@ -8,6 +8,7 @@ import { readNodeScript } from "../../provider/src/common/nodeScripts";
 import { parseCib } from "../../provider/src/model/cib";
 import { clusterMarks } from "../../provider/src/model/settings";
 import { destroyCluster } from "../../provider/src/operations/formation/destroy";
+import { removeNode } from "../../provider/src/operations/formation/leave";
 import { restartWithConf } from "../../provider/src/operations/formation/restart";
 import { memberMachines, surveyCluster } from "../../provider/src/operations/formation/survey";
 import { REPO } from "../../scripts/cli/places";
@@ -30,6 +31,8 @@ function formedCluster() {
         actions.push({ node: node.name, action: words.join(" "), isInMaintenance: cluster.maintenance });
         return { code: 0, stdout: "", stderr: "" };
       }
+      if (script?.includes("queue_directory"))
+        return { code: 0, stdout: "folder /etc/postfix\nnow 1000\ndeferred 1\nend\n", stderr: "" };
       if (script !== inspectScript) return undefined;
       const facts = [
         `address ${node.address}`,
@@ -55,7 +58,7 @@ function formedCluster() {
     const members = memberMachines(survey);
     await restartWithConf({ survey, conf, members, running: new Set(members.keys()) }, conf);
   };
-  return { cluster, request, actions, restart };
+  return { cluster, conf, request, actions, restart };
 }
 
 describe("deleting a Cluster", () => {
@@ -75,6 +78,20 @@ describe("deleting a Cluster", () => {
     await assert.rejects(destroyCluster(request), { kind: "conflict", message: /still has the resources theirs\./ });
     assert.deepEqual(actions, []);
   });
+});
+
+test("a removal that finds mail after the standby says what it has changed, and keeps the node", async () => {
+  const { cluster, conf, request, actions } = formedCluster();
+  cluster.edit("resource create smtp systemd:postfix");
+  const survey = await surveyCluster(request);
+  const members = memberMachines(survey);
+  await assert.rejects(removeNode({ survey, conf, members, running: new Set(members.keys()) }, "node-03", true, conf), {
+    message: /--drain node-03".* first\. The removal stopped after node-03 was put in standby.* queue is empty\.$/,
+  });
+  assert.deepEqual(
+    actions.map(({ action }) => action),
+    ["begin leave", "finish leave"],
+  );
 });
 
 describe("a restart of corosync", () => {

@@ -9,6 +9,8 @@ import { findNode, isSameHost } from "../../provider/src/postfix/remote/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { countDrained, endDrainScript, startDrainScript, parseDrainOutput } from "../../provider/src/postfix/drain";
 import { parseQueueDenial, describeQueue, parseQueue, countQueueCommand } from "../../provider/src/postfix/queues";
+import { parseCib } from "../../provider/src/model/cib";
+import { findDrainServices } from "../../provider/src/postfix/drainServices";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
@@ -145,9 +147,63 @@ test("identifies a node whose Pacemaker is down by its host name, with or withou
 
 test("a drain counts bounced mail separately from the other mail that left the queue", () => {
   const before = parseDrainOutput("id A1\nid A2\nid A3\nstarted\n");
-  const after = parseDrainOutput("ended\nid A3\nid B9\nbounced A2\nbounced B1\nend\n");
+  const after = parseDrainOutput("ended\nid A3\nid B9\nbounced A2\nnotice B9\nnotice B1\nbounced B1\nend\n");
   assert.ok(before.words.has("started") && after.words.has("ended"));
   assert.deepEqual(countDrained(before, after), { ...{ delivered: 1, bounced: 1, remaining: 2 } });
+});
+
+test("a drain does not count a message as delivered that only has a new queue id", () => {
+  const count = (after: string) => countDrained(parseDrainOutput("id A1\n"), parseDrainOutput(after));
+  assert.deepEqual(count("id B1\n"), { delivered: 0, bounced: 0, remaining: 1 });
+  assert.deepEqual(count("bounced B1\n"), { delivered: 0, bounced: 1, remaining: 0 });
+});
+
+test("a drain keeps the loopback ports of filters, and defers mail whose milter does not answer", (t) => {
+  const names = "smtp 587 10026 127.0.0.1:10025 '[::1]:10025' 192.0.2.25:2525";
+  const logWhere = (interfaces: string): string =>
+    onNode(t, startDrainScript("-", 60), {
+      "main.cf": "non_smtpd_milters = { inet:localhost:8891, default_action = accept }",
+      "master.cf": "  -o milter_default_action=reject",
+      "systemd-run": "",
+      systemctl: "echo inactive; exit 3",
+      mkdir: 'exec /bin/mkdir -p "$3"',
+      postconf: `case "$*" in *" -MX "*) echo "removed $4";; *" -M") printf '%s inet n\\n' ${names};;
+*=tempfail) cat "$2/main.cf" "$2/master.cf";; *" inet_interfaces") echo ${interfaces};; *) dirname "$0";; esac`,
+    });
+  const removedIn = (log: string) => log.match(/(?<=^removed ).*(?=\/inet)/gm);
+  const log = logWhere("all");
+  assert.deepEqual(removedIn(log), ["smtp", "587", "192.0.2.25:2525"]);
+  assert.deepEqual(removedIn(logWhere("192.0.2.25")), ["smtp", "587", "10026", "192.0.2.25:2525"]);
+  assert.match(log, /default_action = tempfail \}[^]*milter_default_action=tempfail/);
+});
+
+describe("the services of a drain", () => {
+  const servicesOf = (...agents: string[]): string[] => {
+    const fake = new FakeCluster();
+    for (const [at, agent] of agents.entries()) fake.edit(`resource create r${at} ${agent}`);
+    fake.edit(`resource group add mail ${agents.map((_, at) => `r${at}`).join(" ")}`);
+    return findDrainServices(parseCib(fake.cib()), "node-02", "-", "/etc/postfix");
+  };
+
+  test("are those before Postfix in its group, without other instances of Postfix", () => {
+    const units = ["opendkim", "postfix@out", "amavis", "postfix@-", "nginx"].map((unit) => `systemd:${unit}`);
+    assert.deepEqual(servicesOf("ocf:heartbeat:IPaddr2 ip=192.0.2.25", ...units), [
+      "opendkim.service",
+      "amavis.service",
+    ]);
+  });
+
+  test("do not run without a member that may be their storage", () => {
+    assert.throws(
+      () => servicesOf("ocf:heartbeat:Filesystem", "systemd:dovecot", "systemd:postfix"),
+      /needs r1, which starts after r0/,
+    );
+    assert.deepEqual(servicesOf("ocf:heartbeat:Filesystem", "systemd:postfix"), []);
+  });
+
+  test("do not run if a probe would find the drain's Postfix", () => {
+    assert.throws(() => servicesOf("ocf:heartbeat:postfix"), /active on two nodes/);
+  });
 });
 
 test("a drain counts expired mail as bounced", (t) => {
@@ -158,7 +214,7 @@ test("a drain counts expired mail as bounced", (t) => {
     "A4: from=<a@b>, status=force-expired, returned to sender",
     "A5: to=<a@b>, relay=none, dsn=4.4.1, status=deferred (status=expired)",
   ];
-  const ended = onNode(t, endDrainScript("-", 0), {
+  const ended = onNode(t, endDrainScript("-", { since: 0, offset: 0 }), {
     systemctl: "exit 0",
     journalctl: `cat <<'END'\n${log.join("\n")}\nEND`,
   });
@@ -168,7 +224,7 @@ test("a drain counts expired mail as bounced", (t) => {
 test("a drain sends from the address that Postfix would send from, of each family", (t) => {
   const boundWhere = (interfaces: string): string[] => {
     const commandLog = onNode(t, startDrainScript("-", 60), {
-      ...{ "main.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
+      ...{ "main.cf": "", "master.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
       systemctl: "echo inactive; exit 3",
       mkdir: 'exec /bin/mkdir -p "$3"',
       postconf: `case "$*" in *" -e "*) echo "$*";; *smtp_bind_address|*smtp_bind_address6) ;;
@@ -188,7 +244,7 @@ test("a drain sends from the address that Postfix would send from, of each famil
 
 test("a drain configures Postfix to defer mail that it cannot send from the configured address", (t) => {
   const written = onNode(t, startDrainScript("-", 60), {
-    ...{ "main.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
+    ...{ "main.cf": "", "master.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
     systemctl: "echo inactive; exit 3",
     mkdir: 'exec /bin/mkdir -p "$3"',
     postconf: `case "$*" in *" -e "*) shift 3; printf '%s\\n' "$@";; "-d smtp_bind"*) echo "$2 = no";;
@@ -202,7 +258,7 @@ test("a drain configures Postfix to defer mail that it cannot send from the conf
 
 test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Postfix's SELinux type", (t) => {
   const commandLog = onNode(t, startDrainScript("-", 60), {
-    ...{ "main.cf": "", postqueue: "", "systemd-run": "" },
+    ...{ "main.cf": "", "master.cf": "", postqueue: "", "systemd-run": "" },
     systemctl: "echo inactive; exit 3",
     chcon: 'echo "chcon $*"',
     mkdir: 'exec /bin/mkdir -p "$3"',

@@ -4,6 +4,8 @@ import { haveCommonHost, type Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { schemaFailures } from "../lifecycle/schema";
+import type { ClusterRecord } from "../plan/formation/spec";
+import { quoteArgv } from "../ssh/quote";
 import { readTextAsync } from "./files";
 import { typeNameFromToken } from "./preview/steps";
 import { parseConfigObject, runPulumiCli } from "./pulumiCli";
@@ -54,14 +56,35 @@ export interface ConnectionValues {
   readonly cwd?: string;
 }
 
+/** Returns the given connection options with a leading space, so that a recommended command reaches the same cluster. */
+export function formatConnectionOptions(values: ConnectionValues): string {
+  const words = (Object.keys(connectionOptions) as (keyof ConnectionValues)[]).flatMap((name) =>
+    [values[name] ?? []].flat().flatMap((value) => {
+      if (name !== "ssh-config") return [`--${name}`, value];
+      const file = sshConfigFile(value);
+      return file === undefined ? "--ssh-config" : `--ssh-config=${file}`;
+    }),
+  );
+  return words.length > 0 ? ` ${quoteArgv(words)}` : "";
+}
+
+interface FindOptions {
+  /** Whether to read the state even if the stack's configuration has a connection, for the nodes that it no longer lists. */
+  readonly withLeavingNodes?: boolean;
+}
+
 /**
  * Returns the connection from `--host`, `--connection` or the Pulumi stack. Secrets come from a file, the SSH agent or
  * the Pulumi CLI's output, and never from a command-line argument.
  *
  * @throws UsageError if no connection is found, or if it is invalid.
  */
-export async function findConnection(cli: Cli, values: ConnectionValues): Promise<Connection> {
-  return (await findConnectionWithOrigin(cli, values)).connection;
+export async function findConnection(
+  cli: Cli,
+  values: ConnectionValues,
+  options: FindOptions = {},
+): Promise<Connection> {
+  return (await findConnectionWithOrigin(cli, values, options)).connection;
 }
 
 export interface FoundConnection {
@@ -71,7 +94,11 @@ export interface FoundConnection {
 }
 
 /** Like `findConnection`, for a command that also needs to know where the values come from. */
-export async function findConnectionWithOrigin(cli: Cli, values: ConnectionValues): Promise<FoundConnection> {
+export async function findConnectionWithOrigin(
+  cli: Cli,
+  values: ConnectionValues,
+  options: FindOptions = {},
+): Promise<FoundConnection> {
   const { host: hosts, connection, "ssh-config": sshConfig } = values;
   if (hosts && connection !== undefined)
     throw new UsageError("--host and --connection are two ways to name the nodes: give one of them");
@@ -79,7 +106,7 @@ export async function findConnectionWithOrigin(cli: Cli, values: ConnectionValue
   const candidate = hosts
     ? { hosts, ...(await readOverrides(values)) }
     : applyOverrides(
-        await (connection !== undefined ? readJson(connection) : readStackConnection(values)),
+        await (connection !== undefined ? readJson(connection) : readStackConnection(values, options)),
         await readOverrides(values),
       );
   return { connection: parseConnection(candidate) };
@@ -160,16 +187,14 @@ function parseJson(text: string, source: string): unknown {
 }
 
 /** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
-async function readStackConnection(values: ConnectionValues): Promise<unknown> {
+async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
   const configured = await runPulumiCli(values, [...["config", "get", "pacemaker:connection", "--json"]]);
-  if (configured.problem === undefined) {
-    const connection = parseConfigObject(configured.text);
-    if (connection !== undefined) return connection;
-  }
+  const inConfig = configured.problem === undefined ? parseConfigObject(configured.text) : undefined;
+  if (inConfig !== undefined && !withLeavingNodes) return inConfig;
   const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);
-  const inState =
-    exported.problem === undefined ? findConnectionInState(parseJson(exported.text, "pulumi stack export")) : undefined;
-  if (inState !== undefined) return inState;
+  const resources = exported.problem === undefined ? parseOwnResources(exported.text) : [];
+  const connection = inConfig ?? findConnectionInState(resources);
+  if (connection !== undefined) return withRecordedNodes(connection, resources);
   const problems = [...new Set([configured, exported].flatMap(({ problem }) => problem ?? []))];
   throw new UsageError(
     `no connection was found: give --host for each node, or run this in the folder of a Pulumi project whose stack has one` +
@@ -177,18 +202,54 @@ async function readStackConnection(values: ConnectionValues): Promise<unknown> {
   );
 }
 
+interface ExportedResource {
+  readonly type: string;
+  readonly inputs?: { readonly connection?: unknown };
+  readonly outputs?: unknown;
+}
+
+/** Returns this package's resources in an exported state. */
+function parseOwnResources(text: string): ExportedResource[] {
+  const { deployment } = parseJson(text, "pulumi stack export") as { deployment?: { resources?: ExportedResource[] } };
+  return (deployment?.resources ?? []).filter(({ type }) => typeNameFromToken(type) !== undefined);
+}
+
 /**
- * Returns the connection of this package's resources in an exported state. Resources of other packages are ignored.
+ * Adds the hosts and the host keys that a `Cluster` has recorded for the connection's cluster. A host that has left
+ * `hosts` is a node until its removal has succeeded. Keys that the connection pins take precedence.
+ */
+function withRecordedNodes(stored: unknown, resources: readonly ExportedResource[]): unknown {
+  if (hasTooManyJumpHosts(stored) || !connectionSchema.safeParse(stored).success) return stored;
+  const connection = stored as Connection;
+  const isAmong = (hosts: readonly string[], host: string): boolean =>
+    hosts.some((other) => other.toLowerCase() === host.toLowerCase());
+  const record = resources
+    .filter(({ type }) => typeNameFromToken(type) === "cluster")
+    .map(({ outputs }) => revealExportedSecrets(outputs ?? {}) as Partial<ClusterRecord>)
+    .find(({ nodes }) => nodes?.some(({ host }) => isAmong(connection.hosts, host)));
+  if (!record?.nodes) return stored;
+  const recorded = [...new Set(record.nodes.map(({ host }) => host))];
+  const keys = Object.entries(record.trustedKeys ?? {}).flatMap(([host, { key }]) =>
+    key && recorded.includes(host) && !isAmong(Object.keys(connection.hostKeys ?? {}), host)
+      ? [[host, key] as const]
+      : [],
+  );
+  return {
+    ...connection,
+    hosts: [...connection.hosts, ...recorded.filter((host) => !isAmong(connection.hosts, host))],
+    hostKeys: { ...connection.hostKeys, ...Object.fromEntries(keys) },
+  };
+}
+
+/**
+ * Returns the connection of the resources.
  *
  * @throws UsageError if the resources are in several clusters, because a command must not guess which one is meant.
  */
-function findConnectionInState(state: unknown): unknown {
-  const { deployment } = state as {
-    deployment?: { resources?: { type: string; inputs?: { connection?: unknown } }[] };
-  };
+function findConnectionInState(resources: readonly ExportedResource[]): unknown {
   const clusters: Connection[] = [];
-  for (const { type, inputs } of deployment?.resources ?? []) {
-    if (typeNameFromToken(type) === undefined || inputs?.connection === undefined) continue;
+  for (const { inputs } of resources) {
+    if (inputs?.connection === undefined) continue;
     const connection = revealExportedSecrets(inputs.connection) as Connection;
     if (!clusters.some((known) => haveCommonHost(connection, known))) clusters.push(connection);
   }

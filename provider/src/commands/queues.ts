@@ -5,23 +5,25 @@
 import { drainQueue, type DrainResult } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
 import type { Connection } from "../common/connection";
-import { formatPostfixCommand, instanceOption, isValidInstanceName } from "../postfix/instance";
+import { instanceOption, isValidInstanceName } from "../postfix/instance";
 import { describeAge, describeQueue, countQueuedMessages, toQueueCounts } from "../postfix/queues";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "./command";
-import { connectionOptions, withConnection } from "./connection";
+import { connectionOptions, findConnection, formatConnectionOptions } from "./connection";
 import { withInterruptSignal } from "./interrupt";
 import { UsageError } from "./usage";
 import { formatTable } from "./format/table";
 
 export const queuesCommand = defineCommand({
-  usage: "[--json] [--instance NAME] [--drain NODE [--seconds N]] [CONNECTION]",
+  usage: "[--json] [--instance NAME] [--drain NODE [--seconds N] [--release-hold]] [CONNECTION]",
   help: `queues shows the mail queue of each node, including nodes where Postfix is stopped.
 
   --drain NODE         deliver the mail queued on a node where Postfix is stopped.
-                       This runs Postfix there temporarily, without listening on any
-                       port. If Pacemaker starts Postfix there, the drain ends at once.
+                       This runs Postfix there temporarily, on loopback only, with the
+                       services that the cluster starts before it. If Pacemaker starts
+                       one of them there, the drain ends at once.
                        Each message is tried once; none is deleted or copied
   --seconds N          the time limit for --drain (default: 300)
+  --release-hold       with --drain, also deliver the messages that are on hold
   --instance NAME      the Postfix instance (default: "-", the primary instance)
   --json               print the result as JSON
 `,
@@ -30,19 +32,20 @@ export const queuesCommand = defineCommand({
     json: { type: "boolean" },
     drain: { type: "string" },
     seconds: { type: "string" },
+    "release-hold": { type: "boolean" },
     instance: { type: "string" },
   },
-  run: ({ values, output, cli }) => {
-    const { drain: node, json = false, instance = "-" } = values;
+  run: async ({ values, output, cli }) => {
+    const { drain: node, json = false, instance = "-", "release-hold": releasesHold = false } = values;
+    if (releasesHold && node === undefined) throw new UsageError("--release-hold can be used only with --drain");
     if (!isValidInstanceName(instance))
       throw new UsageError(`--instance ${instance}: is not a valid Postfix instance name`);
     const secondsOption = values.seconds ?? "300";
     const seconds = parseIntegerOption("seconds", secondsOption, 1, 86_400);
-    return withConnection(cli, values, (connection) =>
-      node === undefined
-        ? printQueues(cli, connection, { instance, json }, output)
-        : drainNode(cli, connection, { node, instance, json, seconds }, output),
-    );
+    const connection = await findConnection(cli, values, { withLeavingNodes: true });
+    return node === undefined
+      ? printQueues(cli, connection, { instance, json }, formatConnectionOptions(values), output)
+      : drainNode(cli, connection, { node, instance, json, seconds, releasesHold }, output);
   },
 });
 
@@ -56,11 +59,12 @@ async function printQueues(
   cli: Cli,
   connection: Connection,
   { instance, json }: QueuesOptions,
+  connectionWords: string,
   { out, err }: Output,
 ): Promise<number> {
   const queues = await readQueues(cli.deployment.session(connection), instance);
   if (json) out(`${JSON.stringify(queuesToJson(queues), undefined, 2)}\n`);
-  else out(formatQueueTable(queues));
+  else out(formatQueueTable(queues, connectionWords));
   for (const { error } of queues.unknown) err(`\n${error.kind}: ${error.message}\n`);
   return queues.unknown.length > 0 ? 1 : 0;
 }
@@ -88,7 +92,7 @@ function sortedEntries<Value>(map: ReadonlyMap<string, Value>): [string, Value][
 /**
  * Formats the queues as a table, followed by a drain command for each node that has mail while its Postfix is stopped.
  */
-export function formatQueueTable({ instance, found, unknown }: Queues): string {
+export function formatQueueTable({ instance, found, unknown }: Queues, connectionWords = ""): string {
   const rows = [
     ...sortedEntries(found).map(([node, queue]) => [
       ...[node, queue.runs ? "runs" : "stopped"],
@@ -102,7 +106,7 @@ export function formatQueueTable({ instance, found, unknown }: Queues): string {
     .filter(([, queue]) => !queue.runs && countQueuedMessages(queue) > 0)
     .map(
       ([node]) =>
-        `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}\n`,
+        `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}${connectionWords}\n`,
     );
   return formatTable([...header, "OLDEST"], rows) + (hints.length > 0 ? `\n${hints.join("")}` : "");
 }
@@ -110,50 +114,63 @@ export function formatQueueTable({ instance, found, unknown }: Queues): string {
 interface DrainArguments extends QueuesOptions {
   readonly node: string;
   readonly seconds: number;
+  readonly releasesHold: boolean;
 }
 
 /** Delivers the mail that is queued on a node. Returns exit code 1 if any mail remains. */
 async function drainNode(
   cli: Cli,
   connection: Connection,
-  { node, instance, seconds, json }: DrainArguments,
+  { node, instance, seconds, releasesHold, json }: DrainArguments,
   { out, err }: Output,
 ): Promise<number> {
-  const drained = await withInterruptSignal(err, (signal) =>
+  const result = await withInterruptSignal(err, (signal) =>
     drainQueue(cli.deployment.session(connection), node, {
       instance,
       seconds,
+      releasesHold,
       tell: (queue) => err(`${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`),
       signal,
     }),
   );
-  const { folder, ...result } = drained;
-  const releaseCommand = formatPostfixCommand(instance, folder, "postsuper -H ALL");
-  out(json ? `${JSON.stringify(result, undefined, 2)}\n` : formatDrainResult(result, releaseCommand));
-  return drained.remaining > 0 ? 1 : 0;
+  if (result.services.length > 0) err(`${node}: ran temporary copies of ${result.services.join(", ")}\n`);
+  out(json ? `${JSON.stringify(result, undefined, 2)}\n` : formatDrainResult(result));
+  return result.remaining > 0 ? 1 : 0;
 }
 
 const earlyEndReasons = {
   time: "the time limit was reached",
   postfix: "Postfix was started on the node and continues the delivery",
+  stopped: `the drain was stopped on the node, where "journalctl -u 'pulumi-pacemaker-drain*'" shows why`,
   person: "it was interrupted",
 };
 
 /**
- * Formats the result of a drain as one line.
- *
- * @param releaseCommand the command that releases the messages in the hold queue
+ * Formats the result of a drain as one line, followed by the reasons why mail remains.
  */
-function formatDrainResult(
-  { node, delivered, bounced, remaining, after, endedBy }: Omit<DrainResult, "folder">,
-  releaseCommand: string,
-): string {
+function formatDrainResult({
+  node,
+  delivered,
+  bounced,
+  remaining,
+  after,
+  endedBy,
+  isTakenOver,
+  reasons,
+}: DrainResult): string {
   const parts = [
     `${delivered} delivered`,
     ...(bounced > 0 ? [`${bounced} returned to the sender`] : []),
     remaining > 0 && countQueuedMessages(after) > 0 ? `still queued: ${describeQueue(after)}` : `${remaining} left`,
   ];
-  const end = endedBy ? ` Ended early: ${earlyEndReasons[endedBy]}.` : "";
-  const held = after.hold > 0 ? ` Run "${releaseCommand}" on that node to release the messages on hold.` : "";
-  return `${node}: ${parts.join(", ")}.${end}${held}\n`;
+  const end = endedBy
+    ? ` Ended early: ${earlyEndReasons[endedBy === "postfix" && !isTakenOver ? "stopped" : endedBy]}.`
+    : "";
+  const held = after.hold > 0 ? " Add --release-hold to deliver the messages on hold too." : "";
+  const why = [
+    "Postfix has logged:",
+    ...reasons.map((reason) => `  ${reason}`),
+    `If a milter or a filter is stopped on ${node}, add it to "requires", so that the drain runs it. Start it by hand only if the cluster does not manage it.`,
+  ];
+  return [`${node}: ${parts.join(", ")}.${end}${held}`, ...(reasons.length > 0 ? why : []), ""].join("\n");
 }

@@ -1,5 +1,6 @@
 /** Diagnoses what Pacemaker's status does not show about Postfix: its SMTP greeting and its health check results. */
 import type { SmtpProbe } from "../postfix/remote/greetings";
+import type { UnmanagedPostfix } from "../postfix/remote/unmanaged";
 import { joinWithAnd } from "./causes/evidence";
 import { healthBanDiagnostic } from "./causes/location";
 import type { ClusterInspection } from "./inspectCluster";
@@ -72,6 +73,20 @@ export function diagnoseSmtpFault(inspection: ClusterInspection, probe: SmtpProb
       `Postfix does not answer at ${formatEndpoint(probe)}${viewpoint}: ${symptom}. ` +
       `Read its log on ${node} (journalctl -e SYSLOG_FACILITY=2), and restart it${healthCheckHint}`,
     remedy: commandRemedy(`pcs resource restart ${clone ? `${clone.id} ${node}` : service}`, ""),
+  };
+}
+
+/** Returns the remark about a Postfix that runs on a node where Pacemaker has not started it. */
+export function diagnoseUnmanagedPostfix({ service, node, stopCommand }: UnmanagedPostfix): Diagnostic {
+  return {
+    code: "smtp-remark",
+    subject: service,
+    nodes: [node],
+    details: ["unmanaged"],
+    text:
+      `Postfix runs on ${node}, but Pacemaker has not started it there. It may send mail without its milters, and ` +
+      `a probe or a failover to that node can interrupt ${service}. Stop it on ${node}`,
+    remedy: commandRemedy(stopCommand, ""),
   };
 }
 

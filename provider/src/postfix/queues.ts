@@ -2,7 +2,7 @@
  * Counts the messages in the queue of a running or stopped Postfix: the command, the parser of its output, and
  * formatting.
  */
-import { drainUnit } from "./drain";
+import { drainUnit } from "./drainUnits";
 import { instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
 
 /** The message counts of one node's mail queue. `incoming` includes Postfix's maildrop queue. */
@@ -26,6 +26,10 @@ export interface Queue {
 export interface QueueStatus extends Queue {
   /** Whether the instance is running. A drain counts as running. */
   readonly runs: boolean;
+  /** Set while a drain is starting or running. */
+  readonly isDraining?: true;
+  /** The instance's own systemd service, if that is active. */
+  readonly unit?: string;
   /** The instance's configuration directory. */
   readonly folder: string;
 }
@@ -55,8 +59,6 @@ export function countQueueCommand(instance: string, maySudo = true): string[] {
     `{ n[folder]++; time = $2 + 0 > 0 ? $2 : $3; if ($2 + 0 <= 0) lost = 1; if (!old || time < old) old = time }`,
     `END { for (one in n) print one, n[one]; if (old) print "oldest", old; if (lost) print "births lost" }`,
   ].join("\n");
-  // During a drain, Postfix runs in the drain's unit.
-  const services = [...postfixServiceNames(instance), `${drainUnit(instance)}.service`];
   const script = `export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 ${instanceShellFunctions}
 config=$(configOf ${instance}) && queue=$(postconf -c "$config" ${emptyMynetworksOption} -hx queue_directory) && cd "$queue" || exit 3
@@ -64,12 +66,15 @@ echo folder "$config"
 echo queue "$queue"
 echo now $(date +%s)
 isActive() { systemctl is-active --quiet $1 && [ "$(systemctl show --property=Type --value $1)" != oneshot ]; }
+active=
+for one in ${postfixServiceNames(instance).join(" ")}; do isActive $one && active=1 && echo unit $one; done
+isActive ${drainUnit(instance)}.service && active=1 && echo draining 1
 if [ "$(id -u)" = 0 ]; then
   sudo=
   masterIn "$queue" >/dev/null && echo running 1
 else
   sudo="${maySudo ? "sudo -n " : ""}"
-  for one in ${services.join(" ")}; do isActive $one && echo running 1; done
+  [ -z "$active" ] || echo running 1
 fi
 counts=$({ \${sudo}find "$queue" -type f -printf '%P %B@ %C@\\n'; echo "ended $?"; } 2>&1 | awk '${awkProgram}')
 echo "$counts"
@@ -114,6 +119,7 @@ export function parseQueue(text: string): QueueStatus {
     throw new Error(`the output is not a complete queue count: ${JSON.stringify(text)}`);
   const count = (name: string): number => values.get(name) ?? 0;
   const oldest = values.get("arrived") || (values.get("oldest") ?? 0);
+  const unit = /^unit (\S+)$/m.exec(text)?.[1];
   return {
     active: count("active"),
     deferred: count("deferred"),
@@ -121,6 +127,8 @@ export function parseQueue(text: string): QueueStatus {
     incoming: count("incoming") + count("maildrop"),
     oldestSeconds: oldest > 0 ? Math.max(0, Math.floor(now - oldest)) : 0,
     runs: count("running") === 1,
+    ...(count("draining") === 1 && { isDraining: true }),
+    ...(unit !== undefined && { unit }),
     folder,
   };
 }

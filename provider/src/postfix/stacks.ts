@@ -31,7 +31,7 @@ export function findPostfixStacks(cib: Cib): PostfixStack[] {
  * Returns the Postfix instance that a primitive runs, or undefined if it runs none. The OCF agent is recognized for the
  * default instance only.
  */
-function instanceRunBy({ agent, options }: Primitive): string | undefined {
+export function instanceRunBy({ agent, options }: Primitive): string | undefined {
   if (agent === "ocf:heartbeat:postfix")
     return (options.config_dir ?? "/etc/postfix") === "/etc/postfix" ? defaultPostfixInstance : undefined;
   return postfixInstanceOfUnit(/^(?:systemd|service):(.+)$/.exec(agent)?.[1] ?? "");

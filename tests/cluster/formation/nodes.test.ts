@@ -15,6 +15,7 @@ import {
   succeeded,
   whereAre,
 } from "../harness";
+import { oursIn } from "../postfix/command";
 import {
   assertNodes,
   clusterProgram,
@@ -147,6 +148,8 @@ test(`the nodes of a Cluster change (${suite})`, async (t) => {
     );
     project.writeProgram(programOf([4], rebuilt));
     failedWith(await project.preview(), "queued mail would be left", "node-01 has");
+    // Only the state of the Cluster has the host keys.
+    assert.match((await oursIn(project, ["queues"])).stdout, /^node-01 +runs +0 +[1-9]/m);
 
     await shell(
       lab,

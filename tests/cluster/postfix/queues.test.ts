@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { test } from "node:test";
+import type { Answers } from "../../../provider/src/commands/explain/answer";
 import {
   epoch,
   eventually,
@@ -15,6 +16,7 @@ import {
   succeeded,
 } from "../harness";
 import { ours, oursIn } from "./command";
+import { removeFilters, setUpFilters, submitMessage } from "./filters";
 import { everywhere, otherNodes, sh } from "./stack";
 
 const suite = oneSuite("trixie");
@@ -23,6 +25,8 @@ const program = (more = "") => `
 const smtp = new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask${more} });
 exports.queues = smtp.queues;
 `;
+
+const requires = ', requires: ["opendkim", "amavis"]';
 
 test(`mail queues (${suite})`, async (t) => {
   const lab = await freshLab(t, suite);
@@ -127,6 +131,15 @@ test(`mail queues (${suite})`, async (t) => {
     assert.ok(stderr.includes("postqueue -f"), stderr);
   });
 
+  await t.test("status and explain report a Postfix that was started by hand", async () => {
+    await onPassive("systemctl start postfix");
+    const remark = new RegExp(`Postfix runs on ${passive}, but Pacemaker has not started it there`);
+    assert.match((await ours(lab, ["status"])).stdout, remark);
+    const { remarks } = JSON.parse((await ours(lab, ["explain", "--json"])).stdout) as Answers;
+    await onPassive(remarks.find(({ why }) => remark.test(why))!.commands[0]!);
+    assert.equal(await drainState(), noDrain);
+  });
+
   await t.test("a killed drain blocks the next one while it runs, and is cleaned up after", async () => {
     await drainUntil(async (child) => {
       await drainStarts();
@@ -183,16 +196,48 @@ test(`mail queues (${suite})`, async (t) => {
     assert.deepEqual((await deliveries()).sort(), ids.slice(1).sort());
   });
 
+  await t.test(
+    "a drain signs and filters mail with services that a probe does not see, or keeps the mail",
+    async (t) => {
+      // The node that was active is now in standby.
+      const onStandby = (script: string) => sh(lab, active, script);
+      const drain = ["queues", "--drain", active];
+      t.after(() => onStandby(removeFilters));
+      await onStandby(`${setUpFilters}\n${submitMessage}`);
+      const kept = await ours(lab, drain);
+      assert.match(
+        kept.stdout,
+        /: 0 delivered, still queued: 1 message .* old\.\n.*\n.*Milter service inet:127.0.0.1:8891/,
+      );
+
+      project.writeProgram(program(requires));
+      succeeded(await project.up());
+      const master = await onPassive("pgrep -x master");
+      // The delivery, and so the drain, lasts until the probe is done.
+      await onStandby(`postconf -e 'mailbox_command=until [ -e /run/probed ]; do sleep 0.1; done; cat >>/var/mail/nobody'
+      rm -f /run/probed; install -o nobody /dev/null /var/mail/nobody`);
+      const { stdout } = await ours(lab, drain, async () => {
+        await eventually("the delivery", async () => (await onStandby("pgrep -x local || :")) || undefined, 180);
+        await onStandby(`crm_resource --refresh --node ${active}; crm_resource --wait; touch /run/probed`);
+      });
+      assert.equal(stdout, `${active}: 1 delivered, 0 left.\n`);
+      assert.match(await onStandby("cat /var/mail/nobody"), /\(amavis, port 10024\)[^]*^DKIM-Signature:/m);
+      assert.equal(await onPassive("pgrep -x master"), master);
+      assert.equal(await onStandby("find /run/systemd/system -name '*-drain*'; pgrep -u amavis,opendkim || :"), "");
+    },
+  );
+
   await t.test('with strandedMail "leave", a destroy warns of the mail, which a drain can still deliver', async () => {
-    project.writeProgram(program(', strandedMail: "leave"'));
+    project.writeProgram(program(`${requires}, strandedMail: "leave"`));
     const version = await epoch(lab);
     succeeded(await project.up());
     assert.equal(await epoch(lab), version);
     const { output } = succeeded(await project.destroy());
     assert.match(output, new RegExp(`leaves mail queued on ${passive}, where Postfix is not running: 1 message`));
+    assert.ok(output.includes(`--drain ${passive} --host ${lab.hosts.join(" --host ")}"`), output);
 
-    await onPassive("postconf -X inet_interfaces; postsuper -H ALL");
-    const { code, stdout } = await ours(lab, ["queues", "--drain", passive]);
+    // Postfix is still bound to the floating address, so "postsuper -H ALL" would fail.
+    const { code, stdout } = await ours(lab, ["queues", "--drain", passive, "--release-hold"]);
     assert.deepEqual([code, stdout], [0, `${passive}: 1 delivered, 0 left.\n`]);
     assert.equal(await drainState(), noDrain);
   });

@@ -1,5 +1,6 @@
 /** Builds the result of `explain`: the state of each resource and the causes, as data. */
 import { failureDiagnostic, collectFindings } from "../../diagnosis/explain";
+import type { UnmanagedPostfix } from "../../postfix/remote/unmanaged";
 import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { failCountCauses } from "../../diagnosis/causes/capacity";
 import {
@@ -34,6 +35,7 @@ import {
   diagnoseHealthChecks,
   readHealthVerdicts,
   diagnoseSmtpFault,
+  diagnoseUnmanagedPostfix,
   collectSmtpRemarks,
   type HealthVerdict,
 } from "../../diagnosis/smtp";
@@ -119,6 +121,7 @@ export function explainResources(
   inspection: ClusterInspection,
   requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
+  unmanaged: readonly UnmanagedPostfix[] = [],
 ): Explanation {
   const answers = resolveRequestedIds(inspection, requested).map((id) =>
     explainResource(inspection, id, requested.length > 0),
@@ -135,6 +138,7 @@ export function explainResources(
     ...clusterRemarks(inspection, running),
     ...diagnoseHealthChecks(inspection, healthChecks),
     ...smtp.flatMap(collectSmtpRemarks),
+    ...unmanaged.map(diagnoseUnmanagedPostfix),
     ...(requested.length > 0
       ? []
       : [...idleNodeRemarks(inspection), ...orphanRemarks(inspection), ...leftoverBanRemarks(inspection, answers)]),

@@ -1,5 +1,6 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
 import { probeSmtp, findSmtpTargets } from "../../postfix/remote/greetings";
+import { findUnmanagedPostfix, readServiceQueues } from "../../postfix/remote/unmanaged";
 import { inspectCluster } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { explainResources, listExplainableIds, requestedPrimitives } from "./answer";
@@ -41,7 +42,13 @@ async function explain(
   const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const explanation = explainResources(inspection, ids, await probeSmtp(session, inspection, targets));
+  const [smtp, unmanaged] = await Promise.all([
+    probeSmtp(session, inspection, targets),
+    readServiceQueues(session, inspection, (id) => requested.has(id)).then((queues) =>
+      findUnmanagedPostfix(session, inspection, queues),
+    ),
+  ]);
+  const explanation = explainResources(inspection, ids, smtp, unmanaged);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));

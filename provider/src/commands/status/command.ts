@@ -1,7 +1,7 @@
 /** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isSameHost, readQueues } from "../../postfix/remote/queues";
-import { findSystemdUnitName } from "../../postfix/remote/strandedMail";
+import { queueOfNode, type Queues } from "../../postfix/remote/queues";
+import { findUnmanagedPostfix, readServiceQueues, type UnmanagedPostfix } from "../../postfix/remote/unmanaged";
 import { probeSmtp, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/greetings";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
@@ -9,11 +9,10 @@ import { PacemakerError } from "../../common/errors";
 import { renderScreen } from "./screen";
 import { buildStatusReport, type StatusReport } from "./status";
 import { formatStatusReport } from "./text";
-import { postfixInstanceOfUnit, defaultPostfixInstance } from "../../postfix/instance";
 import { toQueueCounts } from "../../postfix/queues";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
-import { connectionOptions, withConnection } from "../connection";
+import { connectionOptions, formatConnectionOptions, withConnection } from "../connection";
 import type { StackChoice } from "../pulumiCli";
 import { exportClusterResources } from "../stackState";
 import { UsageError } from "../usage";
@@ -36,7 +35,17 @@ a node to the address of each Postfix stack.
     // Compare with a stack's state only if the connection comes from that stack.
     const usesStack = !host && values.connection === undefined;
     return withConnection(cli, values, (connection) =>
-      printStatus(cli, connection, { json, watch, stack: usesStack ? { stack, cwd } : undefined }, output),
+      printStatus(
+        cli,
+        connection,
+        {
+          json,
+          watch,
+          connectionWords: formatConnectionOptions(values),
+          stack: usesStack ? { stack, cwd } : undefined,
+        },
+        output,
+      ),
     );
   },
 });
@@ -44,6 +53,7 @@ a node to the address of each Postfix stack.
 interface StatusOptions {
   readonly watch: boolean;
   readonly json: boolean;
+  readonly connectionWords: string;
   /** The stack whose state is compared with the cluster, if any. */
   readonly stack?: StackChoice | undefined;
 }
@@ -51,7 +61,7 @@ interface StatusOptions {
 /** The pause between two refreshes with `--watch`. */
 const watchIntervalMs = 2000;
 
-/** How long the mail queues are cached. Reading them takes a command on every node. */
+/** How long the mail queues are cached while no stack moves. Reading them takes a command on every node. */
 const queueCacheMs = 10_000;
 
 /**
@@ -66,14 +76,14 @@ const probeCacheMs = 10_000;
 async function printStatus(
   cli: Cli,
   connection: Connection,
-  { watch, json, stack }: StatusOptions,
+  { watch, json, stack, connectionWords }: StatusOptions,
   { out }: Output,
 ): Promise<number> {
   if (watch && json) throw new UsageError("--watch cannot be used with --json");
   const readReport = createStatusReader(cli.deployment.session(connection), stack);
-  if (watch) return watchStatus(readReport, out);
+  if (watch) return watchStatus(readReport, connectionWords, out);
   const report = await readReport();
-  out(json ? `${JSON.stringify(report, undefined, 2)}\n` : formatStatusReport(report));
+  out(json ? `${JSON.stringify(report, undefined, 2)}\n` : formatStatusReport(report, connectionWords));
   return 0;
 }
 
@@ -89,7 +99,7 @@ export function createStatusReader(
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
   let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
-  let queues: { at: number; found: StatusReport["queues"] } | undefined;
+  let queues: { at: number; of: string; found: StatusReport["queues"]; unmanaged: UnmanagedPostfix[] } | undefined;
   let probes: { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
@@ -103,9 +113,17 @@ export function createStatusReader(
     const declared = isDriftStale ? await (firstExport ?? exportStack()) : undefined;
     firstExport = undefined;
     if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
-    if (!queues || Date.now() - queues.at > queueCacheMs)
-      queues = { at: Date.now(), found: await readQueueCounts(session, inspection) };
-    return buildStatusReport(inspection, { drift: drift?.found, queues: queues.found, smtp: await probes.found });
+    if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {
+      const byService = await readServiceQueues(session, inspection);
+      const [first] = byService.values();
+      const unmanaged = await findUnmanagedPostfix(session, inspection, byService);
+      queues = { at: Date.now(), of: targetsKey, found: first && toCountsByNode(inspection, first), unmanaged };
+    }
+    return buildStatusReport(
+      inspection,
+      { drift: drift?.found, queues: queues.found, smtp: await probes.found },
+      queues.unmanaged,
+    );
   };
 }
 
@@ -118,26 +136,10 @@ async function findStackDrift(
   return found.length > 0 ? detectDrift(deployment, found) : undefined;
 }
 
-/**
- * Returns the queue counts by node for the first Postfix instance that the cluster manages, or undefined if it manages
- * none.
- */
-async function readQueueCounts(
-  session: ClusterSession,
-  { cib, status: { nodes } }: ClusterInspection,
-): Promise<StatusReport["queues"]> {
-  const [instance] = [...cib.primitives.values()].flatMap(({ id, agent }) =>
-    agent === "ocf:heartbeat:postfix"
-      ? defaultPostfixInstance
-      : (postfixInstanceOfUnit(findSystemdUnitName(cib, id) ?? "") ?? []),
-  );
-  if (instance === undefined) return undefined;
-  const online = nodes.filter((node) => node.online).map(({ name }) => name);
-  const { found } = await readQueues(session, instance, online);
+function toCountsByNode({ status: { nodes } }: ClusterInspection, queues: Queues): StatusReport["queues"] {
   return Object.fromEntries(
     nodes.map(({ name }) => {
-      // If Pacemaker is down on a node, its queue is listed under its host name instead of its node name.
-      const queue = found.get(name) ?? [...found].find(([host]) => isSameHost(host, name))?.[1];
+      const queue = queueOfNode(queues, name);
       return [name, queue && toQueueCounts(queue)];
     }),
   );
@@ -147,7 +149,11 @@ async function readQueueCounts(
  * Redraws the status until the user ends the process, which needs no cleanup. If the output is not a terminal, each
  * report is appended instead.
  */
-async function watchStatus(readReport: () => Promise<StatusReport>, out: Output["out"]): Promise<never> {
+async function watchStatus(
+  readReport: () => Promise<StatusReport>,
+  connectionWords: string,
+  out: Output["out"],
+): Promise<never> {
   let lastReport = "";
   const isTerminal = process.stdout.isTTY;
   if (isTerminal) out("\x1b[2J");
@@ -155,7 +161,7 @@ async function watchStatus(readReport: () => Promise<StatusReport>, out: Output[
   else process.stdout.on("error", () => process.exit(0));
   for (;;) {
     const text = await readReport().then(
-      (report) => (lastReport = formatStatusReport(report)),
+      (report) => (lastReport = formatStatusReport(report, connectionWords)),
       (error: unknown) => {
         if (!(error instanceof PacemakerError)) throw error;
         return `The cluster could not be checked:\n${error.message}\n\n${lastReport}`;

@@ -1,4 +1,5 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
+import type { UnmanagedPostfix } from "../../postfix/remote/unmanaged";
 import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
@@ -56,10 +57,11 @@ export interface ResourceRow {
 export function buildStatusReport(
   inspection: ClusterInspection,
   { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
+  unmanaged: readonly UnmanagedPostfix[] = [],
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp);
+  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged);
   const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {

@@ -10,7 +10,8 @@ import { formatSummary } from "../../diagnosis/diagnostic";
 /** The number of recent failovers that are shown. */
 const maxFailoversShown = 5;
 
-export function formatStatusReport(report: StatusReport): string {
+/** @param connectionWords the result of `formatConnectionOptions`, for the command that the report recommends */
+export function formatStatusReport(report: StatusReport, connectionWords = ""): string {
   const { nodes, resources, remarks, queues, drift } = report;
   const ready = nodes.filter(({ idle }) => idle.length === 0).map(({ name }) => name);
   return [
@@ -36,7 +37,7 @@ export function formatStatusReport(report: StatusReport): string {
     ...(drift?.length === 0 ? ["", "The cluster matches the stack's state."] : []),
     ...(queues ? ["", ...wrapText(formatQueues(queues), "Mail queues: ")] : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
-      ? ["", "For the cause and the fix: npx pulumi-pacemaker explain"]
+      ? ["", `For the cause and the fix: npx pulumi-pacemaker explain${connectionWords}`]
       : []),
   ]
     .map((line) => `${line}\n`)

@@ -86,7 +86,7 @@ function servicesOn(status: ClusterStatus, cib: Cib, nodes: readonly string[]): 
     .filter((id) => !isFencingDevice(cib.primitives.get(id)));
 }
 
-async function assertNoMailOn(survey: Survey, cib: Cib, node: string): Promise<void> {
+async function assertNoMailOn(survey: Survey, cib: Cib, node: string, outcome?: string): Promise<void> {
   const machine = memberMachines(survey).get(node);
   if (!machine) return;
   const { clusterName, strandedMail } = survey.spec;
@@ -96,6 +96,8 @@ async function assertNoMailOn(survey: Survey, cib: Cib, node: string): Promise<v
       clusterName,
       findSystemdUnitName(cib, id) ?? "",
       strandedMail,
+      () => true,
+      outcome,
     );
 }
 
@@ -138,11 +140,23 @@ async function drain(cluster: LiveCluster, node: string, machine: Machine): Prom
       explain: (now) => diagnoseNotStopped(now, cib, moving),
     });
     // Postfix may have accepted more mail until it stopped.
-    await assertNoMailOn(cluster.survey, cib, node);
+    await assertNoMailOn(cluster.survey, cib, node, describeStoppedRemoval(node, moving, isOurs));
   } catch (error) {
     if (isOurs) await cancelDrain(cluster, node, machine).catch(() => undefined);
     throw error;
   }
+}
+
+/** Says in which state a removal leaves the cluster if it stops after the node was put in standby. */
+function describeStoppedRemoval(node: string, moved: readonly string[], endsStandby: boolean): string {
+  return [
+    `The removal stopped after ${node} was put in standby, and it is still a node of the cluster.`,
+    ...(moved.length > 0 ? [`These resources were stopped there, and run on other nodes: ${moved.join(", ")}.`] : []),
+    ...(endsStandby
+      ? ["The standby ends now. If Postfix starts there again, it delivers the mail without a drain."]
+      : []),
+    `Run "pulumi up" again when the queue is empty.`,
+  ].join(" ");
 }
 
 export async function cancelDrain(cluster: LiveCluster, node: string, machine: Machine): Promise<void> {

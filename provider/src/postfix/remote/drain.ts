@@ -1,18 +1,29 @@
 /** Delivers the queued mail of a node on which Postfix is stopped, by running Postfix there temporarily. */
 import { PacemakerError } from "../../common/errors";
-import { countDrained, drainUnit, endDrainScript, parseDrainOutput, startDrainScript, type DrainCount } from "../drain";
+import { cibadmin } from "../../cluster/cibReader";
+import { parseCib } from "../../model/cib";
+import {
+  countDrained,
+  drainProgressScript,
+  endDrainScript,
+  parseDrainOutput,
+  startDrainScript,
+  type DrainCount,
+  type DrainOutput,
+  type LogPosition,
+} from "../drain";
+import { findDrainServices } from "../drainServices";
+import { drainUnit, serviceStartSeconds } from "../drainUnits";
 import { formatPostfixCommand } from "../instance";
-import { toQueueCounts, type Queue, type QueueStatus } from "../queues";
+import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
-import type { ClusterNode } from "../../cluster/nodes/nodeSet";
+import { parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode, readQueue } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
 
 export interface DrainResult extends DrainCount {
   readonly node: string;
-  /** The configuration directory of the Postfix instance. */
-  readonly folder: string;
   readonly before: Queue;
   readonly after: Queue;
   /**
@@ -20,12 +31,20 @@ export interface DrainResult extends DrainCount {
    * interrupted it.
    */
   readonly endedBy?: "time" | "postfix" | "person";
+  /** Whether the cluster has started Postfix, or a service that Postfix needs, on the node. */
+  readonly isTakenOver: boolean;
+  /** The units that Postfix needs, and of which the drain has run a temporary copy. */
+  readonly services: readonly string[];
+  /** Why mail remains, from Postfix's log. */
+  readonly reasons: readonly string[];
 }
 
 export interface DrainOptions {
   readonly instance: string;
   /** The time limit of the drain, in seconds. */
   readonly seconds: number;
+  /** Whether to deliver the messages on hold too. postsuper alone fails if inet_interfaces has another node's address. */
+  readonly releasesHold?: boolean;
   /** Called with the current queue counts, about once a second. */
   readonly tell: (queue: Queue) => void;
   /** Ends the drain early. The temporary changes on the node are still undone. */
@@ -37,8 +56,8 @@ const systemdGraceSeconds = 30;
 
 /**
  * Tries once to deliver each queued message on a node where Postfix is stopped, within a time limit. The temporary
- * Postfix listens on no port, and stops at once if Pacemaker starts Postfix on that node. No message is deleted or
- * copied: mail that is undeliverable or on hold stays in the queue.
+ * Postfix listens on loopback only, and stops at once if Pacemaker starts Postfix on that node. No message is deleted
+ * or copied: mail that is undeliverable or on hold stays in the queue.
  *
  * @throws PacemakerError (conflict) if Postfix or another drain is running on the node, or an SSH error if the node
  *   cannot be reached.
@@ -46,48 +65,59 @@ const systemdGraceSeconds = 30;
 export async function drainQueue(
   session: ClusterSession,
   node: string,
-  { instance, seconds, tell, signal }: DrainOptions,
+  { instance, seconds, releasesHold, tell, signal }: DrainOptions,
 ): Promise<DrainResult> {
   const member = await findNode(session, node);
   const before = await readQueue(session, member, instance);
-  const alreadyRunningError = postfixRunningError(node, instance, before);
-  if (before.runs) throw alreadyRunningError;
-  const startedAtSeconds = Math.floor(Date.now() / 1000);
-  const startOutput = await runDrainScript(member, "start", startDrainScript(instance, seconds + systemdGraceSeconds));
-  const startReport = parseDrainOutput(startOutput);
-  if (startReport.words.has("runs")) throw alreadyRunningError;
-  if (startReport.words.has("busy"))
-    throw new PacemakerError(
-      "conflict",
-      `${node}: another drain is already running on this node. It stops automatically. Run "systemctl status ${drainUnit(instance)}" on the node to see its status.`,
-      member.host.address,
-    );
+  if (before.isDraining) throw drainRunningError(member, instance);
+  if (before.runs) throw postfixRunningError(node, instance, before);
+  const needed = await readDrainServices(member, instance, before);
+  const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
+  const startSeconds = 2 * serviceStartSeconds * services.length;
+  const startScript = startDrainScript(instance, startSeconds + seconds + systemdGraceSeconds, services, releasesHold);
+  const startReport = parseDrainOutput(await runDrainScript(member, "start", startScript, startSeconds));
+  if (startReport.words.has("runs")) throw postfixRunningError(node, instance, before);
+  if (startReport.words.has("busy")) throw drainRunningError(member, instance);
+  if (startReport.obstacle) throw obstacleError(member, startReport.obstacle);
+  const { position, copies } = startReport;
   let endedBy: DrainResult["endedBy"];
   let waitError: unknown;
   try {
-    endedBy = await waitForDeliveryAttempts(session, member, { instance, seconds, tell, signal });
+    endedBy = await waitForDeliveryAttempts(session, member, position, { instance, seconds, tell, signal });
   } catch (error) {
     waitError = error;
   }
-  const endOutput = await runDrainScript(member, "end", endDrainScript(instance, startedAtSeconds - 60));
+  const endOutput = await runDrainScript(member, "end", endDrainScript(instance, position, copies));
   if (waitError) throw waitError;
   const endReport = parseDrainOutput(endOutput);
   return {
-    ...{ node, folder: before.folder },
+    node,
     ...countDrained(startReport, endReport),
     before: toQueueCounts(before),
     after: toQueueCounts(await readQueue(session, member, instance)),
     ...(endReport.words.has("ended") ? { endedBy: "postfix" } : endedBy && { endedBy }),
+    isTakenOver: endReport.words.has("runs"),
+    services: copies,
+    reasons: endReport.ids.size > 0 ? [...endReport.milterErrors, ...endReport.reasons] : [],
   };
+}
+
+/** Reads the node's own copy of the CIB, because a drain must also work without quorum and without Pacemaker. */
+async function readDrainServices(member: ClusterNode, instance: string, { folder }: QueueStatus): Promise<string[]> {
+  const file = "/var/lib/pacemaker/cib/cib.xml";
+  const xml = await runDrainScript(member, "read the CIB", `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`);
+  if (xml.trim() === "") return [];
+  return findDrainServices(parseToolOutput(member, "the CIB", xml, parseCib), member.node, instance, folder);
 }
 
 /**
  * Waits until Postfix has tried every message, which means that the active and incoming queues are empty in two
- * consecutive polls. Returns the reason if the wait ends before that.
+ * consecutive polls, apart from mail that a milter has postponed. Returns the reason if the wait ends before that.
  */
 async function waitForDeliveryAttempts(
   session: ClusterSession,
   member: ClusterNode,
+  position: LogPosition,
   { instance, seconds, tell, signal }: DrainOptions,
 ): Promise<DrainResult["endedBy"]> {
   let emptyPolls = 0;
@@ -96,9 +126,12 @@ async function waitForDeliveryAttempts(
     // Postfix has only just started, so the queue is first read after one pause.
     if (!isFirstRound) {
       const queue = await readQueue(session, member, instance);
-      if (!queue.runs) return "postfix";
+      const { words, postponed } = parseDrainOutput(
+        await runDrainScript(member, "report its progress", drainProgressScript(instance, position)),
+      );
+      if (!queue.runs || words.has("ended")) return "postfix";
       tell(queue);
-      emptyPolls = queue.active + queue.incoming === 0 ? emptyPolls + 1 : 0;
+      emptyPolls = queue.active === 0 && queue.incoming <= postponed ? emptyPolls + 1 : 0;
       if (emptyPolls === 2) break;
     }
     isFirstRound = false;
@@ -106,6 +139,30 @@ async function waitForDeliveryAttempts(
     if (round.isPast(seconds)) return "time";
   }
   return undefined;
+}
+
+function drainRunningError({ node, host }: ClusterNode, instance: string): PacemakerError {
+  return new PacemakerError(
+    "conflict",
+    `${node}: another drain is already running on this node. It stops automatically. Run "systemctl status ${drainUnit(instance)}" on the node to see its status.`,
+    host.address,
+  );
+}
+
+function obstacleError(
+  { node, host }: ClusterNode,
+  { kind, unit }: NonNullable<DrainOutput["obstacle"]>,
+): PacemakerError {
+  const reasons = {
+    bus: `Postfix needs ${unit}, which has a D-Bus name and so cannot run in a temporary unit.`,
+    needs: `a service that Postfix needs depends on ${unit}, which is stopped. Add it to "requires", or start it on the node if the cluster does not manage it.`,
+    failed: `its temporary unit did not start. Run "journalctl -u '${unit}'" on the node to see why.`,
+  };
+  return new PacemakerError(
+    "cluster",
+    `${node}: the drain cannot run, because ${reasons[kind]} The mail stays queued, and is also delivered when the cluster runs Postfix on ${node}.`,
+    host.address,
+  );
 }
 
 function postfixRunningError(node: string, instance: string, { folder }: QueueStatus): PacemakerError {
@@ -119,10 +176,14 @@ function postfixRunningError(node: string, instance: string, { folder }: QueueSt
 /**
  * Runs a drain script as root, and returns its output.
  *
- * @param step the verb for the error message: "start" or "end"
+ * @param step the verb for the error message, such as "start" or "end"
  */
-async function runDrainScript(member: ClusterNode, step: string, stdin: string): Promise<string> {
-  const result = await member.host.exec(["/bin/sh", "-s"], { stdin, rights: "root", timeoutSeconds: 60 });
+async function runDrainScript(member: ClusterNode, step: string, stdin: string, extraSeconds = 0): Promise<string> {
+  const result = await member.host.exec(["/bin/sh", "-s"], {
+    stdin,
+    rights: "root",
+    timeoutSeconds: 60 + extraSeconds,
+  });
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",

@@ -101,6 +101,11 @@ export async function readQueuesOf(
 export const isSameHost = (left: string, right: string): boolean =>
   left === right || left.startsWith(`${right}.`) || right.startsWith(`${left}.`);
 
+/** Returns a node's queue. If Pacemaker is down there, it is listed under the host name instead of the node name. */
+export function queueOfNode({ found }: Queues, node: string): QueueStatus | undefined {
+  return found.get(node) ?? [...found].find(([host]) => isSameHost(host, node))?.[1];
+}
+
 /**
  * Returns the node behind a connection attempt, or undefined if it failed. A host that answers but has no working
  * Pacemaker is returned under its host name, because it may have queued mail too.

@@ -2,6 +2,8 @@
  * Detects stranded mail: messages that are queued on a node where Postfix does not run, or would not run after a
  * change.
  */
+import type { Connection } from "../../common/connection";
+import { quoteArgv } from "../../ssh/quote";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { shortUnitName } from "../../model/unit";
@@ -42,8 +44,17 @@ export async function warnOfMailLeftBehind(session: ClusterSession, resource: st
       session.reporter.warn(
         resource,
         `leaves mail queued on ${node}, where Postfix is not running: ${describeQueue(queue)}. ` +
-          `Run "${formatDrainCommand(node, instance)}" to deliver it.`,
+          `Run "${formatDrainCommand(node, instance)}" to deliver it. If the stack no longer has a connection, as after a destroy, ` +
+          `run "${formatDrainCommand(node, instance)} ${formatHostOptions(session.connection)}", which uses your ssh agent and known_hosts.`,
       );
+}
+
+function formatHostOptions({ hosts, port = 22, user = "root" }: Connection): string {
+  return quoteArgv([
+    ...hosts.flatMap((host) => ["--host", host]),
+    ...(port === 22 ? [] : ["--port", String(port)]),
+    ...(user === "root" ? [] : ["--user", user]),
+  ]);
 }
 
 /**
@@ -51,6 +62,7 @@ export async function warnOfMailLeftBehind(session: ClusterSession, resource: st
  *
  * @param unit the systemd unit that will no longer run. Units other than Postfix are not checked.
  * @param isAffected selects the nodes on which the unit will no longer run. Defaults to all nodes.
+ * @param outcome the last sentences of the error, which say what has been changed so far
  * @throws PacemakerError (conflict) with the nodes, their queues and the remedy, or (rights) if the login user may not
  *   read a queue.
  */
@@ -60,6 +72,7 @@ export async function assertNoMailStranded(
   unit: string,
   strandedMail: StrandedMail | undefined,
   isAffected: (node: string) => boolean = () => true,
+  outcome = "Nothing was changed.",
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || strandedMail === "leave") return;
@@ -69,7 +82,7 @@ export async function assertNoMailStranded(
     throw new PacemakerError(
       "rights",
       `${resource}: could not check whether mail would be stranded: ${forbidden.error.message} ` +
-        `Or set strandedMail to "leave" and run "pulumi up" first. Nothing was changed.`,
+        `Or set strandedMail to "leave" and run "pulumi up" first. ${outcome}`,
       forbidden.address,
     );
   const stranded = [...found].filter(([node, queue]) => isAffected(node) && countQueuedMessages(queue) > 0);
@@ -79,7 +92,7 @@ export async function assertNoMailStranded(
       `${resource}: queued mail would be left with no Postfix to deliver it: ` +
         stranded.map(([node, queue]) => `${node} has ${describeQueue(queue)}`).join("; ") +
         `. ${formatDeliveryRemedy(instance, stranded)} Or, to leave it in the queue, set strandedMail to "leave" and run "pulumi up" first. ` +
-        `Nothing was changed.`,
+        outcome,
     );
   const unread = unknown.filter(({ node }) => node === undefined || isAffected(node));
   if (unread.length > 0)
@@ -102,12 +115,16 @@ function formatDeliveryRemedy(instance: string, stranded: readonly (readonly [st
       ? `run "${formatCommand(folder, "postqueue -f")}" on ${node} and wait until "${formatCommand(folder, "postqueue -p")}" shows an empty queue`
       : `run "${formatDrainCommand(node, instance)}"`,
   );
-  const [, queueWithHeldMail] = stranded.find(([, { hold }]) => hold > 0) ?? [];
+  const releases = stranded
+    .filter(([, { hold }]) => hold > 0)
+    .map(([node, { runs, folder }]) =>
+      runs
+        ? `"${formatCommand(folder, "postsuper -H ALL")}" on ${node}`
+        : `"${formatDrainCommand(node, instance)} --release-hold"`,
+    );
   return (
     `To deliver it first, ${steps.join("; ")}.` +
-    (queueWithHeldMail
-      ? ` Mail on hold is not delivered until you run "${formatCommand(queueWithHeldMail.folder, "postsuper -H ALL")}".`
-      : "")
+    (releases.length > 0 ? ` Mail on hold is not delivered until you run ${releases.join(" and ")}.` : "")
   );
 }
 

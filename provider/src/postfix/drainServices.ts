@@ -1,0 +1,55 @@
+/** Finds out from the CIB which services a drain has to run besides Postfix, and whether it may run at all. */
+import { PacemakerError } from "../common/errors";
+import { managedIpAddress } from "../model/addresses";
+import type { Cib, Primitive } from "../model/cib";
+import { findRequiredServices } from "../model/hotStandby";
+import { fullUnitName } from "../model/unit";
+import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit, shortInstanceName } from "./instance";
+
+const unitOf = ({ agent }: Primitive): string | undefined => /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
+
+const instanceOf = (primitive: Primitive): string | undefined => postfixInstanceOfUnit(unitOf(primitive) ?? "");
+
+/**
+ * Returns the systemd services that the cluster starts before this Postfix instance, in start order.
+ *
+ * @param folder the instance's configuration directory
+ * @throws PacemakerError (conflict) if a drain on the node would endanger the cluster, or could not run those services.
+ */
+export function findDrainServices(cib: Cib, node: string, instance: string, folder: string): string[] {
+  const refusal = ({ id }: Primitive, reason: string): PacemakerError =>
+    new PacemakerError(
+      "conflict",
+      `${node}: this node cannot be drained, because ${reason}. To deliver the mail, let the cluster run ${id} on ${node}. Nothing was changed.`,
+    );
+  const primitives = [...cib.primitives.values()];
+  const probed = primitives.find(
+    ({ agent, options }) =>
+      ["ocf:heartbeat:postfix", "lsb:postfix"].includes(agent) &&
+      (options.config_dir || postfixConfigFolder(defaultPostfixInstance)).replace(/\/+$/, "") === folder,
+  );
+  if (probed)
+    throw refusal(
+      probed,
+      `a probe by ${probed.agent} would find Postfix active on two nodes, and Pacemaker would stop it on both`,
+    );
+  const postfix = primitives.find((one) => shortInstanceName(instanceOf(one) ?? "") === shortInstanceName(instance));
+  if (!postfix) return [];
+
+  const members = cib.groups.get(postfix.group ?? "")?.members;
+  const earlier = (members?.slice(0, members.indexOf(postfix.id)) ?? findRequiredServices(cib, postfix.id))
+    .flatMap((id) => cib.primitives.get(id) ?? [])
+    .filter((one) => managedIpAddress(one) === undefined && instanceOf(one) === undefined);
+  const isService = (one: Primitive): boolean =>
+    unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
+  const services = earlier.filter(isService);
+  // Such a member may be the storage of the services after it, which must not run without it.
+  const other = earlier.find((one) => !isService(one));
+  const dependent = other && earlier.slice(earlier.indexOf(other)).find(isService);
+  if (dependent)
+    throw refusal(
+      postfix,
+      `Postfix needs ${dependent.id}, which starts after ${other.id} (${other.agent}), and a drain can run only systemd services`,
+    );
+  return services.map((one) => fullUnitName(unitOf(one)!));
+}
