@@ -91,6 +91,8 @@ async function setting(
       }
       if (options.stdin?.includes("RemainAfterExit") && isWrapped) return { code: 0, stdout: wrapper, stderr: "" };
       if (options.stdin?.includes("DropInPaths")) return { code: 0, stdout: dropIns, stderr: "" };
+      if (options.stdin?.includes("on_fail_of_report"))
+        return { code: 0, stdout: onFail === undefined ? "no\n" : "yes\n", stderr: "" };
       const stdout = answers[program];
       return stdout === undefined ? undefined : { code: 0, stdout, stderr: "" };
     };
@@ -220,6 +222,18 @@ test("refuses a kill if on-fail=fence is an operation default, and stop-node if 
   await assert.rejects(fatal.run("kill"), /on-fail=fence: that would power/);
   const locked = await setting(t, { ...all, fenced: "property set shutdown-lock=true" });
   await assert.rejects(locked.run("stop-node"), /shutdown-lock is true/);
+});
+
+test("refuses a kill whose report may fence the node, or is left to a slow monitor", async (t) => {
+  const dropIns = "/etc/systemd/system/postfix.service.d/pulumi-pacemaker-smtp_service.conf";
+  for (const [interval, reason] of [
+    ["5s", /\(the operation asyncmon\) has on-fail=fence/],
+    ["10min", /runs every 600 s/],
+  ] as const) {
+    const fenced = `resource update smtp_service op monitor interval=${interval} on-fail=restart`;
+    const { run } = await setting(t, { nodes: 3, policy: "stop", onFail: "fence", dropIns, fenced });
+    await assert.rejects(run("kill"), reason);
+  }
 });
 
 test("refuses to evacuate a node that runs another resource which cannot run elsewhere", async (t) => {

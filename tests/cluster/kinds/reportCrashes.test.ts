@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startNode, stopNode, waitMissed, waitOnline } from "../../../lab";
+import { onFailShellFunction } from "../../../provider/src/pcs/onFail";
 import {
   eventually,
   failedWith,
@@ -45,6 +46,43 @@ onLab(oneSuite("bookworm"), "reportCrashes of a plain resource", (lab) => {
   const files = () => filesOnNodes(lab(), "app-*");
   const sh = (node: string, script: string) => onNode(lab(), node, "sh", "-ec", script);
 
+  test("the nodes tell when a report would get another on-fail than the monitor, or would fence", async () => {
+    const pair = (value: string) => `<nvpair name="on-fail" value="${value}"/>`;
+    const set = (value: string, rule = "") =>
+      `<meta_attributes>${rule && `<rule>${rule}</rule>`}${pair(value)}</meta_attributes>`;
+    const op = (name: string, value: string) => `<op name="${name}" on-fail="${value}"/>`;
+    const only = (name: string) => `<op_expression name="${name}"/>`;
+    const cases: [operations: string, defaults: string, differsAndFences: string][] = [
+      ["", "", "no no"],
+      [op("monitor", "restart") + op("stop", "fence"), "", "no no"],
+      [op("monitor", "standby"), "", "yes no"],
+      [`<op name="monitor">${set("block")}</op>`, "", "yes no"],
+      [op("monitor", "standby"), set("standby"), "no no"],
+      [op("monitor", "standby"), set("standby", '<rsc_expression class="ocf"/>'), "yes no"],
+      ["", set("fence"), "no yes"],
+      [op("monitor", "restart"), set("fence"), "yes yes"],
+      [op("asyncmon", "restart"), set("fence"), "no no"],
+      [op("asyncmon", "fence"), "", "no yes"],
+      ["", set("fence", only("stop")), "no no"],
+      ["", set("fence", only("monitor")), "yes no"],
+      [op("monitor", "restart"), set("fence", only("monitor")), "no no"],
+      ["", set("fence", only("asyncmon")), "yes yes"],
+    ];
+    for (const [operations, defaults, expected] of cases) {
+      const cib = `<cib validate-with="none"><configuration><resources>
+        <primitive id="other"><operations>${op("monitor", "fence")}</operations></primitive>
+        <clone><primitive id="app"><operations>${operations}</operations></primitive></clone>
+        </resources><op_defaults>${defaults}</op_defaults></configuration><status/></cib>`;
+      const answers = await sh(
+        "node-01",
+        `${onFailShellFunction()}
+        export CIB_file=$(mktemp); trap 'rm "$CIB_file"' EXIT; echo '${cib}' >"$CIB_file"
+        echo $(on_fail_of_report app differs) $(on_fail_of_report app fences)`,
+      );
+      assert.equal(answers.trim(), expected, operations + defaults);
+    }
+  });
+
   test("reports only unrequested exits of a managed service, and updates its drop-in on every node", async (t) => {
     const loggedReports = await watchReports(lab());
     t.after(() => onEveryNode(lab(), removeUnits));
@@ -80,6 +118,17 @@ onLab(oneSuite("bookworm"), "reportCrashes of a plain resource", (lab) => {
     await settle();
     assert.equal(await loggedReports(active), 0);
     assert.equal(await loggedReports(passive), 0);
+
+    // A report would not get the monitor's on-fail, until the command in the warning has been run.
+    await sh(active, "pcs resource update app op monitor interval=3600s on-fail=standby");
+    await settle();
+    await end(active, "KILL");
+    assert.equal(await loggedReports(active), 0);
+    await sh(active, "systemctl start app-one");
+    const { output } = succeeded(await project.refresh());
+    const [remedy] = /pcs resource op add [^"]+/.exec(output) ?? assert.fail(output);
+    await sh(active, remedy);
+    await settle();
 
     await sh(active, "kill -HUP $(systemctl show --value -p MainPID app-one)");
     await eventually("a report", async () => (await hasReportedFailure(lab(), "app")) || undefined);

@@ -24,6 +24,8 @@ import {
   type Project,
 } from "../harness";
 import { all } from "../harness/xml";
+import { ours } from "../postfix/command";
+import { sh, waitForResults } from "../postfix/stack";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {
@@ -37,6 +39,7 @@ import {
   type Recording,
 } from "./golden/recording";
 import { byId, processOf, values } from "./observe";
+import { Operations } from "./operations";
 
 /** A project with the stored program, into which the stored state is imported. */
 async function importStack(
@@ -127,7 +130,28 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   assert.equal(await banner(lab), "220 node-01.lab.example recorded");
   const project = await importStack(t, lab, recording, { credentials, ownProcesses: true });
 
-  await t.test("preview, up and refresh change nothing", async () => {
+  await t.test("adopt recognizes the released health check", async () => {
+    const { stdout, stderr } = await ours(lab, ["adopt"]);
+    assert.match(stdout, /healthCheck: \{\}/, stderr);
+  });
+
+  await t.test("the agent and the script of the crash report are replaced, and nothing restarts", async () => {
+    const before = await activity(lab, recording);
+    const operations = await Operations.watch(lab);
+    const { steps } = succeeded(await project.up(["--refresh"]));
+    assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), [
+      "update smtp-smtp_check_agent",
+      "update smtp_service",
+    ]);
+    await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
+    // The new agent has to publish the result again.
+    await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
+    await waitForResults(lab, { "node-01": "passed" });
+    assert.deepEqual(await operations.words(), []);
+    assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+  });
+
+  await t.test("after that, preview, up and refresh change nothing", async () => {
     await assertNothingChanges(project, recording);
     // A refresh records differences of a Cluster in its outputs, which Pulumi does not count as a change.
     const cluster = (await project.resources(true)).find(({ type }) => type.endsWith(":Cluster"))!;

@@ -18,8 +18,11 @@ import {
 } from "../harness";
 import { Operations } from "../life/operations";
 import {
+  addressLeaves,
+  addressNode,
   blockCheck,
   checkGivesUp,
+  checkLog,
   drill,
   everywhere,
   freshLabForChecks,
@@ -160,6 +163,26 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
     const done = await operations.words();
     assert.deepEqual(done.slice(0, 3), [`stop smtp_ip ${from}`, `start smtp_ip ${to}`, `stop smtp_service ${from}`]);
     await isHealthy();
+  });
+
+  await t.test("the address returns to a preferred node only after the check has passed there", async (t) => {
+    const node = await addressNode(lab);
+    await sh(lab, node, `pcs constraint location add preferred smtp_ip ${node} 50`);
+    t.after(() => sh(lab, node, `${unblockCheck}; pcs constraint delete preferred`));
+    await sh(lab, node, blockCheck);
+    await addressLeaves(lab, node);
+    await eventually("the stop of Postfix", async () => (await masters(lab))[node] === "" || undefined, 60);
+
+    const operations = await Operations.watch(lab);
+    // The cleanup has the same effect as the expiry of the failure.
+    await sh(lab, node, `crm_resource --wait; crm_resource --cleanup --resource smtp_service --node ${node}`);
+    const goal = (await checkLog(lab, node)).length + 2;
+    await eventually("two failed dialogues", async () => (await checkLog(lab, node)).length >= goal || undefined, 60);
+    assert.deepEqual(await operations.words(), [`start smtp_service ${node}`]);
+
+    await sh(lab, node, unblockCheck);
+    await isHealthy();
+    await eventually(`the address on ${node}`, async () => (await servesHot(lab)) === node || undefined, 60);
   });
 
   await t.test("each message that is accepted around a network cut is in exactly one mailbox or queue", async (t) => {

@@ -1,6 +1,7 @@
 /** Builds the systemd drop-in and the script that notify Pacemaker as soon as a service exits. */
 import type { DesiredFile } from "../../model/files";
 import { fullUnitName } from "../../model/unit";
+import { onFailShellFunction } from "../../pcs/onFail";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { readNodeScript } from "../../common/nodeScripts";
 
@@ -40,7 +41,7 @@ export function crashReportFiles(resource: string, unit: string): DesiredFile[] 
   return [
     {
       path: `${dropInFolder(unit)}/${script}`,
-      content: `${header}\n${readNodeScript(__dirname, "report.sh")}`,
+      content: `${header}\n${onFailShellFunction()}\n${readNodeScript(__dirname, "report.sh")}`,
       ...access,
     },
     { path: dropInPath(resource, unit), content: `${dropIn.join("\n")}\n`, ...access },

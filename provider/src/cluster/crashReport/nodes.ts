@@ -1,6 +1,7 @@
 /** Compares, installs and removes the files of `reportCrashes` on every node. */
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName } from "../../model/unit";
+import { onFailCommand } from "../../pcs/onFail";
 import { isFilesPlanEmpty, planFiles, type FilesPlan } from "../../plan/files";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { inspectFilesOnAllNodes, type FilesNode } from "../files/inspect";
@@ -27,6 +28,8 @@ export interface CrashReportNodePlan {
   readonly at: FilesNode;
   readonly files: FilesPlan;
   readonly mainProcess: MainProcess;
+  /** Whether the script would not report a crash, because the report may get another `on-fail` than the monitor. */
+  readonly hasOtherOnFail: boolean;
   /** Whether Postfix is reloaded on this node. */
   readonly reloads: boolean;
   /** The dropped units that have files on this node. */
@@ -55,7 +58,7 @@ export async function planCrashReport(target: CrashReportTarget): Promise<CrashR
     folders: units.map(dropInFolder),
     texts: [],
     owners: [],
-    reports: unit === undefined ? [] : [showMainProcessCommand(unit)],
+    reports: unit === undefined ? [] : [showMainProcessCommand(unit), onFailCommand(resource, "differs")],
   });
   const planNode = (at: FilesNode): CrashReportNodePlan => {
     const { files, reports } = at.inspection;
@@ -65,6 +68,7 @@ export async function planCrashReport(target: CrashReportTarget): Promise<CrashR
       at,
       files: planFiles({ files: desiredFiles, builds: [] }, Object.fromEntries(observedFiles)),
       mainProcess,
+      hasOtherOnFail: reports[1]?.words.trim() === "yes",
       reloads: mainProcess === "after-reload" && isRegistered && at.nodesRunning(resource).includes(at.node),
       dropped: dropped.filter((droppedUnit) =>
         crashReportPaths(resource, droppedUnit).some((path) => files[path]?.sha256),

@@ -1,5 +1,6 @@
 #!/bin/sh
 # systemd runs this as ExecStopPost of a unit. Its arguments are the id of the resource and the full name of the unit.
+# The installed script begins with the function of pcs/onFail.sh.
 set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 resource=$1
@@ -31,6 +32,12 @@ printf '%s\n' "$status" | resource=$resource unit=${unit%.service} node=$node aw
   /<node / && started && has("name", ENVIRON["node"]) { found = 1 }
   END { exit !found }
 ' || exit 0
+
+differs=$(on_fail_of_report "$resource" differs)
+if [ "$differs" = yes ]; then
+  echo "$unit has ended. This is left to the monitor of $resource, because a report may get another on-fail."
+  exit 0
+fi
 
 echo "$unit ended without a request (${SERVICE_RESULT:-unknown}): reporting a failure of $resource to Pacemaker."
 exec crm_resource --fail --resource "$resource" --node "$node"

@@ -2,6 +2,7 @@
 import type { DrillKind, MailReport } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { wrappedInstances, parseUnit, unitProperties } from "../../model/unit";
+import { onFailCommand } from "../../pcs/onFail";
 import { instanceShellFunctions } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
 import { dropInPath } from "../../cluster/crashReport/dropIn";
@@ -75,15 +76,25 @@ export async function hasMainProcess(node: ClusterNode, { unit }: DrillTarget): 
   return stdout.trim() !== "0";
 }
 
-/** Whether systemd on the active node has loaded the drop-in of `reportCrashes`, which `healthCheck` turns on. */
-export async function hasCrashReport(session: ClusterSession, { node, service, unit }: DrillTarget): Promise<boolean> {
-  if (service === undefined || unit === undefined) return false;
+/**
+ * Returns whether systemd on the active node has loaded the drop-in of `reportCrashes`, which `healthCheck` turns on,
+ * and whether that would report a crash. The `on-fail` of the service may leave the crash to the monitor.
+ */
+export async function inspectCrashReport(
+  session: ClusterSession,
+  { node, service, unit }: DrillTarget,
+): Promise<{ hasCrashDropIn: boolean; reportsCrashes: boolean }> {
+  const none = { hasCrashDropIn: false, reportsCrashes: false };
+  if (service === undefined || unit === undefined) return none;
+  const activeNode = await findNode(session, node);
   const { stdout } = await runDrillScript(
-    await findNode(session, node),
+    activeNode,
     "query systemd for the unit's drop-ins",
     quoteArgv([...["systemctl", "show", "--property=DropInPaths", "--value"], `${unit}.service`]),
   );
-  return stdout.includes(dropInPath(service, unit));
+  if (!stdout.includes(dropInPath(service, unit))) return none;
+  const differs = await runDrillScript(activeNode, "read on-fail", quoteArgv(onFailCommand(service, "differs")));
+  return { hasCrashDropIn: true, reportsCrashes: differs.stdout.trim() === "no" };
 }
 
 /**

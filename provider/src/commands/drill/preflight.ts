@@ -20,6 +20,8 @@ interface DrillRequest {
   /** How long the failover may take until clients are served again. */
   readonly seconds: number;
   readonly allowsUncheckedHang?: boolean;
+  /** Whether the unit has the drop-in of `reportCrashes`. */
+  readonly hasCrashDropIn?: boolean;
   /** Whether systemd notifies Pacemaker when the service's main process exits. */
   readonly reportsCrashes?: boolean | undefined;
 }
@@ -106,6 +108,13 @@ export async function assertDrillIsSafe(
   if (isServiceFault(kind) && status.fencing && fencesOnFailure)
     refuse(
       `fencing is on, and the monitor of ${target.service} has on-fail=fence: that would power ${target.node} off`,
+    );
+  // The files of an earlier version of this package report a failure regardless of its on-fail.
+  const mayReport = kind === "kill" ? request.hasCrashDropIn : kind === "hang" && target.healthCheck?.settings.isHot;
+  const reportOnFail = operations.find(({ name }) => name === "asyncmon")?.attributes["on-fail"] ?? defaultOnFail(cib);
+  if (mayReport && status.fencing && reportOnFail === "fence")
+    refuse(
+      `fencing is on, and a reported failure of ${target.service} (the operation asyncmon) has on-fail=fence: that could power ${target.node} off`,
     );
   if (kind === "cut" && status.fencing)
     refuse(`fencing is on, and would power ${target.node} off; to test fencing, unplug the node's network cable`);

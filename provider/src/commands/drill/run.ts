@@ -11,7 +11,7 @@ import { cleanUpResource } from "../../cluster/cleanUp";
 import { startDrillClient, type DrillClient, type DrillClientOptions } from "./client";
 import { awaitIdleScript, endFaultScript, injectFaultScript } from "./fault";
 import {
-  hasCrashReport,
+  inspectCrashReport,
   hasMainProcess,
   readFailoverLog,
   assertUnitIsNotWrapper,
@@ -59,15 +59,15 @@ export async function performDrill(
 ): Promise<{ report: DrillReport; probes: readonly ClientProbe[] }> {
   const { kind, port, greets, signal } = options;
   const { target, observation } = await findDrillTarget(session, options.group);
-  const reportsCrashes = kind === "kill" ? await hasCrashReport(session, target) : undefined;
-  await assertDrillIsSafe(target, observation, { ...options, reportsCrashes });
+  const crashReport = kind === "kill" ? await inspectCrashReport(session, target) : undefined;
+  await assertDrillIsSafe(target, observation, { ...options, ...crashReport });
   const faultNode = await findNode(session, target.node);
   if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
   const bounds = {
     monitorIntervalMs: target.monitorIntervalMs,
     ...parseCorosyncTimeouts((await runDrillScript(faultNode, "read corosync's settings", "corosync-cmapctl")).stdout),
     hasMainProcess: await hasMainProcess(faultNode, target),
-    reportsCrashes,
+    reportsCrashes: crashReport?.reportsCrashes,
     healthCheck: target.healthCheck?.isRunning ? target.healthCheck.settings : undefined,
   };
   const drillId = `drill-${randomBytes(6).toString("hex")}`;

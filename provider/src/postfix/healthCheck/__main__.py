@@ -5,7 +5,7 @@ Its monitor never fails because of Postfix. It publishes the result as a transie
     passed   Postfix has answered on this node.
     failing  A dialogue has failed, and the next attempts are under way.
     failed   All attempts have failed. This node is no candidate for a move.
-    banned   The same, and a location rule keeps the address off this node. This is used in cold standby only.
+    banned   The same, and a location rule keeps the address off this node.
 """
 
 import os
@@ -16,13 +16,14 @@ from pathlib import Path
 from typing import Optional
 
 import cluster
+import companions
+from memory import Memory, remove
 from probe import probe
 
 OCF_SUCCESS = 0
 OCF_ERR_UNIMPLEMENTED = 3
 OCF_NOT_RUNNING = 7
 
-BAN_SECONDS = 600
 # How much longer than usual another node may take to publish its next result.
 SLOW_NODE_SECONDS = 20
 POLL_SECONDS = 0.2
@@ -68,29 +69,46 @@ class HealthCheck:
         self.node = option("CRM_meta_on_node")
         self.service = option("service")
         self.address = option("address")
-        # This file is as old as the ban. It has content once the check has passed on another node.
-        self.ban_file = state_folder / f"{check}.ban"
+        self.memory = Memory(check, state_folder)
         self.status = cluster.Status(check, self.service)
 
     def monitor(self, interval: float) -> None:
         timeout = float(option("timeout"))
         started = time.monotonic()
         for attempt in range(1, int(option("failures")) + 1):
-            if self.node not in self.status.running:
+            if not self.may_probe():
                 return self.while_idle()
             problem = probe(option("ip"), int(option("port")), timeout)
             if problem is None:
+                self.memory.record_pass()
                 return self.publish("passed")
             syslog.syslog(syslog.LOG_WARNING, f"the SMTP dialogue with {self.service} failed: {problem}")
+            if self.status.is_cloned and self.result() == "banned":
+                # The address has left already, and another restart would not help.
+                self.refresh_at(time.monotonic())
+                return self.while_idle()
             # A refused connection fails at once. The attempts must not all fall into one short restart.
             self.refresh_at(started + attempt * timeout)
             if attempt == 1 and self.node in self.status.running:
                 self.announce_failure()
         if self.status.is_cloned:
             self.await_other_nodes(time.monotonic() + interval + timeout + SLOW_NODE_SECONDS)
-        if self.node not in self.status.running:
+        if not self.may_probe():
             return self.while_idle()
         return self.leave_node()
+
+    def may_probe(self) -> bool:
+        """Whether Postfix runs on this node, and the check waits for none of the resources that run with it."""
+        status, node = self.status, self.node
+        is_running = node in status.running
+        others = companions.find(status.cib, self.service) if is_running else set()
+        unready = {one for one in others if not companions.is_ready(status, one, node)}
+        # A start has its own timeout, so the limit of the wait does not apply to it.
+        starting = {one for one in unready if companions.is_starting(status, one, node)}
+        awaited = self.memory.wait_for(unready) | starting
+        if awaited:
+            syslog.syslog(syslog.LOG_INFO, f"the check of {self.service} waits for {', '.join(sorted(awaited))}")
+        return is_running and not awaited
 
     def announce_failure(self) -> None:
         """Deletes the other nodes' "passed", which may be older than the fault. A healthy node sets it again."""
@@ -109,47 +127,68 @@ class HealthCheck:
                 return
             self.refresh_at(time.monotonic() + POLL_SECONDS)
 
-    def leave_node(self) -> None:
-        """Has Pacemaker take the service from this node, but only if another node can serve clients."""
+    def has_better_node(self) -> bool:
         status = self.status
         untried = {node for node in status.nodes if status.results.get(node) not in ("failed", "banned")}
         candidates = (status.passing() if status.is_cloned else untried) - {self.node}
-        if not candidates or not cluster.would_serve(self.address, self.service, status.nodes - candidates):
+        return bool(candidates) and cluster.would_serve(self.address, self.service, status.nodes - candidates)
+
+    def leave_node(self) -> None:
+        """Has Pacemaker take the address from this node, but only if another node can serve clients."""
+        if not self.has_better_node():
             syslog.syslog(syslog.LOG_ERR, f"{self.service} stays on this node: no other node is better")
             self.publish("failed")
-        elif status.is_cloned:
+            return
+        self.ban()
+        if self.status.is_cloned:
+            self.request_recovery()
+
+    def ban(self) -> None:
+        self.memory.begin_ban()
+        end = "until the check passes" if self.status.is_cloned else f"for {self.memory.ban_seconds() // 60} minutes"
+        syslog.syslog(syslog.LOG_ERR, f"banning {self.address} from this node {end}")
+        self.publish("banned")
+
+    def request_recovery(self) -> None:
+        """Reports the service as failed, unless Pacemaker would respond in a way that nobody has asked for."""
+        refusal = f"{self.service} is not reported as failed: the on-fail of the operation asyncmon"
+        if cluster.on_fail_of_report(self.service, "fences"):
+            syslog.syslog(syslog.LOG_ERR, f"{refusal} may fence this node")
+        elif cluster.on_fail_of_report(self.service, "differs"):
+            syslog.syslog(syslog.LOG_ERR, f"{refusal} may differ from that of the monitor")
+        else:
             syslog.syslog(syslog.LOG_ERR, f"reporting {self.service} as failed on this node")
             cluster.report_failure(self.service, self.node)
-            self.publish("failed")
-        else:
-            syslog.syslog(syslog.LOG_ERR, f"moving {self.service} away from this node")
-            self.ban_file.write_text("")
-            self.publish("banned")
 
     def while_idle(self) -> None:
         """Forgets the last result. A failure is kept until the check passes elsewhere, so each node is tried once."""
-        if self.result() == "banned":
-            self.review_ban()
+        if self.status.is_cloned and self.result() in ("failed", "banned"):
+            self.review_hot_failure()
+        elif self.result() == "banned":
+            self.review_cold_ban()
         elif self.result() != "failed" or self.status.passing():
             self.publish(None)
 
-    def review_ban(self) -> None:
+    def review_hot_failure(self) -> None:
+        """Keeps this node banned while another node can serve clients. Only a dialogue that passes ends the failure."""
+        if self.result() == "failed":
+            if self.has_better_node():
+                self.ban()
+        elif not cluster.would_serve(self.address, self.service, []):
+            syslog.syslog(syslog.LOG_NOTICE, f"{self.address} may run on this node again: no other node can serve")
+            self.publish("failed")
+
+    def review_cold_ban(self) -> None:
         """Lifts the ban when it has expired, or when the other nodes can no longer serve clients."""
-        if not self.ban_file.exists():
-            self.ban_file.write_text("")
-        ban = self.ban_file.stat()
-        has_passed_elsewhere = ban.st_size > 0 or bool(self.status.passing())
+        has_expired = self.memory.has_ban_expired()
+        if self.status.passing():
+            self.memory.record_pass_elsewhere()
         is_failing_elsewhere = any(self.status.results.get(node) == "failed" for node in self.status.running)
-        if (
-            time.time() - ban.st_mtime > BAN_SECONDS
-            or is_failing_elsewhere
-            or not cluster.would_serve(self.address, self.service, [])
-        ):
+        if has_expired or is_failing_elsewhere or not cluster.would_serve(self.address, self.service, []):
             syslog.syslog(syslog.LOG_NOTICE, f"{self.service} may run on this node again")
-            self.publish(None if has_passed_elsewhere else "failed")
-        elif has_passed_elsewhere and ban.st_size == 0:
-            self.ban_file.write_text("passed elsewhere")
-            os.utime(str(self.ban_file), (ban.st_atime, ban.st_mtime))
+            self.publish(None if self.memory.has_passed_elsewhere() else "failed")
+            if has_expired:
+                self.memory.record_expiry()
 
     def refresh_at(self, moment: float) -> None:
         time.sleep(max(0.0, moment - time.monotonic()))
@@ -183,9 +222,8 @@ def act(action: str, check: str) -> int:
     interval = int(os.environ.get("OCF_RESKEY_CRM_meta_interval", "0")) / 1000
     try:
         if action == "stop":
-            for file in (started_file, state_folder / f"{check}.ban"):
-                if file.exists():
-                    file.unlink()
+            remove(started_file)
+            Memory(check, state_folder).clear()
             cluster.publish(check, option("CRM_meta_on_node"), None)
         elif interval > 0:
             HealthCheck(check, state_folder).monitor(interval)

@@ -1,11 +1,12 @@
 /** The files of a health check's OCF agent, as they are installed on the nodes. */
 import { posix } from "node:path";
 import { ocfProviderName } from "../../model/healthCheck";
+import { onFailShellFunction } from "../../pcs/onFail";
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 
 const libraryRoot = `/usr/lib/ocf/lib/${ocfProviderName}`;
-const modules = ["__main__.py", "cluster.py", "probe.py"];
+const modules = ["__main__.py", "cluster.py", "companions.py", "memory.py", "probe.py"];
 
 export interface AgentFiles {
   readonly folders: string[];
@@ -31,6 +32,7 @@ export function healthCheckAgentFiles(checkId: string): AgentFiles {
       ...Object.fromEntries(
         modules.map((name) => [`${libraryFolder}/${name}`, { content: readNodeScript(__dirname, name), mode: "0644" }]),
       ),
+      [`${libraryFolder}/onFail.sh`]: { content: onFailShellFunction(), mode: "0644" },
       [agentPath]: { content: launcher, mode: "0755" },
     },
   };

@@ -14,13 +14,14 @@ def run(argv: List[str], cib_file: Optional[str] = None) -> bytes:
     return subprocess.check_output(argv, env=environment, timeout=COMMAND_TIMEOUT_SECONDS)
 
 
+def elements_of(status: ElementTree.Element, resource: str) -> List[ElementTree.Element]:
+    """The elements of a resource. The id of a clone instance may end in a colon and a number."""
+    return [one for one in status.iter("resource") if one.get("id", "").partition(":")[0] == resource]
+
+
 def instances(status: ElementTree.Element, resource: str) -> List[ElementTree.Element]:
-    """The elements of a resource that is started. The id of a clone instance may end in a colon and a number."""
-    return [
-        one
-        for one in status.iter("resource")
-        if one.get("id", "").partition(":")[0] == resource and one.get("role") == "Started"
-    ]
+    """The elements of a resource that is started."""
+    return [one for one in elements_of(status, resource) if one.get("role") == "Started"]
 
 
 def nodes_of(elements: Iterable[ElementTree.Element]) -> Set[str]:
@@ -28,10 +29,12 @@ def nodes_of(elements: Iterable[ElementTree.Element]) -> Set[str]:
 
 
 class Status:
-    """The state of a service and of its check on all nodes, from one call of crm_mon."""
+    """The state of a service and of its check on all nodes."""
 
     def __init__(self, check: str, service: str) -> None:
         root = ElementTree.fromstring(run(["crm_mon", "--output-as=xml", "--exclude=fencing,operations,bans"]))
+        self.root = root
+        self.cib = ElementTree.fromstring(run(["cibadmin", "--query"]))
         self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
         # The nodes where the service is up, and where Pacemaker is neither acting on it nor told to leave it alone.
         self.running = nodes_of(
@@ -41,13 +44,18 @@ class Status:
             and one.get("failed") == "false"
             and one.get("pending") not in ("Starting", "Stopping")
         )
-        self.is_cloned = any(instances(clone, service) for clone in root.iter("clone"))
+        self.is_cloned = any(one.get("id") == service for one in self.cib.findall(".//clone//primitive"))
+        online = {node.get("name") for node in root.findall("nodes/node[@online='true']")}
+        # crm_mon hides the attributes whose names begin like one of Pacemaker's own, such as "standby".
         self.results: Dict[str, str] = {
-            node.get("name", ""): attribute.get("value", "")
-            for node in root.findall("node_attributes/node")
-            for attribute in node.findall("attribute")
-            if attribute.get("name") == check
+            node.get("uname", ""): attribute.get("value", "")
+            for node in self.cib.findall("status/node_state")
+            for attribute in node.findall("transient_attributes/instance_attributes/nvpair")
+            if attribute.get("name") == check and attribute.get("value") and node.get("uname") in online
         }
+
+    def on_node(self, resource: str, node: str) -> List[ElementTree.Element]:
+        return [one for one in elements_of(self.root, resource) if node in nodes_of([one])]
 
     def passing(self) -> Set[str]:
         return {node for node in self.running if self.results.get(node) == "passed"}
@@ -56,6 +64,12 @@ class Status:
 def publish(check: str, node: str, result: Optional[str]) -> None:
     """Sets the check's transient attribute on a node, or deletes it."""
     run(["attrd_updater", "--name", check, "--node", node] + (["--update", result] if result else ["--delete"]))
+
+
+def on_fail_of_report(service: str, question: str) -> bool:
+    """Answers a question of onFail.sh, which is installed beside this file."""
+    library = os.path.join(os.path.dirname(__file__), "onFail.sh")
+    return run(["sh", "-c", '. "$0" && on_fail_of_report "$@"', library, service, question]).strip() == b"yes"
 
 
 def report_failure(service: str, node: str) -> None:

@@ -109,9 +109,21 @@ export async function checkCrashReport(
       `systemd does not know the main process of ${fullUnitName(unit)} on ${withUnknownMainProcess}, so a crash is reported only when all its ` +
         `processes have ended. Set PIDFile in the unit.`,
     );
+  warnOfOtherOnFail(plan, warn);
   const assertAllowed = limitRolloutDisruption(resource, inputs.maxDisruption, resource);
   for (const { at, reloads } of plan.nodes) if (reloads) assertAllowed(at, { argv: [["systemctl", "reload", unit]] });
   return plan;
+}
+
+/** Warns if the nodes would not report a failure. They decide that at each failure, because `on-fail` can change. */
+function warnOfOtherOnFail({ resource, nodes }: CrashReportPlan, warn: Warn): void {
+  if (!nodes.some((node) => node.hasOtherOnFail)) return;
+  warn(
+    resource,
+    `failures are not reported at once, because Pacemaker would apply the on-fail of the operation defaults and not that of the ` +
+      `monitor. The next monitor finds a crash, and a health check only moves the address. To have failures reported, run ` +
+      `"pcs resource op add ${resource} asyncmon interval=0s on-fail=restart", with the on-fail that you want.`,
+  );
 }
 
 /** Returns the names of the nodes that pass the test, sorted and separated by commas. */
@@ -249,6 +261,7 @@ export async function readCrashReport(session: ClusterSession, state: ServiceSta
     );
     return {};
   }
+  warnOfOtherOnFail(plan, session.reporter.warnOnce);
   const drift: NonNullable<CrashReportState["drift"]> = {};
   for (const nodePlan of plan.nodes.filter(needsInstall)) {
     const { node } = nodePlan.at;

@@ -1,0 +1,78 @@
+"""What the health check remembers on its node between two monitors. A stop of the check or a reboot clears it."""
+
+import json
+import os
+import time
+from pathlib import Path
+from typing import Dict, Set
+
+FIRST_BAN_SECONDS = 600
+# How long the check must pass on a node before its earlier bans are forgotten.
+RECOVERY_SECONDS = 600
+# How long a resource that stays down can suspend the check.
+MAX_WAIT_SECONDS = 120
+
+
+def age(file: Path) -> float:
+    """The seconds since the file was written. A missing file is created."""
+    if not file.exists():
+        file.touch()
+    return time.time() - file.stat().st_mtime
+
+
+def remove(*files: Path) -> None:
+    for file in files:
+        if file.exists():
+            file.unlink()
+
+
+class Memory:
+    def __init__(self, check: str, folder: Path) -> None:
+        # This file is as old as the ban. It has content once the check has passed on another node.
+        self.ban = folder / f"{check}.ban"
+        # This file has a line for each ban that has expired.
+        self.expired = folder / f"{check}.expired"
+        # This file is as old as the first dialogue that passed after the last ban.
+        self.recovery = folder / f"{check}.recovery"
+        # This file has the time since which the check has waited for each resource.
+        self.waits = folder / f"{check}.waits"
+
+    def clear(self) -> None:
+        remove(self.ban, self.expired, self.recovery, self.waits)
+
+    def begin_ban(self) -> None:
+        self.ban.write_text("")
+        remove(self.recovery)
+
+    def ban_seconds(self) -> int:
+        """Each ban that has expired doubles the next one. A ban that an operator or a drill has lifted does not."""
+        return FIRST_BAN_SECONDS << (self.expired.read_text().count("\n") if self.expired.exists() else 0)
+
+    def has_ban_expired(self) -> bool:
+        return age(self.ban) > self.ban_seconds()
+
+    def record_expiry(self) -> None:
+        with self.expired.open("a") as file:
+            file.write("expired\n")
+
+    def has_passed_elsewhere(self) -> bool:
+        return self.ban.stat().st_size > 0
+
+    def record_pass_elsewhere(self) -> None:
+        ban = self.ban.stat()
+        if ban.st_size == 0:
+            self.ban.write_text("passed elsewhere")
+            os.utime(str(self.ban), (ban.st_atime, ban.st_mtime))
+
+    def record_pass(self) -> None:
+        if self.expired.exists() and age(self.recovery) > RECOVERY_SECONDS:
+            remove(self.expired, self.recovery)
+
+    def wait_for(self, resources: Set[str]) -> Set[str]:
+        """Records that exactly these resources are not ready, and returns those within the limit of the wait."""
+        now = time.monotonic()
+        before: Dict[str, float] = json.loads(self.waits.read_text() or "{}") if self.waits.exists() else {}
+        since = {resource: before.get(resource, now) for resource in resources}
+        if since != before:
+            self.waits.write_text(json.dumps(since))
+        return {resource for resource in resources if now - since[resource] < MAX_WAIT_SECONDS}

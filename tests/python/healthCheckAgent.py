@@ -1,0 +1,91 @@
+"""Runs the monitor of the health check on the node "a" of a simulated cluster, once for each step on standard input.
+
+healthCheckAgent.test.ts describes the steps. The argument is the folder of the agent.
+"""
+
+import json
+import os
+import runpy
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any, Dict, List, Optional
+from unittest.mock import patch
+
+
+class World:
+    def __init__(self) -> None:
+        self.facts: Dict[str, Any] = {}
+        self.events: List[str] = []
+        self.now = 1000.0
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds
+
+    def probe(self, *_: object) -> Optional[str]:
+        self.events.append("probe")
+        self.facts.update(self.facts.pop("afterProbe", {}))
+        return None if self.facts["answers"] else "timed out"
+
+    def attributes(self, template: str) -> str:
+        facts = self.facts
+        return "".join(template.format(node, facts["check"], facts[node]) for node in "ab" if facts[node])
+
+    def status(self) -> str:
+        resource = '<resource id="{}" resource_agent="systemd:u" role="{}" managed="true" failed="false">{}</resource>'
+        resources = "".join(resource.format("mx", "Started", f'<node name="{node}"/>') for node in self.facts["runsOn"])
+        role = self.facts["dovecot"]
+        resources += resource.format("dovecot", role, "" if role == "Stopped" else '<node name="a"/>')
+        parent = "clone" if "<clone" in self.facts["configuration"] else "group"
+        attributes = self.attributes('<node name="{}"><attribute name="{}" value="{}"/></node>')
+        shown = "" if self.facts["check"].startswith("standby") else attributes
+        return f"""<r><nodes><node name="a" online="true"/><node name="b" online="true"/></nodes>
+            <{parent}>{resources}</{parent}><node_attributes>{shown}</node_attributes></r>"""
+
+    def cib(self) -> str:
+        states = self.attributes("""<node_state uname="{}"><transient_attributes><instance_attributes>
+            <nvpair name="{}" value="{}"/></instance_attributes></transient_attributes></node_state>""")
+        return f"<cib><configuration>{self.facts['configuration']}</configuration><status>{states}</status></cib>"
+
+    def run(self, argv: List[str]) -> bytes:
+        # A result that is deleted on "b" is published again at once.
+        if argv[0] == "attrd_updater" and argv[4] == "a":
+            self.facts["a"] = None if argv[-1] == "--delete" else argv[-1]
+            self.events.append(self.facts["a"] or "cleared")
+        if argv[0] == "crm_resource":
+            self.events.append("report")
+        since = int((self.now - self.facts["unitSeconds"]) * 1e6)
+        outputs = {
+            "crm_mon": self.status(),
+            "cibadmin": self.cib(),
+            "systemctl": f"ActiveState={self.facts['unit']}\nActiveEnterTimestampMonotonic={since}\n",
+            "sh": "yes\n" if argv[-1] == self.facts.get("onFail") else "no\n",
+        }
+        return outputs.get(argv[0], "").encode()
+
+
+def main(folder: Path) -> None:
+    sys.path.insert(0, sys.argv[1])
+    world = World()
+    patch("cluster.run", world.run).start()
+    patch("cluster.would_serve", lambda *_: world.facts["othersCanServe"]).start()
+    patch("probe.probe", world.probe).start()
+    patch("time.sleep", world.sleep).start()
+    patch("time.monotonic", lambda: world.now).start()
+    patch("syslog.syslog").start()
+    options = dict(CRM_meta_on_node="a", service="mx", address="ip", ip="::1", port="25", timeout="1", failures="2")
+    os.environ.update({"OCF_RESKEY_" + name: value for name, value in options.items()})
+    agent = runpy.run_path(os.path.join(sys.argv[1], "__main__.py"))
+    for step in json.load(sys.stdin):
+        world.facts.update(step)
+        world.events.clear()
+        seconds = 60 * step.get("minutes", 0)
+        world.sleep(seconds)
+        for file in folder.iterdir():
+            os.utime(str(file), (0, file.stat().st_mtime - seconds))
+        agent["HealthCheck"](world.facts["check"], folder).monitor(1)
+        print(" ".join(world.events))
+
+
+with tempfile.TemporaryDirectory() as temporary:
+    main(Path(temporary))

@@ -1,0 +1,136 @@
+/** The decisions of the health check's agent, on Python 3.6 and on the node "a" of a simulated cluster. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { test } from "node:test";
+import { ensurePython36 } from "../../scripts/testing/python36";
+import { needsPython36 } from "./node";
+
+const folder = join(__dirname, "../../provider/src/postfix/healthCheck");
+
+const primitive = (id: string): string => `<primitive id="${id}"/>`;
+const group = (...ids: string[]): string =>
+  `<resources><group id="g">${ids.map(primitive).join("")}</group></resources>`;
+const clones = `<resources>${["dovecot", "mx"].map((id) => `<clone id="${id}-clone">${primitive(id)}</clone>`).join("")}</resources>`;
+const colocation = `<constraints><rsc_colocation rsc="mx-clone" with-rsc="dovecot-clone" score="INFINITY"/></constraints>`;
+
+const initialFacts = {
+  check: "smtp_check",
+  configuration: group("mx"),
+  /** The nodes that run Postfix. */
+  runsOn: "a",
+  /** The results of the two nodes. */
+  a: "",
+  b: "",
+  answers: true,
+  othersCanServe: true,
+  /** Dovecot's role in Pacemaker, its state in systemd, and the time since its start. */
+  dovecot: "Started",
+  unit: "active",
+  unitSeconds: 100,
+  /** The question about on-fail whose answer is "yes". */
+  onFail: "",
+};
+
+type Facts = Partial<typeof initialFacts>;
+
+/** What changes before a monitor, and what the monitor then does. `minutes` is the time since the previous monitor. */
+type Step = [changes: Facts & { minutes?: number; afterProbe?: Facts }, events: string];
+
+function scenario(title: string, facts: Facts, ...steps: Step[]): void {
+  test(title, needsPython36, async () => {
+    const [first, ...later] = steps.map(([changes]) => changes);
+    const input = JSON.stringify([{ ...initialFacts, ...facts, ...first }, ...later]);
+    const argv = ["-B", join(__dirname, "healthCheckAgent.py"), folder];
+    const output = execFileSync(await ensurePython36(console.log), argv, { input, encoding: "utf8" });
+    assert.deepEqual(
+      output.split("\n").slice(0, -1),
+      steps.map(([, events]) => events),
+    );
+  });
+}
+
+const hot = { configuration: clones, runsOn: "ab", b: "passed", answers: false };
+const banned = "probe failing probe banned";
+
+scenario(
+  "hot: a node is banned until the check passes there, and Postfix is restarted once",
+  hot,
+  [{}, `${banned} report`],
+  [{ runsOn: "b" }, ""],
+  [{ runsOn: "ab", minutes: 60 }, "probe"],
+  [{ b: "failed" }, "probe"],
+  [{ answers: true }, "probe passed"],
+);
+
+scenario(
+  "hot: the ban is lifted only for as long as no other node can serve",
+  { ...hot, a: "banned" },
+  [{ runsOn: "a", b: "", othersCanServe: false }, "probe failed"],
+  [{ runsOn: "" }, ""],
+  [{ runsOn: "b", b: "passed", othersCanServe: true }, "banned"],
+);
+
+for (const onFail of ["fences", "differs"])
+  scenario(`hot: only the address moves if the on-fail of a report ${onFail}`, hot, [{ onFail }, banned]);
+
+const coldFailure: Step = [{ runsOn: "a", b: "", answers: false }, banned];
+const coldBan = (minutes: number): Step[] => [
+  coldFailure,
+  [{ runsOn: "b", b: "passed", minutes: minutes - 1 }, ""],
+  [{ minutes: 2 }, "cleared"],
+];
+const coldPass: Step = [{ runsOn: "a", b: "", answers: true }, "probe passed"];
+
+scenario(
+  "cold: each ban is twice as long, until the check has passed for ten minutes",
+  {},
+  ...coldBan(10),
+  ...coldBan(20),
+  coldPass,
+  ...coldBan(40),
+  coldPass,
+  [{ minutes: 11 }, "probe"],
+  ...coldBan(10),
+);
+
+scenario(
+  "cold: a ban that an operator lifts does not count",
+  {},
+  coldFailure,
+  [{ a: "", runsOn: "b" }, ""],
+  ...coldBan(10),
+);
+
+scenario("a ban ends also if crm_mon hides the attribute", { check: "standby-mx_check" }, ...coldBan(10));
+
+for (const [place, configuration] of [
+  ["an earlier member", group("dovecot", "mx")],
+  ["a later member", group("mx", "dovecot")],
+  ["a colocated clone", clones + colocation],
+] as const)
+  scenario(
+    `no dialogue while ${place} is not ready`,
+    { configuration },
+    [{ dovecot: "Stopped" }, ""],
+    [{ dovecot: "Starting" }, ""],
+    [{ dovecot: "Started", unitSeconds: 1 }, ""],
+    [{ unitSeconds: 11 }, "probe passed"],
+    [{ unit: "failed" }, "cleared"],
+    [{ unit: "active", answers: false, afterProbe: { unit: "failed" } }, "probe failing"],
+  );
+
+scenario(
+  "a member that stays stopped does not turn the check off",
+  { configuration: group("mx", "dovecot") },
+  [{ dovecot: "Stopped" }, ""],
+  [{ minutes: 3 }, "probe passed"],
+  [{}, "probe"],
+  [{ dovecot: "Starting" }, "cleared"],
+  [{ dovecot: "Stopped" }, "probe passed"],
+);
+
+scenario("an unrelated resource does not delay the check", { configuration: clones }, [
+  { dovecot: "Stopped" },
+  "probe passed",
+]);
