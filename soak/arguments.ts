@@ -33,15 +33,15 @@ properties   makes random configurations, has the package work on ours in each, 
 preview      changes a random program at random, after an operator has changed the cluster, and compares what
              "npx pulumi-pacemaker preview" predicts with what Pacemaker then does. Both chaos and preview check in Pacemaker's
              log that no resource starts where the programs forbid it
-mail         has swaks send to the address of a stack, cold and then hot, through one failover of each kind, and looks where
-             each message is: accepted ones must be in exactly one mailbox or queue
+mail         submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
+             message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
   --rounds N     how many (100)
   --from K       the first round: with --rounds 1, that one alone is played again (1)
   --suite NAME   bookworm or trixie (bookworm; preview, mail: both)
-  --messages N   mail: how many at least are sent to each stack (500)
+  --messages N   mail: how many at least are sent through each fault (200)
   --path PATH    properties: only what fast-check printed with a failure
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
@@ -60,7 +60,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
       rounds: { type: "string", default: "100" },
       from: { type: "string", default: "1" },
       suite: { type: "string" },
-      messages: { type: "string", default: "500" },
+      messages: { type: "string", default: "200" },
       fault: { type: "string", multiple: true },
       quick: { type: "boolean", default: false },
       lab: { type: "string" },

@@ -17,7 +17,7 @@ import { endRunning } from "../tests/cluster/harness/pulumi";
 import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
-import { columns, faults, mailThroughFailovers, row, standbys } from "./mail/run";
+import { columns, mailThroughFailovers, row, standbys } from "./mail/run";
 import { tally } from "./preview/verdict";
 import { holds, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
@@ -134,11 +134,12 @@ async function mailRuns(lab: Lab, options: SoakOptions): Promise<number> {
   let code = 0;
   for (const standby of standbys) {
     await labReset(lab);
-    const run = await mailThroughFailovers(lab, { standby, faults, messages: options.messages }, say);
-    mailRows.push(row(lab.suite, run));
+    const runs = await mailThroughFailovers(lab, { standby, messages: options.messages }, say);
+    mailRows.push(...runs.map((run) => row(lab.suite, run)));
     console.log(formatTable(columns, mailRows));
-    for (const line of run.verdict.wrong) console.log(line);
-    if (run.verdict.wrong.length > 0) code = 1;
+    const wrong = runs.flatMap(({ verdict }) => verdict.wrong);
+    for (const line of wrong) console.log(line);
+    if (wrong.length > 0) code = 1;
   }
   return code;
 }

@@ -1,20 +1,21 @@
 /** Where the messages are: by Postfix's own postcat and in the mailboxes, on every node. */
 import { onEveryNode, onNode, eventually } from "../../tests/cluster/harness";
 import type { Lab } from "../../lab";
+import { traceOf } from "./headers";
 import type { Place } from "./ledger";
 import { recipient } from "./sender";
 
 const mailbox = `/var/mail/${recipient.split("@")[0]}`;
 
-/** The queue id and the Message-ID in the headers, a line each: of what lies in the queues, then of what was delivered. */
+/** Prints each message after a line that says where it is: first those in the queues, then the delivered ones. */
 const script = `
 cd /var/spool/postfix
-find incoming active deferred hold maildrop -type f -printf '%f\\n' | while read -r id; do
-  postcat -hq "$id" | grep -i '^message-id:' | sed "s/^[^:]*:/queue $id/"
+find incoming active deferred hold maildrop -type f | while read -r file; do
+  echo '=== queue'
+  # A session that was cut off leaves an incomplete file, which Postfix has not marked as executable.
+  [ ! -x "$file" ] || postcat -h "$file"
 done
-if [ -e ${mailbox} ]; then
-  awk '/^From / { id = "unknown" NR } / with E?SMTP[A-Z]* id / { id = $NF } tolower($1) == "message-id:" { print "mailbox", id, $2 }' ${mailbox}
-fi
+[ ! -e ${mailbox} ] || sed 's/^From .*/=== mailbox/' ${mailbox}
 `;
 
 /** Has the cluster stop Postfix everywhere, so that nothing is on its way, and looks at each node. */
@@ -35,10 +36,10 @@ export async function takeCensus(lab: Lab, resource: string): Promise<Place[]> {
   );
   const printed = await onEveryNode(lab, script);
   return Object.entries(printed).flatMap(([node, text]) =>
-    [...text.matchAll(/^(queue|mailbox) (\S+) +(<\S+>)$/gm)].map(([, where, queueId, messageId]) => ({
-      ...{ node, queueId: queueId!, messageId: messageId! },
-      where: where as Place["where"],
-    })),
+    text.split(/^=== /m).flatMap((message): Place[] => {
+      const trace = traceOf(message);
+      return trace ? [{ ...trace, node, where: message.startsWith("queue") ? "queue" : "mailbox" }] : [];
+    }),
   );
 }
 

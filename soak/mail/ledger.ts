@@ -1,4 +1,5 @@
 /** What was sent, where it was found, and what follows: text and data in, data out. */
+import type { Trace } from "./headers";
 
 /**
  * How one attempt to hand in a message ended. "unanswered": all of the message was sent, and the session broke before the answer,
@@ -13,11 +14,8 @@ export interface SentMessage {
 }
 
 /** Where a message was found: once for each copy. */
-export interface Place {
-  readonly messageId: string;
+export interface Place extends Trace {
   readonly node: string;
-  /** The id that the node's Postfix gave the message when it accepted it. */
-  readonly queueId: string;
   readonly where: "mailbox" | "queue";
 }
 
@@ -32,26 +30,26 @@ export interface Verdict {
   readonly queued: Readonly<Record<string, number>>;
   /** Messages that are there more than once: they were sent again, or Postfix was stopped while it delivered them. */
   readonly twice: number;
+  /** Copies that were delivered without passing the filter. A queued one may still be on its way there. */
+  readonly unfiltered: number;
+  /** Copies without a DKIM signature. */
+  readonly unsigned: number;
   /** What must not be. */
   readonly wrong: readonly string[];
 }
 
-/** How an attempt ended, by what swaks printed: "->" and "~>" are its own lines, "<-", "<~", "<**" and "<~*" the server's. */
-export function outcomeOf(transcript: string): AttemptOutcome {
-  const lines = transcript.split("\n");
-  const end = lines.findIndex((line) => /^ (-|~)> \.$/.test(line));
-  if (end < 0) return "not taken";
-  const answer = lines.slice(end + 1).find((line) => /^<\S+ +\d{3}/.test(line));
-  if (answer === undefined) return "unanswered";
-  return / 2\d\d/.test(answer) ? "accepted" : "not taken";
+/** What must have happened to every message. */
+export interface Expected {
+  readonly filtered?: boolean;
+  readonly signed?: boolean;
 }
 
 /**
  * A message that was accepted is in exactly one place. It may be in more where a session broke after all of it had been sent, and
- * only once for each such session. Copies with the same queue id on one node count as one: Postfix delivers a message before it
- * deletes the queue file, and may be stopped in between.
+ * only once for each such session. Copies with the same queue id on one node count as one: Postfix delivers a message, or hands
+ * it to the filter, before it deletes the queue file, and may be stopped in between.
  */
-export function judge(messages: readonly SentMessage[], places: readonly Place[]): Verdict {
+export function judge(messages: readonly SentMessage[], places: readonly Place[], expected: Expected = {}): Verdict {
   const ids = new Set(messages.map(({ messageId }) => messageId));
   const ours = places.filter(({ messageId }) => ids.has(messageId));
   const found = new Map<string, Place[]>();
@@ -71,6 +69,11 @@ export function judge(messages: readonly SentMessage[], places: readonly Place[]
       );
     if (copies.length > 1) twice += 1;
   }
+  const unfiltered = ours.filter(({ where, isFiltered }) => where === "mailbox" && !isFiltered);
+  const unsigned = ours.filter(({ isSigned }) => !isSigned);
+  if (expected.filtered)
+    wrong.push(...unfiltered.map(({ messageId, node }) => `${messageId} was delivered unfiltered on ${node}`));
+  if (expected.signed) wrong.push(...unsigned.map(({ messageId, node }) => `${messageId} is unsigned on ${node}`));
   const attempts = messages.flatMap((message) => message.attempts);
   return {
     sent: messages.length,
@@ -79,6 +82,8 @@ export function judge(messages: readonly SentMessage[], places: readonly Place[]
     unanswered: count(attempts, "unanswered"),
     delivered: byNode(ours, "mailbox"),
     queued: byNode(ours, "queue"),
+    unfiltered: unfiltered.length,
+    unsigned: unsigned.length,
     ...{ twice, wrong },
   };
 }

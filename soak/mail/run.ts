@@ -1,110 +1,93 @@
-/** Messages through failovers: none that was accepted is lost, and none is there twice but for a session that was reset. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+/** Sends mail through examples/mail-gateway during failovers, and checks that it is kept, filtered and signed. */
 import type { Lab } from "../../lab";
-import { eventually, makeProject, succeeded } from "../../tests/cluster/harness";
-import { ours } from "../../tests/cluster/postfix/command";
+import { exampleProject } from "../../tests/cluster/examples/life";
+import { login, mailGatewaySettings } from "../../tests/cluster/examples/mailGatewaySettings";
+import { eventually, succeeded } from "../../tests/cluster/harness";
 import { Cleanup } from "../chaos/run";
 import { emptyMailboxes, takeCensus } from "./census";
-import { judge, type Verdict } from "./ledger";
+import { causeFault, faults, type Fault } from "./faults";
+import { judge, type SentMessage, type Verdict } from "./ledger";
 import { startSender } from "./sender";
-
-export const faults = ["standby", "kill", "hang", "stop-node", "cut"] as const;
-export type Fault = (typeof faults)[number];
 
 export const standbys = ["cold", "hot"] as const;
 export type Standby = (typeof standbys)[number];
 
 export interface MailOptions {
   readonly standby: Standby;
-  /** The failovers, one after the other, as `npx pulumi-pacemaker drill` makes them. */
-  readonly faults: readonly Fault[];
-  /** At least so many are sent. */
+  /** At least this many are sent through each fault. */
   readonly messages: number;
 }
 
-export interface MailRun extends MailOptions {
+export interface MailRun {
+  readonly standby: Standby;
+  readonly fault: Fault;
   readonly verdict: Verdict;
-  /** The outage of each failover, in milliseconds. */
-  readonly outages: readonly number[];
 }
 
 /** What runs in the cluster, and with it stops everywhere. */
 const resources = { cold: "smtp-stack", hot: "smtp_service-clone" };
 
-/**
- * Brings up the stack with its health check, has swaks send to its address while the failovers are made, stops Postfix everywhere and looks where
- * each message is. One is delivered each second on a node, so that each failover meets mail in the queue.
- */
+/** Deploys the example once, submits mail through each fault, stops Postfix everywhere and looks at each message. */
 export async function mailThroughFailovers(
   lab: Lab,
-  options: MailOptions,
+  { standby, messages }: MailOptions,
   say: (line: string) => void,
-): Promise<MailRun> {
-  const { standby, faults, messages } = options;
+): Promise<MailRun[]> {
   const cleanup = new Cleanup();
   try {
-    const postfix = {
-      main: {
-        mydestination: "$myhostname, lab.example, localhost",
-        local_destination_rate_delay: "1s",
-        // Debian 13 does not set it.
-        smtpd_tls_security_level: "may",
-      },
-      tls: certificate(),
-    };
-    const project = await makeProject(cleanup.context, lab, {
-      program:
-        `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, healthCheck: {}, ` +
-        `standby: "${standby}", postfix: ${JSON.stringify(postfix)} });`,
-      name: `mail-${standby}`,
-    });
+    // With the default action, Postfix refuses mail while the milter is down. That would hide a wrong order of starts.
+    const settings = mailGatewaySettings(lab, { standby, milterDefaultAction: "accept" });
+    const project = await exampleProject(cleanup.context, lab, settings);
     await emptyMailboxes(lab);
-    succeeded(await project.up());
-    const sender = startSender(lab, `${standby}-${Date.now().toString(36)}`);
-    const enough = (count: number) =>
-      eventually(`${count} messages to be accepted`, () => (sender.accepted() >= count ? true : undefined), 600);
-    const outages: number[] = [];
-    for (const [index, fault] of faults.entries()) {
-      await enough((messages / (faults.length + 1)) * (index + 1));
-      const before = sender.accepted();
-      const run = await ours(lab, ["drill", "--json", "--kind", fault]);
-      if (run.code !== 0) throw new Error(`the drill "${fault}" failed: ${run.stderr}`);
-      const { outageMs } = JSON.parse(run.stdout) as { outageMs: number };
-      outages.push(outageMs);
-      say(
-        `${lab.suite}, ${standby}, ${fault}: ${outageMs} ms without a banner, ${sender.accepted() - before} messages accepted meanwhile`,
-      );
+    succeeded(await project.up([], { timeoutSeconds: 600 }));
+    say(`${lab.suite}, ${standby}: the gateway is up`);
+    const batches: { fault: Fault; sent: SentMessage[] }[] = [];
+    for (const fault of faults) {
+      const sent = await sendThrough(lab, fault, messages);
+      batches.push({ fault, sent });
+      say(`${lab.suite}, ${standby}, ${fault}: ${sent.length} messages were sent`);
     }
-    await enough(messages);
-    const sent = await sender.finish();
     const places = await takeCensus(lab, resources[standby]);
-    return { ...options, verdict: judge(sent, places), outages };
+    return batches.map(({ fault, sent }) => ({
+      standby,
+      fault,
+      verdict: judge(sent, places, { filtered: true, signed: fault !== "kill-milter" }),
+    }));
   } finally {
     await cleanup.run();
   }
 }
 
-/** A key and a certificate, made for tests. */
-function certificate(): { key: string; cert: string } {
-  const text = (what: string): string =>
-    readFileSync(join(__dirname, "../../tests/outcome/fixtures", `mail.${what}.pem`), "utf8");
-  return { key: text("key"), cert: text("cert") };
+/** Sends without a break. At least a tenth of the messages is accepted before the fault, and a tenth after its end. */
+async function sendThrough(lab: Lab, fault: Fault, messages: number): Promise<SentMessage[]> {
+  const sender = startSender(lab, `${fault}-${Date.now().toString(36)}`, login);
+  const accepted = (count: number): Promise<true> =>
+    eventually(`${count} messages to be accepted`, () => sender.accepted() >= count || undefined, 60 + count);
+  const tenth = Math.ceil(messages / 10);
+  try {
+    await accepted(tenth);
+    await causeFault(lab, fault);
+    await accepted(Math.max(messages, sender.accepted() + tenth));
+  } catch (error) {
+    await sender.finish();
+    throw error;
+  }
+  return sender.finish();
 }
 
 /** The run, in a line of a table. */
-export function row(suite: string, { standby, faults, verdict }: MailRun) {
+export function row(suite: string, { standby, fault, verdict }: MailRun): string[] {
   const sum = (counts: Readonly<Record<string, number>>): number =>
     Object.values(counts).reduce((all, one) => all + one, 0);
-  const { sent, accepted, again, unanswered, twice, wrong } = verdict;
+  const { sent, accepted, again, unanswered, twice, unfiltered, unsigned, wrong } = verdict;
   return [
-    ...[suite, standby, faults.join(", ")],
+    ...[suite, standby, fault],
     ...[sent, accepted, again, unanswered],
-    ...[sum(verdict.delivered), sum(verdict.queued), twice, wrong.length],
+    ...[sum(verdict.delivered), sum(verdict.queued), twice, unfiltered, unsigned, wrong.length],
   ].map(String);
 }
 
 export const columns = [
-  ...["Debian", "standby", "failovers", "sent", "accepted", "sent again"],
-  ...["reset before the answer", "delivered", "in a queue", "twice", "wrong"],
+  ...["Debian", "standby", "fault", "sent", "accepted", "sent again"],
+  ...["reset before the answer", "delivered", "in a queue", "twice", "unfiltered", "unsigned", "wrong"],
 ];

@@ -1,10 +1,13 @@
-/** Debian's swaks, which sends one message after the other to the lab's address, from outside of the nodes. */
+/** Sends one message after the other to the lab's address, from outside of the nodes, with Python's smtplib. */
 import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inNamespace, basePath, type Lab } from "../../lab";
-import { outcomeOf, type AttemptOutcome, type SentMessage } from "./ledger";
+import type { AttemptOutcome, SentMessage } from "./ledger";
 
-export const recipient = "operator@lab.example";
+export const recipient = "operator@localhost";
 
 /** Sessions at the same time. */
 const workers = 2;
@@ -19,23 +22,34 @@ export interface Sender {
   finish(): Promise<SentMessage[]>;
 }
 
+export interface Login {
+  /** The user's name is also the address in the From header. */
+  readonly user: string;
+  readonly password: string;
+}
+
 /** How long a message that nobody takes is sent again once no further ones are begun, in milliseconds. */
 const timeoutMs = 120_000;
 
-/** @param run stands in each Message-ID */
-export function startSender(lab: Lab, run: string): Sender {
+/**
+ * @param run stands in each Message-ID
+ * @param login if it is given, messages are submitted on port 587 instead of port 25
+ */
+export function startSender(lab: Lab, run: string, login?: Login): Sender {
   const messages: { messageId: string; attempts: AttemptOutcome[] }[] = [];
   let end = Infinity;
   const work = async (): Promise<void> => {
+    const client = startClient(lab, login);
     while (end === Infinity) {
       const messageId = `<${run}-${messages.length}@soak.lab.example>`;
       const message = { messageId, attempts: [] as AttemptOutcome[] };
       messages.push(message);
       while (!message.attempts.includes("accepted") && Date.now() < end) {
-        message.attempts.push(outcomeOf(await swaks(lab, messageId)));
+        message.attempts.push(await client.attempt(messageId));
         await sleep(pause);
       }
     }
+    client.close();
   };
   const working = Array.from({ length: workers }, work);
   return {
@@ -48,24 +62,28 @@ export function startSender(lab: Lab, run: string): Sender {
   };
 }
 
-/** The longest attempt, in milliseconds. In spite of its --timeout, swaks can wait without end for a server that has hung. */
-const attemptMs = 30_000;
+interface Client {
+  /** Sends the message in a new session, with STARTTLS. */
+  attempt(messageId: string): Promise<AttemptOutcome>;
+  close(): void;
+}
 
-/** One attempt, with STARTTLS. An empty sender: nothing comes back of what cannot be delivered. */
-async function swaks(lab: Lab, messageId: string): Promise<string> {
+/** One process makes all attempts of a worker, because starting it costs more than a message does. */
+function startClient(lab: Lab, login: Login | undefined): Client {
+  const script = readFileSync(join(__dirname, "submit.py"), "utf8");
   const [program = "", ...argv] = inNamespace(lab.namespace, [
-    ...["chroot", basePath(lab.suite), "/usr/bin/swaks"],
-    ...["--server", lab.floatingAddress, "--port", "25", "--tls"],
-    ...["--helo", "client.lab.example", "--from", "<>", "--to", recipient],
-    ...["--header", `Message-Id: ${messageId}`, "--timeout", "5s"],
+    ...["chroot", basePath(lab.suite), "/usr/bin/python3", "-IBc", script, lab.floatingAddress],
+    ...(login ? ["587", login.user, recipient, login.user, login.password] : ["25", recipient, recipient]),
   ]);
-  const child = spawn(program, argv, { stdio: ["ignore", "pipe", "pipe"], timeout: attemptMs, killSignal: "SIGKILL" });
-  let printed = "";
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding("utf8").on("data", (text: string) => (printed += text));
-  await new Promise((resolve, reject) => {
-    child.on("error", reject);
-    child.on("close", resolve);
-  });
-  return printed;
+  const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
+  const outcomes = createInterface(child.stdout)[Symbol.asyncIterator]();
+  return {
+    async attempt(messageId) {
+      child.stdin.write(`${messageId}\n`);
+      const line = await outcomes.next();
+      if (line.done) throw new Error(`submit.py ended while it was sending ${messageId}.`);
+      return line.value as AttemptOutcome;
+    },
+    close: () => child.stdin.end(),
+  };
 }

@@ -1,28 +1,29 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { judge, outcomeOf, type Place } from "../../soak/mail/ledger";
+import { traceOf } from "../../soak/mail/headers";
+import { judge, type Place } from "../../soak/mail/ledger";
 
-const sent = `=== Trying 192.0.2.25:25...
-<-  220 node-01.lab.example ESMTP Postfix
- -> STARTTLS
-<-  220 2.0.0 Ready to start TLS
-<~  250 2.1.5 Ok
- ~> DATA
-<~  354 End data with <CR><LF>.<CR><LF>
- ~> Subject: test
- ~> 
- ~> .
+describe("the headers of a message", () => {
+  const accepted = `Received: from client.lab.example (unknown [192.0.2.1])
+\tby mail.example.org (Postfix) with ESMTPSA id A1
+Message-ID: <1>
+`;
+  const added = `Received: from localhost (localhost [127.0.0.1])
+\tby mail.example.org (Postfix) with ESMTP id B2
+Received: from mail.example.org ([127.0.0.1])
+ by localhost (mail.example.org [127.0.0.1]) (amavis,
+ port 10024) with ESMTP id c3
+DKIM-Signature: v=1; a=rsa-sha256; d=example.org
 `;
 
-describe("the outcome of an attempt", () => {
-  for (const [what, text, wanted] of [
-    ["taken", `${sent}<~  250 2.0.0 Ok: queued as 1A2B\n ~> QUIT\n`, "accepted"],
-    ["refused at the end", `${sent}<~* 451 4.3.0 Error\n ~> QUIT\n`, "not taken"],
-    ["reset", `${sent}*** Remote host closed connection unexpectedly.\n`, "unanswered"],
-    ["refused before", "<-  220 x\n -> RCPT TO:<x>\n<** 450 4.1.1 no\n", "not taken"],
-    ["not connected", "*** Error connecting to 192.0.2.25:25:\n", "not taken"],
-  ] as const)
-    test(`${what}: ${wanted}`, () => assert.equal(outcomeOf(text), wanted));
+  test("show the filter, the signature and the queue id from before the filter", () => {
+    assert.deepEqual(traceOf(added + accepted), { messageId: "<1>", queueId: "A1", isSigned: true, isFiltered: true });
+  });
+
+  test("end where the body begins", () => {
+    const trace = traceOf(`${accepted}\n${added}`);
+    assert.deepEqual(trace, { messageId: "<1>", queueId: "A1", isSigned: false, isFiltered: false });
+  });
 });
 
 describe("the locations of the messages", () => {
@@ -31,6 +32,19 @@ describe("the locations of the messages", () => {
     node,
     where,
     queueId,
+    isSigned: true,
+    isFiltered: true,
+  });
+
+  test("a message must be signed when it is queued, and filtered when it is delivered", () => {
+    const wrongIn = (where: Place["where"], signed: boolean) =>
+      judge(
+        [{ messageId: "<1>", attempts: ["accepted"] }],
+        [{ ...place("<1>", "node-01", where), isSigned: false, isFiltered: false }],
+        { filtered: true, signed },
+      ).wrong;
+    assert.deepEqual(wrongIn("queue", true), ["<1> is unsigned on node-01"]);
+    assert.deepEqual(wrongIn("mailbox", false), ["<1> was delivered unfiltered on node-01"]);
   });
 
   test("a delivery that was stopped before its queue file was deleted is no fault, and a second queue file is", () => {
@@ -58,7 +72,7 @@ describe("the locations of the messages", () => {
       ],
     );
     assert.deepEqual(verdict, {
-      ...{ sent: 3, accepted: 3, again: 2, unanswered: 1, twice: 1, wrong: [] },
+      ...{ sent: 3, accepted: 3, again: 2, unanswered: 1, twice: 1, unfiltered: 0, unsigned: 0, wrong: [] },
       delivered: { "node-01": 1, "node-02": 1 },
       queued: { "node-01": 1, "node-02": 1 },
     });

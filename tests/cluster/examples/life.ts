@@ -16,11 +16,14 @@ import {
 } from "../harness";
 import { remarksOn } from "../postfix/command";
 
-export interface Example {
+export interface ExampleSettings {
   /** Below examples/. */
   folder: string;
   config: Record<string, string>;
   secrets?: Record<string, string>;
+}
+
+export interface Example extends ExampleSettings {
   /** In the order of the start: what must never be there without what comes first (`holds`). */
   watched: Watched[];
   /** What lint remarks about it, and its object: "no-fencing cluster". Default: nothing. */
@@ -41,6 +44,21 @@ export interface Broken {
   to: number;
 }
 
+/** Creates a project from the files of an example, and configures its stack. */
+export async function exampleProject(
+  test: TestContext,
+  lab: Lab,
+  { folder, config, secrets }: ExampleSettings,
+): Promise<Project> {
+  const project = await makeProject(test, lab, {
+    program: { folder: join(REPO, "examples", folder) },
+    env: { LAB: "" }, // it knows nothing but its configuration
+  });
+  const { plain, secret } = configuredConnection(lab);
+  await project.configure({ ...config, ...plain }, { ...secrets, ...secret });
+  return project;
+}
+
 /**
  * Deploys an example on a fresh lab, lints it, runs `whileUp`, and asserts that a destroy leaves nothing of it. Samplers
  * watch the order of starts and stops on every node meanwhile.
@@ -48,15 +66,10 @@ export interface Broken {
 export async function exampleLife(
   test: TestContext,
   lab: Lab,
-  { folder, config, secrets, watched, remarks = [], whileUp }: Example,
+  { watched, remarks = [], whileUp, ...settings }: Example,
 ): Promise<void> {
   const before = await configuration(lab);
-  const project = await makeProject(test, lab, {
-    program: { folder: join(REPO, "examples", folder) },
-    env: { LAB: "" }, // it knows nothing but its configuration
-  });
-  const { plain, secret } = configuredConnection(lab);
-  await project.configure({ ...config, ...plain }, { ...secrets, ...secret });
+  const project = await exampleProject(test, lab, settings);
   const watches = watched.map((one) => ({ what: one, samplers: [] as { node: string; sampler: Sampler }[] }));
   const begin = async (node: string) => {
     for (const { what, samplers } of watches) {
