@@ -6,6 +6,7 @@ import { suites, type Suite } from "../lab";
 export const parts = [
   "failover",
   "drill",
+  "requires",
   "smtp",
   "scale",
   "clusters",
@@ -48,6 +49,7 @@ results.svg and the tables of docs/measurements.md.
   --only PART      may be repeated (default: all). The figures of the other parts stay as they were
                      failover         a planned failover with timeouts of 5 s
                      drill            every kind of fault, cold and hot, with and without healthCheck (slow)
+                     requires         a planned failover with and without required services, cold and hot
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)

@@ -88,7 +88,7 @@ export async function shortTimeoutsBenchmark(lab: Lab, cleanUp: (() => void)[]):
 }
 
 /** One SmtpStack on the lab. It is changed only when other inputs are wanted, and made anew only after a failure. */
-class LabStack {
+export class LabStack {
   /** Undefined: the state of the cluster is not known. */
   private program: string | undefined;
 
@@ -166,7 +166,7 @@ function figuresOf(stack: Stack, kind: DrillKind, report: Report): Record<string
   return found;
 }
 
-async function drill(lab: Lab, kind: DrillKind, options: readonly string[]): Promise<Report> {
+export async function drill(lab: Lab, kind: DrillKind, options: readonly string[]): Promise<Report> {
   const { stdout, stderr } = await ours(lab, [...["drill", "--json", "--kind", kind], ...options]);
   // The exit code is 1 also after a report that says "no failover".
   if (stdout === "") throw new Error(`the drill "${kind}" failed: ${stderr}`);

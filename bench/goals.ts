@@ -2,6 +2,7 @@
 import { formationFigures } from "./formationFigures";
 import type { Figures } from "./measure";
 import { outageFigure, recoveryFigure } from "./outages";
+import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 /** A value that is computed from the figures; undefined where these were not measured. */
@@ -30,17 +31,41 @@ const highest = (what: string, name: string): Derived => ({
 
 const median = (what: string, name: string): Derived => ({ what, measured: (figures) => figures.median(name) });
 
-/** How much longer the outage of a killed Postfix is than that of a planned failover of the same stack. */
-const killOverPlanned = (standby: "cold" | "hot"): Derived => ({
-  what: `killed Postfix in ${standby} standby with \`healthCheck\`, seconds more than a planned failover`,
+/** The median of a figure, less the medians of the others. */
+const excess = (what: string, ...names: string[]): Derived => ({
+  what,
   measured(figures) {
-    const stack = `${standby} with healthCheck` as const;
-    const killed = figures.median(outageFigure(stack, "kill"));
-    const planned = figures.median(outageFigure(stack, "standby"));
-    if (killed === undefined || planned === undefined) return undefined;
-    return killed - planned;
+    const medians = names.flatMap((name) => figures.median(name) ?? []);
+    return medians.length === names.length ? medians.reduce((rest, one) => rest - one) : undefined;
   },
 });
+
+/** How much longer the outage of a killed Postfix is than that of a planned failover of the same stack. */
+const killOverPlanned = (standby: "cold" | "hot"): Derived =>
+  excess(
+    `killed Postfix in ${standby} standby with \`healthCheck\`, seconds more than a planned failover`,
+    outageFigure(`${standby} with healthCheck`, "kill"),
+    outageFigure(`${standby} with healthCheck`, "standby"),
+  );
+
+const { cold, hot, bySystemctl, byPacemaker } = requiresFigures;
+
+/** Each of these should be zero. The limit allows for the variation between two measurements of the same failover. */
+const requiresGoals: readonly Goal[] = [
+  excess(
+    "`requires`, cold: seconds added beyond the stops and starts by systemctl",
+    cold.with,
+    cold.without,
+    bySystemctl,
+  ),
+  excess(
+    "`requires`, cold: seconds added beyond the stops and starts by Pacemaker",
+    cold.with,
+    cold.without,
+    byPacemaker,
+  ),
+  excess("`requires`, hot: seconds added", hot.with, hot.without),
+].map((added) => ({ ...added, atMost: 0.1 }));
 
 export const ratios = {
   formation: ratio(
@@ -109,6 +134,7 @@ export const goals: readonly Goal[] = [
     ),
     atMost: 5,
   },
+  ...requiresGoals,
   { ...ratios.formation, atMost: 0.6 },
   { ...ratios.rawPatch, atMost: 2 },
   { ...ratios.manyRawPatch, atMost: 2 },

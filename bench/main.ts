@@ -13,6 +13,7 @@ import { placementBenchmarks } from "./placement";
 import { changeBenchmarks, previewBenchmarks } from "./preview";
 import { publish } from "./publish";
 import { tables } from "./report";
+import { measureRequires } from "./requires";
 import { readResults } from "./results";
 import { mostCompared, scaleBenchmarks, standingBenchmark } from "./scale";
 import { sizeBenchmarks } from "./size/measure";
@@ -66,6 +67,7 @@ const work: Record<Exclude<Part, "clusters" | "formation" | "size">, (bench: Ben
     runInterleaved([await shortTimeoutsBenchmark(lab, cleanUp)], options.rounds, figures, say),
   drill: ({ options, ...bench }) =>
     measureOutages({ ...bench, rounds: options.drillRounds, chartFile: join(options.out, "failover.svg"), say }),
+  requires: ({ options, ...bench }) => measureRequires({ ...bench, rounds: options.rounds, say }),
   writers: ({ options, lab, figures }) => measureWriters(lab, options.writerRounds, figures, say),
 };
 

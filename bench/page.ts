@@ -8,6 +8,7 @@ import { goals, ratios, sizeRatios, type Derived } from "./goals";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
+import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
@@ -45,6 +46,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
       ["corosync's defaults", "seconds"],
       [["token and consensus timeouts together", tokenFigure]],
     ),
+    requires: requiresTable(figures),
     smtp: smtpTables(figures),
     formation: formationTables(all),
     scale: scaleTables(figures),
@@ -75,6 +77,20 @@ function shortTimeoutsTable(all: FiguresBySuite): string {
         "`standby`, cold, with `timeouts` of 5 s",
         ...suites.map((suite) => medianCell(all[suite], shortTimeoutsFigure)),
       ],
+    ],
+  );
+}
+
+function requiresTable(figures: Figures): string {
+  const { cold, hot, bySystemctl, byPacemaker } = requiresFigures;
+  return mediansTable(
+    figures,
+    ["seconds", "cold", "hot"],
+    [
+      ["outage without `requires`", cold.without, hot.without],
+      ["outage with `requires`", cold.with, hot.with],
+      ["their stops and starts by systemctl", bySystemctl, undefined],
+      ["their stops and starts by Pacemaker", byPacemaker, undefined],
     ],
   );
 }

@@ -8,6 +8,7 @@ import { Figures } from "../../bench/measure";
 import { fillPage, pageFile } from "../../bench/page";
 import { filesOf, publish, publishedFigures } from "../../bench/publish";
 import { tables } from "../../bench/report";
+import { requiresFigures } from "../../bench/requiresFigures";
 import { formatResults, readResults } from "../../bench/results";
 import { suites } from "../../lab";
 
@@ -123,6 +124,19 @@ describe("the outages", () => {
     assert.equal(parseArguments(["--only", "drill"]).drillRounds, 3);
     assert.equal(parseArguments(["--rounds", "1"]).drillRounds, 1);
   });
+});
+
+test("what `requires` adds is compared with the services' times, without and with Pacemaker's waits", () => {
+  const { cold, hot, bySystemctl, byPacemaker } = requiresFigures;
+  const figures = measure(new Figures(), "requires", {
+    ...{ [cold.without]: [3], [cold.with]: [15], [bySystemctl]: [2], [byPacemaker]: [12] },
+    ...{ [hot.without]: [0.25], [hot.with]: [0.75] },
+  });
+  const { goals } = JSON.parse(formatResults(figures)) as { goals: { measured: number }[] };
+  assert.deepEqual(
+    goals.map(({ measured }) => measured),
+    [10, 0, 0.5],
+  );
 });
 
 test("a page that lacks a marker is refused", async () => {

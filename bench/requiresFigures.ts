@@ -1,0 +1,7 @@
+/** The names of the figures of the part "requires". */
+export const requiresFigures = {
+  cold: { without: "requires: cold outage without", with: "requires: cold outage with" },
+  hot: { without: "requires: hot outage without", with: "requires: hot outage with" },
+  bySystemctl: "requires: stops and starts by systemctl",
+  byPacemaker: "requires: stops and starts by Pacemaker",
+} as const;
