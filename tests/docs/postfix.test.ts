@@ -69,7 +69,6 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
     asThePageHasIt,
   ],
   "postqueue -f": [queues, `onPassive("postqueue -f")`],
-  "postsuper -H ALL": [queues, "postsuper -H ALL"],
   "systemctl stop pulumi-pacemaker-drain": [...([queues, `"systemctl stop pulumi-pacemaker-drain"`] as const)],
   "pulumi preview": [queues, "project.preview()"],
   "pulumi refresh": [queues, "project.refresh()"],

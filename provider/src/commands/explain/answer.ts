@@ -198,6 +198,8 @@ function leftoverBanRemarks({ evidence }: ClusterInspection, answers: readonly A
         const [preference] = isCloned(id) ? [] : findPreferences(evidence, subjects, node);
         return why
           .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
+          // The ban of a resource that this one must run with is reported for that resource.
+          .filter(({ subject }) => subject === id || subjects.includes(subject))
           .map((ban) => {
             if (!preference) return ban;
             const warning = `; it may move there immediately when that constraint is deleted (${preference.id} prefers it)`;
