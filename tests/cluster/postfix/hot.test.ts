@@ -169,9 +169,11 @@ test(`a hot standby with a Postfix configuration and a health check (${suite})`,
     const node = await addressNode(lab);
     await sh(lab, node, `pcs constraint location add preferred smtp_ip ${node} 50`);
     t.after(() => sh(lab, node, `${unblockCheck}; pcs constraint delete preferred`));
+    const stops = await Operations.watch(lab, ["stop"]);
     await sh(lab, node, blockCheck);
     await addressLeaves(lab, node);
-    await eventually("the stop of Postfix", async () => (await masters(lab))[node] === "" || undefined, 60);
+    const hasStopped = async () => (await stops.tasks()).includes("stop smtp_service") || undefined;
+    await eventually("the stop of Postfix", hasStopped, 60);
 
     const operations = await Operations.watch(lab);
     // The cleanup has the same effect as the expiry of the failure.
