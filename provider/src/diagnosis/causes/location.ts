@@ -259,7 +259,7 @@ export function healthBanDiagnostic(address: string, check: string, node: string
     subject: address,
     nodes: [node],
     details: [check],
-    text: `the health check ${check} has banned ${address} from ${node} for ten minutes at most, because Postfix did not answer there`,
+    text: `the health check ${check} has banned ${address} from ${node}, because Postfix did not answer there`,
     remedy: commandRemedy(`attrd_updater --name ${check} --delete --node ${node}`),
   };
 }
