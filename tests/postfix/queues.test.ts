@@ -178,12 +178,23 @@ test("a drain keeps the loopback ports of filters, and defers mail whose milter 
 });
 
 describe("the services of a drain", () => {
-  const servicesOf = (...agents: string[]): string[] => {
+  const cibOf = (...agents: string[]): string[] => {
     const fake = new FakeCluster();
     for (const [at, agent] of agents.entries()) fake.edit(`resource create r${at} ${agent}`);
     fake.edit(`resource group add mail ${agents.map((_, at) => `r${at}`).join(" ")}`);
-    return findDrainServices(parseCib(fake.cib()), "node-02", "-", "/etc/postfix");
+    return parseCib(fake.cib());
   };
+  const servicesOf = (...agents: string[]) => findDrainServices(cibOf(...agents), "node-02", "-", "/etc/postfix");
+
+  test("include a service that may not run twice only if that is asked for", () => {
+    assert.deepEqual(servicesOf("ocf:heartbeat:Filesystem", "systemd:postgresql", "systemd:postfix"), []);
+    const agents = ["systemd:redis", "systemd:rspamd", "systemd:postfix"];
+    assert.throws(() => servicesOf(...agents), /may need r0, .* add --all-services/);
+    assert.deepEqual(findDrainServices(cibOf(...agents), "node-02", "-", "/etc/postfix", true), [
+      "redis.service",
+      "rspamd.service",
+    ]);
+  });
 
   test("are those before Postfix in its group, without other instances of Postfix", () => {
     const units = ["opendkim", "postfix@out", "amavis", "postfix@-", "nginx"].map((unit) => `systemd:${unit}`);

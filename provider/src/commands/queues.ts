@@ -14,16 +14,17 @@ import { UsageError } from "./usage";
 import { formatTable } from "./format/table";
 
 export const queuesCommand = defineCommand({
-  usage: "[--json] [--instance NAME] [--drain NODE [--seconds N] [--release-hold]] [CONNECTION]",
+  usage: "[--json] [--instance NAME] [--drain NODE [--seconds N] [--release-hold] [--all-services]] [CONNECTION]",
   help: `queues shows the mail queue of each node, including nodes where Postfix is stopped.
 
   --drain NODE         deliver the mail queued on a node where Postfix is stopped.
-                       This runs Postfix there temporarily, on loopback only, with the
-                       services that the cluster starts before it. If Pacemaker starts
+                       This runs Postfix there temporarily, on loopback only, with its
+                       common milters and filters, and Dovecot. If Pacemaker starts
                        one of them there, the drain ends at once.
                        Each message is tried once; none is deleted or copied
   --seconds N          the time limit for --drain (default: 300)
   --release-hold       with --drain, also deliver the messages that are on hold
+  --all-services       with --drain, run every service that starts before Postfix
   --instance NAME      the Postfix instance (default: "-", the primary instance)
   --json               print the result as JSON
 `,
@@ -33,11 +34,14 @@ export const queuesCommand = defineCommand({
     drain: { type: "string" },
     seconds: { type: "string" },
     "release-hold": { type: "boolean" },
+    "all-services": { type: "boolean" },
     instance: { type: "string" },
   },
   run: async ({ values, output, cli }) => {
     const { drain: node, json = false, instance = "-", "release-hold": releasesHold = false } = values;
-    if (releasesHold && node === undefined) throw new UsageError("--release-hold can be used only with --drain");
+    const runsAllServices = values["all-services"] ?? false;
+    for (const flag of ["release-hold", "all-services"] as const)
+      if (values[flag] && node === undefined) throw new UsageError(`--${flag} can be used only with --drain`);
     if (!isValidInstanceName(instance))
       throw new UsageError(`--instance ${instance}: is not a valid Postfix instance name`);
     const secondsOption = values.seconds ?? "300";
@@ -45,7 +49,7 @@ export const queuesCommand = defineCommand({
     const connection = await findConnection(cli, values, { withLeavingNodes: true });
     return node === undefined
       ? printQueues(cli, connection, { instance, json }, formatConnectionOptions(values), output)
-      : drainNode(cli, connection, { node, instance, json, seconds, releasesHold }, output);
+      : drainNode(cli, connection, { node, instance, json, seconds, releasesHold, runsAllServices }, output);
   },
 });
 
@@ -115,13 +119,14 @@ interface DrainArguments extends QueuesOptions {
   readonly node: string;
   readonly seconds: number;
   readonly releasesHold: boolean;
+  readonly runsAllServices: boolean;
 }
 
 /** Delivers the mail that is queued on a node. Returns exit code 1 if any mail remains. */
 async function drainNode(
   cli: Cli,
   connection: Connection,
-  { node, instance, seconds, releasesHold, json }: DrainArguments,
+  { node, instance, seconds, releasesHold, runsAllServices, json }: DrainArguments,
   { out, err }: Output,
 ): Promise<number> {
   const result = await withInterruptSignal(err, (signal) =>
@@ -129,6 +134,7 @@ async function drainNode(
       instance,
       seconds,
       releasesHold,
+      runsAllServices,
       tell: (queue) => err(`${node}: ${countQueuedMessages(queue) > 0 ? describeQueue(queue) : "empty"}\n`),
       signal,
     }),
@@ -170,7 +176,7 @@ function formatDrainResult({
   const why = [
     "Postfix has logged:",
     ...reasons.map((reason) => `  ${reason}`),
-    `If a milter or a filter is stopped on ${node}, add it to "requires", so that the drain runs it. Start it by hand only if the cluster does not manage it.`,
+    `If a milter or a filter is stopped on ${node}, add it to "requires", so that a drain with --all-services runs it. Start it by hand only if the cluster does not manage it.`,
   ];
   return [`${node}: ${parts.join(", ")}.${end}${held}`, ...(reasons.length > 0 ? why : []), ""].join("\n");
 }

@@ -3,20 +3,32 @@ import { PacemakerError } from "../common/errors";
 import { managedIpAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
 import { findRequiredServices } from "../model/hotStandby";
-import { fullUnitName } from "../model/unit";
+import { fullUnitName, shortUnitName } from "../model/unit";
 import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit, shortInstanceName } from "./instance";
+import { unitsByRole } from "./serverUnits";
 
 const unitOf = ({ agent }: Primitive): string | undefined => /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
 
 const instanceOf = (primitive: Primitive): string | undefined => postfixInstanceOfUnit(unitOf(primitive) ?? "");
 
+const isCommonServer = (primitive: Primitive): boolean =>
+  Object.values(unitsByRole).some((pattern) => pattern.test(shortUnitName(unitOf(primitive) ?? "")));
+
 /**
  * Returns the systemd services that the cluster starts before this Postfix instance, in start order.
  *
  * @param folder the instance's configuration directory
+ * @param allowsAll whether any member of the group may run on a second node. By default only common milters, filters,
+ *   policy servers and Dovecot may, because the CIB does not tell a required service from a database before Postfix.
  * @throws PacemakerError (conflict) if a drain on the node would endanger the cluster, or could not run those services.
  */
-export function findDrainServices(cib: Cib, node: string, instance: string, folder: string): string[] {
+export function findDrainServices(
+  cib: Cib,
+  node: string,
+  instance: string,
+  folder: string,
+  allowsAll = false,
+): string[] {
   const refusal = ({ id }: Primitive, reason: string): PacemakerError =>
     new PacemakerError(
       "conflict",
@@ -43,6 +55,8 @@ export function findDrainServices(cib: Cib, node: string, instance: string, fold
   const isService = (one: Primitive): boolean =>
     unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
   const services = earlier.filter(isService);
+  const unfamiliar = members && !allowsAll ? services.filter((one) => !isCommonServer(one)) : [];
+  if (unfamiliar.length === services.length) return [];
   // Such a member may be the storage of the services after it, which must not run without it.
   const other = earlier.find((one) => !isService(one));
   const dependent = other && earlier.slice(earlier.indexOf(other)).find(isService);
@@ -50,6 +64,13 @@ export function findDrainServices(cib: Cib, node: string, instance: string, fold
     throw refusal(
       postfix,
       `Postfix needs ${dependent.id}, which starts after ${other.id} (${other.agent}), and a drain can run only systemd services`,
+    );
+  // A filter may let mail pass unchecked without another service, as amavis does without its virus scanner.
+  if (unfamiliar.length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${node}: Postfix's milters and filters may need ${unfamiliar.map(({ id }) => id).join(", ")}, which the cluster runs on one node only. ` +
+        `If a second instance on ${node} does no harm, add --all-services. Otherwise let the cluster run ${postfix.id} on ${node}. Nothing was changed.`,
     );
   return services.map((one) => fullUnitName(unitOf(one)!));
 }

@@ -3,11 +3,12 @@ import { managedIpAddress } from "../../model/addresses";
 import { listUnitManagers } from "../../model/managers";
 import { shortUnitName } from "../../model/unit";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
+import type { ServerRole } from "../../postfix/serverUnits";
 import type { PostfixSetup } from "../../postfix/sync";
 import type { LintProblem, LintRule } from "../evidence";
 import type { Listener } from "../servers/listeners";
 import { findServingMembers, type GroupMember } from "../servers/owners";
-import { findServerUses, type ServerRole } from "../servers/uses";
+import { findServerUses } from "../servers/uses";
 
 export const afterPostfixRule = "after-postfix";
 

@@ -2,8 +2,9 @@
 import { isIP } from "node:net";
 import { sameAddress } from "../../model/network";
 import { fullUnitName, shortUnitName } from "../../model/unit";
+import { unitsByRole } from "../../postfix/serverUnits";
 import type { Listener } from "./listeners";
-import type { Endpoint, ServerRole, ServerUse } from "./uses";
+import type { Endpoint, ServerUse } from "./uses";
 
 export interface GroupMember {
   readonly id: string;
@@ -12,14 +13,6 @@ export interface GroupMember {
   /** The address that the member brings up. */
   readonly ip?: string | undefined;
 }
-
-/** The names of the units that commonly have each role. saslauthd is recognized by its socket instead. */
-const unitsByRole: Readonly<Record<ServerRole, RegExp>> = {
-  milter: /milter|^(opendkim|opendmarc|openarc|rspamd|mimedefang)/,
-  "content filter": /^(amavisd?(-new)?|spampd|clamsmtp|dkimproxy)$/,
-  "SASL server": /^dovecot/,
-  "policy server": /policyd|^(postgrey|postfwd|sqlgrey)/,
-};
 
 /** Servers that an endpoint identifies, by their name in the path of a socket or by their usual ports. */
 const commonServers: readonly (readonly [name: RegExp, ...ports: number[]])[] = [

@@ -2,9 +2,8 @@
 import { posix } from "node:path";
 import { parseServiceOverrides } from "../../postfix/masterCf";
 import { expandReferences } from "../../postfix/references";
+import type { ServerRole } from "../../postfix/serverUnits";
 import type { PostfixSetup } from "../../postfix/sync";
-
-export type ServerRole = "milter" | "content filter" | "SASL server" | "policy server";
 
 /** A TCP address, or the possible paths of a socket: an absolute path depends on whether the client runs in a chroot. */
 export type Endpoint = { readonly host: string; readonly port: number } | { readonly paths: readonly string[] };

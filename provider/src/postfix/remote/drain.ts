@@ -45,6 +45,8 @@ export interface DrainOptions {
   readonly seconds: number;
   /** Whether to deliver the messages on hold too. postsuper alone fails if inet_interfaces has another node's address. */
   readonly releasesHold?: boolean;
+  /** Whether to run every service before Postfix in its group, and not only the common milters and filters. */
+  readonly runsAllServices?: boolean;
   /** Called with the current queue counts, about once a second. */
   readonly tell: (queue: Queue) => void;
   /** Ends the drain early. The temporary changes on the node are still undone. */
@@ -65,13 +67,13 @@ const systemdGraceSeconds = 30;
 export async function drainQueue(
   session: ClusterSession,
   node: string,
-  { instance, seconds, releasesHold, tell, signal }: DrainOptions,
+  { instance, seconds, releasesHold, runsAllServices = false, tell, signal }: DrainOptions,
 ): Promise<DrainResult> {
   const member = await findNode(session, node);
   const before = await readQueue(session, member, instance);
   if (before.isDraining) throw drainRunningError(member, instance);
   if (before.runs) throw postfixRunningError(node, instance, before);
-  const needed = await readDrainServices(member, instance, before);
+  const needed = await readDrainServices(member, instance, before, runsAllServices);
   const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
   const startSeconds = 2 * serviceStartSeconds * services.length;
   const startScript = startDrainScript(instance, startSeconds + seconds + systemdGraceSeconds, services, releasesHold);
@@ -103,11 +105,16 @@ export async function drainQueue(
 }
 
 /** Reads the node's own copy of the CIB, because a drain must also work without quorum and without Pacemaker. */
-async function readDrainServices(member: ClusterNode, instance: string, { folder }: QueueStatus): Promise<string[]> {
+async function readDrainServices(
+  member: ClusterNode,
+  instance: string,
+  { folder }: QueueStatus,
+  allowsAll: boolean,
+): Promise<string[]> {
   const file = "/var/lib/pacemaker/cib/cib.xml";
   const xml = await runDrainScript(member, "read the CIB", `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`);
   if (xml.trim() === "") return [];
-  return findDrainServices(parseToolOutput(member, "the CIB", xml, parseCib), member.node, instance, folder);
+  return findDrainServices(parseToolOutput(member, "the CIB", xml, parseCib), member.node, instance, folder, allowsAll);
 }
 
 /**
