@@ -65,9 +65,10 @@ const requiresInput = (required: readonly Declaration[]): Inputs =>
   required.length > 0 ? { requires: required.map(({ id }) => id) } : {};
 
 /** Finds the groups whose first member is a floating IP and that contain a Postfix service, whatever their ids are. */
-function findStackCandidates(
-  declarations: readonly Declaration[],
-): (Pick<AdoptedSmtpStack, "address" | "service" | "group" | "required"> & {
+function findStackCandidates(declarations: readonly Declaration[]): (Pick<
+  AdoptedSmtpStack,
+  "address" | "service" | "group" | "required"
+> & {
   readonly check: AdoptedHealthCheck | undefined;
 })[] {
   const lookUpById = indexById(declarations);

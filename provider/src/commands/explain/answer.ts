@@ -196,20 +196,22 @@ function leftoverBanRemarks({ evidence }: ClusterInspection, answers: readonly A
       diagnoseOtherNodes(evidence, id).flatMap(({ node, why }) => {
         const subjects = placementSubjectsOf(evidence, runnablePartsOf(evidence, id).at(-1) ?? id);
         const [preference] = isCloned(id) ? [] : findPreferences(evidence, subjects, node);
-        return why
-          .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
-          // The ban of a resource that this one must run with is reported for that resource.
-          .filter(({ subject }) => subject === id || subjects.includes(subject))
-          .map((ban) => {
-            if (!preference) return ban;
-            const warning = `; it may move there immediately when that constraint is deleted (${preference.id} prefers it)`;
-            return {
-              ...ban,
-              details: [...(ban.details ?? []), preference.id],
-              text: ban.text + warning,
-              shortText: (ban.shortText ?? ban.text) + warning,
-            };
-          });
+        return (
+          why
+            .filter(({ constraint }) => constraint?.startsWith("cli-ban-"))
+            // The ban of a resource that this one must run with is reported for that resource.
+            .filter(({ subject }) => subject === id || subjects.includes(subject))
+            .map((ban) => {
+              if (!preference) return ban;
+              const warning = `; it may move there immediately when that constraint is deleted (${preference.id} prefers it)`;
+              return {
+                ...ban,
+                details: [...(ban.details ?? []), preference.id],
+                text: ban.text + warning,
+                shortText: (ban.shortText ?? ban.text) + warning,
+              };
+            })
+        );
       }),
     );
 }
