@@ -178,7 +178,7 @@ test("a drain keeps the loopback ports of filters, and defers mail whose milter 
 });
 
 describe("the services of a drain", () => {
-  const cibOf = (...agents: string[]): string[] => {
+  const cibOf = (...agents: string[]) => {
     const fake = new FakeCluster();
     for (const [at, agent] of agents.entries()) fake.edit(`resource create r${at} ${agent}`);
     fake.edit(`resource group add mail ${agents.map((_, at) => `r${at}`).join(" ")}`);
