@@ -1,27 +1,18 @@
 /** Plans a change of a Cluster, and runs every check that is possible before a machine is touched. */
 import { observe } from "../../cluster/cibReader";
-import { missingPackages } from "../../cluster/machines/packages";
 import { checkPorts } from "../../cluster/machines/ports";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
-import { stackPackages } from "../../model/machine";
 import { checkClocks, checkNodes, checkVersions } from "../../plan/formation/checks";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, type Step } from "../../plan/formation/steps";
 import { findDrift, formatDrift } from "./drift";
+import { planInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
-import {
-  declaredDevice,
-  devicePackage,
-  deviceServerPackage,
-  memberMachines,
-  planNodes,
-  sessionOn,
-  type Survey,
-} from "./survey";
+import { declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
 
 export interface Preparation {
   readonly nodes: readonly PlannedNode[];
@@ -158,33 +149,4 @@ function assertIsDeclaredCluster(survey: Survey, conf: CorosyncConf, nodes: read
       `${spec.clusterName}: the cluster exists, but differs from its declaration:\n${formatDrift(drift)}\n` +
         `Declare it as it is ("npx pulumi-pacemaker adopt --cluster" writes that), or set adopt: "update" to change it.`,
     );
-}
-
-function planInstalls(
-  { spec, machines, deviceMachine }: Survey,
-  nodes: readonly PlannedNode[],
-  joining: readonly PlannedNode[],
-): Map<Machine, string[]> {
-  const wanted = nodes.flatMap((node): [Machine, string[]][] => {
-    const machine = machines.get(node.host);
-    if (!machine) return [];
-    const packages = [
-      ...(joining.includes(node) ? stackPackages(machine.facts) : []),
-      ...(spec.quorumDevice ? [devicePackage] : []),
-      ...(spec.packages ?? []),
-    ];
-    return [[machine, packages]];
-  });
-  if (deviceMachine) wanted.push([deviceMachine, [deviceServerPackage]]);
-  const installs = wanted
-    .map(([machine, packages]) => [machine, missingPackages(machine, packages)] as const)
-    .filter(([, packages]) => packages.length > 0);
-  for (const [{ host, facts }] of installs)
-    if (!facts.packageManager)
-      throw new PacemakerError(
-        "conflict",
-        `${host.address}: it has neither apt nor dnf, so a Cluster cannot install packages there. Use Debian or a RHEL-like system.`,
-        host.address,
-      );
-  return new Map(installs);
 }
