@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { CorosyncConf } from "../../provider/src/model/corosync/conf";
 import { planSteps, type StepsRequest } from "../../provider/src/plan/formation/steps";
 import { confOf, nodeOf } from "./support";
 
@@ -82,5 +83,74 @@ describe("the steps of a change", () => {
     const conf = confOf(1).withOptions(new Map([["totem.token", "1000"]]));
     assert.deepEqual(plan([1], [], [1], { conf }), []);
     assert.deepEqual(plan([1], [], [1], { conf, formerOptions: ["totem.token"] }), ["reload"]);
+  });
+});
+
+const withQuorum = ({ text }: CorosyncConf, ...settings: string[]) =>
+  new CorosyncConf(text.replace("quorum {", ["quorum {", ...settings].join("\n")));
+
+describe("the rules of votequorum", () => {
+  const options = new Map([
+    ["quorum.auto_tie_breaker", "1"],
+    ["quorum.last_man_standing", "1"],
+  ]);
+  const four = confOf(1, 2, 3, 4).withOptions(options);
+  const waiting = new Map([...options, ["quorum.wait_for_all", "1"]]);
+
+  test("a tie breaker and last_man_standing need wait_for_all on an odd number of nodes", () => {
+    assert.throws(() => plan([1, 2, 3], [], [1, 2, 3], { options }), /would not start.*need wait_for_all/);
+    assert.throws(() => plan([1, 2, 3, 4], [], [1, 2, 3], { options, conf: four }), /would not start/);
+    assert.deepEqual(plan([1, 2, 3, 4], [], [1, 2, 3], { options: waiting, conf: four }), ["restart", "remove n4"]);
+  });
+
+  test("they apply to a step in between", () => {
+    assert.throws(() => plan([1, 2, 3, 4], [], [1, 2], { options, conf: four }), /while the cluster has n1, n2, n4:/);
+  });
+
+  test("options that fit only the new nodes are set after the nodes have changed", () => {
+    assert.deepEqual(plan([1, 2, 3], [], [1, 2, 3, 4], { options }), ["join n4", "restart"]);
+  });
+
+  test("options that do not fit the nodes without a dead one are replaced in the file before it leaves", () => {
+    const change = { conf: four, formerOptions: [...options.keys()] };
+    assert.deepEqual(plan([1, 2, 3, 4], [4], [1, 2, 3], change), ["write", "remove n4", "restart"]);
+  });
+
+  test("a quorum device is refused beside settings of an adopted file that exclude it", () => {
+    const adding = (algorithm: string, conf: CorosyncConf) => () =>
+      plan([1, 2, 3, 4], [], [1, 2, 3, 4], { conf, device: { ...device, algorithm } });
+    const plain = confOf(1, 2, 3, 4);
+    for (const key of ["last_man_standing", "auto_tie_breaker", "allow_downscale", "two_node"])
+      assert.throws(adding("ffsplit", withQuorum(plain, `${key}: 1`)), new RegExp(`${key} cannot be combined`));
+    const weighted = new CorosyncConf(plain.text.replace("name: n1", "name: n1\nquorum_votes: 2"));
+    assert.throws(adding("lms", weighted), /needs one vote for each node/);
+    assert.doesNotThrow(adding("ffsplit", weighted));
+  });
+
+  test("a restart is refused if corosync would then wait for a vote that is missing", () => {
+    const options = new Map([["quorum.wait_for_all", "1"]]);
+    const withDevice = { conf: confOf(1, 2).withDevice(device), device, options };
+    assert.deepEqual(plan([1, 2], [], [1, 2], { ...withDevice, isDeviceVoting: true }), ["restart"]);
+    assert.throws(() => plan([1, 2], [], [1, 2], withDevice), /wait for all 3 votes.*does not vote now/);
+    const conf = withQuorum(confOf(1, 2), "expected_votes: 3");
+    assert.throws(() => plan([1, 2], [], [1, 2], { conf, options }), /wait for all 3 votes.*Remove expected_votes/);
+  });
+});
+
+describe("expected_votes", () => {
+  const three = (...settings: string[]) => withQuorum(confOf(1, 2, 3), ...settings);
+
+  test("is removed when the votes change, if it only repeats their sum", () => {
+    const conf = three("expected_votes: 3");
+    for (const changed of [conf.withoutNode("n3"), conf.withNode("n4", ["10.0.0.4"]), conf.withDevice(device)])
+      assert.doesNotMatch(changed.text, /expected_votes/);
+    assert.match(conf.withOptions(new Map([["totem.token", "5000"]])).text, /expected_votes: 3/);
+  });
+
+  test("refuses a change of the votes if it is another number, or if corosync tracks it", () => {
+    assert.throws(() => plan([1, 2, 3], [], [1, 2], { conf: three("expected_votes: 1") }), /cannot follow/);
+    const conf = three("expected_votes_tracking: 1");
+    assert.throws(() => plan([1, 2, 3], [], [1, 2], { conf }), /still expect the removed votes/);
+    assert.deepEqual(plan([1, 2, 3], [], [1, 2, 3, 4], { conf }), ["join n4"]);
   });
 });

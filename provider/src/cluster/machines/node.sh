@@ -6,6 +6,7 @@ PATH=$PATH:/usr/sbin:/sbin
 export SYSTEMCTL_SKIP_SYSV=1
 conf=/etc/corosync/corosync.conf
 state=/var/lib/pulumi-pacemaker/cluster
+claims=/var/lib/pulumi-pacemaker/qnetd
 cibs=/var/lib/pacemaker/cib
 
 temporary=$(mktemp -d)
@@ -24,6 +25,8 @@ key_file() {
 
 # A pending restart includes a reload, so a reload neither replaces nor finishes it.
 is_covered_by_restart() {
+  # Earlier failures may have used up the unit's limit of starts.
+  systemctl reset-failed "$@" 2>/dev/null || true
   [ "$1" = reload ] && grep -qsx restart $state/pending
 }
 
@@ -117,8 +120,19 @@ write)
     put "$text" $conf "$(stat -c %a $conf)" root:root
   fi
   ;;
+# previous: prints the file that the last write has replaced.
+previous)
+  if [ -f $conf.pulumi-old ]; then cat $conf.pulumi-old; fi
+  ;;
 reload)
   corosync-cfgtool -R >&2
+  # A reload derives knet's ping timers from the token timeout that was in use before it, which also depends on the
+  # number of nodes. The second one derives them from the new timeout.
+  corosync-cfgtool -R >&2
+  ;;
+# membership: prints corosync's view of the nodes. The exit code of the tool says only whether there is quorum.
+membership)
+  corosync-quorumtool -s || true
   ;;
 begin)
   set_pending "$1"
@@ -143,7 +157,6 @@ start-on-boot)
   ;;
 restart)
   systemctl stop "$@"
-  systemctl reset-failed "$@" 2>/dev/null || true
   start "$@"
   ;;
 stop | disable)
@@ -171,6 +184,25 @@ start-pcsd)
 # authenticate NODE addr=ADDRESS...: pcs reads the password from stdin, and sends the tokens to all nodes.
 authenticate)
   pcs host auth "$@" -u hacluster >&2
+  ;;
+# device-users CLUSTER: on the host of a quorum device, prints who has claimed the name, and who is connected under it.
+device-users)
+  if [ -f "$claims/$1" ]; then sed 's/^/claim /' "$claims/$1"; fi
+  if systemctl is-active --quiet corosync-qnetd; then
+    corosync-qnetd-tool -l -c "$1" >"$temporary/clients"
+    sed -n 's/^[[:space:]]*Client address:[[:space:]]*\(.*\):[0-9]*$/client \1/p' "$temporary/clients"
+  fi
+  ;;
+# claim-device CLUSTER FORMER NEXT: replaces the claim on the name if it is still FORMER. An empty claim is none.
+claim-device)
+  lock
+  if [ "$(cat "$claims/$1" 2>/dev/null)" != "$2" ]; then
+    echo "Another cluster has just claimed the name $1." >&2
+    exit 1
+  fi
+  mkdir -p $claims
+  if [ -n "$3" ]; then echo "$3" >"$claims/$1"; else rm -f "$claims/$1"; fi
+  rmdir $claims /var/lib/pulumi-pacemaker 2>/dev/null || true
   ;;
 destroy)
   lock

@@ -14,7 +14,17 @@ export interface Machine {
 /** Long enough for Pacemaker to shut down. */
 const actionTimeoutSeconds = 300;
 
-const readingActions = ["resolve", "render", "check", "keys", "not-enabled", "empty-cib"];
+const readingActions = [
+  "resolve",
+  "render",
+  "check",
+  "keys",
+  "not-enabled",
+  "empty-cib",
+  "previous",
+  "membership",
+  "device-users",
+];
 
 export function execScript(
   host: Host,

@@ -77,7 +77,32 @@ export class CorosyncConf {
   }
 
   get isTwoNode(): boolean {
-    return valueIn(sectionsAt(this.root, "quorum"), "two_node") === "1";
+    return this.quorumSetting("two_node") === "1";
+  }
+
+  quorumSetting(key: string): string | undefined {
+    return valueIn(sectionsAt(this.root, "quorum"), key);
+  }
+
+  deviceSetting(key: string): string | undefined {
+    return valueIn(sectionsAt(this.root, "quorum", "device"), key);
+  }
+
+  get nodeVotes(): number {
+    return this.nodes.reduce((total, { votes }) => total + votes, 0);
+  }
+
+  get deviceVotes(): number {
+    return this.device ? Number(this.deviceSetting("votes") ?? this.nodes.length - 1) : 0;
+  }
+
+  /** The setting `expected_votes`, which overrides the votes that corosync would count. */
+  get expectedVotes(): number | undefined {
+    return Number(this.quorumSetting("expected_votes") ?? 0) || undefined;
+  }
+
+  hasSameVotes(other: CorosyncConf): boolean {
+    return this.nodeVotes === other.nodeVotes && this.deviceVotes === other.deviceVotes;
   }
 
   /** Adds a node with the lowest free id, or sets the addresses of the node with this name. */
@@ -132,14 +157,23 @@ export class CorosyncConf {
     });
   }
 
-  /** Applies a change. As pcs does, it sets `two_node` if the change makes it apply, and removes it in the reverse case. */
+  /**
+   * Applies a change. As pcs does, it sets `two_node` if the change makes it apply, and removes it in the reverse case.
+   * If the votes change, it removes an `expected_votes` that only repeats their sum, so that corosync counts them itself.
+   */
   private edited(change: (root: Section) => void): CorosyncConf {
     const root = parseCorosyncConf(this.text);
     change(root);
-    const needsTwoNode = new CorosyncConf(printCorosyncConf(root)).needsTwoNode;
-    if (needsTwoNode !== this.needsTwoNode)
-      setValue(ensureSection(root, "quorum"), "two_node", needsTwoNode ? "1" : undefined);
+    const changed = new CorosyncConf(printCorosyncConf(root));
+    if (changed.needsTwoNode !== this.needsTwoNode)
+      setValue(ensureSection(root, "quorum"), "two_node", changed.needsTwoNode ? "1" : undefined);
+    if (!changed.hasSameVotes(this) && (this.expectsOwnVotes || changed.expectsOwnVotes))
+      for (const quorum of sectionsAt(root, "quorum")) setValue(quorum, "expected_votes", undefined);
     return new CorosyncConf(printCorosyncConf(root));
+  }
+
+  private get expectsOwnVotes(): boolean {
+    return this.expectedVotes === this.nodeVotes || this.expectedVotes === this.nodeVotes + this.deviceVotes;
   }
 
   private get needsTwoNode(): boolean {

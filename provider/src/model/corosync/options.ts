@@ -157,6 +157,22 @@ export function declaredOptions(inputs: OptionInputs): Map<string, string> {
   );
 }
 
+/** Returns the value that each option has to get, by path. One that is no longer declared returns to its default. */
+export function wantedOptions(
+  declared: ReadonlyMap<string, string>,
+  formerPaths: Iterable<string>,
+): Map<string, string | undefined> {
+  return new Map([...[...formerPaths].map((path) => [path, setupDefaults[path]] as const), ...declared]);
+}
+
+/** Returns only the options of the quorum section, or only the others. */
+export function selectOptions<Value>(
+  values: ReadonlyMap<string, Value>,
+  which: "quorum" | "others",
+): Map<string, Value> {
+  return new Map([...values].filter(([path]) => path.startsWith("quorum.") === (which === "quorum")));
+}
+
 /** The reverse of `declaredOptions`. Whole numbers become numbers. */
 export function toOptionInputs(values: ReadonlyMap<string, string>): OptionInputs {
   const inputs: OptionInputs = {};

@@ -10,9 +10,10 @@ import { formCluster, randomCredentials, randomPassword } from "./form";
 import { joinNode } from "./join";
 import { cancelDrain, removeNode } from "./leave";
 import { prepareChange, type Preparation } from "./prepare";
-import { connectDevice, removeDevice } from "./quorumDevice";
+import { connectDevice, releaseFormerDevice, removeDevice } from "./quorumDevice";
 import { formerAndPlannedNodes, recordCluster } from "./record";
-import { isHalfRestarted, leaveMaintenance, restartWithConf, resumeRestart } from "./restart";
+import { needsRecovery, recoverCluster } from "./recover";
+import { leaveMaintenance, restartWithConf, writeForRestart } from "./restart";
 import {
   devicePackage,
   findBlockingFailure,
@@ -35,8 +36,11 @@ export class UnfinishedClusterError extends Error {
 /** @throws UnfinishedClusterError, or a PacemakerError if nothing was changed. */
 export async function convergeCluster(request: ClusterRequest): Promise<ClusterRecord> {
   let survey = await surveyForChange(request);
-  if (survey.conf && isHalfRestarted(survey)) {
-    await resumeRestart(toLiveCluster(survey, survey.conf));
+  if (survey.conf && needsRecovery(survey)) {
+    const cluster = toLiveCluster(survey, survey.conf);
+    await recoverCluster(cluster);
+    // The cluster has to fail over again even if the program is refused below.
+    await leaveMaintenance(cluster);
     survey = await surveyForChange(request, survey);
   }
   let preparation = await prepareChange(survey);
@@ -55,7 +59,6 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
     const { cluster, credentials } = survey.conf
       ? await changeCluster(toLiveCluster(survey, survey.conf), preparation, isCreated())
       : await createCluster(survey, preparation);
-    await connectDevice(cluster);
     await setBootBehavior(cluster);
     const record = await recordCluster(cluster, preparation);
     return { ...record, isCreated: isCreated(), credentials };
@@ -116,6 +119,9 @@ async function changeCluster(
 
   await finishInterruptedSteps(cluster, nodes);
   for (const step of steps) await runStep(cluster, step, nodes, credentials);
+  // The former host may be the same machine under another address, so its claim ends first.
+  await releaseFormerDevice(cluster.survey);
+  await connectDevice(cluster);
   const isNeeded = isCreated || joining.length > 0 || record?.credentials;
   return { cluster, credentials: isNeeded ? credentials : undefined };
 }
@@ -151,6 +157,8 @@ function runStep(
     }
     case "remove device":
       return removeDevice(cluster, step.conf);
+    case "write":
+      return writeForRestart(cluster, step.conf);
     case "restart":
       return restartWithConf(cluster, step.conf);
     // `connectDevice` follows the last step.

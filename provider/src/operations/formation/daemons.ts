@@ -36,12 +36,58 @@ export async function reloadConf(cluster: LiveCluster, conf: CorosyncConf): Prom
   const write = ({ text }: CorosyncConf): Promise<void> =>
     runActionOnAll(machines, ["write", "reload"], [toBase64(text)]);
   await write(conf);
-  await runAction(runningMachines(cluster)[0]!, ["reload"]).catch(async (error: unknown) => {
-    if (error instanceof PacemakerError && error.kind === "cluster") await write(cluster.conf);
-    throw error;
+  const reload = (): Promise<string> => runAction(runningMachines(cluster)[0]!, ["reload"]);
+  await reload().catch(async (error: unknown) => {
+    if (!isStepFailure(error)) throw error;
+    // Each node reloads by itself, so the others may have accepted the file.
+    return undoChange(cluster, error, async () => {
+      await write(cluster.conf);
+      await reload();
+      await runActionOnAll(machines, ["finish", "reload"]);
+    });
   });
   cluster.conf = conf;
   await runActionOnAll(machines, ["finish", "reload"]);
+}
+
+/** Whether a command on a machine has ended with an error. After a lost connection, its outcome is unknown instead. */
+export const isStepFailure = (error: unknown): error is PacemakerError =>
+  error instanceof PacemakerError && error.kind === "cluster";
+
+/** Restores the previous corosync.conf after a failure, and throws the failure together with the result. */
+export async function undoChange(
+  { survey: { spec } }: LiveCluster,
+  failure: PacemakerError,
+  undo: () => Promise<void>,
+): Promise<never> {
+  const outcome = await undo().then(
+    () => "the previous corosync.conf was restored, and the cluster runs with it.",
+    (second: unknown) => {
+      if (!(second instanceof PacemakerError)) throw second;
+      return `returning to the previous corosync.conf failed as well. The next "pulumi up" continues from there.\n${second.message}`;
+    },
+  );
+  throw new PacemakerError(failure.kind, `${failure.message}\n${spec.clusterName}: ${outcome}`, failure.host);
+}
+
+/** Waits until corosync on all members has formed one membership with quorum. Pacemaker need not run. */
+export async function waitForMembership({ survey: { spec, session }, members }: LiveCluster): Promise<void> {
+  const [first] = members.values();
+  for await (const round of poll({ intervalMs: 200 })) {
+    const output = await runAction(first!, ["membership"]);
+    const count = Number(/^Nodes:\s+(\d+)/m.exec(output)?.[1] ?? 0);
+    const isQuorate = /^Quorate:\s+Yes/m.test(output);
+    if (count >= members.size && isQuorate) return;
+    const state = `${first!.host.address} sees ${count} of ${members.size} nodes, ${isQuorate ? "with" : "without"} quorum`;
+    if (round.isPast(onlineTimeoutSeconds))
+      throw new PacemakerError(
+        "timeout",
+        `${spec.clusterName}: corosync did not form a membership within ${onlineTimeoutSeconds} s: ${state}. ` +
+          `See "journalctl -u corosync" on the nodes.`,
+      );
+    if (round.isProgressDue())
+      session.reporter.progress("corosync to form a membership", round.elapsedMs() / 1000, onlineTimeoutSeconds, state);
+  }
 }
 
 /** Waits until the nodes are online in a partition with quorum, as seen from the first of them. */

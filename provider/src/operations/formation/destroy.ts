@@ -3,6 +3,7 @@ import { isDownError } from "../../cluster/machines/reach";
 import { runActionOnAll, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
+import { releaseFormerDevice } from "./quorumDevice";
 import { findLostCluster, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 
 /** @throws PacemakerError (conflict) if the cluster still has resources, or nodes that the state does not know. */
@@ -11,7 +12,7 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
   const leave = (): void =>
     session.reporter.warn(
       spec.clusterName,
-      `the cluster keeps running, because this resource did not create it. "pcs cluster destroy --all" takes it down.`,
+      `the cluster keeps running, because this resource did not create it, or was renamed without an alias. "pcs cluster destroy --all" takes it down.`,
     );
   if (!record?.isCreated) return leave();
   const survey = await surveyCluster({ ...request, spec: { ...spec, quorumDevice: undefined } });
@@ -26,6 +27,7 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
     await assertSilentNodesOffline(survey, configured);
     await runActionOnAll(configured, ["destroy"]);
   } else if (configured.length + survey.foreign.size > 0) return leave();
+  await releaseFormerDevice(survey);
   if (errors.length > 0)
     session.reporter.warn(
       spec.clusterName,

@@ -4,6 +4,7 @@ import { missingPackages } from "../../cluster/machines/packages";
 import type { Machine } from "../../cluster/machines/scripts";
 import { CorosyncConf, type CorosyncDevice } from "../../model/corosync/conf";
 import { declaredOptions, setupDefaults } from "../../model/corosync/options";
+import { findStartRefusal } from "../../model/corosync/votequorum";
 import type { ClusterSpec, PlannedNode } from "../../plan/formation/spec";
 import { declaredDevice, type Survey } from "./survey";
 
@@ -48,6 +49,8 @@ function findNodeDrift(
   ];
   if (differences.length === 0 && conf.text !== clusterConf.text)
     differences.push("its corosync.conf differs from that of the other nodes");
+  const refusal = findStartRefusal(conf);
+  if (refusal) differences.push(`corosync cannot start from its corosync.conf: ${refusal.cause}`);
   return [...differences, ...findMachineDrift(spec, machine)];
 }
 

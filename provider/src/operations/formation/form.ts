@@ -7,6 +7,7 @@ import { declaredOptions } from "../../model/corosync/options";
 import { startupProperty, withInitialSettings } from "../../model/initialCib";
 import type { Credentials, PlannedNode } from "../../plan/formation/spec";
 import { authenticatePcs, waitUntilOnline, type LiveCluster } from "./daemons";
+import { connectDevice } from "./quorumDevice";
 import { declaredDevice, type Survey } from "./survey";
 
 export const randomPassword = (): string => randomBytes(24).toString("hex");
@@ -61,6 +62,8 @@ export async function formCluster(
   const start = async (): Promise<void> => {
     // With all nodes in corosync's membership first, Pacemaker does not take a slow one for lost.
     await runActionOnAll(machines, ["start", "corosync"]);
+    // With wait_for_all, there is no quorum before the device has voted.
+    await connectDevice(cluster);
     await runActionOnAll(machines, ["start", "pacemaker"]);
     await waitUntilOnline(cluster, [...members.keys()]);
     await runClusterCommand(

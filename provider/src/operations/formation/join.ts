@@ -9,12 +9,15 @@ import { banUntilSetUp } from "../../model/nodeSetup";
 import type { Credentials, PlannedNode } from "../../plan/formation/spec";
 import {
   authenticatePcs,
+  isStepFailure,
   liveSession,
   reloadConf,
   runningMachines,
+  undoChange,
   waitUntilOnline,
   type LiveCluster,
 } from "./daemons";
+import { forgetNode } from "./forget";
 import { copyDeviceCertificate } from "./quorumDevice";
 import { devicePackage } from "./survey";
 
@@ -43,9 +46,18 @@ export async function joinNode(
     );
     if (conf.device) await copyDeviceCertificate(cluster, reference, [machine]);
     await transact(session, `add ${node.name}`, ({ cib }) => banUntilSetUp(cib, node.name));
+    const previous = cluster.conf;
     await reloadConf(cluster, conf);
     const units = ["corosync", ...(conf.device ? [devicePackage] : []), "pacemaker"];
-    await runAction(machine, ["start", ...units]);
+    await runAction(machine, ["start", ...units]).catch((error: unknown) => {
+      if (!isStepFailure(error) || previous.node(node.name)) throw error;
+      // The others would otherwise count a vote that never comes.
+      return undoChange(cluster, error, async () => {
+        await runAction(machine, ["destroy"]);
+        await reloadConf(cluster, previous);
+        await forgetNode(cluster, node.name);
+      });
+    });
     cluster.members.set(node.name, machine);
     cluster.running.add(node.name);
   }

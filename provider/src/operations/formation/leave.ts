@@ -61,7 +61,8 @@ export async function checkLeavingNodes(
       `${clusterName}: ${stuck.join(", ")} cannot move from ${leaving.join(", ")} to a node that stays. ` +
         `Check its constraints and failures with "npx pulumi-pacemaker explain", or add the new nodes in a run of their own first.`,
     );
-  for (const node of leaving) await assertNoMailOn(survey, cib, node);
+  for (const node of leaving)
+    await assertNoMailOn(survey, cib, node, "No node was removed, and no resource was moved.");
   const silent = leaving.filter((node) => !memberMachines(survey).has(node));
   if (silent.length > 0)
     session.reporter.warn(
@@ -86,7 +87,7 @@ function servicesOn(status: ClusterStatus, cib: Cib, nodes: readonly string[]): 
     .filter((id) => !isFencingDevice(cib.primitives.get(id)));
 }
 
-async function assertNoMailOn(survey: Survey, cib: Cib, node: string, outcome?: string): Promise<void> {
+async function assertNoMailOn(survey: Survey, cib: Cib, node: string, outcome: string): Promise<void> {
   const machine = memberMachines(survey).get(node);
   if (!machine) return;
   const { clusterName, strandedMail } = survey.spec;

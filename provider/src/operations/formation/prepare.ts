@@ -3,11 +3,12 @@ import { observe } from "../../cluster/cibReader";
 import { checkPorts } from "../../cluster/machines/ports";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
-import type { CorosyncConf } from "../../model/corosync/conf";
+import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
-import { checkClocks, checkNodes, checkVersions } from "../../plan/formation/checks";
+import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "../../plan/formation/checks";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, type Step } from "../../plan/formation/steps";
+import { checkDeviceIsFree } from "./deviceClaim";
 import { findDrift, formatDrift } from "./drift";
 import { planInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
@@ -41,9 +42,39 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
     return facts && (!members.has(host) || facts.pending === "join");
   });
   const steps = conf ? await planExisting(survey, conf, nodes, joining) : [];
+  await checkFiles(survey, nodes, conf ? steps.map((step) => step.conf) : [sketchNewConf(survey, nodes)]);
+  if (survey.deviceMachine && (!conf || steps.some(({ kind }) => kind === "add device")))
+    await checkDeviceIsFree(survey, survey.deviceMachine);
   const installs = planInstalls(survey, nodes, joining);
   await checkMachines(survey, { nodes, joining, steps });
   return { nodes, joining, steps, installs };
+}
+
+/** Returns the nodes, the options and the device of a new cluster. pcs writes the rest, and may not be installed yet. */
+function sketchNewConf({ spec }: Survey, nodes: readonly PlannedNode[]): CorosyncConf {
+  return nodes
+    .reduce((conf, { name, addresses }) => conf.withNode(name, addresses), new CorosyncConf(""))
+    .withOptions(declaredOptions(spec))
+    .withDevice(declaredDevice(spec));
+}
+
+/** Checks that corosync can start on each node, as that node, from each file that the change will write. */
+async function checkFiles(
+  survey: Survey,
+  nodes: readonly PlannedNode[],
+  files: readonly CorosyncConf[],
+): Promise<void> {
+  const { spec, machines, members } = survey;
+  const named = [...nodes, ...[...members].map(([host, name]) => ({ host, name }))];
+  for (const conf of files) {
+    checkStartable(spec.clusterName, conf);
+    for (const node of named) {
+      const machine = machines.get(node.host);
+      if (machine) checkOwnEntry(conf, node, machine.facts.hostName);
+    }
+    const listed = [...memberMachines(survey)].find(([name]) => conf.node(name));
+    if (listed) await runAction(listed[1], ["check"], [conf.text]);
+  }
 }
 
 /** Checks clocks, versions and ports, as far as that is possible with the packages that are installed. */
@@ -83,6 +114,7 @@ async function planExisting(
   const { spec, formerSpec } = survey;
   const members = memberMachines(survey);
   assertIsDeclaredCluster(survey, conf, nodes);
+  warnOfOtherCreator(survey);
   const session = sessionOn(survey, members.values());
   const observation = await observe(session);
   const online = new Set(observation.status.nodes.filter((node) => node.online).map(({ name }) => name));
@@ -115,7 +147,6 @@ async function planExisting(
       `${spec.clusterName}: the cluster uses sbd, which a Cluster does not manage. Make this change with pcs, and then declare it.`,
     );
   if (steps.some(({ kind }) => kind === "restart")) assertRestartable(spec.clusterName, observation);
-  for (const step of steps.filter((one) => "changes" in one)) await runAction(reference!, ["check"], [step.conf.text]);
   await checkLeavingNodes(survey, session, observation, steps);
   const mayRebalance =
     joining.length > 0 &&
@@ -128,6 +159,18 @@ async function planExisting(
         `declare ResourceDefaults with "resource-stickiness".`,
     );
   return steps;
+}
+
+/** A rename without an alias is a new resource to Pulumi, which adopts the cluster and so never takes it down. */
+function warnOfOtherCreator(survey: Survey): void {
+  const { session, spec, record, isOwned } = survey;
+  const [creator] = [...memberMachines(survey).values()].flatMap(({ facts }) => facts.owner ?? []);
+  if (record || isOwned || creator === undefined) return;
+  session.reporter.warn(
+    spec.clusterName,
+    `the cluster was created by ${creator}. This resource only adopts it, so its destroy will leave the cluster running. ` +
+      `If you have renamed the resource, give it the option aliases: [${JSON.stringify(creator)}].`,
+  );
 }
 
 /** Refuses a cluster that has nodes which the program has never declared, and an adoption that would change it. */

@@ -10,7 +10,8 @@ import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
 import { qnetdPort, type CorosyncConf } from "../../model/corosync/conf";
 import { reloadConf, runningMachines, type LiveCluster } from "./daemons";
-import { devicePackage } from "./survey";
+import { claimDevice, releaseDevice } from "./deviceClaim";
+import { devicePackage, surveyCluster, type Survey } from "./survey";
 
 const voteTimeoutSeconds = 90;
 
@@ -19,6 +20,15 @@ export async function removeDevice(cluster: LiveCluster, conf: CorosyncConf): Pr
   await runActionOnAll(machines, ["disable", devicePackage]);
   await runActionOnAll(machines, ["stop", devicePackage]);
   await reloadConf(cluster, conf);
+}
+
+/** Frees the cluster's name on the host of the device that the program declared before, if it now declares none or another. */
+export async function releaseFormerDevice(survey: Survey): Promise<void> {
+  const { session, urn, spec, formerSpec, record } = survey;
+  const [host] = formerSpec?.quorumDevice?.connection.hosts ?? [];
+  if (host === undefined || host === spec.quorumDevice?.connection.hosts[0]) return;
+  const former = await surveyCluster({ session, urn, record, spec: formerSpec! });
+  await releaseDevice(survey, host, former.deviceMachine);
 }
 
 /** Makes the device in corosync.conf vote for every running node. Nodes that have its vote are not touched. */
@@ -31,9 +41,11 @@ export async function connectDevice(cluster: LiveCluster): Promise<void> {
       `the host of the quorum device does not answer ssh, so the device was not checked. See "pcs quorum device status".`,
     );
   const running = runningMachines(cluster);
-  const unconnected = await withoutVote(running);
-  if (unconnected.length === 0) return;
+  const inspected = await inspectAgain(running);
+  const unconnected = running.filter((_, index) => !inspected[index]!.facts.hasDeviceVote);
   const connected = running.find((machine) => !unconnected.includes(machine));
+  await claimDevice(cluster.survey, deviceMachine, inspected[0]!, connected !== undefined);
+  if (unconnected.length === 0) return;
   const source = connected ?? unconnected[0]!;
   if (!connected) await issueCertificate(spec.clusterName, deviceMachine, source);
   await copyDeviceCertificate(
@@ -67,17 +79,17 @@ export async function copyDeviceCertificate(
   );
 }
 
-async function withoutVote(machines: readonly Machine[]): Promise<Machine[]> {
-  const now = await Promise.all(machines.map(({ host }) => inspectMachine(host, [devicePackage])));
-  return machines.filter((_, index) => !now[index]!.facts.hasDeviceVote);
-}
+const inspectAgain = (machines: readonly Machine[]): Promise<Machine[]> =>
+  Promise.all(machines.map(({ host }) => inspectMachine(host, [devicePackage])));
 
 async function waitForVotes(
   { survey: { spec, session }, conf }: LiveCluster,
   machines: readonly Machine[],
 ): Promise<void> {
   for await (const round of poll({ intervalMs: 500 })) {
-    const hosts = (await withoutVote(machines)).map(({ host }) => host.address);
+    const hosts = (await inspectAgain(machines))
+      .filter(({ facts }) => !facts.hasDeviceVote)
+      .map(({ host }) => host.address);
     if (hosts.length === 0) return;
     if (round.isPast(voteTimeoutSeconds))
       throw new PacemakerError(

@@ -13,8 +13,15 @@ import { addClusterMark, removeClusterMark } from "../../model/nodeSetup";
 import { clusterMarks } from "../../model/settings";
 import { parseSimulatedActions } from "../../model/simulatedActions";
 import { setProperties } from "../../pcs/commands";
-import { liveSession, waitUntilOnline, type LiveCluster } from "./daemons";
-import { devicePackage, memberMachines, type Survey } from "./survey";
+import {
+  isStepFailure,
+  liveSession,
+  undoChange,
+  waitForMembership,
+  waitUntilOnline,
+  type LiveCluster,
+} from "./daemons";
+import { devicePackage } from "./survey";
 
 /** The mark that says that the maintenance mode is ours. Without it, the mode belongs to an operator and stays on. */
 const maintenanceMark = "pulumi-maintenance";
@@ -31,27 +38,23 @@ export function assertRestartable(clusterName: string, { status }: Observation):
     );
 }
 
+/** If the cluster does not come back with the new file, it is started again with the previous one. */
 export async function restartWithConf(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
+  const previous = cluster.conf;
   await enterMaintenance(cluster);
-  await restartDaemons(cluster, conf);
+  await restartDaemons(cluster, conf).catch((error: unknown) => {
+    if (!isRestartFailure(error)) throw error;
+    return undoChange(cluster, error, async () => {
+      await restartDaemons(cluster, previous);
+      await leaveMaintenance(cluster);
+    });
+  });
   await leaveMaintenance(cluster);
 }
 
-/**
- * Whether a killed run has left the cluster anywhere between up and down, in maintenance mode. If the mode has ended since,
- * the restart is planned as a step like any other.
- */
-export function isHalfRestarted(survey: Survey): boolean {
-  const facts = [...memberMachines(survey).values()].map(({ facts }) => facts);
-  return facts.some(({ pending }) => pending === "restart") && facts.every(({ isInMaintenance }) => isInMaintenance);
-}
-
-/** Brings a half restarted cluster up. Without one of its nodes nothing is stopped, because the rest may not regain quorum. */
-export async function resumeRestart(cluster: LiveCluster): Promise<void> {
-  const { conf, members } = cluster;
-  if (conf.nodes.every(({ name }) => members.has(name))) return restartDaemons(cluster, conf);
-  await startDaemons(cluster);
-}
+/** Whether a daemon did not start, or the nodes did not find one another. */
+export const isRestartFailure = (error: unknown): error is PacemakerError =>
+  error instanceof PacemakerError && ["cluster", "timeout"].includes(error.kind);
 
 async function enterMaintenance(cluster: LiveCluster): Promise<void> {
   await transact(liveSession(cluster), "enter maintenance mode", ({ cib, status }) =>
@@ -60,23 +63,37 @@ async function enterMaintenance(cluster: LiveCluster): Promise<void> {
   await waitUntilSettled(cluster, () => Promise.resolve([]));
 }
 
-async function restartDaemons(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
-  const machines = [...cluster.members.values()];
-  await runActionOnAll(machines, ["write", "restart"], [toBase64(conf.text)]);
+/** Gives the file to all members, with a mark that stays until corosync has restarted. */
+export async function writeForRestart(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
+  await runActionOnAll([...cluster.members.values()], ["write", "restart"], [toBase64(conf.text)]);
   cluster.conf = conf;
+}
+
+export async function restartDaemons(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
+  const machines = [...cluster.members.values()];
+  await writeForRestart(cluster, conf);
   // Pacemaker needs corosync on every node in order to shut down cleanly.
   await runActionOnAll(machines, ["stop", "pacemaker"]);
-  await runActionOnAll(machines, ["stop", ...corosyncUnits(conf)]);
-  await startDaemons(cluster);
+  await runActionOnAll(machines, ["stop", "corosync", ...(conf.device ? [devicePackage] : [])]);
+  await startCorosync(cluster);
+  // Pacemaker would take a node that corosync does not see for lost.
+  await waitForMembership(cluster);
+  await startPacemaker(cluster);
   await runActionOnAll(machines, ["finish", "restart"]);
 }
 
-const corosyncUnits = ({ device }: CorosyncConf): string[] => (device ? ["corosync", devicePackage] : ["corosync"]);
+export async function startCorosync({ members, conf }: LiveCluster): Promise<void> {
+  const machines = [...members.values()];
+  await runActionOnAll(machines, ["start", "corosync"]);
+  if (!conf.device) return;
+  // An interrupted run may have left the nodes without their certificate. `connectDevice` repairs or reports that.
+  await runActionOnAll(machines, ["start", devicePackage]).catch((error: unknown) => {
+    if (!isStepFailure(error)) throw error;
+  });
+}
 
-async function startDaemons(cluster: LiveCluster): Promise<void> {
-  const machines = [...cluster.members.values()];
-  await runActionOnAll(machines, ["start", ...corosyncUnits(cluster.conf)]);
-  await runActionOnAll(machines, ["start", "pacemaker"]);
+export async function startPacemaker(cluster: LiveCluster): Promise<void> {
+  await runActionOnAll([...cluster.members.values()], ["start", "pacemaker"]);
   for (const name of cluster.members.keys()) cluster.running.add(name);
   await waitUntilOnline(cluster, [...cluster.running]);
 }

@@ -1,6 +1,8 @@
 /** Checks that machines can form a cluster together. Each function throws a PacemakerError for the first problem. */
 import { BlockList, isIP, isIPv6 } from "node:net";
 import { PacemakerError } from "../../common/errors";
+import type { CorosyncConf, CorosyncNode } from "../../model/corosync/conf";
+import { findStartRefusal } from "../../model/corosync/votequorum";
 import { versionedPrograms, type MachineFacts, type Versions } from "../../model/machine";
 import type { PlannedNode } from "./spec";
 
@@ -25,7 +27,7 @@ export function checkNodes(nodes: readonly PlannedNode[]): void {
     if (namesake)
       throw new PacemakerError(
         "conflict",
-        `${namesake.host} and ${host} would both be the node ${name}. Give each machine its own host name, or set their names in "nodes".`,
+        `${namesake.host} and ${host} would both be the node ${name}. Give each machine its own host name, or give both new names in "nodes".`,
         host,
       );
     const neighbor = earlier.find((other) => other.addresses.some((address) => addresses.includes(address)));
@@ -50,6 +52,41 @@ export function checkNodes(nodes: readonly PlannedNode[]): void {
         host,
       );
   }
+}
+
+export function checkStartable(clusterName: string, conf: CorosyncConf): void {
+  const refusal = findStartRefusal(conf);
+  if (refusal)
+    throw new PacemakerError(
+      "conflict",
+      `${clusterName}: corosync would not start with this configuration: ${refusal.cause}. ${refusal.remedy}.`,
+    );
+}
+
+/** Refuses a file in which corosync on the machine would take another node's entry for its own. */
+export function checkOwnEntry(
+  conf: CorosyncConf,
+  { host, name }: Omit<PlannedNode, "addresses">,
+  hostName: string,
+): void {
+  const found = conf.node(name) && findByHostName(conf.nodes, hostName);
+  if (found && found.name !== name)
+    throw new PacemakerError(
+      "conflict",
+      `${host}: it is to be the node ${name}, but corosync would run there as the node ${found.name}, because it looks for the machine's host name ` +
+        `"${hostName}" before it looks at any address. Give the machine a host name of its own, as with "hostnamectl set-hostname ${name}".`,
+      host,
+    );
+}
+
+/** Corosync tries the host name, then shorter and shorter parts of it, and then the names without their domains. */
+function findByHostName(nodes: readonly CorosyncNode[], hostName: string): CorosyncNode | undefined {
+  const labels = hostName.split(".");
+  const namesOf = ({ name, addresses }: CorosyncNode): string[] => [name, ...addresses.slice(0, 1)];
+  const [exact] = labels
+    .map((_, dropped) => labels.slice(0, labels.length - dropped).join("."))
+    .flatMap((wanted) => nodes.filter((node) => namesOf(node).includes(wanted)));
+  return exact ?? nodes.find((node) => namesOf(node).some((one) => one.split(".")[0] === labels[0]));
 }
 
 const familyOf = (address: string) => (isIPv6(address) ? "ipv6" : "ipv4");

@@ -2,7 +2,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf, CorosyncDevice } from "../../model/corosync/conf";
-import { allOptions, setupDefaults } from "../../model/corosync/options";
+import { allOptions, selectOptions, wantedOptions } from "../../model/corosync/options";
+import { findStartRefusal, tracksExpectedVotes, waitsForAll } from "../../model/corosync/votequorum";
+import { checkStartable } from "./checks";
 import type { PlannedNode } from "./spec";
 
 export interface StepsRequest {
@@ -28,18 +30,46 @@ export type Step = { readonly conf: CorosyncConf } & (
   | { readonly kind: "remove"; readonly node: string; readonly isOnline: boolean }
   | { readonly kind: "join"; readonly node: string }
   | { readonly kind: "remove device" | "add device" }
+  /** Writes the quorum options, which a later restart puts into effect. */
+  | { readonly kind: "write" }
   | { readonly kind: "reload" | "restart"; readonly changes: readonly string[] }
 );
+
+/** When the quorum options get into corosync.conf. Whether votequorum accepts them depends on the number of nodes. */
+type QuorumTiming = "before the joins" | "last" | "first";
+
+/**
+ * Returns steps after each of which corosync can start from the file on disk.
+ *
+ * @throws PacemakerError (conflict) if there are none, or if a step would lose quorum, or needs a node that is offline.
+ */
+export function planSteps(request: StepsRequest): Step[] {
+  const { clusterName, conf } = request;
+  const usual = planInOrder(request, "before the joins");
+  checkStartable(clusterName, usual.at(-1)?.conf ?? conf);
+  const findRefused = (steps: Step[]): Step | undefined => steps.find((step) => findStartRefusal(step.conf));
+  const refused = findRefused(usual);
+  if (!refused) return usual;
+  for (const timing of ["last", "first"] as const) {
+    const steps = planInOrder(request, timing);
+    if (!findRefused(steps)) return steps;
+  }
+  const { cause, remedy } = findStartRefusal(refused.conf)!;
+  throw new PacemakerError(
+    "conflict",
+    `${clusterName}: nodes join and leave one at a time, and corosync could not start while the cluster has ` +
+      `${refused.conf.nodes.map(({ name }) => name).join(", ")}: ${cause}. ${remedy}. You can revert that after this change.`,
+  );
+}
 
 /**
  * Nodes that are offline leave first, because their votes count against quorum. Nodes that are online leave last, so that
  * their replacements already vote.
- *
- * @throws PacemakerError (conflict) if a step would lose quorum, or needs a node that is offline.
  */
-export function planSteps(request: StepsRequest): Step[] {
+function planInOrder(request: StepsRequest, timing: QuorumTiming): Step[] {
   const planner = new Planner(request);
   const { conf, nodes, joining, device, online } = request;
+  const options = wantedOptions(request.options, request.formerOptions);
   const declared = (name: string) => nodes.find((node) => node.name === name);
   const leaving = conf.nodes.filter(
     ({ name, addresses }) =>
@@ -52,14 +82,16 @@ export function planSteps(request: StepsRequest): Step[] {
     .sort((a, b) => Number(online.has(a.name)) - Number(online.has(b.name)));
   const hasOtherDevice = !isDeepStrictEqual(conf.device, device);
 
+  if (timing === "first") planner.write(selectOptions(options, "quorum"));
   for (const { name } of leavingFirst) planner.remove(name);
   // A rebuilt machine that keeps its place in corosync.conf is offline until it joins, which later steps may not allow.
   const rejoining = nodes.filter(({ name }) => joining.has(name) && planner.conf.node(name));
   for (const node of rejoining) planner.join(node);
   if (hasOtherDevice && conf.device) planner.setDevice(undefined);
-  planner.reconfigure();
+  planner.reconfigure(timing === "last" ? selectOptions(options, "others") : options);
   for (const node of nodes) if (joining.has(node.name) && !rejoining.includes(node)) planner.join(node);
   for (const node of leaving) if (!leavingFirst.includes(node)) planner.remove(node.name);
+  if (timing === "last") planner.reconfigure(options);
   if (hasOtherDevice && device) planner.setDevice(device);
   return planner.steps;
 }
@@ -70,11 +102,19 @@ class Planner {
   conf: CorosyncConf;
   private readonly online: Set<string>;
   private isDeviceVoting: boolean;
+  /** What is in corosync.conf already, but takes effect only in a restart. */
+  private awaitingRestart: string | undefined;
 
   constructor(private readonly request: StepsRequest) {
     this.conf = request.conf;
     this.online = new Set(request.online);
     this.isDeviceVoting = request.isDeviceVoting;
+    if (request.isRestartPending) this.awaitingRestart = "the options of an interrupted run";
+  }
+
+  write(options: ReadonlyMap<string, string | undefined>): void {
+    this.add({ kind: "write", conf: this.conf.withOptions(options) });
+    this.awaitingRestart = "the new quorum options";
   }
 
   remove(node: string): void {
@@ -103,26 +143,22 @@ class Planner {
   }
 
   /** Changes the options, and the addresses of the nodes that stay. */
-  reconfigure(): void {
-    const { options, formerOptions, nodes } = this.request;
+  reconfigure(wanted: ReadonlyMap<string, string | undefined>): void {
+    const { nodes } = this.request;
     const current = this.conf.options;
-    const wanted = new Map<string, string | undefined>([
-      ...formerOptions.map((path) => [path, setupDefaults[path]] as const),
-      ...options,
-    ]);
     const changed = allOptions.filter(({ path }) => wanted.has(path) && wanted.get(path) !== current.get(path));
     const moved = nodes.filter(({ name, addresses }) => {
       const listed = this.conf.node(name);
       return listed && !isDeepStrictEqual(listed.addresses, addresses);
     });
-    const restartsAgain = this.request.isRestartPending && this.offlineNodes().length === 0;
-    if (changed.length + moved.length === 0 && !restartsAgain) return;
+    const awaiting = this.offlineNodes().length === 0 ? this.awaitingRestart : undefined;
+    if (changed.length + moved.length === 0 && !awaiting) return;
     const changes = [
-      ...(restartsAgain ? ["the options of an interrupted run"] : []),
+      ...(awaiting ? [awaiting] : []),
       ...changed.map(({ path }) => `${path} to ${wanted.get(path) ?? "its default"}`),
       ...moved.map(({ name, addresses }) => `the addresses of ${name} to ${addresses.join(", ")}`),
     ];
-    const needsRestart = restartsAgain || moved.length > 0 || changed.some(({ isReloaded }) => !isReloaded);
+    const needsRestart = awaiting !== undefined || moved.length > 0 || changed.some(({ isReloaded }) => !isReloaded);
     if (needsRestart) this.assertAllOnline("restarting corosync");
     // A node that has the old encryption cannot talk to the others when it comes back.
     if (changed.some(({ group }) => group === "crypto")) this.assertAllOnline("changing the encryption");
@@ -131,9 +167,13 @@ class Planner {
       changes,
       conf: moved.reduce((conf, { name, addresses }) => conf.withNode(name, addresses), this.conf.withOptions(wanted)),
     });
+    if (!needsRestart) return;
+    this.awaitingRestart = undefined;
+    this.assertQuorumAfterStart();
   }
 
   private add(step: Step): void {
+    this.assertExpectedVotesFollow(step.conf);
     this.steps.push(step);
     this.conf = step.conf;
   }
@@ -151,13 +191,50 @@ class Planner {
       );
   }
 
+  /** Refuses other votes while a setting would make corosync expect the former ones after its next start. */
+  private assertExpectedVotesFollow(next: CorosyncConf): void {
+    if (next.hasSameVotes(this.conf)) return;
+    const { clusterName } = this.request;
+    if (next.expectedVotes !== undefined)
+      throw new PacemakerError(
+        "conflict",
+        `${clusterName}: corosync.conf has expected_votes: ${next.expectedVotes}, which is not the sum of the votes, so it cannot follow this change. ` +
+          `Remove it from the file on every node, run "corosync-cfgtool -R", and run this again.`,
+      );
+    if (tracksExpectedVotes(next) && next.nodeVotes + next.deviceVotes < this.conf.nodeVotes + this.conf.deviceVotes)
+      throw new PacemakerError(
+        "conflict",
+        `${clusterName}: with expected_votes_tracking or allow_downscale, corosync would still expect the removed votes after its next start. ` +
+          `Remove these settings from corosync.conf on every node, restart corosync, and run this again.`,
+      );
+  }
+
+  private countVotes(): { present: number; expected: number } {
+    const { nodes, nodeVotes, deviceVotes, expectedVotes = 0 } = this.conf;
+    return {
+      present: nodes
+        .filter(({ name }) => this.online.has(name))
+        .reduce((total, { votes }) => total + votes, this.isDeviceVoting ? deviceVotes : 0),
+      expected: Math.max(expectedVotes, nodeVotes + deviceVotes),
+    };
+  }
+
+  private assertQuorumAfterStart(): void {
+    const { present, expected } = this.countVotes();
+    if (!waitsForAll(this.conf) || present >= expected) return this.assertQuorum("restarting corosync");
+    const remedy =
+      this.conf.device && !this.isDeviceVoting
+        ? `The quorum device does not vote now: see "pcs quorum device status".`
+        : `Remove expected_votes from corosync.conf on every node, and run "corosync-cfgtool -R".`;
+    throw new PacemakerError(
+      "conflict",
+      `${this.request.clusterName}: after a restart, corosync would wait for all ${expected} votes, and only ${present} are present. ${remedy}`,
+    );
+  }
+
   private assertQuorum(action: string): void {
-    const { nodes, device, isTwoNode } = this.conf;
-    const sum = (counted: typeof nodes): number => counted.reduce((total, { votes }) => total + votes, 0);
-    const deviceVotes = !device ? 0 : device.algorithm === "lms" ? nodes.length - 1 : 1;
-    const expected = sum(nodes) + deviceVotes;
-    const needed = isTwoNode ? 1 : Math.floor(expected / 2) + 1;
-    const present = sum(nodes.filter(({ name }) => this.online.has(name))) + (this.isDeviceVoting ? deviceVotes : 0);
+    const { present, expected } = this.countVotes();
+    const needed = this.conf.isTwoNode ? 1 : Math.floor(expected / 2) + 1;
     if (present >= needed) return;
     throw new PacemakerError(
       "conflict",
@@ -180,6 +257,8 @@ export function describeStep(step: Step): string {
       return `set up the quorum device at ${step.conf.device?.address}`;
     case "remove device":
       return "remove the quorum device";
+    case "write":
+      return "write the new quorum options to corosync.conf first, so that corosync can start after each step";
     case "reload":
       return `set ${step.changes.join(", ")}, without a restart`;
     case "restart":

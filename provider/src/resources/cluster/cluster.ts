@@ -9,8 +9,8 @@ import { clusterTraits } from "../../manifest/traits";
 import { convergeCluster, UnfinishedClusterError } from "../../operations/formation/converge";
 import { destroyCluster } from "../../operations/formation/destroy";
 import { prepareChange, type Preparation } from "../../operations/formation/prepare";
+import { needsRecovery, planRecovery } from "../../operations/formation/recover";
 import { refreshCluster } from "../../operations/formation/refresh";
-import { isHalfRestarted } from "../../operations/formation/restart";
 import {
   findBlockingFailure,
   surveyCluster,
@@ -74,8 +74,8 @@ export const cluster = define<Properties>()({
     if (failure && !isDownError(failure)) throw failure;
     if (failure)
       return session.reporter.warn(clusterName, `the machines will be checked when they answer: ${failure.message}`);
-    const actions = isHalfRestarted(survey)
-      ? ["finish the interrupted restart of corosync"]
+    const actions = needsRecovery(survey)
+      ? await describeRecovery(survey)
       : describeChange(survey, await prepareChange(survey));
     for (const action of actions) session.reporter.preview(clusterName, `this change will ${action}.`);
   },
@@ -128,6 +128,14 @@ function toRequest(
   };
 }
 
+/** The rest of the change can be planned only when the cluster runs again. */
+async function describeRecovery(survey: Survey): Promise<string[]> {
+  const [first] = await planRecovery(survey, survey.conf!);
+  return first?.text === survey.conf!.text
+    ? ["finish the interrupted restart of corosync"]
+    : ["replace a corosync.conf from which corosync cannot start, and start the nodes"];
+}
+
 /** Returns the ends of sentences that start with "this change will". */
 function describeChange({ conf, record }: Survey, { nodes, steps, installs }: Preparation): string[] {
   const listed = nodes.map(({ name, addresses }) => `${name} (${addresses.join(", ")})`).join(", ");
@@ -135,6 +143,9 @@ function describeChange({ conf, record }: Survey, { nodes, steps, installs }: Pr
     ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
     ...(conf ? [] : [`form a cluster of ${listed}`]),
     ...(conf && !record ? ["take over the existing cluster"] : []),
+    ...(conf?.expectedVotes !== undefined && steps.some((step) => step.conf.expectedVotes === undefined)
+      ? ["remove expected_votes from corosync.conf, so that corosync counts the votes itself"]
+      : []),
     ...steps.map(describeStep),
   ];
 }

@@ -1,0 +1,123 @@
+/** Machines in memory that answer inspect.sh and node.sh. They keep their files and units, and record their actions. */
+import { newCluster } from "../resources/fakeSsh";
+import { join } from "node:path";
+import { toBase64 } from "../../provider/src/cluster/machines/scripts";
+import { readNodeScript } from "../../provider/src/common/nodeScripts";
+import type { CorosyncConf } from "../../provider/src/model/corosync/conf";
+import type { ClusterRequest } from "../../provider/src/operations/formation/survey";
+import type { ClusterSpec } from "../../provider/src/plan/formation/spec";
+import { REPO } from "../../scripts/cli/places";
+import { sessionFor, startRun } from "../support/deployment";
+import { confOf } from "./support";
+
+export const urn = "urn:pulumi:test::mail::pacemaker:index:Cluster::mail";
+
+const scriptOf = (name: string) => readNodeScript(join(REPO, "provider/src/cluster/machines"), name);
+
+const packages = [
+  "pacemaker",
+  "corosync",
+  "pcs",
+  "resource-agents",
+  "pacemaker-cli-utils",
+  "corosync-qdevice",
+  "corosync-qnetd",
+];
+
+class FakeMachine {
+  conf: string | undefined;
+  previous = "";
+  pending: string | undefined;
+  readonly active = new Set<string>();
+  /** Whether corosync fails to start from a file. */
+  rejects: (conf: string) => boolean = () => false;
+  /** What it prints as the host of a quorum device. */
+  deviceUsers = "";
+
+  constructor(
+    public hostName: string,
+    readonly address: string,
+  ) {}
+
+  facts(): string[] {
+    return [
+      ...[`clock ${Date.now() / 1000}`, `host-name ${this.hostName}`, `address ${this.address}`, "package-manager apt"],
+      ...(this.conf ? [`conf ${toBase64(this.conf)}`, `owner ${toBase64(urn)}`, "key-digest key"] : []),
+      ...(this.pending ? [`pending ${this.pending}`] : []),
+      ...packages.map((name) => `installed ${name}`),
+      ...[...this.active].map((unit) => `active ${unit}`),
+    ];
+  }
+
+  /** Returns the output, or undefined if the action fails. */
+  run([action, ...args]: readonly string[], input: string): string | undefined {
+    const text = Buffer.from(input.trim().split("\n").at(-1)!, "base64").toString();
+    const isCovered = args[0] === "reload" && this.pending === "restart";
+    if (["write", "begin", "configure"].includes(action!) && !isCovered) this.pending = args[0];
+    if (action === "finish" && !isCovered) this.pending = undefined;
+    if (action === "configure") this.conf = text;
+    if (action === "write" && text !== this.conf) [this.previous, this.conf] = [this.conf!, text];
+    if (action === "destroy") this.conf = this.pending = undefined;
+    if (action === "stop") for (const unit of args) this.active.delete(unit);
+    if (action === "start" && args.includes("corosync") && this.rejects(this.conf!)) return undefined;
+    if (action === "start") for (const unit of args) this.active.add(unit);
+    return { previous: this.previous, "device-users": this.deviceUsers }[action!] ?? "";
+  }
+}
+
+/** A running cluster of the first `count` of five machines, which the Cluster with `urn` has created. */
+export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
+  const { cluster, connection } = newCluster([1, 2, 3, 4, 5].map((number) => `node-0${number}`));
+  const messages: string[] = [];
+  startRun(undefined, (...words: unknown[]) => Promise.resolve(void messages.push(JSON.stringify(words))));
+  Object.defineProperty(cluster, "maintenance", { get: () => cluster.properties["maintenance-mode"] === "true" });
+  const members = cluster.nodes.slice(0, count);
+  const conf = edit(members.reduce((all, { name, address }) => all.withNode(name, [address]), confOf()));
+  const machines = cluster.nodes.map(({ name, address }) => new FakeMachine(name, address));
+  for (const machine of machines.slice(0, count)) {
+    machine.conf = conf.text;
+    machine.active.add("corosync").add("pacemaker");
+  }
+  const actions: { node: string; action: string; isInMaintenance: boolean }[] = [];
+  const [inspectScript, actionScript] = [scriptOf("inspect.sh"), scriptOf("node.sh")];
+  const printed = (stdout: string) => ({ code: 0, stdout, stderr: "" });
+  for (const [index, node] of cluster.nodes.entries()) {
+    const machine = machines[index]!;
+    Object.defineProperty(node, "online", { get: () => machine.active.has("pacemaker") });
+    node.answer = ([program, option, script, , ...words], options) => {
+      if (script === actionScript) {
+        actions.push({ node: node.name, action: words.join(" "), isInMaintenance: cluster.maintenance });
+        const running = machines.filter(({ active }) => active.has("corosync")).length;
+        if (words[0] === "membership") return printed(`Nodes: ${running}\nQuorate: Yes\n`);
+        const output = machine.run(words, String(options?.stdin ?? ""));
+        return output === undefined ? { code: 1, stdout: "", stderr: "corosync has ended" } : printed(output);
+      }
+      if (program?.endsWith("crm_node") && option === "--list") return printed("");
+      if (script?.startsWith("command -v")) return { code: 1, stdout: "", stderr: "" };
+      if (script?.includes("queue_directory")) return printed("folder /etc/postfix\nnow 1000\ndeferred 1\nend\n");
+      if (script !== inspectScript) return undefined;
+      const cib = [
+        ...cluster.resources.map(({ id }) => `resource ${id}`),
+        ...(cluster.maintenance ? ["maintenance yes"] : []),
+      ];
+      return printed([...machine.facts(), ...(machine.conf ? cib : [])].join("\n"));
+    };
+  }
+  const on = (...numbers: number[]) => ({
+    ...connection,
+    hosts: numbers.map((number) => connection.hosts[number - 1]!),
+  });
+  const spec = {
+    connection: { ...connection, hosts: connection.hosts.slice(0, count) },
+    ...{ clusterName: "mail", startOnBoot: true, trustOnFirstUse: false },
+  };
+  const record = {
+    isCreated: true,
+    membershipId: "1",
+    nodes: members.map(({ name, address }) => ({ host: address, name, addresses: [address], versions: {} })),
+    trustedKeys: Object.fromEntries(connection.hosts.map((host) => [host, { key: "SHA256:recorded" }])),
+  };
+  const request: ClusterRequest = { session: sessionFor(connection), urn, spec, record };
+  const declaring = (inputs: Partial<ClusterSpec>): ClusterRequest => ({ ...request, spec: { ...spec, ...inputs } });
+  return { cluster, conf, machines, actions, messages, request, declaring, on };
+}
