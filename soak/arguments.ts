@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
 
-export const parts = ["chaos", "properties", "preview", "mail"] as const;
+export const parts = ["chaos", "properties", "preview", "mail", "corosync"] as const;
 export type Part = (typeof parts)[number];
 
 export interface SoakOptions {
@@ -24,7 +24,7 @@ export interface SoakOptions {
   readonly path?: string;
 }
 
-export const usage = `Usage: npm run soak -- chaos|properties|preview|mail [OPTIONS]
+export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|corosync [OPTIONS]
        npm run soak -- scenarios [--suite NAME] [PART_OF_A_PATH...]
 
 chaos        changes two stacks by the Pulumi CLI on a lab, under faults, and looks after each round whether all is well
@@ -35,20 +35,22 @@ preview      changes a random program at random, after an operator has changed t
              log that no resource starts where the programs forbid it
 mail         submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
+corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
+             service must not have stopped, and corosync must start from the file of every node
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
-  --rounds N     how many (100)
+  --rounds N     how many (100; corosync: 20)
   --from K       the first round: with --rounds 1, that one alone is played again (1)
   --suite NAME   bookworm or trixie (bookworm; preview, mail: both)
   --messages N   mail: how many at least are sent through each fault (200)
   --path PATH    properties: only what fast-check printed with a failure
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
-  --lab NAME     use this lab and leave it up, instead of one of its own
+  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync)
   --keep         leave the lab up
-  --log FILE     chaos, preview: where everything that was printed goes, a line of JSON for each round (soak-PART-SEED.log in the
-                 system's folder for temporary files)`;
+  --log FILE     chaos, preview, corosync: where everything that was printed goes, a line of JSON for each round
+                 (soak-PART-SEED.log in the system's folder for temporary files)`;
 
 export function parseArguments(words: readonly string[]): SoakOptions {
   const { values, positionals } = parseArgs({
@@ -57,7 +59,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     options: {
       help: { type: "boolean", short: "h", default: false },
       seed: { type: "string" },
-      rounds: { type: "string", default: "100" },
+      rounds: { type: "string" },
       from: { type: "string", default: "1" },
       suite: { type: "string" },
       messages: { type: "string", default: "200" },
@@ -71,6 +73,8 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   });
   const part = parts.find((name) => name === positionals[0]);
   if (!values.help && (!part || positionals.length > 1)) throw new Error(`Say one of ${parts.join(", ")}.`);
+  if (part === "corosync" && values.lab !== undefined)
+    throw new Error("The corosync soak needs new machines, so it cannot use --lab.");
   const suite = suites.find((name) => name === values.suite);
   if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is no suite.`);
   const kinds = values.fault?.map((word) => {
@@ -85,7 +89,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     messages: whole("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole("--seed", values.seed, 0),
     from: whole("--from", values.from),
-    rounds: whole("--rounds", values.rounds),
+    rounds: whole("--rounds", values.rounds ?? (part === "corosync" ? "20" : "100")),
     ...(kinds === undefined ? {} : { kinds }),
     isQuick: values.quick,
     ...(values.lab === undefined ? {} : { lab: values.lab }),

@@ -17,6 +17,7 @@ import { endRunning } from "../tests/cluster/harness/pulumi";
 import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
+import { corosyncRounds } from "./corosync/run";
 import { columns, mailThroughFailovers, row, standbys } from "./mail/run";
 import { tally } from "./preview/verdict";
 import { holds, previews, type PreviewReport } from "./preview/run";
@@ -160,8 +161,9 @@ function takenDownOnInterrupt(name: string): void {
 async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
   const own = `soak-${options.part}-${suite}`;
   if (!options.keep && options.lab === undefined) takenDownOnInterrupt(own);
-  const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own }, say);
   try {
+    if (options.part === "corosync") return await corosyncRounds(own, suite, options, say);
+    const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own }, say);
     return await work[options.part](lab, options);
   } finally {
     endRunning();
