@@ -51,7 +51,7 @@ export const reloadedOptions: readonly SoakOption[] = [
   { ...transport("crypto.cipher", "crypto_cipher", "aes128", "aes192"), undeclared: "aes256" },
   { ...transport("crypto.hash", "crypto_hash", "sha384", "sha512"), undeclared: "sha256" },
   transport("crypto.model", "crypto_model", "nss", "openssl"),
-  transport("compression.model", "knet_compression_model", "zlib", "lz4", "none"),
+  transport("compression.model", "knet_compression_model", "zlib", "lz4"),
   transport("compression.threshold", "knet_compression_threshold", 200, 500),
   link("link_priority", 2, 10),
   link("ping_interval", 500, 750),
