@@ -23,6 +23,7 @@ import {
 import { logSshDebug } from "./debug";
 import type { Exec, ExecOptions, ExecResult } from "./exec";
 import { NotSentError, type PooledLink } from "./link";
+import { describeRefusedLogin, isLoginBanner, REFUSED_LOGIN_EXIT_CODE } from "./loginBanner";
 import { openReadSession, type ReadSession } from "./session";
 
 /** The timeout of a command that does not set `timeoutSeconds`. */
@@ -127,6 +128,7 @@ async function runCommand(
   if (outcome.state !== "ended") throw missingResultError(link, outcome, command, timeouts);
 
   const { code, stdout, stderr, elapsedMs } = outcome;
+  if (isLoginBanner(stdout)) throw refusedLoginError(link, stdout);
   if (
     code === 127
       ? /^env: .*timeout/m.test(stderr)
@@ -345,7 +347,8 @@ function getLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<LoginUse
 /**
  * Queries the login user's uid and groups on the node.
  *
- * @throws PacemakerError (configuration) if the login shell cannot run the query, or prints text before its output.
+ * @throws PacemakerError (configuration) if the machine refuses the user, or if the login shell cannot run the query or
+ *   prints text before its output.
  */
 async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<LoginUser> {
   const session = await getReadSession(link);
@@ -355,6 +358,8 @@ async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<
   if (outcome.state !== "ended") throw missingResultError(link, outcome, command, timeouts);
   const parsed = parseLoginUser(outcome.stdout);
   if (!parsed) {
+    if (isLoginBanner(outcome.stdout) || outcome.code === REFUSED_LOGIN_EXIT_CODE)
+      throw refusedLoginError(link, outcome.stdout || outcome.stderr);
     const output = (outcome.stderr || outcome.stdout).trim().slice(0, 200);
     throw failure(
       link,
@@ -372,6 +377,10 @@ async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<
     );
   }
   return parsed.login;
+}
+
+function refusedLoginError(link: PooledLink, output: string): PacemakerError {
+  return failure(link, "configuration", describeRefusedLogin(link.client.endpoint.user, output));
 }
 
 function failure(link: PooledLink, kind: ErrorKind, text: string): PacemakerError {
