@@ -15,6 +15,11 @@ export interface MachineFacts {
   readonly addresses: readonly string[];
   readonly packageManager: "apt" | "dnf" | undefined;
   readonly installedPackages: ReadonlySet<string>;
+  /** The names that an installed package provides, such as mail-transport-agent. */
+  readonly providedPackages: ReadonlySet<string>;
+  /** The real packages that apt knows from its lists as they are, or has installed. Empty with dnf. */
+  readonly offeredPackages: ReadonlySet<string>;
+  readonly hasCloudInit: boolean;
   /** The installed versions, or else those that apt would install. */
   readonly versions: Versions;
   /** The text of corosync.conf. Undefined if there is none, or if it is the file of Debian's package. */
@@ -56,6 +61,9 @@ export function parseMachineFacts(output: string, startedAt: number, endedAt: nu
     addresses: all("address"),
     packageManager: one("package-manager") as MachineFacts["packageManager"],
     installedPackages: new Set(all("installed")),
+    providedPackages: new Set(all("provided")),
+    offeredPackages: new Set(all("offered")),
+    hasCloudInit: one("cloud-init") === "yes",
     versions: Object.fromEntries(
       versionedPrograms.flatMap((program) => {
         // Debian's versions may have an epoch in front.

@@ -10,13 +10,23 @@ echo "clock $(date +%s.%N)"
 echo "host-name $(uname -n)"
 interfaces=$(ip -o address show)
 printf '%s\n' "$interfaces" | sed -n 's|.* inet6\{0,1\} \([^/ ]*\).*|address \1|p'
+if command -v cloud-init >/dev/null; then echo "cloud-init yes"; fi
 
 is_default_conf=false
+candidates=
 if command -v apt-get >/dev/null; then
   echo "package-manager apt"
   # shellcheck disable=SC2016 # dpkg-query expands these fields.
   installed=$(dpkg-query --show --showformat '${db:Status-Status} ${Package} ${Version}\n' -- "$@" 2>/dev/null |
     sed -n 's/^installed //p')
+  # shellcheck disable=SC2016
+  provided=$(dpkg-query --show --showformat '${db:Status-Status} ${Provides}\n' | sed -n 's/^installed //p' | tr -s ', ' '\n')
+  for name in "$@"; do
+    if printf '%s\n' "$provided" | grep -qxF "$name"; then echo "provided $name"; fi
+  done
+  # Each line has a name and a version. A virtual package has the candidate "(none)".
+  candidates=$(LC_ALL=C apt-cache policy pacemaker corosync pcs "$@" 2>/dev/null |
+    sed -n '/^[^ ]/h; /^ *Candidate: [^(]/{H;g;s/:.*Candidate://p;}' | sort -u)
   # shellcheck disable=SC2016
   if [ -f $conf ] && dpkg-query --show --showformat '${Conffiles}\n' corosync 2>/dev/null |
     grep -qF "$conf $(md5sum <$conf | cut -d' ' -f1)"; then
@@ -25,15 +35,17 @@ if command -v apt-get >/dev/null; then
 elif command -v dnf >/dev/null; then
   echo "package-manager dnf"
   installed=$(rpm --query --queryformat 'installed %{NAME} %{VERSION}\n' -- "$@" | sed -n 's/^installed //p')
+  for name in "$@"; do
+    if rpm --query --quiet --whatprovides -- "$name"; then echo "provided $name"; fi
+  done
 else
   installed=
 fi
 printf '%s\n' "$installed" | sed -n 's/^\([^ ]*\) .*/installed \1/p'
+printf '%s\n' "$candidates" | sed -n 's/^\([^ ]*\) .*/offered \1/p'
 for program in pacemaker corosync pcs; do
   version=$(printf '%s\n' "$installed" | sed -n "s/^$program //p")
-  if [ -z "$version" ] && command -v apt-cache >/dev/null; then
-    version=$(apt-cache policy $program 2>/dev/null | sed -n 's/^ *Candidate: //p')
-  fi
+  if [ -z "$version" ]; then version=$(printf '%s\n' "$candidates" | sed -n "s/^$program //p"); fi
   echo "version-$program $version"
 done
 

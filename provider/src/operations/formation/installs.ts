@@ -1,10 +1,34 @@
-/** Decides which packages the machines of a Cluster need. */
-import { missingPackages } from "../../cluster/machines/packages";
-import type { Machine } from "../../cluster/machines/scripts";
+/** Gives the machines of a Cluster the packages that they need, without disturbing the nodes that run. */
+import { missingPackages, namesToInspect } from "../../cluster/machines/packageNames";
+import {
+  installPackages,
+  previewInstall,
+  refreshPackageLists,
+  simulateInstall,
+  type ChangedPackage,
+} from "../../cluster/machines/packages";
+import { allFinished, inspectMachine, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
 import { stackPackages } from "../../model/machine";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { devicePackage, deviceServerPackage, type Survey } from "./survey";
+
+/** By machine: the packages to install. */
+type Installs = ReadonlyMap<Machine, readonly string[]>;
+
+/**
+ * The source packages of the daemons that keep a node in the cluster, and of their libraries. pcs and the agents are
+ * not among them, because their upgrade restarts nothing that the services depend on.
+ */
+const stackSources: readonly string[] = [
+  "corosync",
+  "corosync-qdevice",
+  "dlm",
+  "kronosnet",
+  "libqb",
+  "pacemaker",
+  "sbd",
+];
 
 export function planInstalls(
   { spec, machines, deviceMachine }: Survey,
@@ -33,4 +57,69 @@ export function planInstalls(
         host.address,
       );
   return new Map(installs);
+}
+
+/**
+ * Checks the installations as far as the present package lists allow. It changes nothing.
+ *
+ * @throws PacemakerError (conflict) if one would upgrade the cluster stack of a running node.
+ */
+export async function previewInstalls(survey: Survey, installs: Installs): Promise<void> {
+  await allFinished(
+    [...installs]
+      .filter(([machine]) => isRunningNode(survey, machine))
+      .map(async ([machine, packages]) =>
+        assertKeepsStack(machine, packages, (await previewInstall(machine, packages)) ?? []),
+      ),
+  );
+}
+
+/**
+ * Updates the package lists, and returns the installations with the names that the new lists have. It installs nothing.
+ *
+ * @throws PacemakerError (conflict) if one would upgrade the cluster stack of a running node.
+ */
+export async function resolveInstalls(survey: Survey, installs: Installs): Promise<Installs> {
+  const resolved = await allFinished(
+    [...installs].map(async ([machine, planned]) => {
+      await refreshPackageLists(survey.session.reporter, machine);
+      const packages = missingPackages(await inspectMachine(machine.host, namesToInspect(planned)), planned);
+      await checkInstall(survey, machine, packages);
+      return [machine, packages] as const;
+    }),
+  );
+  return new Map(resolved);
+}
+
+/** Installs what `resolveInstalls` has returned, on all machines at once. */
+export async function runInstalls(survey: Survey, installs: Installs): Promise<void> {
+  await allFinished(
+    [...installs]
+      .filter(([, packages]) => packages.length > 0)
+      .map(([machine, packages]) =>
+        installPackages(survey.session.reporter, machine, packages, () => checkInstall(survey, machine, packages)),
+      ),
+  );
+}
+
+async function checkInstall(survey: Survey, machine: Machine, packages: readonly string[]): Promise<void> {
+  if (packages.length > 0 && isRunningNode(survey, machine))
+    assertKeepsStack(machine, packages, await simulateInstall(survey.session.reporter, machine, packages));
+}
+
+/** Debian's default cluster has no `conf`. It does not count, nor does a leftover, because both are about to be replaced. */
+function isRunningNode({ leftovers }: Survey, { host, facts }: Machine): boolean {
+  return facts.conf !== undefined && facts.activeUnits.has("corosync") && !leftovers.has(host.address);
+}
+
+function assertKeepsStack({ host }: Machine, packages: readonly string[], changed: readonly ChangedPackage[]): void {
+  const names = new Set(changed.filter(({ source }) => stackSources.includes(source)).map(({ name }) => name));
+  if (names.size === 0) return;
+  throw new PacemakerError(
+    "conflict",
+    `${host.address}: installing ${packages.join(", ")} would also upgrade ${[...names].sort().join(", ")}, which can restart the ` +
+      `cluster stack on this running node. On one node at a time, run "pcs cluster stop", upgrade these packages, and run ` +
+      `"pcs cluster start". Then run this again.`,
+    host.address,
+  );
 }

@@ -1,5 +1,7 @@
 /** Connects to the machines of a Cluster and finds out what they are. It changes nothing. */
 import { isIP } from "node:net";
+import { waitForCloudInit } from "../../cluster/machines/cloudInit";
+import { namesToInspect } from "../../cluster/machines/packageNames";
 import { isDownError, reachHost, withHosts } from "../../cluster/machines/reach";
 import { allFinished, inspectMachine, runAction, type Machine } from "../../cluster/machines/scripts";
 import type { Connection } from "../../common/connection";
@@ -36,19 +38,23 @@ export interface Survey extends ClusterRequest, Identification {
 /** How long a new machine may take to boot. */
 const bootTimeoutSeconds = 300;
 
+/** How long cloud-init may take after that. It often upgrades all packages. */
+const cloudInitTimeoutSeconds = 900;
+
 export const devicePackage = "corosync-qdevice";
 export const deviceServerPackage = "corosync-qnetd";
 
 /** Returns the packages whose state a Cluster needs to know. */
-const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] => [
-  ...[...versionedPrograms, "resource-agents", "pacemaker-cli-utils"],
-  ...[devicePackage, deviceServerPackage, ...packages],
-];
+const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] =>
+  namesToInspect([
+    ...[...versionedPrograms, "resource-agents", "pacemaker-cli-utils"],
+    ...[devicePackage, deviceServerPackage, ...packages],
+  ]);
 
 interface SurveyOptions {
   /** Whether a change is planned. Only then does a new `machineId` end the trust in a recorded key. */
   readonly isForChange?: boolean;
-  /** Whether to wait for hosts that the state does not know, or that are declared as rebuilt. */
+  /** Whether to wait for hosts that the state does not know, or that are declared as rebuilt, and for cloud-init. */
   readonly waitsForBoot?: boolean;
   /** The keys of an earlier survey in this run. The default is those of the state. */
   readonly knownKeys?: TrustedKeys | undefined;
@@ -81,7 +87,8 @@ export async function surveyCluster(
         waitSeconds: waitsForBoot && isDeclared && !known ? bootTimeoutSeconds : 0,
       });
       trustedKeys[address] = { key, machineId: machineId ?? known?.machineId };
-      return await inspectMachine(host, packagesOfInterest(spec));
+      const machine = await inspectMachine(host, packagesOfInterest(spec));
+      return isForChange && isDeclared ? await afterCloudInit(request, machine, waitsForBoot) : machine;
     } catch (error) {
       if (!(error instanceof PacemakerError)) throw error;
       failures.set(address, error);
@@ -110,6 +117,25 @@ export async function surveyCluster(
     ...identifyCluster(spec.clusterName, facts, record, urn),
     ...{ machines, failures, deviceMachine, trustedKeys, newHosts },
   };
+}
+
+/**
+ * Returns the machine as cloud-init leaves it. A machine that is set up as a node or a quorum device is not waited for,
+ * although cloud-init runs at each boot.
+ *
+ * @throws PacemakerError (timeout) if cloud-init still runs. A preview treats that like a machine that does not answer.
+ */
+async function afterCloudInit({ session, spec }: ClusterRequest, machine: Machine, waits: boolean): Promise<Machine> {
+  const { host, facts } = machine;
+  const isSetUp = facts.conf !== undefined || facts.installedPackages.has(deviceServerPackage);
+  if (!facts.hasCloudInit || isSetUp) return machine;
+  if (!(await waitForCloudInit(session.reporter, host, waits ? cloudInitTimeoutSeconds : 0)))
+    session.reporter.warnOnce(
+      spec.clusterName,
+      `cloud-init has failed on ${host.address}, so the machine may lack package sources or other settings. It is used ` +
+        `as it is. See "cloud-init status --long" there.`,
+    );
+  return inspectMachine(host, packagesOfInterest(spec));
 }
 
 /** Returns the error of the first host that a change cannot do without. A node or a device that is merely down is tolerated. */
