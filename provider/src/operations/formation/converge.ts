@@ -1,5 +1,4 @@
 /** Brings the machines of a Cluster to the declared state. Each run starts from what it finds, and so finishes a killed one. */
-import { installPackages } from "../../cluster/machines/packages";
 import { allFinished, runAction } from "../../cluster/machines/scripts";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterRecord, Credentials, PlannedNode } from "../../plan/formation/spec";
@@ -7,6 +6,7 @@ import type { Step } from "../../plan/formation/steps";
 import { authenticatePcs, reloadConf, runningMachines, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
 import { formCluster, randomCredentials, randomPassword } from "./form";
+import { resolveInstalls, runInstalls } from "./installs";
 import { joinNode } from "./join";
 import { cancelDrain, removeNode } from "./leave";
 import { prepareChange, type Preparation } from "./prepare";
@@ -44,14 +44,11 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
     survey = await surveyForChange(request, survey);
   }
   let preparation = await prepareChange(survey);
+  const installs = await resolveInstalls(survey, preparation.installs);
   const isCreated = (): boolean => !survey.conf || survey.isOwned || request.record?.isCreated === true;
   try {
-    if (preparation.installs.size > 0) {
-      await allFinished(
-        [...preparation.installs].map(([machine, packages]) =>
-          installPackages(request.session.reporter, machine, packages),
-        ),
-      );
+    if (installs.size > 0) {
+      await runInstalls(survey, installs);
       // That takes minutes, in which nodes may have come and gone. Some checks also need the packages.
       const after = await surveyForChange(request, survey);
       [survey, preparation] = [after, await prepareChange(after)];

@@ -10,7 +10,7 @@ import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, type Step } from "../../plan/formation/steps";
 import { checkDeviceIsFree } from "./deviceClaim";
 import { findDrift, formatDrift } from "./drift";
-import { planInstalls } from "./installs";
+import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
 import { declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
@@ -46,6 +46,7 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
   if (survey.deviceMachine && (!conf || steps.some(({ kind }) => kind === "add device")))
     await checkDeviceIsFree(survey, survey.deviceMachine);
   const installs = planInstalls(survey, nodes, joining);
+  await previewInstalls(survey, installs);
   await checkMachines(survey, { nodes, joining, steps });
   return { nodes, joining, steps, installs };
 }
