@@ -91,6 +91,11 @@ export interface ClusterArgs {
    */
   trustOnFirstUse?: pulumi.Input<boolean | undefined>;
   /**
+   * Whether to open the ports of corosync, pcsd and the quorum device in firewalld or ufw, on the machines where one is
+   * active. A port that was opened is closed when the cluster no longer uses it. Default false.
+   */
+  openFirewall?: pulumi.Input<boolean | undefined>;
+  /**
    * What to do if the hosts already form a cluster of this name. Default: it is taken over if it is as declared, and
    * refused with a list of the differences if it is not. "update": it is taken over and changed.
    */

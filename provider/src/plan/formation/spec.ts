@@ -25,6 +25,7 @@ export interface ClusterSpec extends OptionInputs {
   quorumDevice?: DeclaredDevice | undefined;
   startOnBoot: boolean;
   trustOnFirstUse: boolean;
+  openFirewall?: boolean | undefined;
   adopt?: "update" | undefined;
   strandedMail?: "leave" | undefined;
 }

@@ -88,6 +88,8 @@ const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
     .optional(),
   startOnBoot: flag.default(true),
   trustOnFirstUse: flag.default(false),
+  // It has no default, which would be a change for a state that lacks this input.
+  openFirewall: flag.optional(),
   adopt: adopt.optional(),
   strandedMail: strandedMail.optional(),
 });

@@ -1,0 +1,61 @@
+/** Reads and changes firewalld and ufw on a machine, with firewall.sh. */
+import {
+  parseFirewallFacts,
+  parseRecordedRule,
+  type FirewallFacts,
+  type FirewallRule,
+  type RecordedRule,
+} from "../../model/firewall";
+import type { Host } from "../../ssh";
+import { execScript, outputOf } from "./scripts";
+
+/** The file in which firewall.sh lists the rules that it has added. */
+export const firewallRecordPath = "/var/lib/pulumi-pacemaker/firewall";
+
+/** Longer than the wait for the script's lock. */
+const timeoutSeconds = 180;
+
+async function run(host: Host, step: string, args: readonly string[], reads: boolean): Promise<string> {
+  return outputOf(host, step, await execScript(host, "firewall.sh", args, { reads, timeoutSeconds }));
+}
+
+const linesOf = (output: string): string[] => output.split("\n").filter(Boolean);
+
+const wordsOf = ({ port, place, zone }: FirewallRule): string[] => [port, place, zone];
+
+/** @param addresses the addresses and host names to which the routes are needed */
+export async function inspectFirewall(host: Host, addresses: readonly string[]): Promise<FirewallFacts> {
+  return parseFirewallFacts(await run(host, "inspect the firewall", ["inspect", ...new Set(addresses)], true));
+}
+
+/** Returns the rules that were added for this cluster. It does not ask the firewalls. */
+export async function readRecordedRules(host: Host, clusterName: string): Promise<RecordedRule[]> {
+  const output = await run(host, "read the list of opened ports", ["recorded"], true);
+  return linesOf(output)
+    .map(parseRecordedRule)
+    .filter((rule) => rule.clusterName === clusterName);
+}
+
+/** Returns the UDP ports that a process has bound, such as "5405/udp". */
+export async function listBoundPorts(host: Host): Promise<string[]> {
+  return linesOf(await run(host, "list the bound ports", ["bound-udp"], true));
+}
+
+/** Returns the names of the clusters that are connected to corosync-qnetd on the machine. */
+export async function listDeviceClusters(host: Host): Promise<string[]> {
+  return linesOf(await run(host, "list the clusters of the quorum device", ["qnetd-clusters"], true));
+}
+
+export async function openRule(host: Host, rule: FirewallRule, clusterName: string): Promise<void> {
+  await run(host, `open ${rule.port}`, ["open", ...wordsOf(rule), clusterName], false);
+}
+
+/** Records that a cluster uses a rule which was added for another one. */
+export async function shareRule(host: Host, rule: FirewallRule, clusterName: string): Promise<void> {
+  await run(host, `record ${rule.port}`, ["record", ...wordsOf(rule), clusterName], false);
+}
+
+/** Ends the cluster's use of a rule. Returns the other clusters that use it, and removes it if there are none. */
+export async function closeRule(host: Host, rule: FirewallRule, clusterName: string): Promise<string[]> {
+  return linesOf(await run(host, `close ${rule.port}`, ["close", ...wordsOf(rule), clusterName], false));
+}

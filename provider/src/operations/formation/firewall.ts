@@ -1,0 +1,177 @@
+/** Opens the ports of a Cluster that has `openFirewall`. closePorts.ts closes them. */
+import { inspectFirewall, openRule, shareRule } from "../../cluster/machines/firewall";
+import { checkPorts, pcsdPort, type ClosedPort, type PortCheck } from "../../cluster/machines/ports";
+import { allFinished, type Machine } from "../../cluster/machines/scripts";
+import { linkPort, qnetdPort } from "../../model/corosync/conf";
+import { declaredOptions } from "../../model/corosync/options";
+import {
+  describeRules,
+  isListed,
+  isSameRule,
+  rulesFor,
+  type FirewallFacts,
+  type FirewallRule,
+  type Port,
+} from "../../model/firewall";
+import type { PlannedNode } from "../../plan/formation/spec";
+import type { Step } from "../../plan/formation/steps";
+import { declaredDevice, memberMachines, type Survey } from "./survey";
+
+/** What has to change in the firewalls of one machine. */
+export interface Opening {
+  readonly machine: Machine;
+  /** Undefined for the quorum device. */
+  readonly node: string | undefined;
+  readonly missing: readonly FirewallRule[];
+  /** The rules that were added for another cluster. They must stay when that one is destroyed. */
+  readonly shared: readonly FirewallRule[];
+}
+
+export interface FirewallPlan {
+  readonly openings: readonly Opening[];
+  /** The check that follows the opening. */
+  readonly check: PortCheck;
+}
+
+/** The nodes and the options with which corosync runs at some point of a change. */
+interface Layout {
+  readonly nodes: readonly Pick<PlannedNode, "name" | "addresses">[];
+  readonly options: ReadonlyMap<string, string>;
+}
+
+interface Traffic {
+  readonly port: Port;
+  readonly senders: readonly string[];
+}
+
+export const devicePort: Port = `${qnetdPort}/tcp`;
+
+/** Returns what a node receives from the others. pcs uses the addresses of the first link. */
+export function trafficTo(name: string, { nodes, options }: Layout): Traffic[] {
+  const own = nodes.find((node) => node.name === name);
+  if (!own) return [];
+  const sendersOn = (link: number): string[] =>
+    nodes.flatMap((node) => (node === own ? [] : (node.addresses[link] ?? [])));
+  return [
+    { port: `${pcsdPort}/tcp`, senders: sendersOn(0) },
+    ...own.addresses.map((_, link): Traffic => ({ port: `${linkPort(options, link)}/udp`, senders: sendersOn(link) })),
+  ];
+}
+
+/** Finds the rules that the machines lack for this change and after it. It changes nothing. */
+export async function findOpenings(
+  survey: Survey,
+  nodes: readonly PlannedNode[],
+  steps: readonly Step[],
+): Promise<Opening[]> {
+  const { spec, conf, machines, deviceMachine } = survey;
+  if (!spec.openFirewall) return [];
+  // A node may join before the port changes, and one that leaves may first restart with the new port.
+  const layouts: Layout[] = [
+    ...steps.filter(({ kind }) => kind === "join" || kind === "restart").map((step) => step.conf),
+    steps.at(-1)?.conf ?? conf ?? { nodes, options: declaredOptions(spec) },
+  ];
+  const answering = new Map([
+    ...memberMachines(survey),
+    ...nodes.flatMap(({ name, host }) => (machines.has(host) ? [[name, machines.get(host)!] as const] : [])),
+  ]);
+  const deviceAddress = declaredDevice(spec)?.address;
+  const inspected = await allFinished(
+    [...answering].map(async ([node, machine]) => {
+      const traffic = layouts.flatMap((layout) => trafficTo(node, layout));
+      const addresses = traffic.flatMap(({ senders }) => senders).concat(deviceAddress ?? []);
+      return { node, machine, traffic, facts: await inspectFirewall(machine.host, addresses) };
+    }),
+  );
+  const openings = inspected.map(({ node, machine, traffic, facts }): Opening => {
+    return { node, machine, ...findRules(spec.clusterName, facts, traffic) };
+  });
+  if (deviceMachine) {
+    // The nodes may reach the device over a network that corosync does not use.
+    const senders = inspected
+      .flatMap(({ facts }) => facts.routes)
+      .flatMap(({ given, localAddress }) => (given === deviceAddress ? (localAddress ?? []) : []));
+    const facts = await inspectFirewall(deviceMachine.host, senders);
+    const rules = findRules(spec.clusterName, facts, [{ port: devicePort, senders }]);
+    openings.push({ node: undefined, machine: deviceMachine, ...rules });
+  }
+  return openings.filter(({ missing, shared }) => missing.length + shared.length > 0);
+}
+
+/** A rule that exists and is not recorded belongs to an operator, and is neither missing nor shared. */
+function findRules(
+  clusterName: string,
+  facts: FirewallFacts,
+  traffic: readonly Traffic[],
+): Pick<Opening, "missing" | "shared"> {
+  const rules = traffic
+    .flatMap(({ port, senders }) => rulesFor(facts, port, senders))
+    .filter((rule, index, all) => all.findIndex((other) => isSameRule(rule, other)) === index);
+  const isShared = (rule: FirewallRule): boolean => {
+    const users = facts.recorded.filter((other) => isSameRule(rule, other)).map((other) => other.clusterName);
+    return users.length > 0 && !users.includes(clusterName);
+  };
+  return {
+    missing: rules.filter((rule) => !isListed(facts, rule)),
+    shared: rules.filter((rule) => isListed(facts, rule) && isShared(rule)),
+  };
+}
+
+/**
+ * Plans the openings, and checks the paths that do not depend on them. It changes nothing.
+ *
+ * @throws PacemakerError (conflict) as `checkPorts` does.
+ */
+export async function planFirewalls(
+  survey: Survey,
+  nodes: readonly PlannedNode[],
+  steps: readonly Step[],
+  ports: PortCheck,
+): Promise<FirewallPlan> {
+  const openings = await findOpenings(survey, nodes, steps);
+  const check: PortCheck = {
+    ...ports,
+    listedNodes: steps.flatMap(({ kind, conf }) => (kind === "join" ? conf.nodes : [])),
+    opensFirewall: survey.spec.openFirewall,
+  };
+  await checkPorts(check, closedPorts(openings));
+  return { openings, check };
+}
+
+const closedPorts = (openings: readonly Opening[]): ClosedPort[] =>
+  openings.flatMap(({ node, missing }) =>
+    missing.filter(({ place }) => place !== "permanent").map(({ port }) => ({ node, port })),
+  );
+
+/** @throws PacemakerError (conflict) if a path is still blocked. The rules then stay, and are recorded. */
+export async function openPorts({ spec }: Survey, { openings, check }: FirewallPlan): Promise<void> {
+  await allFinished(
+    openings.map(async ({ machine: { host }, missing, shared }) => {
+      for (const rule of shared) await shareRule(host, rule, spec.clusterName);
+      for (const rule of missing) await openRule(host, rule, spec.clusterName);
+    }),
+  );
+  if (closedPorts(openings).length > 0) await checkPorts(check);
+}
+
+/** Returns the ends of sentences that start with "this change will". */
+export function describeOpenings({ openings }: FirewallPlan): string[] {
+  return openings
+    .filter(({ missing }) => missing.length > 0)
+    .map(({ machine, missing }) => `open ${describeRules(missing)} on ${machine.host.address}`);
+}
+
+/** Returns the drift with the rules that are missing. Those of the quorum device are listed under its host. */
+export async function withFirewallDrift(
+  survey: Survey,
+  nodes: readonly PlannedNode[],
+  drift: Record<string, string[]>,
+): Promise<Record<string, string[]>> {
+  const found = (await findOpenings(survey, nodes, []))
+    .filter(({ missing }) => missing.length > 0)
+    .map(({ machine, node = machine.host.address, missing }): [string, string[]] => [
+      node,
+      [...(drift[node] ?? []), `its firewall lacks a rule for ${describeRules(missing)}`],
+    ]);
+  return { ...drift, ...Object.fromEntries(found) };
+}
