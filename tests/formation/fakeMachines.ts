@@ -92,6 +92,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
         const output = machine.run(words, String(options?.stdin ?? ""));
         return output === undefined ? { code: 1, stdout: "", stderr: "corosync has ended" } : printed(output);
       }
+      if (script === scriptOf("firewall.sh")) return printed("");
       if (program?.endsWith("crm_node") && option === "--list") return printed("");
       if (script?.startsWith("command -v")) return { code: 1, stdout: "", stderr: "" };
       if (script?.includes("queue_directory")) return printed("folder /etc/postfix\nnow 1000\ndeferred 1\nend\n");

@@ -49,7 +49,7 @@ export async function assertAgentAcceptsOptions(
       `${resource}: the agent ocf:${provider}:${type} would not be able to start it on ` +
         `${failures.map(([node]) => node).join(", ")}:\n` +
         failures.map(([node, validation]) => indent(`${node}: ${describeValidationFailure(validation!)}`)).join("\n") +
-        `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (it is in the package resource-agents)" : remedy}, ` +
+        `\n${failures.some(([, validation]) => validation!.isMissing) ? "Install the agent there (it is in the package resource-agents, or on Ubuntu in resource-agents-base or -extra)" : remedy}, ` +
         `or ban the resource from these nodes ("pcs constraint location ${pcsResourceSelector(placement, group ?? resource)} avoids NODE"). ` +
         `Nothing was changed.`,
     );

@@ -10,7 +10,6 @@ import {
   readRecordedRules,
   shareRule,
 } from "../../cluster/machines/firewall";
-import { reachHost } from "../../cluster/machines/reach";
 import { allFinished, inspectMachine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf } from "../../model/corosync/conf";
@@ -18,7 +17,7 @@ import { describeRules, type FirewallRule, type Port } from "../../model/firewal
 import type { DeclaredDevice, PlannedNode } from "../../plan/formation/spec";
 import type { Host } from "../../ssh";
 import { devicePort, trafficTo } from "./firewall";
-import type { ClusterRequest, Survey } from "./survey";
+import { reachFormerDevice, type ClusterRequest, type Survey } from "./survey";
 
 /**
  * Call it when the change has taken effect.
@@ -77,32 +76,18 @@ function warnOfSilentHosts({ session, spec, formerSpec }: ClusterRequest, hosts:
 }
 
 /** Adds the host of a quorum device that is no longer used. It may be gone for good, which must not block the change. */
-async function addDevice(
-  { session, spec, formerSpec, record }: ClusterRequest,
-  { connection }: DeclaredDevice,
-  hosts: Map<string, Host>,
-): Promise<void> {
-  const address = connection.hosts[0]!;
+async function addDevice(request: ClusterRequest, device: DeclaredDevice, hosts: Map<string, Host>): Promise<void> {
+  const { session, spec, formerSpec } = request;
+  const address = device.connection.hosts[0]!;
   if (hosts.has(address)) return;
-  const recordedKey = record?.trustedKeys[address]?.key;
-  try {
-    const { host } = await reachHost(session, {
-      connection,
-      address,
-      recordedKey,
-      trustOnFirstUse: false,
-      waitSeconds: 0,
-    });
-    hosts.set(address, host);
-  } catch (error) {
-    if (!(error instanceof PacemakerError)) throw error;
-    if ((formerSpec ?? spec).openFirewall)
-      session.reporter.warn(
-        spec.clusterName,
-        `${devicePort} may still be open on ${address}, the former quorum device, because it cannot be reached. If ` +
-          `${firewallRecordPath} lists the port there and no other cluster uses the device, close it by hand.\n${error.message}`,
-      );
-  }
+  const reached = await reachFormerDevice(request, device);
+  if (!(reached instanceof PacemakerError)) hosts.set(address, reached);
+  else if ((formerSpec ?? spec).openFirewall)
+    session.reporter.warn(
+      spec.clusterName,
+      `${devicePort} may still be open on ${address}, the former quorum device, because it cannot be reached. If ` +
+        `${firewallRecordPath} lists the port there and no other cluster uses the device, close it by hand.\n${reached.message}`,
+    );
 }
 
 /**

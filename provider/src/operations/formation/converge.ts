@@ -3,14 +3,17 @@ import { allFinished, runAction } from "../../cluster/machines/scripts";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterRecord, Credentials, PlannedNode } from "../../plan/formation/spec";
 import type { Step } from "../../plan/formation/steps";
+import { closeUnusedPorts } from "./closePorts";
 import { authenticatePcs, reloadConf, runningMachines, type LiveCluster } from "./daemons";
+import { releaseFormerDevice } from "./deviceClaim";
+import { openPorts } from "./firewall";
 import { forgetNode } from "./forget";
 import { formCluster, randomCredentials, randomPassword } from "./form";
 import { resolveInstalls, runInstalls } from "./installs";
 import { joinNode } from "./join";
 import { cancelDrain, removeNode } from "./leave";
 import { prepareChange, type Preparation } from "./prepare";
-import { connectDevice, releaseFormerDevice, removeDevice } from "./quorumDevice";
+import { connectDevice, removeDevice } from "./quorumDevice";
 import { formerAndPlannedNodes, recordCluster } from "./record";
 import { needsRecovery, recoverCluster } from "./recover";
 import { leaveMaintenance, restartWithConf, writeForRestart } from "./restart";
@@ -53,17 +56,20 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
       const after = await surveyForChange(request, survey);
       [survey, preparation] = [after, await prepareChange(after)];
     }
+    await openPorts(survey, preparation.firewalls);
     const { cluster, credentials } = survey.conf
       ? await changeCluster(toLiveCluster(survey, survey.conf), preparation, isCreated())
       : await createCluster(survey, preparation);
     await setBootBehavior(cluster);
+    await closeUnusedPorts(survey, cluster.conf, preparation.nodes);
     const record = await recordCluster(cluster, preparation);
     return { ...record, isCreated: isCreated(), credentials };
   } catch (error) {
     throw new UnfinishedClusterError(error, {
       ...request.record,
       nodes: formerAndPlannedNodes(survey, preparation.nodes),
-      trustedKeys: survey.trustedKeys,
+      // The next run needs the key of a former quorum device to close its port.
+      trustedKeys: { ...request.record?.trustedKeys, ...survey.trustedKeys },
       isCreated: isCreated(),
     });
   }

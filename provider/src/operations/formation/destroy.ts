@@ -3,17 +3,20 @@ import { isDownError } from "../../cluster/machines/reach";
 import { runActionOnAll, type Machine } from "../../cluster/machines/scripts";
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
-import { releaseFormerDevice } from "./quorumDevice";
+import { closeAllPorts, warnOfOpenPorts } from "./closePorts";
+import { releaseFormerDevice } from "./deviceClaim";
 import { findLostCluster, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 
 /** @throws PacemakerError (conflict) if the cluster still has resources, or nodes that the state does not know. */
 export async function destroyCluster(request: ClusterRequest): Promise<void> {
   const { session, spec, record } = request;
-  const leave = (): void =>
+  const leave = (): void => {
     session.reporter.warn(
       spec.clusterName,
       `the cluster keeps running, because this resource did not create it, or was renamed without an alias. "pcs cluster destroy --all" takes it down.`,
     );
+    warnOfOpenPorts(request);
+  };
   if (!record?.isCreated) return leave();
   const survey = await surveyCluster({ ...request, spec: { ...spec, quorumDevice: undefined } });
   const errors = [...survey.failures.values()];
@@ -28,6 +31,7 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
     await runActionOnAll(configured, ["destroy"]);
   } else if (configured.length + survey.foreign.size > 0) return leave();
   await releaseFormerDevice(survey);
+  await closeAllPorts(request, survey);
   if (errors.length > 0)
     session.reporter.warn(
       spec.clusterName,

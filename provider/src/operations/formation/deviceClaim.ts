@@ -4,7 +4,7 @@
  */
 import { runAction, toBase64, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
-import { devicePackage, type Survey } from "./survey";
+import { devicePackage, reachFormerDevice, type Survey } from "./survey";
 
 interface DeviceUsers {
   /** The URN in base64, a space, and the digest of corosync's key. Empty if the name is not claimed. */
@@ -15,7 +15,7 @@ interface DeviceUsers {
 
 const claimFile = (clusterName: string): string => `/var/lib/pulumi-pacemaker/qnetd/${clusterName}`;
 
-async function readUsers({ spec }: Survey, device: Machine): Promise<DeviceUsers> {
+async function readUsers({ spec }: Survey, device: Pick<Machine, "host">): Promise<DeviceUsers> {
   const lines = (await runAction(device, ["device-users", spec.clusterName])).split("\n");
   const all = (name: string): string[] =>
     lines.filter((line) => line.startsWith(`${name} `)).map((line) => line.slice(name.length + 1));
@@ -78,14 +78,18 @@ export async function claimDevice(survey: Survey, device: Machine, node: Machine
   await runAction(device, ["claim-device", survey.spec.clusterName, claim, wanted]);
 }
 
-/** @param device undefined if its host does not answer */
-export async function releaseDevice(survey: Survey, address: string, device: Machine | undefined): Promise<void> {
-  const { clusterName } = survey.spec;
-  if (!device)
-    return survey.session.reporter.warn(
+/** Frees the cluster's name on the device that the program declared before, if it now declares none or another. */
+export async function releaseFormerDevice(survey: Survey): Promise<void> {
+  const { session, spec, formerSpec } = survey;
+  const { clusterName } = spec;
+  const former = formerSpec?.quorumDevice;
+  if (!former || former.connection.hosts[0] === spec.quorumDevice?.connection.hosts[0]) return;
+  const host = await reachFormerDevice(survey, former);
+  if (host instanceof PacemakerError)
+    return session.reporter.warn(
       clusterName,
-      `the former quorum device ${address} does not answer ssh. Before another cluster of this name can use it, run "rm -f ${claimFile(clusterName)}" there.`,
+      `the former quorum device cannot be reached. Before another cluster of this name can use it, run "rm -f ${claimFile(clusterName)}" there.\n${host.message}`,
     );
-  const { claim } = await readUsers(survey, device);
-  if (isOwnClaim(survey, claim)) await runAction(device, ["claim-device", clusterName, claim, ""]);
+  const { claim } = await readUsers(survey, { host });
+  if (isOwnClaim(survey, claim)) await runAction({ host }, ["claim-device", clusterName, claim, ""]);
 }

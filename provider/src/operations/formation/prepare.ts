@@ -1,6 +1,5 @@
 /** Plans a change of a Cluster, and runs every check that is possible before a machine is touched. */
 import { observe } from "../../cluster/cibReader";
-import { checkPorts } from "../../cluster/machines/ports";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
 import { CorosyncConf } from "../../model/corosync/conf";
@@ -10,6 +9,7 @@ import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, type Step } from "../../plan/formation/steps";
 import { checkDeviceIsFree } from "./deviceClaim";
 import { findDrift, formatDrift } from "./drift";
+import { planFirewalls, type FirewallPlan } from "./firewall";
 import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
@@ -23,6 +23,7 @@ export interface Preparation {
   readonly steps: readonly Step[];
   /** By machine: the packages to install. */
   readonly installs: ReadonlyMap<Machine, readonly string[]>;
+  readonly firewalls: FirewallPlan;
 }
 
 /** @throws PacemakerError if the change is not possible. Every declared host that is needed must have answered. */
@@ -47,8 +48,8 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
     await checkDeviceIsFree(survey, survey.deviceMachine);
   const installs = planInstalls(survey, nodes, joining);
   await previewInstalls(survey, installs);
-  await checkMachines(survey, { nodes, joining, steps });
-  return { nodes, joining, steps, installs };
+  const firewalls = await checkMachines(survey, { nodes, joining, steps });
+  return { nodes, joining, steps, installs, firewalls };
 }
 
 /** Returns the nodes, the options and the device of a new cluster. pcs writes the rest, and may not be installed yet. */
@@ -82,7 +83,7 @@ async function checkFiles(
 function checkMachines(
   survey: Survey,
   { nodes, joining, steps }: Pick<Preparation, "nodes" | "joining" | "steps">,
-): Promise<void> {
+): Promise<FirewallPlan> {
   const { spec, conf, machines, deviceMachine } = survey;
   const answering = nodes.filter(({ host }) => machines.has(host));
   const factsOf = (some: readonly PlannedNode[]) => new Map(some.map(({ host }) => [host, machines.get(host)!.facts]));
@@ -95,7 +96,7 @@ function checkMachines(
   );
   const restarts = steps.some(({ kind }) => kind === "restart");
   const needsDevice = joining.length > 0 || steps.some(({ kind }) => kind === "add device");
-  return checkPorts({
+  return planFirewalls(survey, nodes, steps, {
     peers: answering.map((node) => ({
       ...node,
       machine: machines.get(node.host)!,

@@ -10,8 +10,8 @@ import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
 import { qnetdPort, type CorosyncConf } from "../../model/corosync/conf";
 import { reloadConf, runningMachines, type LiveCluster } from "./daemons";
-import { claimDevice, releaseDevice } from "./deviceClaim";
-import { devicePackage, surveyCluster, type Survey } from "./survey";
+import { claimDevice } from "./deviceClaim";
+import { devicePackage } from "./survey";
 
 const voteTimeoutSeconds = 90;
 
@@ -20,15 +20,6 @@ export async function removeDevice(cluster: LiveCluster, conf: CorosyncConf): Pr
   await runActionOnAll(machines, ["disable", devicePackage]);
   await runActionOnAll(machines, ["stop", devicePackage]);
   await reloadConf(cluster, conf);
-}
-
-/** Frees the cluster's name on the host of the device that the program declared before, if it now declares none or another. */
-export async function releaseFormerDevice(survey: Survey): Promise<void> {
-  const { session, urn, spec, formerSpec, record } = survey;
-  const [host] = formerSpec?.quorumDevice?.connection.hosts ?? [];
-  if (host === undefined || host === spec.quorumDevice?.connection.hosts[0]) return;
-  const former = await surveyCluster({ session, urn, record, spec: formerSpec! });
-  await releaseDevice(survey, host, former.deviceMachine);
 }
 
 /** Makes the device in corosync.conf vote for every running node. Nodes that have its vote are not touched. */

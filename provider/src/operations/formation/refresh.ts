@@ -6,6 +6,7 @@ import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterRecord } from "../../plan/formation/spec";
 import { recordNodes } from "./record";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
+import { withFirewallDrift } from "./firewall";
 import { findLostCluster, memberMachines, sessionOn, surveyCluster, type ClusterRequest, type Survey } from "./survey";
 
 export interface Refreshed {
@@ -28,7 +29,7 @@ export async function refreshCluster(request: ClusterRequest): Promise<Refreshed
   if (failure) throw failure;
   if (!conf) return leftovers.size === 0 ? undefined : { record, drift: undefined, undeclaredOptions: undefined };
 
-  const drift = findDrift(survey, conf, record.nodes);
+  const drift = await withFirewallDrift(survey, record.nodes, findDrift(survey, conf, record.nodes));
   const undeclared = findUndeclaredOptions(declaredOptions(spec), conf);
   const hasDrift = Object.keys(drift).length > 0;
   if (hasDrift)

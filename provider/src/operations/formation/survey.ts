@@ -10,8 +10,9 @@ import type { CorosyncDevice } from "../../model/corosync/conf";
 import { versionedPrograms } from "../../model/machine";
 import { chooseLocalAddress } from "../../plan/formation/checks";
 import { identifyCluster, type Identification } from "../../plan/formation/identify";
-import type { ClusterRecord, ClusterSpec, PlannedNode, TrustedKeys } from "../../plan/formation/spec";
+import type { ClusterRecord, ClusterSpec, DeclaredDevice, PlannedNode, TrustedKeys } from "../../plan/formation/spec";
 import type { ClusterSession } from "../../session/clusterSession";
+import type { Host } from "../../ssh";
 
 /** The Cluster that a handler works on. */
 export interface ClusterRequest {
@@ -136,6 +137,22 @@ async function afterCloudInit({ session, spec }: ClusterRequest, machine: Machin
         `as it is. See "cloud-init status --long" there.`,
     );
   return inspectMachine(host, packagesOfInterest(spec));
+}
+
+/** Connects to the host of a quorum device that is no longer used. It may be gone for good, so an error is returned. */
+export async function reachFormerDevice(
+  { session, record }: ClusterRequest,
+  { connection }: DeclaredDevice,
+): Promise<Host | PacemakerError> {
+  const address = connection.hosts[0]!;
+  const recordedKey = record?.trustedKeys[address]?.key;
+  try {
+    return (await reachHost(session, { connection, address, recordedKey, trustOnFirstUse: false, waitSeconds: 0 }))
+      .host;
+  } catch (error) {
+    if (error instanceof PacemakerError) return error;
+    throw error;
+  }
 }
 
 /** Returns the error of the first host that a change cannot do without. A node or a device that is merely down is tolerated. */

@@ -8,6 +8,7 @@ import { holdsUnknown } from "../../lifecycle/schema";
 import { clusterTraits } from "../../manifest/traits";
 import { convergeCluster, UnfinishedClusterError } from "../../operations/formation/converge";
 import { destroyCluster } from "../../operations/formation/destroy";
+import { describeOpenings } from "../../operations/formation/firewall";
 import { prepareChange, type Preparation } from "../../operations/formation/prepare";
 import { needsRecovery, planRecovery } from "../../operations/formation/recover";
 import { refreshCluster } from "../../operations/formation/refresh";
@@ -137,10 +138,11 @@ async function describeRecovery(survey: Survey): Promise<string[]> {
 }
 
 /** Returns the ends of sentences that start with "this change will". */
-function describeChange({ conf, record }: Survey, { nodes, steps, installs }: Preparation): string[] {
+function describeChange({ conf, record }: Survey, { nodes, steps, installs, firewalls }: Preparation): string[] {
   const listed = nodes.map(({ name, addresses }) => `${name} (${addresses.join(", ")})`).join(", ");
   return [
     ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
+    ...describeOpenings(firewalls),
     ...(conf ? [] : [`form a cluster of ${listed}`]),
     ...(conf && !record ? ["take over the existing cluster"] : []),
     ...(conf?.expectedVotes !== undefined && steps.some((step) => step.conf.expectedVotes === undefined)
