@@ -84,7 +84,8 @@ export async function exampleLife(
   const nodes = lab.nodes.map(({ name }) => name);
   await Promise.all(nodes.map(begin));
 
-  const up = succeeded(await project.up());
+  // mail-gateway starts four services on each node, while other files share the processors.
+  const up = succeeded(await project.up([], { timeoutSeconds: 600 }));
   assert.deepEqual(await remarksOn(project), remarks);
 
   const broken = (await whileUp(project, { begin, end })) ?? [];
