@@ -209,3 +209,19 @@ test("a failed preview reports its error in the requested format", async (t) => 
   assert.match(await printed("--markdown"), /^### The preview failed\n\n {4}\S/);
   assert.match(await printed("--json"), /^\{\n {2}"errors": \[\n {4}"\w/);
 });
+
+test("timeoutFactor comes from the stack's connection, or from --timeout-factor", async (t) => {
+  const slow = { ...connection, timeoutFactor: 30 };
+  stubPulumi(t, { "config get pacemaker:connection": { value: JSON.stringify(slow), secret: true } });
+  assert.deepEqual(await findConnection(createCli(), {}), slow);
+  assert.deepEqual(await findConnection(createCli(), { "timeout-factor": "2.5" }), { ...slow, timeoutFactor: 2.5 });
+  const host = connection.hosts;
+  assert.deepEqual(await findConnection(createCli(), { host, "timeout-factor": "4" }), {
+    hosts: host,
+    timeoutFactor: 4,
+  });
+  await assert.rejects(
+    findConnection(createCli(), { host, "timeout-factor": "slow" }),
+    /must be a number from 1 to 100/,
+  );
+});

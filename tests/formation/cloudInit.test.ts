@@ -69,6 +69,17 @@ test("the wait has a limit", async (t) => {
   });
 });
 
+test("timeoutFactor scales the wait and the limit in the script, each once", async (t) => {
+  const machine = machineWith(t, "");
+  // This stub reports a running cloud-init only if the script has given it the scaled limit.
+  machine.stub("timeout", `[ "$1" = 50 ] && ${status("running")}`);
+  const { address, label, exec } = machine;
+  await assert.rejects(waitForCloudInit(new Reporter(), { address, label, exec, timeoutFactor: 2.5 }, 0.0004), {
+    kind: "timeout",
+    message: /did not finish within 0\.001 s.*raise timeoutFactor/,
+  });
+});
+
 test("a running cloud-init holds up neither a refresh nor the change of a configured node", async (t) => {
   const machine = machineWith(t, status("running"));
   assert.equal((await surveyOf([machine])).machines.size, 1);

@@ -16,8 +16,8 @@ test("the start timeout covers the sum of the resources' start timeouts", async 
   const ids = ["a", "b", "c", "d"];
   for (const id of ids) fake.edit(`resource create ${id} ocf:heartbeat:Dummy op start timeout=100s`);
   const { cib } = await observe(sessionFor(fake.connection, fake.open));
-  assert.equal(startTimeoutSeconds(cib, ids.slice(1)), 300);
-  assert.equal(startTimeoutSeconds(cib, ids), 400);
+  assert.equal(startTimeoutSeconds({}, cib, ids.slice(1)), 300);
+  assert.equal(startTimeoutSeconds({}, cib, ids), 400);
 });
 
 test("the start timeout includes the stop timeout of a dependent resource that has to stop first", () => {
@@ -26,7 +26,9 @@ test("the start timeout includes the stop timeout of a dependent resource that h
   const slow = `<operations><op id="db-stop" name="stop" interval="0s" timeout="20min"/></operations>`;
   const constraints = `<rsc_order id="o" first="fs" then="db"/>`;
   const cib = parseCib(cibWith(dummy("fs") + dummy("db", slow), { constraints }));
-  assert.equal(startTimeoutSeconds(cib, ["fs"]), 300 + 1100);
+  assert.equal(startTimeoutSeconds({}, cib, ["fs"]), 300 + 1100);
+  // The factor scales our own part of the limit, and not the timeout that the user has given.
+  assert.equal(startTimeoutSeconds({ timeoutFactor: 10 }, cib, ["fs"]), 3000 + 1100);
 });
 
 test("the waits for start and stop last longer for a resource with long operation timeouts", async () => {

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import fc from "fast-check";
 import type { Connection } from "../../provider/src/common/connection";
+import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
 import type { Host } from "../../provider/src/ssh";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay, type Listener } from "./fake";
@@ -144,7 +145,7 @@ export function contract(name: string, start: (authorized: string[]) => Promise<
       const error = await refused(host.exec(["sleep", "7.25"], { timeoutSeconds: 0.3 }), "timeout");
       assert.equal(
         error.message,
-        `127.0.0.1:${wire.port}: sleep 7.25 did not finish within 0.3 s and was stopped on the node. Is the node overloaded?`,
+        `127.0.0.1:${wire.port}: sleep 7.25 did not finish within 0.3 s and was stopped on the node. Is the node overloaded? ${timeoutAdvice}`,
       );
       assert.equal((await host.exec(["pgrep", "-f", "^sleep 7.25"])).code, 1);
     });

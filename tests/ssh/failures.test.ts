@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
+import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
 import { createAgentClient } from "../../provider/src/ssh/agent";
 import type { SshTimeouts } from "../../provider/src/ssh/timeouts";
 import { createPool } from "../../provider/src/ssh/pool";
@@ -94,7 +95,7 @@ describe("before the login", () => {
     const { message } = await refusalFrom(() => {});
     assert.equal(
       message,
-      "127.0.0.1:PORT: connected, but no ssh banner within 0.3 s. Is sshd listening on that port, and is the node alive?",
+      `127.0.0.1:PORT: connected, but no ssh banner within 0.3 s. Is sshd listening on that port, and is the node alive? ${timeoutAdvice}`,
     );
   });
 
@@ -132,7 +133,10 @@ describe("before the login", () => {
 
   test("a server that stops responding after its banner", async () => {
     const { message } = await refusalFrom((socket) => socket.write("SSH-2.0-Fake\r\n"));
-    assert.equal(message, `127.0.0.1:PORT: the ssh key exchange did not finish within 0.3 s. ${JOURNAL}`);
+    assert.equal(
+      message,
+      `127.0.0.1:PORT: the ssh key exchange did not finish within 0.3 s. ${JOURNAL} ${timeoutAdvice}`,
+    );
   });
 
   test("a server that is not sshd", async () => {
@@ -330,7 +334,10 @@ describe("login", () => {
       { onAuth: () => {} },
       async ({ open, fake }) => {
         const { message } = await refused(open(), "connect");
-        assert.equal(message, `127.0.0.1:${fake.port}: the login did not finish within 0.3 s. ${JOURNAL}`);
+        assert.equal(
+          message,
+          `127.0.0.1:${fake.port}: the login did not finish within 0.3 s. ${JOURNAL} ${timeoutAdvice}`,
+        );
       },
       { ready: 300 },
     );
@@ -564,7 +571,7 @@ describe("commands", () => {
       assert.equal(
         message,
         `127.0.0.1:${fake.port}: hang was sent, but did not return an exit status within 1.4 s; it may still be running, and whether ` +
-          "it took effect is unknown. Run this again: it checks the current state and applies the remaining changes.",
+          `it took effect is unknown. Run this again: it checks the current state and applies the remaining changes. ${timeoutAdvice}`,
       );
       assert.equal((await host.exec(["other"])).stdout, "fine");
       assert.equal(fake.count(), 2);
@@ -608,14 +615,14 @@ describe("commands", () => {
         assert.equal(
           (await read).message,
           `127.0.0.1:${fake.port}: the connection was lost (three keepalives were not answered) during the read-only command cat x. ` +
-            "Is the node up?",
+            `Is the node up? ${timeoutAdvice}`,
         );
         // The node is not waited for again, either for a retry or for the next command.
         for (const again of [host.exec(["true"]), open()])
           assert.equal(
             (await refused(again, "connect")).message,
             `127.0.0.1:${fake.port}: the connection stopped responding: three keepalives were not answered. Is the node ` +
-              "up and reachable?",
+              `up and reachable? ${timeoutAdvice}`,
           );
         assert.equal(fake.count(), 1);
       },
@@ -670,7 +677,7 @@ describe("commands", () => {
       assert.equal(
         message,
         `127.0.0.1:${fake.port}: the read-only command cat x did not return an exit status within 1.4 s. Is the node ` +
-          "overloaded?",
+          `overloaded? ${timeoutAdvice}`,
       );
     });
   });

@@ -8,6 +8,7 @@ import { observe, observeRecent, observeShared, observeStatus } from "../../prov
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../provider/src/pcs/commands";
 import { PacemakerError } from "../../provider/src/common/errors";
+import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { FakeCluster, failed } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
@@ -185,7 +186,7 @@ describe("waiting", { concurrency: true }, () => {
     fake.idle = false;
     await assert.rejects(waitFor(handle(fake), { ...wait, timeoutSeconds: 0.3 }), {
       kind: "timeout",
-      message: "waited for a to start, but timed out after 0.3 s:\n- a is Stopped\nFix the cause and run this again.",
+      message: `waited for a to start, but timed out after 0.3 s:\n- a is Stopped\nFix the cause and run this again. ${timeoutAdvice}`,
     });
   });
 

@@ -92,10 +92,10 @@ function connectionCommands(
   depth = 0,
 ): string[] {
   const path = `pacemaker:connection${".proxy".repeat(depth)}`;
-  const { hosts, port, user, sudo, insecureIgnoreHostKey, proxy } = connection;
+  const { hosts, port, user, sudo, insecureIgnoreHostKey, timeoutFactor, proxy } = connection;
   const setCommand = (name: string, value: unknown) =>
     quoteArgv([...["pulumi", "config", "set", "--path"], ...[`${path}.${name}`, String(value)]]);
-  const scalarSettings = { port, user, sudo, insecureIgnoreHostKey };
+  const scalarSettings = { port, user, sudo, insecureIgnoreHostKey, timeoutFactor };
   return [
     ...hosts.map((host, index) => setCommand(`hosts[${index}]`, host)),
     ...Object.entries(scalarSettings).flatMap(([name, value]) =>

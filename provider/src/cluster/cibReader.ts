@@ -4,6 +4,7 @@ import type { ClusterStatus } from "../model/status";
 import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type ClusterNode } from "./nodes/nodeSet";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
+import { scaleLimit } from "../common/timeoutFactor";
 
 /** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
 export interface Observation {
@@ -114,7 +115,9 @@ const dcTimeoutSeconds = 10;
  * that node's copy.
  */
 export function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: string | undefined }): string[] {
-  return dc === undefined || dc === member.node ? [] : ["--node", dc, "--timeout", `${dcTimeoutSeconds}`];
+  return dc === undefined || dc === member.node
+    ? []
+    : ["--node", dc, "--timeout", `${scaleLimit(member.host, dcTimeoutSeconds)}`];
 }
 
 /** Reads the cluster status without the CIB. */

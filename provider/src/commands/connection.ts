@@ -22,6 +22,7 @@ export const connectionOptions = {
   user: { type: "string" },
   identity: { type: "string" },
   "known-hosts": { type: "string" },
+  "timeout-factor": { type: "string" },
   ...sshConfigOption,
   connection: { type: "string" },
   stack: { type: "string" },
@@ -31,13 +32,14 @@ export const connectionOptions = {
 export const connectionHelp = `  --host HOST          the ssh address of a node; repeat it for each node. Without it,
                        the connection comes from the Pulumi stack in this folder: from
                        its pacemaker:connection setting, or else from its state.
-                       The next four options override that connection
+                       The next five options override that connection
   --port PORT          the ssh port (default: 22)
   --user USER          the login user (default: root)
   --identity FILE      a private key without a passphrase (default: the agent's keys)
   --known-hosts FILE   the known_hosts file (default: the user's and the system's)
+  --timeout-factor N   multiply the time limits by 1 to 100, for slow nodes (default: 1)
   --ssh-config [FILE]  resolve each --host as ssh does: host name, user, port, keys and
-                       jump hosts (default: ssh's own configuration files). The four
+                       jump hosts (default: ssh's own configuration files). The five
                        options above take precedence
   --connection FILE    a complete connection as JSON; "-" reads it from standard input
   --stack STACK        the stack to use (default: the selected stack)
@@ -50,6 +52,7 @@ export interface ConnectionValues {
   readonly user?: string;
   readonly identity?: string;
   readonly "known-hosts"?: string;
+  readonly "timeout-factor"?: string;
   readonly "ssh-config"?: string;
   readonly connection?: string;
   readonly stack?: string;
@@ -151,11 +154,12 @@ export async function withConnection(
   return work(await findConnection(cli, values));
 }
 
-/** Returns the connection settings from `--port`, `--user`, `--identity` and `--known-hosts`. */
+/** Returns the connection settings from `--port`, `--user`, `--identity`, `--known-hosts` and `--timeout-factor`. */
 async function readOverrides(values: ConnectionValues): Promise<Partial<Connection>> {
-  const { port, user, identity } = values;
+  const { port, user, identity, "timeout-factor": factor } = values;
   return {
     ...(port === undefined ? {} : { port: port === "" ? NaN : Number(port) }),
+    ...(factor === undefined ? {} : { timeoutFactor: Number(factor) }),
     ...(user === undefined ? {} : { user }),
     ...(identity === undefined ? {} : { privateKey: await readTextAsync(identity) }),
     ...(values["known-hosts"] === undefined ? {} : { knownHosts: await readTextAsync(values["known-hosts"]) }),

@@ -1,8 +1,8 @@
 /** `pulumi-pacemaker host-keys`: fetches the SSH host keys of the nodes and prints them for use in a connection. */
 import type { Connection } from "../common/connection";
-import { connectionSchema } from "../common/connectionSchema";
+import { connectionSchema, timeoutFactorSchema } from "../common/connectionSchema";
 import { PacemakerError } from "../common/errors";
-import { DEFAULT_SSH_TIMEOUTS } from "../ssh/timeouts";
+import { DEFAULT_SSH_TIMEOUTS, scaleSshTimeouts } from "../ssh/timeouts";
 import { endpointOf } from "../ssh/endpoint";
 import { fetchHostKey, type PresentedKey } from "../ssh/presentedKeys";
 import { quoteArgv } from "../ssh/quote";
@@ -14,7 +14,7 @@ import { resolveHost } from "./sshConfig/resolve";
 import { UsageError } from "./usage";
 
 export const hostKeysCommand = defineCommand({
-  usage: "[--port PORT] [--ssh-config [FILE]] HOST...",
+  usage: "[--port PORT] [--timeout-factor N] [--ssh-config [FILE]] HOST...",
   help: `host-keys fetches the ssh host keys of a cluster's hosts and prints them as the
 \`hostKeys\` of a connection: as code for a program, and as \`pulumi config set\`
 commands. It closes each connection during the key exchange, before any login, so no
@@ -25,22 +25,25 @@ compare its fingerprint with the one shown on the node's own console.
 
   HOST                 an address, as in the connection's \`hosts\`
   --port PORT          the ssh port of every host (default: 22)
+  --timeout-factor N   multiply the time limits by 1 to 100, for slow hosts (default: 1)
   --ssh-config [FILE]  resolve each HOST as ssh does. This also reaches hosts behind a
                        jump host. It logs in to the jump host, whose key must be known
   --help               show this help
 `,
-  options: { port: { type: "string" }, ...sshConfigOption },
+  options: { port: { type: "string" }, "timeout-factor": { type: "string" }, ...sshConfigOption },
   takesWords: true,
-  run: async ({ values: { port, "ssh-config": sshConfig }, output, words: hosts, cli }) => {
+  run: async ({ values: { port, "timeout-factor": factor, "ssh-config": sshConfig }, output, words: hosts, cli }) => {
     if (hosts.length === 0) throw new UsageError("host-keys needs at least one HOST");
+    const scale = factor === undefined ? {} : { timeoutFactor: parseTimeoutFactor(factor) };
     if (sshConfig !== undefined) {
       if (port !== undefined) parseIntegerOption("port", port, 1, 65535);
       const options = { file: sshConfigFile(sshConfig), port };
       const resolved = hosts.map((host) => resolveHost(host, options));
-      return printHostKeys(cli, await buildSshConfigRoute(cli, await Promise.all(resolved)), output);
+      return printHostKeys(cli, { ...(await buildSshConfigRoute(cli, await Promise.all(resolved))), ...scale }, output);
     }
     const connection = connectionSchema.safeParse({
       hosts,
+      ...scale,
       ...(port !== undefined && { port: port === "" ? NaN : Number(port) }),
     });
     if (!connection.success)
@@ -55,6 +58,12 @@ compare its fingerprint with the one shown on the node's own console.
   },
 });
 
+function parseTimeoutFactor(text: string): number {
+  const { data, error } = timeoutFactorSchema.safeParse(Number(text));
+  if (error) throw new UsageError(`--timeout-factor ${text}: ${error.issues[0]!.message}`);
+  return data;
+}
+
 type HostKeyResult =
   { readonly host: string; readonly key: PresentedKey } | { readonly host: string; readonly error: PacemakerError };
 
@@ -62,11 +71,12 @@ type HostKeyResult =
  * Fetches and prints the host keys of the connection's hosts. Returns exit code 1 if any host did not provide its key.
  */
 async function printHostKeys(cli: Cli, connection: Connection, { out, err }: Output): Promise<number> {
+  const timeouts = scaleSshTimeouts(connection, DEFAULT_SSH_TIMEOUTS);
   const results = await Promise.all(
     connection.hosts.map(async (host): Promise<HostKeyResult> => {
       try {
         const endpoint = endpointOf(connection, host);
-        const key = await fetchHostKey(endpoint, DEFAULT_SSH_TIMEOUTS, () => cli.pool.wireTo(connection, endpoint));
+        const key = await fetchHostKey(endpoint, timeouts, () => cli.pool.wireTo(connection, endpoint));
         return { host, key };
       } catch (error) {
         if (error instanceof PacemakerError) return { host, error };

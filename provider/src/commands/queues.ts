@@ -5,6 +5,7 @@
 import { drainQueue, type DrainResult } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
 import type { Connection } from "../common/connection";
+import { scaleLimit } from "../common/timeoutFactor";
 import { instanceOption, isValidInstanceName } from "../postfix/instance";
 import { describeAge, describeQueue, countQueuedMessages, toQueueCounts } from "../postfix/queues";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "./command";
@@ -44,9 +45,10 @@ export const queuesCommand = defineCommand({
       if (values[flag] && node === undefined) throw new UsageError(`--${flag} can be used only with --drain`);
     if (!isValidInstanceName(instance))
       throw new UsageError(`--instance ${instance}: is not a valid Postfix instance name`);
-    const secondsOption = values.seconds ?? "300";
-    const seconds = parseIntegerOption("seconds", secondsOption, 1, 86_400);
+    const givenSeconds =
+      values.seconds === undefined ? undefined : parseIntegerOption("seconds", values.seconds, 1, 86_400);
     const connection = await findConnection(cli, values, { withLeavingNodes: true });
+    const seconds = givenSeconds ?? scaleLimit(connection, 300);
     return node === undefined
       ? printQueues(cli, connection, { instance, json }, formatConnectionOptions(values), output)
       : drainNode(cli, connection, { node, instance, json, seconds, releasesHold, runsAllServices }, output);

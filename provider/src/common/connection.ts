@@ -30,6 +30,8 @@ export interface Connection {
   proxy?: Connection;
   /** Whether to run commands with sudo. Default: only the commands that need more rights than the login user has. */
   sudo?: boolean;
+  /** Multiplies all of our own time limits, for slow nodes. From 1 to 100. Default 1. */
+  timeoutFactor?: number;
   /** Set by a `Cluster`. It changes when a node joins, so that files and systemd units are applied to that node. */
   membershipId?: string;
 }

@@ -61,6 +61,10 @@ function checkHostsAndKeys(connection: Connection, context: z.core.$RefinementCt
   }
 }
 
+const factorProblem = "must be a number from 1 to 100";
+
+export const timeoutFactorSchema = z.number(factorProblem).min(1, factorProblem).max(100, factorProblem);
+
 /**
  * The schema of the `connection` input. Never parse with zod's `reportInput` option, because the issues would then
  * contain secrets.
@@ -88,6 +92,7 @@ export const connectionSchema: z.ZodType<Connection> = z
       return connectionSchema.optional();
     },
     sudo: z.boolean().optional(),
+    timeoutFactor: timeoutFactorSchema.optional(),
     membershipId: z.string().optional(),
   })
   .superRefine(checkHostsAndKeys);

@@ -1,5 +1,6 @@
 /** Stops a primitive and removes it from the CIB. */
 import { PacemakerError } from "../common/errors";
+import { scaleLimit } from "../common/timeoutFactor";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import { assertNotInCloneOrBundle, assertNoSharedParts } from "../model/unsupported";
 import { removeFromTagsCommands, deletePrimitiveCommand, deletePrimitiveByXPathCommands } from "../model/removal";
@@ -94,13 +95,14 @@ async function stopAndRemove(
       },
       ownGroup,
     );
-    const deadline = Date.now() + stopTimeoutSeconds * 1000;
+    const timeoutSeconds = scaleLimit(session.connection, stopTimeoutSeconds);
+    const deadline = Date.now() + timeoutSeconds * 1000;
     const tryRemove = () => removeStopped(session, id, Date.now() < deadline, ownGroup, ownClone);
     while ((await tryRemove()) === "retry") await waitUntilStopped(session, cib, [id]);
     await waitFor(session, {
       description: `${id} to be removed`,
       resources: [id],
-      timeoutSeconds: stopTimeoutSeconds,
+      timeoutSeconds,
       reached: (status) => (status.resources.has(id) ? undefined : true),
       // The nodes clear the resource's operation history a moment after its removal, so wait for that too.
       untilSettled: true,

@@ -7,14 +7,15 @@ import { observeRecent, observeShared, type Observation } from "../cluster/cibRe
 import { waitForPush } from "../cluster/transaction/push";
 import type { ChangeOptions, Plan } from "../cluster/transaction/changes";
 import { replayLostCreates, transactBlocked } from "../cluster/transaction/transact";
-import type { PacemakerError } from "../common/errors";
+import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import { isDeclared } from "../manifest/queries";
 import { poll, pollNeverEnds } from "../common/poll";
+import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
 
 /** How long to wait for a missing object to appear in the CIB. */
-export const dependencyTimeoutSeconds = 120;
+export const dependencyTimeoutSeconds = ({ connection }: ClusterSession): number => scaleLimit(connection, 120);
 
 /**
  * The polling interval while waiting for an object that this process will create. Our own push wakes the waiter, but
@@ -67,7 +68,10 @@ export async function waitForDependencies(
     observation = await (observation ? observeRecent : firstRead)(session);
     const missing = findMissing(observation.cib);
     if (missing.length === 0) return observation;
-    if (round.isPast(dependencyTimeoutSeconds)) throw timeoutError(missing.join(", "));
+    if (round.isPast(dependencyTimeoutSeconds(session))) {
+      const { kind, message } = timeoutError(missing.join(", "));
+      throw new PacemakerError(kind, `${message} ${timeoutAdvice}`);
+    }
     // Recreate objects that another writer has overwritten. Skip this if we pushed during the read, which may then be
     // stale.
     if (pushCount === session.cibCache.pushCount && (await replayLostCreates(session, missing))) {

@@ -14,6 +14,7 @@ import { stopTimeoutSeconds } from "./stop";
 import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { poll, pollNeverEnds } from "../common/poll";
+import { timeoutAdvice } from "../common/timeoutFactor";
 
 /** The base timeout for another resource to release a unit or address. Long stop timeouts extend it. */
 const handoverTimeoutSeconds = 120;
@@ -56,13 +57,15 @@ export async function awaitHandover(session: ClusterSession, request: HandoverRe
     for (const id of releasing) awaited.add(id);
     const { resourceId, unit, ip } = request;
     // A resource must stop to release its unit, so allow for its stop timeout.
-    const timeoutSeconds = waitTimeoutSeconds(observation.cib, releasing, handoverTimeoutSeconds, ["stop"]);
+    const timeoutSeconds = waitTimeoutSeconds(session.connection, observation.cib, releasing, handoverTimeoutSeconds, [
+      "stop",
+    ]);
     if (elapsedMs > timeoutSeconds * 1000)
       throw new PacemakerError(
         "conflict",
         `${resourceId}: ${releasing.join(", ")} did not release ${unit ?? ip} within ${timeoutSeconds} s. If it depends on ` +
           `${resourceId} (dependsOn, with, after), or Pulumi runs with --parallel=1, each waits for the other: change ` +
-          `${releasing.join(", ")} first, in a separate run. Nothing was changed.`,
+          `${releasing.join(", ")} first, in a separate run. Nothing was changed. ${timeoutAdvice}`,
       );
     if (round.isProgressDue()) {
       session.reporter.progress(
@@ -84,7 +87,7 @@ async function waitUntilReleased(session: ClusterSession, cib: Cib, resources: r
   await waitFor(session, {
     description: `${resources.join(" and ")} to release the previous unit or address`,
     resources,
-    timeoutSeconds: waitTimeoutSeconds(cib, resources, stopTimeoutSeconds, ["stop"]),
+    timeoutSeconds: waitTimeoutSeconds(session.connection, cib, resources, stopTimeoutSeconds, ["stop"]),
     reached: () => true,
     untilSettled: true,
     explain: (status) => diagnoseNotStopped(status, cib, resources),

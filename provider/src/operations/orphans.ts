@@ -1,6 +1,7 @@
 /** Handles orphans: resources that still run although they are no longer in the CIB. */
 import { PacemakerError } from "../common/errors";
 import { poll } from "../common/poll";
+import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
 import type { Cib } from "../model/cib";
 import { hasFinishedOperation, parseOperationHistory } from "../model/history";
 import type { PcsCommand } from "../pcs/commands";
@@ -42,7 +43,7 @@ export async function restoreOrphan(
   await waitFor(session, {
     description: `${id} to settle after its probe`,
     resources: [id],
-    timeoutSeconds: stopTimeoutSeconds,
+    timeoutSeconds: scaleLimit(session.connection, stopTimeoutSeconds),
     reached: () => true,
     untilSettled: true,
     explain: (currentStatus) => diagnoseNotStopped(currentStatus, restoredCib, [id]),
@@ -54,6 +55,7 @@ export async function restoreOrphan(
  * history, so a running resource is shown as stopped until its probe ends. crm_simulate does not list probes as actions.
  */
 async function waitUntilProbed(session: ClusterSession, id: string, nodes: readonly string[]): Promise<void> {
+  const limitSeconds = scaleLimit(session.connection, stopTimeoutSeconds);
   for await (const round of poll({ intervalMs: 100 })) {
     const { fullXml, status } = await observe(session);
     const history = parseOperationHistory(fullXml);
@@ -62,11 +64,11 @@ async function waitUntilProbed(session: ClusterSession, id: string, nodes: reado
       .map(({ name }) => name)
       .filter((node) => !hasFinishedOperation(history, id, node));
     if (unprobed.length === 0) return;
-    if (round.isPast(stopTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${id} was not probed on ${unprobed.join(", ")} within ${stopTimeoutSeconds} s, so it may still run there. ` +
-          `Check "pcs status --full", and run this again.`,
+        `${id} was not probed on ${unprobed.join(", ")} within ${limitSeconds} s, so it may still run there. ` +
+          `Check "pcs status --full", and run this again. ${timeoutAdvice}`,
       );
   }
 }

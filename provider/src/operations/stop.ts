@@ -142,7 +142,7 @@ export async function waitUntilStopped(session: ClusterSession, cib: Cib, stoppi
   await waitFor(session, {
     description: `${stopping.join(" and ")} to stop`,
     resources: stopping,
-    timeoutSeconds: waitTimeoutSeconds(cib, stopping, stopTimeoutSeconds, ["stop"]),
+    timeoutSeconds: waitTimeoutSeconds(session.connection, cib, stopping, stopTimeoutSeconds, ["stop"]),
     // Check every resource on each poll, so that a blocked one throws at once. It would keep earlier members from ever
     // stopping.
     reached: (status) => stopping.map((id) => hasStopped(status, cib, id)).every(Boolean) || undefined,

@@ -51,6 +51,8 @@ try:
             found["ehlo"] = ask(connection, stream, hello)
 except Exception as error:
     found["error"] = str(error) or type(error).__name__
+    if isinstance(error, socket.timeout):
+        found["isTimedOut"] = True
 try:
     ask(connection, stream, "QUIT")
 except Exception:

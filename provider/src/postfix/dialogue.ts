@@ -2,6 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { readNodeScript } from "../common/nodeScripts";
+import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../common/timeoutFactor";
 
 /** The behaviour that a mail service must show to an SMTP client. */
 export interface SmtpExpectations {
@@ -20,6 +21,8 @@ export interface SmtpExpectations {
 export interface Dialogue {
   /** Why the dialogue ended early, such as a failed connection, a missing reply or a failed TLS handshake. */
   readonly error?: string | undefined;
+  /** Whether `error` is that of a time limit. */
+  readonly isTimedOut?: boolean;
   readonly isConnected: boolean;
   /**
    * The transcript, before and after the start of TLS. Lines from the server begin with "< ", lines from the client
@@ -55,7 +58,8 @@ export function tlsServerName({ certificate }: SmtpExpectations): string | undef
 
 /** Returns one sentence for each expectation that the dialogue does not meet. */
 export function findDialogueProblems(dialogue: Dialogue, expected: SmtpExpectations, now: Date): string[] {
-  const { greeting, ehlo, error } = dialogue;
+  const { greeting, ehlo } = dialogue;
+  const error = dialogue.isTimedOut ? `${dialogue.error}. ${timeoutAdvice}` : dialogue.error;
   if (!dialogue.isConnected) return [`no connection: ${error}`];
   const status = greeting.at(-1)?.slice(0, 3);
   if (status === undefined) return [`no greeting: ${error}`];
@@ -126,10 +130,10 @@ export const mostLines = 100;
 export const smtpDialogueScript = (): string => readNodeScript(__dirname, "dialogue.py");
 
 /** Returns the JSON argument that tells dialogue.py where to connect and whether to use TLS. */
-export function dialogueRequest(address: string, expected: SmtpExpectations): string {
+export function dialogueRequest(address: string, expected: SmtpExpectations, scale: TimeoutScale = {}): string {
   const { port } = expected;
   return JSON.stringify({
-    ...{ address, port, answerSeconds, mostLines },
+    ...{ address, port, answerSeconds: scaleLimit(scale, answerSeconds), mostLines },
     ...{ isWrapped: usesImplicitTls(port), wantsTls: wantsTls(expected) },
     name: tlsServerName(expected),
   });

@@ -9,6 +9,7 @@ import {
   unitShellFunctions,
 } from "./drainUnits";
 import { instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
+import type { TimeoutScale } from "../common/timeoutFactor";
 
 /** How many different reasons for deferred mail are reported. */
 const maxReasons = 5;
@@ -54,6 +55,7 @@ export function startDrainScript(
   seconds: number,
   services: readonly string[] = [],
   releasesHold = false,
+  scale: TimeoutScale = {},
 ): string {
   return `${prelude}
 ${findUnitsScript(instance, services)}
@@ -64,7 +66,7 @@ ${findLogFileScript(instance)}
 echo since "$(date +%s.%6N)"
 echo offset "$(stat -Lc %s "$logFile" 2>/dev/null || echo 0)"
 ${configureDrainScript(instance)}
-${startPartsScript(instance)}
+${startPartsScript(instance, scale)}
 ${releasesHold ? `postsuper -c ${drainConfigFolder(instance)} -H ALL` : ""}
 postqueue -c ${drainConfigFolder(instance)} -f || fail ${drainPostfixUnit(instance)}
 trap - EXIT

@@ -10,10 +10,14 @@
  */
 import { quoteArgv } from "../ssh/quote";
 import { defaultPostfixInstance, shortInstanceName } from "./instance";
+import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 
 const unitFolder = "/run/systemd/system";
 
-/** How long a part may take to stop before it is killed. A failover to the node waits for that. */
+/**
+ * How long a part may take to stop before it is killed. A failover to the node waits for that, within Pacemaker's
+ * start timeout, so `timeoutFactor` does not scale it.
+ */
 const stopSeconds = 10;
 
 /** How long the copy of a service may take to start, and then to listen. */
@@ -120,7 +124,8 @@ section == "[Service]" && !/^Sockets/ || section == "[Unit]" && /^(Condition|Ass
  * - "needs UNIT", if a service depends on that stopped unit;
  * - "failed UNIT", if that part did not start.
  */
-export function startPartsScript(instance: string): string {
+export function startPartsScript(instance: string, scale: TimeoutScale): string {
+  const startSeconds = scaleLimit(scale, serviceStartSeconds);
   const prefix = partPrefix(instance);
   const stopCommand = `+/bin/sh -c "systemctl stop ${drainUnit(instance)}.service 2>/dev/null || :"`;
   return String.raw`refuse() { printf '%s\n' "$*"; exit 0; }
@@ -128,7 +133,7 @@ copies= stopped=
 # Each part stops before, and together with, the parts before it. No mail can therefore bypass a filter that has died.
 partSettings() {
   printf '%s\n' '[Unit]' "BindsTo=$copies" "After=$copies" AssertPathExists=${permitFile(instance)} CollectMode=inactive-or-failed \
-    '[Service]' Restart=no TimeoutStartSec=${serviceStartSeconds} TimeoutStopSec=${stopSeconds}
+    '[Service]' Restart=no TimeoutStartSec=${startSeconds} TimeoutStopSec=${stopSeconds}
 }
 for one in $services; do
   if systemctl is-active --quiet -- "$one"; then continue; fi
@@ -173,7 +178,7 @@ for one in $stopped; do
   systemctl start "$copy" || fail "$copy"
   # Most types of service count as started before they listen. Some services never listen.
   case "$(propertyOf "$copy" Type)" in oneshot|notify*) ;; *)
-    limit=$(($(date +%s) + ${serviceStartSeconds}))
+    limit=$(($(date +%s) + ${startSeconds}))
     until listens "$copy" || isStopped "$copy" || [ "$(date +%s)" -ge $limit ]; do sleep 0.5; done;;
   esac
   if isStopped "$copy"; then fail "$copy"; fi

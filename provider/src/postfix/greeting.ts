@@ -4,6 +4,7 @@
  */
 import { pythonCommand } from "../common/python";
 import { readNodeScript } from "../common/nodeScripts";
+import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 import { answerSeconds } from "./dialogue";
 import { findConfigFolderCommand, postfixServiceNames } from "./instance";
 
@@ -44,7 +45,10 @@ const acceptSeconds = 5;
 export const greetingTimeoutSeconds = acceptSeconds + answerSeconds + 10;
 
 /** Returns the command that runs the greeting test on a node and prints a `Greeting` as JSON. */
-export function greetingCommand({ instance, ...request }: GreetingRequest): {
+export function greetingCommand(
+  { instance, ...request }: GreetingRequest,
+  scale: TimeoutScale = {},
+): {
   readonly argv: string[];
   readonly stdin: string;
 } {
@@ -52,8 +56,8 @@ export function greetingCommand({ instance, ...request }: GreetingRequest): {
     ...request,
     findFolder: findConfigFolderCommand(instance),
     units: postfixServiceNames(instance),
-    acceptSeconds,
-    greetSeconds: answerSeconds,
+    acceptSeconds: scaleLimit(scale, acceptSeconds),
+    greetSeconds: scaleLimit(scale, answerSeconds),
   });
   return { argv: pythonCommand("-", requestJson), stdin: readNodeScript(__dirname, "greeting.py") };
 }

@@ -4,6 +4,7 @@
  */
 import { drainUnit } from "./drainUnits";
 import { instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
+import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 
 /** The message counts of one node's mail queue. `incoming` includes Postfix's maildrop queue. */
 export interface Queue {
@@ -47,7 +48,7 @@ export interface QueueStatus extends Queue {
  *
  * @param instance The instance name, as `postfixInstanceOfUnit` returns it.
  */
-export function countQueueCommand(instance: string, maySudo = true): string[] {
+export function countQueueCommand(instance: string, maySudo = true, scale: TimeoutScale = {}): string[] {
   const awkProgram = [
     `/Permission denied/ { print "denied " $0; next }`,
     // sudo may print a warning and still run the command. Its last message counts as a denial only if the command
@@ -80,7 +81,7 @@ counts=$({ \${sudo}find "$queue" -type f -printf '%P %B@ %C@\\n'; echo "ended $?
 echo "$counts"
 case "$sudo$counts" in "sudo"*) ;; *"births lost"*)
   echo arrived $(find incoming maildrop active deferred hold -type f -exec \\
-    timeout 10 grep -aohm1 'T.[0-9]\\{10\\} [0-9]' {} + 2>/dev/null | cut -c3-12 | sort -n | head -n 1);;
+    timeout ${scaleLimit(scale, 10)} grep -aohm1 'T.[0-9]\\{10\\} [0-9]' {} + 2>/dev/null | cut -c3-12 | sort -n | head -n 1);;
 esac
 echo end
 `;

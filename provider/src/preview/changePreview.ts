@@ -7,6 +7,7 @@ import { findFailedResources, findBlockedResources } from "../operations/member"
 import { stageAndSimulate } from "../cluster/transaction/stageOnNode";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
+import { scaleLimit } from "../common/timeoutFactor";
 
 /** The pcs commands that represent a change in a single simulated step. */
 export interface ChangeStep {
@@ -50,13 +51,14 @@ const simulationBudgetMs = 20_000;
 export function previewChange(session: ClusterSession, change: PendingChange): Promise<void> {
   const { preview } = session;
   if (session.transactions.hasBegun || preview.coversWholeProgram()) return Promise.resolve();
+  const budgetMs = scaleLimit(session.connection, simulationBudgetMs);
   return preview.simulateInBatch(change, async (changes) => {
-    if (preview.totalSimulationMs() > simulationBudgetMs) return;
+    if (preview.totalSimulationMs() > budgetMs) return;
     const startedAt = Date.now();
     await previewBatch(session, changes);
     preview.recordSimulationTime(Date.now() - startedAt);
     const totalMs = preview.totalSimulationMs();
-    if (totalMs > simulationBudgetMs)
+    if (totalMs > budgetMs)
       session.reporter.preview(
         formatNames(changes),
         `simulating individual changes has taken ${Math.round(totalMs / 1000)} s. ` +

@@ -2,6 +2,7 @@
 import { findAddressesInUse } from "../cluster/preflight/addresses";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
+import { scaleLimit } from "../common/timeoutFactor";
 import { createLintEvidence, parsePromisedOutage } from "../lint/evidence";
 import { addressInUseProblem } from "../lint/rules/nodes";
 import { runLintRules, lintRules, type Finding } from "../lint";
@@ -64,7 +65,7 @@ export async function reportAddressesInUse(
 /** Observes the cluster. Returns undefined if it does not answer in time. */
 export function observeForLint(session: ClusterSession): Promise<Observation | undefined> {
   return withTimeoutFallback(
-    lintTimeoutMs,
+    scaleLimit(session.connection, lintTimeoutMs),
     // An unreachable cluster is reported by the checks that depend on the cluster.
     observeShared(session).catch(() => undefined),
     () => undefined,

@@ -8,6 +8,7 @@ import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
+import { timeoutAdvice } from "../common/timeoutFactor";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { disruptionError, type DisruptionViolation } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
@@ -34,7 +35,7 @@ const programPreviewTimeout: PreflightTimeout = {
   late: (seconds) =>
     new PacemakerError(
       "timeout",
-      `the simulation of the whole program did not finish within ${seconds} s. Run "npx pulumi-pacemaker preview", which has no such limit.`,
+      `the simulation of the whole program did not finish within ${seconds} s. Run "npx pulumi-pacemaker preview", which has no such limit. ${timeoutAdvice}`,
     ),
 };
 

@@ -277,7 +277,7 @@ function waitForContent(session: ClusterSession, { resource, resourceId }: Input
     (missing) =>
       new PacemakerError(
         "conflict",
-        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
           `clone. Pass the resource itself (resource: web), so that it is created first, or fix the id. Nothing was ` +
           `changed.`,
       ),

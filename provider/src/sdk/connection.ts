@@ -49,6 +49,11 @@ export interface ConnectionArgs {
    */
   sudo?: pulumi.Input<boolean | undefined>;
   /**
+   * For slow nodes: a number from 1 to 100 that multiplies this package's own time limits, such as those of a login, a
+   * command or a wait. It does not change Pacemaker's operation timeouts or the health check. Default 1.
+   */
+  timeoutFactor?: pulumi.Input<number | undefined>;
+  /**
    * A `Cluster` sets this in its `connection` output, and changes it when a node joins. Files and systemd units are
    * then applied to the new node. Default: none.
    */

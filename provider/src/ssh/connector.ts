@@ -21,7 +21,7 @@ export class Connector {
   private readSessionsEnabled = false;
 
   constructor(
-    private readonly timeouts: SshTimeouts,
+    private readonly timeoutsOf: (connection: Connection) => SshTimeouts,
     private readonly wireTo: (connection: Connection, endpoint: Endpoint) => Promise<Wire>,
   ) {}
 
@@ -84,13 +84,13 @@ export class Connector {
           endpoint,
           identity,
           verifier,
-          this.timeouts,
+          this.timeoutsOf(connection),
           this.getPasswordGuard(connection),
         );
         client.unref();
         return createPooledLink(client, () => this.readSessionsEnabled);
       } catch (error) {
-        const delayMs = this.timeouts.reconnectDelays[attempt];
+        const delayMs = this.timeoutsOf(connection).reconnectDelays[attempt];
         if (!(error instanceof DroppedError) || delayMs === undefined) throw error;
         // The random jitter keeps connections that were dropped together from retrying together.
         await sleep(delayMs * (0.5 + Math.random()));
@@ -101,7 +101,7 @@ export class Connector {
   private getPasswordGuard(connection: Connection): PasswordGuard {
     const key = passwordCacheKey(connection);
     let guard = this.passwordGuards.get(key);
-    if (!guard) this.passwordGuards.set(key, (guard = createPasswordGuard(this.timeouts.headStart)));
+    if (!guard) this.passwordGuards.set(key, (guard = createPasswordGuard(this.timeoutsOf(connection).headStart)));
     return guard;
   }
 }

@@ -20,8 +20,8 @@ export function endpointOf(connection: Connection, host: string): Endpoint {
 
 /**
  * Returns the pool's cache key for a host. Two callers get the same key only if they may share a connection: the
- * server, the jump hosts, the credentials and the host key settings are all equal. The key is a hash, because its
- * inputs include secrets.
+ * server, the jump hosts, the credentials, the host key settings and the time limits are all equal. The key is a hash,
+ * because its inputs include secrets.
  */
 export function connectionCacheKey(connection: Connection, host: string): string {
   return createHash("sha256")
@@ -54,6 +54,7 @@ function connectionKeyParts(connection: Connection, hosts: readonly string[]): u
       .sort(([a], [b]) => (a < b ? -1 : 1)),
     connection.knownHosts ?? null,
     connection.insecureIgnoreHostKey === true,
+    connection.timeoutFactor ?? 1,
     connection.proxy ? connectionKeyParts(connection.proxy, connection.proxy.hosts) : null,
   ];
 }

@@ -12,7 +12,7 @@ export type Rights =
 export interface ExecOptions {
   /** Text for the command's standard input, which is then closed. Pass payloads and secrets here, never in argv. */
   stdin?: string;
-  /** How long the command may run before it is stopped. Default 30. */
+  /** How long the command may run before it is stopped. `exec` multiplies it by `timeoutFactor`. Default 30. */
   timeoutSeconds?: number;
   /** The privileges that the command needs. It runs with `sudo -n` if the login user lacks them. Default "none". */
   rights?: Rights;
@@ -46,5 +46,7 @@ export interface Host {
   readonly address: string;
   /** The address and port as error messages show them, such as "192.0.2.11:22". */
   readonly label: string;
+  /** That of the connection, for limits inside a script and for waits. */
+  readonly timeoutFactor?: number | undefined;
   readonly exec: Exec;
 }

@@ -1,5 +1,6 @@
 /** Builds the user-facing errors for failures to connect to a node or to log in. */
 import { PacemakerError } from "../common/errors";
+import { timeoutAdvice } from "../common/timeoutFactor";
 import { formatMsAsSeconds, type SshTimeouts } from "./timeouts";
 import type { Endpoint } from "./endpoint";
 import type { LoginRecord } from "./identity";
@@ -75,7 +76,7 @@ export function loginTimeoutError(
         : "L") +
       CHECK_JOURNAL_ADVICE.slice(1),
   };
-  return new PacemakerError("connect", `${endpoint.label}: ${messages[stage]}`, endpoint.host);
+  return new PacemakerError("connect", `${endpoint.label}: ${messages[stage]} ${timeoutAdvice}`, endpoint.host);
 }
 
 /** OpenSSH 9.8 and later send the same "Not allowed" text for MaxStartups and for PerSourcePenalties. */

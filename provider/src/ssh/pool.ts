@@ -3,7 +3,8 @@
  */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
-import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
+import { timeoutAdvice } from "../common/timeoutFactor";
+import { DEFAULT_SSH_TIMEOUTS, scaleSshTimeouts, type SshTimeouts } from "./timeouts";
 import { Connector } from "./connector";
 import { connectionCacheKey, endpointOf, type Endpoint } from "./endpoint";
 import type { Host } from "./exec";
@@ -49,11 +50,14 @@ const PERMANENT_ERROR_KINDS: readonly ErrorKind[] = ["auth", "trust"];
 
 /** Creates an empty pool. Idle connections do not keep the process alive. */
 export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
-  const connector = new Connector(timeouts, wireTo);
+  const timeoutsOf = (connection: Connection): SshTimeouts => scaleSshTimeouts(connection, timeouts);
+  const connector = new Connector(timeoutsOf, wireTo);
   const links = new LinkCache(timeouts, connector);
 
   function wireTo(connection: Connection, endpoint: Endpoint): Promise<Wire> {
-    return openRoutedWire(connection, endpoint, timeouts, (proxy, address) => links.acquire(proxy, address));
+    return openRoutedWire(connection, endpoint, timeoutsOf(connection), (proxy, address) =>
+      links.acquire(proxy, address),
+    );
   }
 
   async function openHost(connection: Connection, address: string): Promise<Host> {
@@ -61,14 +65,15 @@ export function createPool(timeouts: SshTimeouts = DEFAULT_SSH_TIMEOUTS): Pool {
     return {
       address,
       label: endpointOf(connection, address).label,
-      exec: createHostExec(connection, () => links.acquire(connection, address), timeouts),
+      timeoutFactor: connection.timeoutFactor,
+      exec: createHostExec(connection, () => links.acquire(connection, address), timeoutsOf(connection)),
     };
   }
 
   async function presentedKey(connection: Connection, address: string): Promise<string> {
     const endpoint = endpointOf(connection, address);
     const openWire = () => wireTo(connection, endpoint);
-    return (await fetchHostKey(endpoint, timeouts, openWire)).line;
+    return (await fetchHostKey(endpoint, timeoutsOf(connection), openWire)).line;
   }
 
   function closeAll(): Promise<void> {
@@ -150,7 +155,7 @@ class LinkCache {
 function unresponsiveHostError({ client: { endpoint, cause = "" } }: PooledLink): PacemakerError {
   return new PacemakerError(
     "connect",
-    `${endpoint.label}: the connection stopped responding: ${cause}. Is the node up and reachable?`,
+    `${endpoint.label}: the connection stopped responding: ${cause}. Is the node up and reachable? ${timeoutAdvice}`,
     endpoint.host,
   );
 }

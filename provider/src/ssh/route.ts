@@ -13,12 +13,13 @@ type Acquire = (proxy: Connection, address: string) => Promise<PooledLink>;
 
 /** Opens a byte stream to a host: a direct TCP connection, or a tunnel through the first jump host that responds. */
 export async function openRoutedWire(
-  { proxy }: Connection,
+  { proxy: declaredProxy, timeoutFactor }: Connection,
   endpoint: Endpoint,
   timeouts: SshTimeouts,
   acquire: Acquire,
 ): Promise<Wire> {
-  if (!proxy) return openTcpWire(endpoint, timeouts);
+  if (!declaredProxy) return openTcpWire(endpoint, timeouts);
+  const proxy = { ...declaredProxy, timeoutFactor: declaredProxy.timeoutFactor ?? timeoutFactor };
   for (let hosts = proxy.hosts; ;) {
     const jump = await acquireJumpHost(proxy, hosts, timeouts, acquire);
     try {

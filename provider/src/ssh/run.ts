@@ -4,6 +4,7 @@
  */
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
+import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
 import { OUTPUT_LIMIT_BYTES, formatMsAsSeconds, type SshTimeouts } from "./timeouts";
 import { runOnNewChannel, type RemoteCommandOutcome } from "./channel";
 import {
@@ -28,8 +29,6 @@ import { openReadSession, type ReadSession } from "./session";
 
 /** The timeout of a command that does not set `timeoutSeconds`. */
 const DEFAULT_TIMEOUT_SECONDS = 30;
-/** The timeout of the command that queries the login user. */
-const LOGIN_USER_TIMEOUT_SECONDS = 10;
 
 const RERUN_ADVICE = "Run this again: it checks the current state and applies the remaining changes.";
 
@@ -48,6 +47,7 @@ class LostReadError extends Error {
  * is retried once on a new connection.
  *
  * @param acquire returns the pooled connection, and reconnects if necessary
+ * @param timeouts the limits with the connection's `timeoutFactor` already applied
  */
 export function createHostExec(
   connection: Connection,
@@ -59,7 +59,7 @@ export function createHostExec(
     if (!(timeoutSeconds > 0 && Number.isFinite(timeoutSeconds))) {
       throw new TypeError(`timeoutSeconds must be a positive number, not ${timeoutSeconds}`);
     }
-    const command = { ...options, argv, timeoutSeconds };
+    const command = { ...options, argv, timeoutSeconds: scaleLimit(connection, timeoutSeconds) };
     const firstLink = await acquire();
     try {
       return await runCommand(firstLink, command, connection, timeouts);
@@ -91,7 +91,7 @@ function toUserError(error: NotSentError | LostReadError, link: PooledLink, argv
     link,
     "connect",
     link.client.isUnresponsive
-      ? `the connection stopped responding before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran. Is the node up?`
+      ? `the connection stopped responding before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran. Is the node up? ${timeoutAdvice}`
       : `the connection closed twice before ${formatArgvForMessage(argv)} was sent${causeSuffix}. Nothing ran.`,
   );
 }
@@ -155,30 +155,27 @@ async function runCommand(
     throw failure(
       link,
       "timeout",
-      `${formatArgvForMessage(argv)} did not finish within ${timeoutSeconds} s and was stopped on the node. Is the node overloaded?`,
+      `${formatArgvForMessage(argv)} did not finish within ${timeoutSeconds} s and was stopped on the node. Is the node overloaded? ${timeoutAdvice}`,
     );
   }
   return { code, stdout, stderr };
 }
 
-/** How long to wait for a read session to start. After that, each command uses its own channel. */
-const SESSION_START_TIMEOUT_MS = 5_000;
-
 /**
  * Returns the connection's read session, and starts it on first use. Returns undefined if sessions are disabled or
  * unavailable.
  */
-function getReadSession(link: PooledLink): Promise<ReadSession | undefined> {
+function getReadSession(link: PooledLink, timeouts: SshTimeouts): Promise<ReadSession | undefined> {
   if (!link.readSessionsEnabled()) return Promise.resolve(undefined);
-  return (link.readSession ??= startReadSession(link));
+  return (link.readSession ??= startReadSession(link, timeouts));
 }
 
 /** Starts a read session. This takes no channel slot, because tasks that hold a slot may be waiting for the session. */
-async function startReadSession(link: PooledLink): Promise<ReadSession | undefined> {
+async function startReadSession(link: PooledLink, timeouts: SshTimeouts): Promise<ReadSession | undefined> {
   const startedAt = performance.now();
   link.client.ref();
   try {
-    const session = await openReadSession(link.client, SESSION_START_TIMEOUT_MS);
+    const session = await openReadSession(link.client, timeouts.sessionStart);
     logSshDebug(() => {
       const elapsedSeconds = ((performance.now() - startedAt) / 1000).toFixed(3);
       return `${link.client.endpoint.label} ${elapsedSeconds} s, ${session ? "open" : "none"}: shared session for read-only commands`;
@@ -208,7 +205,7 @@ async function sendCommand(
     environment,
   );
   const timeoutMs = timeoutSeconds * 1000 + timeouts.killGrace + timeouts.exitStatusGrace;
-  const session = reads ? await getReadSession(link) : undefined;
+  const session = reads ? await getReadSession(link, timeouts) : undefined;
   for (;;) {
     const outcome = await link.withChannelSlot(async () => {
       const startedAt = performance.now();
@@ -276,7 +273,7 @@ function missingResultError(
         link,
         "connect",
         `no free session for ${command} within ${waited} (${outcome.detail}). Nothing ran. Raise MaxSessions in the ` +
-          "node's sshd_config, or end other sessions of this login.",
+          `node's sshd_config, or end other sessions of this login. ${timeoutAdvice}`,
       );
     }
     case "refused":
@@ -288,17 +285,18 @@ function missingResultError(
       );
     case "lost": {
       const causeSuffix = link.client.cause ? ` (${link.client.cause})` : "";
+      const adviceSuffix = link.client.isUnresponsive ? ` ${timeoutAdvice}` : "";
       if (!reads)
         return failure(
           link,
           "unknown-outcome",
-          `the connection was lost${causeSuffix} after ${command} was sent; whether it took effect is unknown. ${RERUN_ADVICE}`,
+          `the connection was lost${causeSuffix} after ${command} was sent; whether it took effect is unknown. ${RERUN_ADVICE}${adviceSuffix}`,
         );
       return new LostReadError(
         failure(
           link,
           "connect",
-          `the connection was lost${causeSuffix} during the read-only command ${command}. Is the node up?`,
+          `the connection was lost${causeSuffix} during the read-only command ${command}. Is the node up?${adviceSuffix}`,
         ),
       );
     }
@@ -311,13 +309,13 @@ function missingResultError(
         ? failure(
             link,
             "timeout",
-            `the read-only command ${command} did not return an exit status within ${waited}. Is the node overloaded?`,
+            `the read-only command ${command} did not return an exit status within ${waited}. Is the node overloaded? ${timeoutAdvice}`,
           )
         : failure(
             link,
             "unknown-outcome",
             `${command} was sent, but did not return an exit status within ${waited}; it may still be running, and whether it took ` +
-              `effect is unknown. ${RERUN_ADVICE}`,
+              `effect is unknown. ${RERUN_ADVICE} ${timeoutAdvice}`,
           );
     }
     case "flood":
@@ -351,9 +349,9 @@ function getLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<LoginUse
  *   prints text before its output.
  */
 async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<LoginUser> {
-  const session = await getReadSession(link);
+  const session = await getReadSession(link, timeouts);
   if (session) return session.loginUser;
-  const command = { argv: LOGIN_USER_COMMAND, timeoutSeconds: LOGIN_USER_TIMEOUT_SECONDS, reads: true };
+  const command = { argv: LOGIN_USER_COMMAND, timeoutSeconds: timeouts.loginUserQuery / 1000, reads: true };
   const outcome = await sendCommand(link, command, "plain", timeouts);
   if (outcome.state !== "ended") throw missingResultError(link, outcome, command, timeouts);
   const parsed = parseLoginUser(outcome.stdout);

@@ -1,4 +1,5 @@
 /** The timeouts and limits of the ssh layer. */
+import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 
 /** All timeouts and retry delays of the ssh layer, in milliseconds. Only tests override the defaults. */
 export interface SshTimeouts {
@@ -44,6 +45,10 @@ export interface SshTimeouts {
    * open.
    */
   outputDrain: number;
+  /** How long to wait for a read session to start. After that, each command uses its own channel. */
+  sessionStart: number;
+  /** The timeout of the command that queries the login user. */
+  loginUserQuery: number;
   /** The time allowed for a clean disconnect before the socket is destroyed. */
   close: number;
 }
@@ -61,8 +66,31 @@ export const DEFAULT_SSH_TIMEOUTS: SshTimeouts = {
   killGrace: 5_000,
   exitStatusGrace: 5_000,
   outputDrain: 5_000,
+  sessionStart: 5_000,
+  loginUserQuery: 10_000,
   close: 1_000,
 };
+
+/** Applies a connection's `timeoutFactor` to the limits. The ages of cached failures stay as they are. */
+export function scaleSshTimeouts(scale: TimeoutScale, timeouts: SshTimeouts): SshTimeouts {
+  const scaled = (milliseconds: number): number => scaleLimit(scale, milliseconds);
+  return {
+    ...timeouts,
+    tcp: scaled(timeouts.tcp),
+    tcpPerAddress: scaled(timeouts.tcpPerAddress),
+    ready: scaled(timeouts.ready),
+    headStart: scaled(timeouts.headStart),
+    keepalive: scaled(timeouts.keepalive),
+    // The sum of these delays is the time after which we give up.
+    reconnectDelays: timeouts.reconnectDelays.map(scaled),
+    channelRetryDelays: timeouts.channelRetryDelays.map(scaled),
+    killGrace: scaled(timeouts.killGrace),
+    exitStatusGrace: scaled(timeouts.exitStatusGrace),
+    outputDrain: scaled(timeouts.outputDrain),
+    sessionStart: scaled(timeouts.sessionStart),
+    loginUserQuery: scaled(timeouts.loginUserQuery),
+  };
+}
 
 /**
  * The maximum number of commands that run at once on one connection. sshd's MaxSessions is 10 by default, but with

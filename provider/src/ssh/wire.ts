@@ -2,6 +2,7 @@
 import { connect as connectTcp } from "node:net";
 import type { Duplex } from "node:stream";
 import { PacemakerError } from "../common/errors";
+import { timeoutAdvice } from "../common/timeoutFactor";
 import { formatMsAsSeconds, type SshTimeouts } from "./timeouts";
 import type { SshClient } from "./client";
 import type { Endpoint } from "./endpoint";
@@ -95,7 +96,7 @@ export function openJumpWire(
       reject(
         fail(
           "connect",
-          `the jump host could not open a TCP connection to it within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up?`,
+          `the jump host could not open a TCP connection to it within ${formatMsAsSeconds(timeouts.tcp)}. Is the node up? ${timeoutAdvice}`,
         ),
       );
     }, timeouts.tcp);

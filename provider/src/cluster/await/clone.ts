@@ -78,7 +78,7 @@ export async function waitForClone(
   const started = await waitFor(session, {
     description: `${id} to start`,
     resources: primitiveIds,
-    timeoutSeconds: startTimeoutSeconds(cib, primitiveIds),
+    timeoutSeconds: startTimeoutSeconds(session.connection, cib, primitiveIds),
     reached: (current) => {
       const instances = findCloneInstances(current, primitiveIds);
       const noneFailed = primitiveIds.every((primitiveId) => !current.resources.get(primitiveId)?.failed);

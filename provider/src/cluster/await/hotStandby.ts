@@ -63,7 +63,7 @@ export async function waitForHotStandby(
     return await waitFor(session, {
       description: `${label} to start`,
       resources,
-      timeoutSeconds: startTimeoutSeconds(cib, resources),
+      timeoutSeconds: startTimeoutSeconds(session.connection, cib, resources),
       reached: (status) => (nodesMissingService(status, service).length === 0 ? findStarted(status) : undefined),
       isResourceReady: (status, id) =>
         services.includes(id)

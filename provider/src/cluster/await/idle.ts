@@ -38,7 +38,7 @@ export async function waitForScheduledActions(
   const after = await waitFor(session, {
     description: `${ids.join(", ")} to settle after the change to ${label}`,
     resources: ids,
-    timeoutSeconds: startTimeoutSeconds(cib, ids),
+    timeoutSeconds: startTimeoutSeconds(session.connection, cib, ids),
     reached: (current) => current,
     isResourceReady: (current, id) => !hasOperationInProgress(current.resources.get(id)),
     untilSettled: true,

@@ -5,6 +5,7 @@ import { findNodeByName, type ClusterNode } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 
 /** An IP address that must be configured on the node, with its prefix length if that is known. */
 export interface ExpectedAddress {
@@ -48,15 +49,16 @@ export async function checkPorts(
   addresses: readonly string[],
 ): Promise<void> {
   if (ports.length === 0) return;
+  const limitSeconds = scaleLimit(session.connection, listenTimeoutSeconds);
   for await (const round of poll({ intervalMs: 100 })) {
     const network = await readNetworkState(session, node, resource);
     const closed = network && describeClosedPorts(network.socketTables, ports, addresses);
     if (closed === undefined) return;
-    if (round.isPast(listenTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "cluster",
-        `${resource} is Started on ${node}, but nothing listens on port ${closed} after ${listenTimeoutSeconds} s. ` +
-          `See "ss -lntp" and the service's log on ${node}, fix its configuration, and run this again.`,
+        `${resource} is Started on ${node}, but nothing listens on port ${closed} after ${limitSeconds} s. ` +
+          `See "ss -lntp" and the service's log on ${node}, fix its configuration, and run this again. ${timeoutAdvice}`,
       );
   }
 }
@@ -91,7 +93,7 @@ export async function recheckEndpoints(
     );
     if (mismatches.length === 0 && closed === undefined) return true;
     // Right after a failover, the service may not be listening yet, so check once more.
-    if (round.elapsedMs() < recheckDelayMs) continue;
+    if (round.elapsedMs() < scaleLimit(session.connection, recheckDelayMs)) continue;
     for (const { resource: id, text } of mismatches) session.reporter.warn(id, text);
     if (closed !== undefined)
       session.reporter.warn(

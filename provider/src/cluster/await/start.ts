@@ -11,6 +11,7 @@ import type { ClusterStatus } from "../../model/status";
 import { observe, observeRecent, type Observation } from "../cibReader";
 import { waitFor } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
+import type { TimeoutScale } from "../../common/timeoutFactor";
 
 /**
  * The base timeout of a start. The cluster may try three nodes in turn, each with an operation timeout of up to 100 s.
@@ -21,8 +22,8 @@ export const baseStartTimeoutSeconds = 300;
  * Returns the timeout for starting the resources, in seconds. It includes stopping them first, because a change may
  * restart them.
  */
-export const startTimeoutSeconds = (cib: Cib, resources: readonly string[]): number =>
-  waitTimeoutSeconds(cib, resources, baseStartTimeoutSeconds, ["stop", "start", "promote"]);
+export const startTimeoutSeconds = (scale: TimeoutScale, cib: Cib, resources: readonly string[]): number =>
+  waitTimeoutSeconds(scale, cib, resources, baseStartTimeoutSeconds, ["stop", "start", "promote"]);
 
 /** The node on which the resources were found started, with the CIB and the cluster status at that time. */
 export interface StartedResources {
@@ -69,7 +70,7 @@ export async function waitForStart(
   while (expected.length > 0) {
     const awaitedIds = expected;
     const attemptCib = cib;
-    const timeoutSeconds = startTimeoutSeconds(attemptCib, awaitedIds);
+    const timeoutSeconds = startTimeoutSeconds(session.connection, attemptCib, awaitedIds);
     try {
       const started = await waitFor(session, {
         description: `${label} to start`,

@@ -1,6 +1,7 @@
 /** Computes the timeout of a wait from the operation timeouts in the CIB. */
 import { clonedPrimitives, withLaterGroupMembers, type Cib } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
+import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 
 /**
  * The time per operation that the base timeouts of the waits already include. It is the timeout that pcs gives a
@@ -11,11 +12,12 @@ const standardTimeoutSeconds = 100;
 /**
  * Returns the timeout of a wait, in seconds. It is `baseSeconds`, extended if the resources, or the dependents that
  * must stop first, have long operation timeouts. For example, a database in recovery must not be reported as failing to
- * start.
+ * start. `timeoutFactor` scales only `baseSeconds`.
  *
  * @param operations the names of the operations that may run during the wait, such as "start"
  */
 export function waitTimeoutSeconds(
+  scale: TimeoutScale,
   cib: Cib,
   resources: readonly string[],
   baseSeconds: number,
@@ -24,7 +26,10 @@ export function waitTimeoutSeconds(
   const timeouts = findOperationTimeouts(cib, resources, operations);
   const dependentTimeouts = findOperationTimeouts(cib, findDependentsToStop(cib, resources), ["stop"]);
   // Operations run one after another, so their sum can exceed the base timeout even if none of them is long.
-  return Math.max(baseSeconds + sumExcessSeconds(timeouts), sumOf(timeouts)) + sumExcessSeconds(dependentTimeouts);
+  return (
+    Math.max(scaleLimit(scale, baseSeconds) + sumExcessSeconds(timeouts), sumOf(timeouts)) +
+    sumExcessSeconds(dependentTimeouts)
+  );
 }
 
 const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);

@@ -8,6 +8,7 @@ import { isNodeLostError } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import { type Diagnostic, formatDiagnostics } from "../../diagnosis/diagnostic";
 import { poll, pollNeverEnds } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { describeProgress } from "./progress";
 
 /** Describes the state that `waitFor` waits for. */
@@ -16,6 +17,7 @@ export interface WaitOptions<Result> {
   readonly description: string;
   /** The ids of the resources whose scheduled and running actions matter to the wait. */
   readonly resources: readonly string[];
+  /** The caller applies `timeoutFactor`, because the operation timeouts in this limit must not be scaled. */
   readonly timeoutSeconds: number;
   /**
    * Returns the result if the status shows the awaited state, or undefined to keep waiting.
@@ -34,7 +36,7 @@ export interface WaitOptions<Result> {
    * A recent observation of the cluster. If the session has not pushed a CIB yet, it is checked before polling begins.
    */
   readonly seen?: Observation;
-  /** How long to keep waiting after the cluster has become idle, in milliseconds. The default and minimum is 1500. */
+  /** How long to keep waiting after the cluster has become idle, in milliseconds. The minimum is 1500, scaled. */
   readonly idleGraceMs?: number;
   /**
    * Returns the reasons why the state is not reached in the given status. It may query the cluster, and must not throw.
@@ -101,7 +103,7 @@ export async function waitFor<Result>(session: ClusterSession, wait: WaitOptions
       throw new PacemakerError(
         "timeout",
         `waited for ${wait.description}, but timed out after ${wait.timeoutSeconds} s:\n${formatDiagnostics(await wait.explain(status))}\n` +
-          `Fix the cause and run this again.`,
+          `Fix the cause and run this again. ${timeoutAdvice}`,
       );
     }
     if (round.isProgressDue()) {
@@ -120,14 +122,16 @@ export async function waitFor<Result>(session: ClusterSession, wait: WaitOptions
       if (!settled) {
         idleSince = undefined;
         const idleResult =
-          Date.now() - lastBusyAt > ignorePlansAfterIdleMs ? acceptDespitePlans(session, wait, status) : undefined;
+          Date.now() - lastBusyAt > scaleLimit(session.connection, ignorePlansAfterIdleMs)
+            ? acceptDespitePlans(session, wait, status)
+            : undefined;
         if (idleResult !== undefined) {
           session.cibCache.invalidate();
           return idleResult;
         }
       } else {
         idleSince ??= Date.now();
-        const graceMs = Math.max(wait.idleGraceMs ?? 0, minIdleGraceMs);
+        const graceMs = Math.max(wait.idleGraceMs ?? 0, scaleLimit(session.connection, minIdleGraceMs));
         if (Date.now() - idleSince > graceMs) {
           // A pending first monitor is waited for only while the cluster is busy. Now ignore pending monitors, because
           // a recurring one may be in progress at any time.
@@ -176,7 +180,12 @@ async function readStatusWithRetry(session: ClusterSession): Promise<ClusterStat
     try {
       return await observeStatus(session);
     } catch (error) {
-      if (!isNodeLostError(error) || !session.nodes.isReached || round.elapsedMs() > statusOutageTimeoutMs) throw error;
+      if (
+        !isNodeLostError(error) ||
+        !session.nodes.isReached ||
+        round.elapsedMs() > scaleLimit(session.connection, statusOutageTimeoutMs)
+      )
+        throw error;
     }
   }
   return pollNeverEnds();

@@ -1,6 +1,7 @@
 /** Inspects files on every node, and works out which nodes are active or down. */
 import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
+import { timeoutAdvice } from "../../common/timeoutFactor";
 import { parseStatus, type ClusterStatus, type ResourceStatus } from "../../model/status";
 import { asPacemakerError, noUsableHostError } from "../nodes/nodeSet";
 import { findMaintenanceHold, findUnmanagedResources, type OperatorHold } from "../../diagnosis/explain";
@@ -130,7 +131,7 @@ async function inspectAllHosts(
   const lost = new Map<string, FailedHost>(
     hosts.map((address) => [
       address,
-      { address, error: new PacemakerError("timeout", `${address} has not responded yet.`) },
+      { address, error: new PacemakerError("timeout", `${address} has not responded yet. ${timeoutAdvice}`) },
     ]),
   );
   const inspectHost = async (address: string): Promise<void> => {

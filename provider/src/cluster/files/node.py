@@ -5,7 +5,7 @@ line of JSON goes out. Names beside a file: ".NAME.ID.new" is staged, ".NAME.ID.
 ".NAME.ID.none" says that there was none; the latter two mean that a rollout has not come to its end.
 """
 
-import errno, grp, hashlib, json, os, pwd, re, shutil, signal, stat, subprocess, sys, tempfile
+import errno, grp, hashlib, json, math, os, pwd, re, shutil, signal, stat, subprocess, sys, tempfile
 
 # Where the copies for checks are made: in memory on any node with systemd, gone with the next boot.
 staging_folder = "/run" if os.access("/run", os.W_OK) else tempfile.gettempdir()
@@ -144,6 +144,7 @@ def look_at(path):
 
 def command(argv, seconds=60, umask=0o022):
     """What a command said and how it ended; one that is not there has the code 127, as in a shell."""
+    seconds = math.ceil(round(seconds * request.get("timeoutFactor", 1), 6))
     # No pipe: what the command leaves running may hold that open for ever.
     said = tempfile.TemporaryFile(dir=staging_folder)
     try:
@@ -162,7 +163,7 @@ def command(argv, seconds=60, umask=0o022):
         words = os.pread(said.fileno(), os.fstat(said.fileno()).st_size, 0).decode("utf-8", "replace")
     except subprocess.TimeoutExpired:
         os.killpg(process.pid, signal.SIGKILL)
-        return {"code": 124, "words": "it did not end within %d s, and was ended" % seconds, "isOwn": True}
+        return {"code": 124, "words": "it did not end within %d s, and was ended. %s" % (seconds, request["timeoutAdvice"]), "isOwn": True}
     return {"code": code, "words": words}
 
 

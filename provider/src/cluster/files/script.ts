@@ -9,6 +9,7 @@ import { readNodeScript } from "../../common/nodeScripts";
 import type { Host } from "../../ssh";
 import { assertSupportedPacemaker } from "../nodes/version";
 import { indent } from "../../common/reporter";
+import { timeoutAdvice } from "../../common/timeoutFactor";
 
 /** The exit code and output of a command that ran on a node. */
 export interface CommandReport {
@@ -132,7 +133,7 @@ ${findPython}
  */
 export function buildFileScript(request: object): string {
   const script = readNodeScript(__dirname, "node.py");
-  const encodedRequest = Buffer.from(JSON.stringify(request), "utf8").toString("base64");
+  const encodedRequest = Buffer.from(JSON.stringify({ ...request, timeoutAdvice }), "utf8").toString("base64");
   return `import base64, json\nrequest = json.loads(base64.b64decode("${encodedRequest}"))\n${script}`;
 }
 
@@ -288,7 +289,7 @@ async function runFileScript<Result>(
 ): Promise<Result> {
   const { host, user, resource } = target;
   const result = await host.exec(await resolvePythonCommand(target), {
-    stdin: buildFileScript({ ...request, id: resource }),
+    stdin: buildFileScript({ ...request, id: resource, timeoutFactor: host.timeoutFactor }),
     rights: user === "root" ? "none" : "root",
     reads,
     timeoutSeconds,

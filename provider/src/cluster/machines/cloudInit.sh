@@ -11,7 +11,7 @@ if systemctl list-jobs --no-legend 2>/dev/null | grep -qE ' cloud-(init|config|f
 fi
 
 # The exit code is ignored. It is 2 after mere warnings, and also for an unknown subcommand.
-status=$(timeout 20 cloud-init status 2>/dev/null | sed -n 's/^status: //p')
+status=$(timeout $((20 * ${timeout_percent:-100} / 100)) cloud-init status 2>/dev/null | sed -n 's/^status: //p')
 case $status in
 error*) echo failed ;;
 *running)

@@ -14,9 +14,10 @@ invalid_zone=112
 # The host of a quorum device may be changed by several stacks at once.
 lock() {
   exec 9>/run/pulumi-pacemaker-firewall.lock
-  flock --wait 120 9 && return
-  echo "Another run has been changing the firewall for 120 s." >&2
-  return 1
+  seconds=$((120 * ${timeout_percent:-100} / 100))
+  flock --wait "$seconds" 9 && return
+  echo "Another run has been changing the firewall for $seconds s." >&2
+  return 124
 }
 
 read_record() {

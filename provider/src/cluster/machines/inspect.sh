@@ -74,7 +74,8 @@ if systemctl is-active --quiet corosync-qdevice && corosync-quorumtool -s | grep
 fi
 
 cib=
-if ! systemctl is-active --quiet pacemaker || ! cib=$(timeout 10 cibadmin --query --scope configuration 2>/dev/null); then
+seconds=$((10 * ${timeout_percent:-100} / 100))
+if ! systemctl is-active --quiet pacemaker || ! cib=$(timeout "$seconds" cibadmin --query --scope configuration 2>/dev/null); then
   if [ -f /var/lib/pacemaker/cib/cib.xml ]; then cib=$(cat /var/lib/pacemaker/cib/cib.xml); fi
 fi
 if printf '%s\n' "$cib" | grep -qE 'name="maintenance-mode" value="(true|on|yes|y|1)"'; then echo "maintenance yes"; fi

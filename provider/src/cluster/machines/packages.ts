@@ -3,6 +3,7 @@ import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import type { Reporter } from "../../common/reporter";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { ExecResult, Host } from "../../ssh";
 import { execScript, outputOf, type Machine } from "./scripts";
 
@@ -79,6 +80,7 @@ async function runWhenUnlocked(
   beforeRetry?: () => Promise<void>,
 ): Promise<string> {
   let result: ExecResult | undefined;
+  const limitSeconds = scaleLimit(host, lockTimeoutSeconds);
   for await (const round of poll({ intervalMs: 2000 })) {
     const report = (limit: number, state: string): void => {
       if (!round.isProgressDue()) return;
@@ -87,17 +89,18 @@ async function runWhenUnlocked(
     };
     if (result) await beforeRetry?.();
     const running = execScript(host, "install.sh", args, { timeoutSeconds: actionTimeoutSeconds });
-    while (!(await withTimeoutFallback(5000, running, () => undefined))) report(actionTimeoutSeconds, activity);
+    while (!(await withTimeoutFallback(5000, running, () => undefined)))
+      report(scaleLimit(host, actionTimeoutSeconds), activity);
     result = await running;
     if (result.code !== exitLocked) return outputOf(host, args.join(" "), result);
-    if (round.isPast(lockTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${host.label}: another process has held the package manager's lock for more than ${lockTimeoutSeconds} s. ` +
-          `Wait until it ends, and run this again.`,
+        `${host.label}: another process has held the package manager's lock for more than ${limitSeconds} s. ` +
+          `Wait until it ends, and run this again. ${timeoutAdvice}`,
         host.address,
       );
-    report(lockTimeoutSeconds, "another process uses the package manager");
+    report(limitSeconds, "another process uses the package manager");
   }
   return pollNeverEnds();
 }

@@ -1,6 +1,7 @@
 # Tests the paths between this machine and the others. All machines run it at the same time. The argument is JSON:
 # "udp" lists [source, destination, port, is_outgoing], and "tcp" lists [destination, port]. It prints JSON with the
-# indexes of the incoming UDP paths and of the TCP paths that are blocked.
+# indexes of the incoming UDP paths and of the TCP paths that are blocked. An optional "timeoutFactor" multiplies the
+# time limits.
 import json
 import select
 import socket
@@ -35,13 +36,13 @@ def send(path: Path) -> None:
         pass  # The receiver reports the path.
 
 
-def find_blocked_udp(paths: List[Path]) -> List[int]:
+def find_blocked_udp(paths: List[Path], factor: float) -> List[int]:
     awaited: Dict[int, bytes] = {index: payload_of(path) for index, path in enumerate(paths) if not path[3]}
     # A raw socket gets what the firewall has let in, even if corosync has the port.
     listeners = [
         socket.socket(family, socket.SOCK_RAW, socket.IPPROTO_UDP) for family in {family_of(path[0]) for path in paths}
     ]
-    deadline = time.monotonic() + (LIMIT_SECONDS if paths else 0)
+    deadline = time.monotonic() + (LIMIT_SECONDS * factor if paths else 0)
     while time.monotonic() < deadline:
         for path in paths:
             if path[3]:
@@ -52,17 +53,18 @@ def find_blocked_udp(paths: List[Path]) -> List[int]:
                 packet = listener.recv(2048)
                 awaited = {i: text for i, text in awaited.items() if text not in packet}
         if not awaited:
-            deadline = min(deadline, time.monotonic() + LINGER_SECONDS)
+            deadline = min(deadline, time.monotonic() + LINGER_SECONDS * factor)
     return sorted(awaited)
 
 
 def main() -> None:
     request = json.loads(sys.argv[1])
+    factor = request.get("timeoutFactor", 1)
     blocked_tcp: Set[int] = set()
 
     def connect(index: int, address: str, port: int) -> None:
         try:
-            socket.create_connection((address, port), LIMIT_SECONDS).close()
+            socket.create_connection((address, port), LIMIT_SECONDS * factor).close()
         except ConnectionRefusedError:
             pass  # The machine answers, and the service is not installed yet.
         except OSError:
@@ -74,7 +76,7 @@ def main() -> None:
     ]
     for thread in threads:
         thread.start()
-    blocked_udp = find_blocked_udp(request["udp"])
+    blocked_udp = find_blocked_udp(request["udp"], factor)
     for thread in threads:
         thread.join()
     print(json.dumps({"udp": blocked_udp, "tcp": sorted(blocked_tcp)}))

@@ -3,6 +3,7 @@ import { isIP } from "node:net";
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
 import { findPython, pythonCommand } from "../../common/python";
+import { timeoutAdvice } from "../../common/timeoutFactor";
 import { linkPort, qnetdPort } from "../../model/corosync/conf";
 import type { Port } from "../../model/firewall";
 import { isLoopback } from "../../plan/formation/checks";
@@ -75,7 +76,10 @@ export async function checkPorts(check: PortCheck, closed: readonly ClosedPort[]
     ? `"openFirewall" only adds rules for incoming traffic to firewalld and ufw, and overrides no rule that denies it. ` +
       `Open these ports in whatever else filters them, such as nftables or a security group, or correct the addresses in "nodes".`
     : `Open these ports in the firewalls, or correct the addresses in "nodes". With "openFirewall: true", the Cluster opens them in firewalld and ufw.`;
-  throw new PacemakerError("conflict", `some nodes cannot reach one another:\n${blocked.join("\n")}\n${remedy}`);
+  throw new PacemakerError(
+    "conflict",
+    `some nodes cannot reach one another:\n${blocked.join("\n")}\n${remedy} ${timeoutAdvice}`,
+  );
 }
 
 /** UDP is left out in both directions, because a machine sends only for as long as it waits for the others. */
@@ -150,6 +154,7 @@ async function probe(peer: Peer, paths: readonly NetworkPath[]): Promise<Network
   const request = JSON.stringify({
     udp: udp.map(({ from, source, destination, port }) => [...[source, destination, port, from === peer]]),
     tcp: tcp.map(({ destination, port }) => [destination, port]),
+    timeoutFactor: peer.machine.host.timeoutFactor,
   });
   const { host } = peer.machine;
   const result = await host.exec(pythonCommand("-c", readNodeScript(__dirname, "ports.py"), request), {

@@ -2,6 +2,7 @@
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Host } from "../../ssh";
 import { trustedHostKeys } from "../../ssh/knownKeys";
@@ -48,7 +49,8 @@ export function withHosts(
 
 /** @throws PacemakerError (timeout) if the machine does not answer in time, or the error of the login. */
 export async function reachHost(session: ClusterSession, request: ReachRequest): Promise<ReachedHost> {
-  const { address, waitSeconds } = request;
+  const { address } = request;
+  const waitSeconds = scaleLimit(request.connection, request.waitSeconds);
   for await (const round of poll({ intervalMs: 1000 })) {
     try {
       return await connect(session, request);
@@ -57,7 +59,7 @@ export async function reachHost(session: ClusterSession, request: ReachRequest):
       if (round.isPast(waitSeconds))
         throw new PacemakerError(
           "timeout",
-          `${address} did not answer ssh within ${waitSeconds} s. Check that the machine runs, and run this again.\n${error.message}`,
+          `${address} did not answer ssh within ${waitSeconds} s. Check that the machine runs, and run this again. ${timeoutAdvice}\n${error.message}`,
           address,
         );
       if (round.isProgressDue())

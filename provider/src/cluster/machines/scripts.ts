@@ -2,6 +2,7 @@
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
 import { indent } from "../../common/reporter";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { parseMachineFacts, type MachineFacts } from "../../model/machine";
 import type { ExecOptions, ExecResult, Host } from "../../ssh";
 
@@ -13,6 +14,9 @@ export interface Machine {
 
 /** Long enough for Pacemaker to shut down. */
 const actionTimeoutSeconds = 300;
+
+/** The exit code of a script that has reached a time limit of its own. */
+const exitTimeout = 124;
 
 const readingActions = [
   "resolve",
@@ -26,13 +30,16 @@ const readingActions = [
   "device-users",
 ];
 
+/** A script scales its own time limits by `${timeout_percent:-100}`, because a shell has no fractions. */
 export function execScript(
   host: Host,
   script: string,
   args: readonly string[],
   options: ExecOptions,
 ): Promise<ExecResult> {
-  return host.exec(["/bin/sh", "-c", readNodeScript(__dirname, script), "sh", ...args], { rights: "root", ...options });
+  const percent = scaleLimit(host, 100);
+  const source = `${percent === 100 ? "" : `timeout_percent=${percent}\n`}${readNodeScript(__dirname, script)}`;
+  return host.exec(["/bin/sh", "-c", source, "sh", ...args], { rights: "root", ...options });
 }
 
 /** Returns the output of a script, or throws if it has failed. */
@@ -41,7 +48,7 @@ export function outputOf(host: Host, step: string, { code, stdout, stderr }: Exe
   throw new PacemakerError(
     "cluster",
     `${host.label}: the step "${step}" failed with exit code ${code}:\n${indent(stderr || "no output")}\n` +
-      `Fix the cause and run this again.`,
+      `Fix the cause and run this again.${code === exitTimeout ? ` ${timeoutAdvice}` : ""}`,
     host.address,
   );
 }

@@ -1,6 +1,7 @@
 /** Connects to a cluster's hosts, chooses the node that runs commands, and fails over to another if it is lost. */
 import type { Connection } from "../../common/connection";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
+import { scaleLimit } from "../../common/timeoutFactor";
 import { parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
 import { XmlDepthError } from "../../model/xml";
 import { AllFailedError, firstSuccessful, type ExecOptions, type Host } from "../../ssh";
@@ -147,7 +148,7 @@ export async function withNodeFailover<Result>(
     return withNodeFailover(session, work, attemptsLeft - 1);
   };
   if (attemptsLeft <= 1) return reading;
-  if (await settlesWithin(reading, slowReadMs))
+  if (await settlesWithin(reading, scaleLimit(session.connection, slowReadMs)))
     return reading.catch((error: unknown) => {
       if (isNodeLostError(error)) return retryOnAnotherNode();
       throw error;

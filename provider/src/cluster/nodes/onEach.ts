@@ -1,5 +1,6 @@
 /** Runs work on all hosts of a connection in parallel. */
 import { withTimeoutFallback } from "../../common/deferred";
+import { scaleLimit } from "../../common/timeoutFactor";
 import type { ClusterSession } from "../../session/clusterSession";
 import { connectToHost, isNodeLostError, findNodeByName, connectToAllHosts, type ClusterNode } from "./nodeSet";
 
@@ -25,7 +26,7 @@ export async function onEachHost<Result>(
   await new Promise<unknown>((resolve, reject) => {
     const running = hosts.map(async (address, index) => {
       results[index] = [await work(address)];
-      if (earlyExit?.isEnough()) setTimeout(resolve, earlyExit.graceMs);
+      if (earlyExit?.isEnough()) setTimeout(resolve, scaleLimit(session.connection, earlyExit.graceMs));
     });
     Promise.all(running).then(resolve, reject);
   });
@@ -55,7 +56,11 @@ export async function queryNodes<Answer>(
 ): Promise<ReadonlyMap<string, Answer>> {
   const attempts = connectToAllHosts(session);
   const queries = nodes.map(async (node) => {
-    const member = await withTimeoutFallback(nodeTimeoutMs, findNodeByName(session, node, attempts), () => undefined);
+    const member = await withTimeoutFallback(
+      scaleLimit(session.connection, nodeTimeoutMs),
+      findNodeByName(session, node, attempts),
+      () => undefined,
+    );
     if (!member) return [];
     try {
       return [[node, await query(member)] as const];

@@ -3,6 +3,7 @@ import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
 import { type ClusterNode, type HostAttempt, connectToHost } from "./nodeSet";
 import type { Warn } from "../../common/reporter";
+import { timeoutAdvice } from "../../common/timeoutFactor";
 import type { ClusterSession } from "../../session/clusterSession";
 import { onEachHost } from "./onEach";
 
@@ -87,7 +88,10 @@ async function reachNodes(
   const members = new Map<string, ReachedNode>();
   const lost = new Map<string, LostHost>();
   for (const address of session.connection.hosts)
-    lost.set(address, { address, error: new PacemakerError("timeout", `${address} has not responded yet.`) });
+    lost.set(address, {
+      address,
+      error: new PacemakerError("timeout", `${address} has not responded yet. ${timeoutAdvice}`),
+    });
   const online = nodes.filter((node) => node.online && !node.pending);
   const recordResult = async (address: string): Promise<void> => {
     const result = await connectToHost(session, address);

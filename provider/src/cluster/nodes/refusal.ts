@@ -2,6 +2,7 @@
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import type { ExecResult } from "../../ssh";
 import { indent } from "../../common/reporter";
+import { timeoutAdvice } from "../../common/timeoutFactor";
 import type { ClusterNode } from "./nodeSet";
 
 const cibadmin = "/usr/sbin/cibadmin";
@@ -66,7 +67,7 @@ function failure(
         : result.code === 127
           ? ["configuration", `Pacemaker's command line tools are expected in /usr/sbin: is it a cluster node?`]
           : result.code === exitTimeout
-            ? ["timeout", `See "pcs status" there.`]
+            ? ["timeout", `See "pcs status" there. ${timeoutAdvice}`]
             : ["cluster", `See "pcs status" there.`];
   return new PacemakerError(
     kind,

@@ -1,6 +1,7 @@
 /** Runs a preflight check with a timeout, and turns an unreachable cluster into a warning. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { asPacemakerError } from "../nodes/nodeSet";
 import { observeShared } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -31,7 +32,7 @@ export interface PreflightTimeout {
 
 const defaultTimeout: PreflightTimeout = {
   milliseconds: timeoutsMs.check,
-  late: (seconds) => new PacemakerError("timeout", `not all nodes responded within ${seconds} s.`),
+  late: (seconds) => new PacemakerError("timeout", `not all nodes responded within ${seconds} s. ${timeoutAdvice}`),
 };
 
 /** Returns the default timeout, or one of the given length for a check that runs programs on the nodes. */
@@ -51,13 +52,13 @@ export async function findPreflightError(
   const firstObservation = observeShared(session).catch(() => undefined);
   const connectTimeoutError = await awaitError(
     firstObservation,
-    timeoutsMs.connect,
-    (seconds) => new PacemakerError("timeout", `no node responded within ${seconds} s.`),
+    scaleLimit(session.connection, timeoutsMs.connect),
+    (seconds) => new PacemakerError("timeout", `no node responded within ${seconds} s. ${timeoutAdvice}`),
   );
   const error =
     connectTimeoutError && !session.nodes.isReached
       ? connectTimeoutError
-      : await awaitError(checkResult, timeout.milliseconds, timeout.late);
+      : await awaitError(checkResult, scaleLimit(session.connection, timeout.milliseconds), timeout.late);
   if (!error || !isClusterUnreachableError(error)) return error;
   if (session.reporter.isFirst("preflight without answer"))
     session.reporter.warn("cluster", `could not check the declared resources against the cluster: ${error.message}`);

@@ -8,6 +8,7 @@ import { parseSimulatedActions, type SimulatedAction } from "../../model/simulat
 import { quoteArgv } from "../../ssh";
 import { indent } from "../../common/reporter";
 import { readNodeScript } from "../../common/nodeScripts";
+import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { writeFileLines, workDirPrologue, parseScriptSections, exitNoSpace } from "./script";
 import { findAddedErrors, referenceCib } from "./verifyCib";
 import { simulateCommand } from "../simulate";
@@ -52,6 +53,7 @@ export function buildStagingScript(
   boundary: string,
   runnerId = randomBytes(12).toString("hex"),
   shouldSimulate = false,
+  scale: TimeoutScale = {},
 ): string {
   // The braces in `scriptHeader` and `scriptFooter` make the shell read the whole script before it runs any of it, so
   // no command can consume the rest of the script from standard input.
@@ -65,7 +67,7 @@ export function buildStagingScript(
     `roomy() { head -c ${spareBytes + 6 * Buffer.byteLength(cib)} /dev/zero >"$work/room" && rm "$work/room" || exit ${exitNoSpace}; }`,
     "roomy",
     ...writeFileLines("old.xml", cib, boundary),
-    ...runnerLines(commands, boundary, runnerId),
+    ...runnerLines(commands, boundary, runnerId, scale),
     ...writeFileLines("reference.xml", referenceCib(cib), boundary),
     `verify() { run crm_verify --xml-file "$work/$1.xml" -V; }`,
     `check() { verify new; [ "$code" -eq 0 ] || roomy; section verify "$code" >"$work/verdict" || exit ${exitNoSpace}; }`,
@@ -119,8 +121,15 @@ function simulationLines(copy: "old" | "new"): string[] {
 /**
  * Returns a shell script that starts the pcs runner with this id, unless it is running, and waits until it is ready.
  */
-export function buildWarmUpScript(boundary: string, runnerId: string): string {
-  const lines = ["{", ...workDirPrologue, `: >"$work/old.xml"`, ...runnerLines([], boundary, runnerId), "exit 0", "}"];
+export function buildWarmUpScript(boundary: string, runnerId: string, scale: TimeoutScale = {}): string {
+  const lines = [
+    "{",
+    ...workDirPrologue,
+    `: >"$work/old.xml"`,
+    ...runnerLines([], boundary, runnerId, scale),
+    "exit 0",
+    "}",
+  ];
   return `${lines.join("\n")}\n`;
 }
 
@@ -134,25 +143,31 @@ const cannotRunExitCodes = [126, 127];
  * A shell script that runs the pcs runner and cleans up after it. If the runner exits without answering, the script
  * reports a failure to the client. That write has a timeout, because the client may have exited.
  */
-const supervisorScript = [
-  "home=$1 pcs=$2 work=$3",
-  "shift 3",
-  `echo $$ >"$home/pid"`,
-  `"$@" "$work/runner.py" "$home" "$pcs"`,
-  // `asker` holds the working directory of the latest client. The default is the client that started the runner.
-  'asker=$(cat "$home/asker" 2>/dev/null)',
-  "work=${asker:-$work}",
-  // Remove the runner's directory only if a newer runner has not recreated it.
-  `[ "$(cat "$home/pid" 2>/dev/null)" != $$ ] || rm -rf "$home"`,
-  `[ ! -p "$work/answer" ] || timeout 10 sh -c "echo 1 >\\"\\$0\\"" "$work/answer"`,
-].join("\n");
+const supervisorScript = (scale: TimeoutScale): string =>
+  [
+    "home=$1 pcs=$2 work=$3",
+    "shift 3",
+    `echo $$ >"$home/pid"`,
+    `"$@" "$work/runner.py" "$home" "$pcs"`,
+    // `asker` holds the working directory of the latest client. The default is the client that started the runner.
+    'asker=$(cat "$home/asker" 2>/dev/null)',
+    "work=${asker:-$work}",
+    // Remove the runner's directory only if a newer runner has not recreated it.
+    `[ "$(cat "$home/pid" 2>/dev/null)" != $$ ] || rm -rf "$home"`,
+    `[ ! -p "$work/answer" ] || timeout ${scaleLimit(scale, 10)} sh -c "echo 1 >\\"\\$0\\"" "$work/answer"`,
+  ].join("\n");
 
 /**
  * Returns the script lines that send all commands to the pcs runner, and start the runner first if necessary.
  * Afterwards, `$code` is 0 only if every command succeeded.
  */
-function runnerLines(commands: readonly PcsCommand[], boundary: string, runnerId: string): string[] {
-  const timeoutSeconds = 20 + 4 * commands.length;
+function runnerLines(
+  commands: readonly PcsCommand[],
+  boundary: string,
+  runnerId: string,
+  scale: TimeoutScale,
+): string[] {
+  const timeoutSeconds = scaleLimit(scale, 20 + 4 * commands.length);
   return [
     ...writeFileLines("commands.json", JSON.stringify(commands), boundary),
     ...writeFileLines(
@@ -169,7 +184,7 @@ function runnerLines(commands: readonly PcsCommand[], boundary: string, runnerId
     "start() {",
     `rm -rf "$home"`,
     `mkdir "$home" && mkfifo "$home/requests" || return`,
-    `setsid /bin/sh -c '${supervisorScript}' sh "$home" "$pcs" "$work" $python >/dev/null &`,
+    `setsid /bin/sh -c '${supervisorScript(scale)}' sh "$home" "$pcs" "$work" $python >/dev/null &`,
     "}",
     "ask() {",
     // If the runner failed to start, the directory may belong to another user. Check the owner after `cd`, so that the

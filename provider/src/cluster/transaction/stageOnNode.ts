@@ -25,7 +25,7 @@ async function startPcsRunner(session: ClusterSession): Promise<void> {
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
   await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildWarmUpScript(boundary, session.deployment.pcsRunner.id),
+      stdin: buildWarmUpScript(boundary, session.deployment.pcsRunner.id, member.host),
       timeoutSeconds: warmUpTimeoutSeconds,
       reads: true,
     }),
@@ -66,7 +66,14 @@ async function runStagingScript(
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
   const result = await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildStagingScript(cibXml, commands, boundary, session.deployment.pcsRunner.id, shouldSimulate),
+      stdin: buildStagingScript(
+        cibXml,
+        commands,
+        boundary,
+        session.deployment.pcsRunner.id,
+        shouldSimulate,
+        member.host,
+      ),
       timeoutSeconds: 40 + 2 * commands.length,
       reads: true,
     }),

@@ -1,6 +1,7 @@
 /** `pulumi-pacemaker drill`: injects a fault and measures how long the failover takes. */
 import { performDrill, type DrillOptions } from "./run";
 import type { Connection } from "../../common/connection";
+import { scaleLimit } from "../../common/timeoutFactor";
 import { drillReportToJson, formatDrillReport, drillKinds, type DrillKind } from "./report";
 import { formatDrillSvg } from "./svg";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "../command";
@@ -69,13 +70,15 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
         ? undefined
         : { ...{ to, from, every: 250 }, count: parseIntegerOption("mails", values.mails ?? "20", 1, 1000) };
     const port = parseIntegerOption("client-port", values["client-port"] ?? "25", 1, 65_535);
-    const seconds = parseIntegerOption("seconds", values.seconds ?? "120", 10, 3600);
+    const givenSeconds =
+      values.seconds === undefined ? undefined : parseIntegerOption("seconds", values.seconds, 10, 3600);
     return withConnection(cli, values, (connection) =>
       runDrill(
         cli,
         connection,
         {
-          ...{ kind: kind as DrillKind, group, port, seconds, json, svg, mail },
+          ...{ kind: kind as DrillKind, group, port, json, svg, mail },
+          seconds: givenSeconds ?? scaleLimit(connection, 120),
           greets,
           allowsUncheckedHang: values.seconds !== undefined,
         },

@@ -2,6 +2,7 @@
 import { instanceShellFunctions, emptyMynetworksOption, defaultPostfixInstance } from "../../postfix/instance";
 import { quoteArgv } from "../../ssh/quote";
 import { isServiceFault, type DrillKind } from "./report";
+import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
 
 const prelude = `set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -23,15 +24,15 @@ const lockFile = `/run/${drillName}.lock`;
  * be running. The shell reads the whole subshell before it starts, and releases the lock before it waits for the end of
  * its input.
  */
-const withDrillLock = (script: string): string => `${prelude}
+const withDrillLock = (scale: TimeoutScale, script: string): string => `${prelude}
 (
-flock -w 30 9 || { echo "another drill script did not finish within 30 s" >&2; exit 6; }
+flock -w ${scaleLimit(scale, 30)} 9 || { echo "another drill script did not finish within ${scaleLimit(scale, 30)} s. ${timeoutAdvice}" >&2; exit 6; }
 ${script}
 ) 9>>${lockFile}
 `;
 
 /** The node and the service that a fault is injected into. */
-interface FaultTarget {
+interface FaultTarget extends TimeoutScale {
   readonly node: string;
   /** The systemd unit of the service. */
   readonly unit?: string | undefined;
@@ -80,16 +81,17 @@ export function revertFaultCommand(kind: DrillKind, target: FaultTarget): string
  * Waits up to 20 s until the cluster has no actions left. In hot standby the address moves before the failed service has
  * stopped. A cleanup would cancel that stop, and Pacemaker 3.0 would then wait for the timeout of the following probe.
  */
-const awaitIdleCommand = "(crm_resource --wait --timeout 20s 2>/dev/null || true)";
+const awaitIdleCommand = (scale: TimeoutScale): string =>
+  `(crm_resource --wait --timeout ${scaleLimit(scale, 20)}s 2>/dev/null || true)`;
 
 /** The script that waits until a failure can be cleaned up. It runs on any node. */
-export const awaitIdleScript = `${prelude}${awaitIdleCommand}\n`;
+export const awaitIdleScript = (scale: TimeoutScale): string => `${prelude}${awaitIdleCommand(scale)}\n`;
 
 /**
  * Returns the command that cleans up the service's failure on the node. The failure could otherwise keep the service
  * stopped or off that node.
  */
-function cleanupFailureCommand({ node, service = "", isMember }: FaultTarget): string {
+function cleanupFailureCommand({ node, service = "", isMember, timeoutFactor }: FaultTarget): string {
   const cleanup = [
     "crm_resource",
     "--cleanup",
@@ -99,7 +101,7 @@ function cleanupFailureCommand({ node, service = "", isMember }: FaultTarget): s
     node,
     ...(isMember ? ["--force"] : []),
   ];
-  return `${awaitIdleCommand} && ${quoteArgv(cleanup)}`;
+  return `${awaitIdleCommand({ timeoutFactor })} && ${quoteArgv(cleanup)}`;
 }
 
 /** Returns the command that deletes the node attribute with which a health check bans a node. */
@@ -133,13 +135,16 @@ export function injectFaultScript(
     ...[`--on-active=${revertAfterSeconds}`, "--timer-property=AccuracySec=1s"],
     ...["/bin/sh", "-c", revertCommand],
   ]);
-  return withDrillLock(`if grep -qx ${drillId} ${lockFile}; then echo "the drill has already ended" >&2; exit 6; fi
+  return withDrillLock(
+    target,
+    `if grep -qx ${drillId} ${lockFile}; then echo "the drill has already ended" >&2; exit 6; fi
 ${cancelRevertTimer}
 ${isServiceFault(kind) ? "" : revertCommand}
 ${prerequisiteCheck(kind)}
 ${startRevertTimer}
 date +%s.%N
-${faultCommand(kind, target)}`);
+${faultCommand(kind, target)}`,
+  );
 }
 
 /** Returns shell code that exits before any fault is injected if the node lacks a required tool. */
@@ -189,10 +194,13 @@ systemctl reset-failed ${drillName}.service 2>/dev/null || :`;
  * revert succeeds.
  */
 export function endFaultScript(kind: DrillKind, target: FaultTarget, drillId: string): string {
-  return withDrillLock(`echo ${drillId} >&9
+  return withDrillLock(
+    target,
+    `echo ${drillId} >&9
 ${kind === "stop-node" ? `systemctl stop ${drillName}-stop.service 2>/dev/null || :` : ""}
 ${revertFaultCommand(kind, target)} || exit
-${cancelRevertTimer}`);
+${cancelRevertTimer}`,
+  );
 }
 
 /**

@@ -4,6 +4,7 @@ import { findLongestOutage, type ClientProbe } from "./outage";
 import { parseFailoverLog, computeFailoverPhases, type FailoverLog } from "./phases";
 import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
+import { scaleLimit } from "../../common/timeoutFactor";
 import { deprioritizeNode, withNodeFailover, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import type { Cib } from "../../model/cib";
 import { findNode } from "../../postfix/remote/queues";
@@ -119,7 +120,7 @@ async function injectAndRevertFault(
   const { kind, seconds, tell } = options;
   tell(`${kind} on ${target.node}, where ${target.id} runs`);
   const { group } = cib.primitives.get(target.service ?? "") ?? {};
-  const faultTarget = { ...target, isMember: group !== undefined };
+  const faultTarget = { ...target, isMember: group !== undefined, timeoutFactor: session.connection.timeoutFactor };
   let faultAt = Date.now();
   let drillError: unknown;
   let servingNode: string | undefined;
@@ -127,7 +128,7 @@ async function injectAndRevertFault(
     const injection = await runDrillScript(
       faultNode,
       `inject the fault "${kind}"`,
-      injectFaultScript(kind, faultTarget, drillId, 2 * seconds + 30),
+      injectFaultScript(kind, faultTarget, drillId, 2 * seconds + scaleLimit(session.connection, 30)),
     );
     // The script prints the exact time of the fault. Use it if it is plausible by the local clock.
     const reportedFaultAt = Number(injection.stdout.trim().split("\n")[0]) * 1000;
@@ -159,7 +160,9 @@ async function injectAndRevertFault(
 
 /** Cleans up the failure of a killed service, once the cluster has stopped what was left of it. */
 async function cleanUpWhenIdle(session: ClusterSession, service: string, node: string): Promise<void> {
-  await withNodeFailover(session, (member) => runDrillScript(member, "wait for the cluster", awaitIdleScript));
+  await withNodeFailover(session, (member) =>
+    runDrillScript(member, "wait for the cluster", awaitIdleScript(member.host)),
+  );
   await cleanUpResource(session, service, node);
 }
 

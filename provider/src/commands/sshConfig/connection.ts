@@ -24,8 +24,8 @@ interface Hop {
   readonly jump: Hop | undefined;
 }
 
-/** The values of `--identity` and `--known-hosts`, which apply to the cluster nodes. */
-type Overrides = Pick<Connection, "privateKey" | "knownHosts">;
+/** The values of `--identity`, `--known-hosts` and `--timeout-factor`, which apply to the cluster nodes. */
+type Overrides = Pick<Connection, "privateKey" | "knownHosts" | "timeoutFactor">;
 
 /**
  * Builds the connection to the hosts. If several keys are possible, logs in to find one that is accepted.
@@ -57,11 +57,12 @@ async function planHop(hosts: readonly ResolvedHost[], overrides: Overrides): Pr
   const { user, agentSocket, jump } = hosts[0]!;
   const knownHosts = buildKnownHosts(hosts, overrides.knownHosts);
   const hasOwnAgent = agentSocket !== undefined && agentSocket !== process.env.SSH_AUTH_SOCK;
-  const { privateKey } = overrides;
+  const { privateKey, timeoutFactor } = overrides;
   return {
     connection: {
       ...validateConnection(hosts, { ...addresses, user }),
       ...(knownHosts !== undefined && { knownHosts }),
+      ...(timeoutFactor !== undefined && { timeoutFactor }),
       ...(hasOwnAgent && { agentSocketPath: agentSocket }),
     },
     logins: privateKey === undefined ? await findLoginCandidates(hosts, agentSocket) : [{ privateKey }],

@@ -113,7 +113,7 @@ async function inspectNode(session: ClusterSession, node: string, targets: Inspe
     );
   const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
     reads: true,
-    stdin: buildInspectionScript(targets),
+    stdin: buildInspectionScript(targets, member.host),
     timeoutSeconds: inspectionTimeoutSeconds,
   });
   if (code !== 0)

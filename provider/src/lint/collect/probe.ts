@@ -15,7 +15,11 @@ import { findConfigFolderCommand, postfixInstanceOfUnit, emptyMynetworksOption }
 import { postfixSetupScript, type PostfixSetup } from "../../postfix/sync";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
+import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { parseListeners, showListenersCommand } from "../servers/listeners";
+
+/** How long each command of batch.py may take. */
+const jobTimeoutSeconds = 20;
 
 /** A command that batch.py runs on the node. */
 interface Job {
@@ -112,7 +116,7 @@ all=$({ printf '%s\n' $direct; starters $(printf '%s\n' $direct | grep '\.servic
 const showPostfixSettingsScript = `folder=$("$@") && exec postconf -c "$folder" ${emptyMynetworksOption} -x ${greetingParameters.join(" ")}`;
 
 /** Returns the Python script that runs all inspection commands on a node. */
-export function buildInspectionScript(targets: InspectionTargets): string {
+export function buildInspectionScript(targets: InspectionTargets, scale: TimeoutScale = {}): string {
   const { units, addresses, stoppedAddresses: silent, agents, postfix } = targets;
   const jobs: Record<string, Job> = {
     addresses: { argv: showAddressesCommand },
@@ -132,7 +136,7 @@ export function buildInspectionScript(targets: InspectionTargets): string {
     })),
   };
   // Encoding the jobs as JSON twice yields a string literal that is also valid in Python.
-  return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\n${readNodeScript(__dirname, "batch.py")}`;
+  return `import json\njobs = json.loads(${JSON.stringify(JSON.stringify(jobs))})\nseconds = ${scaleLimit(scale, jobTimeoutSeconds)}\n${readNodeScript(__dirname, "batch.py")}`;
 }
 
 const addressFamilyFlag = (ip: string): string => (isIPv6(ip) ? "-6" : "-4");

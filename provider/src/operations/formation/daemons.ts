@@ -3,6 +3,7 @@ import { runAction, runActionOnAll, toBase64, type Machine } from "../../cluster
 import { readPartitionStatus } from "../../cluster/nodes/nodeSet";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterStatus } from "../../model/status";
 import type { PlannedNode } from "../../plan/formation/spec";
@@ -73,20 +74,21 @@ export async function undoChange(
 /** Waits until corosync on all members has formed one membership with quorum. Pacemaker need not run. */
 export async function waitForMembership({ survey: { spec, session }, members }: LiveCluster): Promise<void> {
   const [first] = members.values();
+  const limitSeconds = scaleLimit(session.connection, onlineTimeoutSeconds);
   for await (const round of poll({ intervalMs: 200 })) {
     const output = await runAction(first!, ["membership"]);
     const count = Number(/^Nodes:\s+(\d+)/m.exec(output)?.[1] ?? 0);
     const isQuorate = /^Quorate:\s+Yes/m.test(output);
     if (count >= members.size && isQuorate) return;
     const state = `${first!.host.address} sees ${count} of ${members.size} nodes, ${isQuorate ? "with" : "without"} quorum`;
-    if (round.isPast(onlineTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${spec.clusterName}: corosync did not form a membership within ${onlineTimeoutSeconds} s: ${state}. ` +
-          `See "journalctl -u corosync" on the nodes.`,
+        `${spec.clusterName}: corosync did not form a membership within ${limitSeconds} s: ${state}. ` +
+          `See "journalctl -u corosync" on the nodes. ${timeoutAdvice}`,
       );
     if (round.isProgressDue())
-      session.reporter.progress("corosync to form a membership", round.elapsedMs() / 1000, onlineTimeoutSeconds, state);
+      session.reporter.progress("corosync to form a membership", round.elapsedMs() / 1000, limitSeconds, state);
   }
 }
 
@@ -97,6 +99,7 @@ export async function waitUntilOnline(
 ): Promise<ClusterStatus> {
   const [node = ""] = names;
   const awaited = `${names.join(", ")} to be online with quorum`;
+  const limitSeconds = scaleLimit(survey.session.connection, onlineTimeoutSeconds);
   for await (const round of poll({ intervalMs: 200 })) {
     const status = await readPartitionStatus({ host: members.get(node)!.host, node }).catch((error: unknown) => {
       // Pacemaker's tools fail in various ways while its daemons start.
@@ -106,14 +109,14 @@ export async function waitUntilOnline(
     });
     const missing = describeMissing(node, status, names);
     if (status && missing === undefined) return status;
-    if (round.isPast(onlineTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${survey.spec.clusterName}: the nodes did not come online within ${onlineTimeoutSeconds} s: ${missing}. ` +
-          `See "corosync-cfgtool -s" and "journalctl -u corosync -u pacemaker" on them, and run this again.`,
+        `${survey.spec.clusterName}: the nodes did not come online within ${limitSeconds} s: ${missing}. ` +
+          `See "corosync-cfgtool -s" and "journalctl -u corosync -u pacemaker" on them, and run this again. ${timeoutAdvice}`,
       );
     if (round.isProgressDue())
-      survey.session.reporter.progress(awaited, round.elapsedMs() / 1000, onlineTimeoutSeconds, missing ?? "");
+      survey.session.reporter.progress(awaited, round.elapsedMs() / 1000, limitSeconds, missing ?? "");
   }
   return pollNeverEnds();
 }

@@ -4,6 +4,7 @@ import { runClusterCommand, type ClusterNode } from "../../cluster/nodes/nodeSet
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { joiningBans, removeBans } from "../../model/nodeSetup";
 import { liveSession, type LiveCluster } from "./daemons";
 
@@ -23,17 +24,18 @@ export async function forgetNode(cluster: LiveCluster, node: string): Promise<vo
     removeBans(joiningBans(cib).filter((ban) => ban.node === node)),
   );
   const controllers = [...cluster.running].map((name) => ({ host: cluster.members.get(name)!.host, node: name }));
+  const limitSeconds = scaleLimit(session.connection, timeoutSeconds);
   for await (const round of poll({ intervalMs: 300 })) {
     const { member, status } = await observe(session);
     const listed = status.nodes.find(({ name }) => name === node);
     const isCached = await Promise.all(controllers.map((one) => hasCached(one, node)));
     const keeper = controllers[isCached.indexOf(true)] ?? (listed && member);
     if (!keeper) return;
-    if (round.isPast(timeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${cluster.survey.spec.clusterName}: Pacemaker still lists the removed node ${node} after ${timeoutSeconds} s. ` +
-          `Run "crm_node --force --remove ${node}" on ${keeper.node}, and run this again.`,
+        `${cluster.survey.spec.clusterName}: Pacemaker still lists the removed node ${node} after ${limitSeconds} s. ` +
+          `Run "crm_node --force --remove ${node}" on ${keeper.node}, and run this again. ${timeoutAdvice}`,
       );
     if (!listed?.online) await runClusterCommand(keeper, [crmNode, "--force", "--remove", node], { reads: false });
   }

@@ -134,7 +134,7 @@ async function drain(cluster: LiveCluster, node: string, machine: Machine): Prom
     await waitFor(session, {
       description: `the resources of ${node} to move to other nodes`,
       resources: moving,
-      timeoutSeconds: waitTimeoutSeconds(cib, moving, stopTimeoutSeconds, ["stop", "start"]),
+      timeoutSeconds: waitTimeoutSeconds(session.connection, cib, moving, stopTimeoutSeconds, ["stop", "start"]),
       reached: (now) =>
         (servicesOn(now, cib, [node]).length === 0 && moving.every((id) => runsAgain(now, id))) || undefined,
       untilSettled: true,

@@ -8,6 +8,7 @@ import {
 } from "../../cluster/machines/scripts";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { qnetdPort, type CorosyncConf } from "../../model/corosync/conf";
 import { reloadConf, runningMachines, type LiveCluster } from "./daemons";
 import { claimDevice } from "./deviceClaim";
@@ -77,22 +78,23 @@ async function waitForVotes(
   { survey: { spec, session }, conf }: LiveCluster,
   machines: readonly Machine[],
 ): Promise<void> {
+  const limitSeconds = scaleLimit(session.connection, voteTimeoutSeconds);
   for await (const round of poll({ intervalMs: 500 })) {
     const hosts = (await inspectAgain(machines))
       .filter(({ facts }) => !facts.hasDeviceVote)
       .map(({ host }) => host.address);
     if (hosts.length === 0) return;
-    if (round.isPast(voteTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${spec.clusterName}: the quorum device gave no vote to ${hosts.join(", ")} within ${voteTimeoutSeconds} s. Check that TCP port ${qnetdPort} ` +
-          `of ${conf.device?.address} is open, see "journalctl -u ${devicePackage}" on the node, and run this again.`,
+        `${spec.clusterName}: the quorum device gave no vote to ${hosts.join(", ")} within ${limitSeconds} s. Check that TCP port ${qnetdPort} ` +
+          `of ${conf.device?.address} is open, see "journalctl -u ${devicePackage}" on the node, and run this again. ${timeoutAdvice}`,
       );
     if (round.isProgressDue())
       session.reporter.progress(
         "the vote of the quorum device",
         round.elapsedMs() / 1000,
-        voteTimeoutSeconds,
+        limitSeconds,
         `${hosts.join(", ")} does not have it`,
       );
   }

@@ -6,6 +6,7 @@ import { simulate } from "../../cluster/simulate";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { hasFinishedOperation, parseOperationHistory } from "../../model/history";
 import { withoutMaintenanceMode } from "../../model/hypotheticalCluster";
@@ -129,21 +130,22 @@ async function waitUntilSettled(
   findObstacles: (observation: Observation) => Promise<string[]>,
 ): Promise<void> {
   const session = liveSession(cluster);
+  const limitSeconds = scaleLimit(session.connection, settleTimeoutSeconds);
   for await (const round of poll({ intervalMs: 250 })) {
     const isIdle = await isDcIdle(session, (await observe(session)).status);
     const obstacles = isIdle ? await findObstacles(await observe(session)) : ["the DC is busy"];
     if (obstacles.length === 0) return;
-    if (round.isPast(settleTimeoutSeconds))
+    if (round.isPast(limitSeconds))
       throw new PacemakerError(
         "timeout",
-        `${cluster.survey.spec.clusterName}: the cluster is left in maintenance mode, because it did not settle within ${settleTimeoutSeconds} s: ${obstacles.join("; ")}. ` +
-          `Nothing fails over in this mode. Fix the cause and run this again, or run "pcs property unset maintenance-mode".`,
+        `${cluster.survey.spec.clusterName}: the cluster is left in maintenance mode, because it did not settle within ${limitSeconds} s: ${obstacles.join("; ")}. ` +
+          `Nothing fails over in this mode. Fix the cause and run this again, or run "pcs property unset maintenance-mode". ${timeoutAdvice}`,
       );
     if (round.isProgressDue())
       session.reporter.progress(
         "the cluster to settle in maintenance mode",
         round.elapsedMs() / 1000,
-        settleTimeoutSeconds,
+        limitSeconds,
         obstacles.join("; "),
       );
   }

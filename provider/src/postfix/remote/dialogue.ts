@@ -11,9 +11,12 @@ import {
   type Dialogue,
   type SmtpExpectations,
 } from "../dialogue";
+import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 
 /** The TCP connect timeout. It is short, because this machine may have no route to the address. */
 const connectTimeoutSeconds = 3;
+
+class TimeLimitError extends Error {}
 
 /** A `Dialogue` that is filled in while the SMTP session proceeds. */
 type DialogueRecord = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & { wire: string[] };
@@ -22,18 +25,23 @@ type DialogueRecord = { -readonly [Name in keyof Dialogue]: Dialogue[Name] } & {
  * Runs an SMTP session with the service from this machine, and returns its record. Never throws: a failure is stored in
  * the `error` field.
  */
-export async function runLocalSmtpDialogue(address: string, expected: SmtpExpectations): Promise<Dialogue> {
+export async function runLocalSmtpDialogue(
+  address: string,
+  expected: SmtpExpectations,
+  scale: TimeoutScale = {},
+): Promise<Dialogue> {
   const record: DialogueRecord = {
     ...{ isConnected: false, isEncrypted: false },
     ...{ wire: [], greeting: [], ehlo: [] },
   };
   let socket: Socket | undefined;
   try {
-    socket = await connectWithTimeout(address, expected.port);
+    socket = await connectWithTimeout(address, expected.port, scaleLimit(scale, connectTimeoutSeconds));
     record.isConnected = true;
-    await exchangeCommands(socket, expected, record);
+    await exchangeCommands(socket, expected, record, scaleLimit(scale, answerSeconds) * 1000);
   } catch (error) {
     record.error = (error as Error).message;
+    if (error instanceof TimeLimitError) record.isTimedOut = true;
   } finally {
     socket?.destroy();
   }
@@ -43,15 +51,20 @@ export async function runLocalSmtpDialogue(address: string, expected: SmtpExpect
 /**
  * Reads the greeting, sends EHLO, switches to TLS if that is expected, and sends QUIT. Stores the replies in `record`.
  */
-async function exchangeCommands(tcpSocket: Socket, expected: SmtpExpectations, record: DialogueRecord): Promise<void> {
+async function exchangeCommands(
+  tcpSocket: Socket,
+  expected: SmtpExpectations,
+  record: DialogueRecord,
+  answerMs: number,
+): Promise<void> {
   let socket: Socket = tcpSocket;
-  let replies = createReplyReader(socket, record);
+  let replies = createReplyReader(socket, record, answerMs);
   const upgradeToTls = async (): Promise<void> => {
-    const tlsSocket = await startTls(socket, tlsServerName(expected));
+    const tlsSocket = await startTls(socket, answerMs, tlsServerName(expected));
     record.isEncrypted = true;
     record.certificate = tlsSocket.getPeerCertificate().raw?.toString("base64");
     socket = tlsSocket;
-    replies = createReplyReader(socket, record);
+    replies = createReplyReader(socket, record, answerMs);
   };
   const sendCommand = (command: string): Promise<string[]> => {
     record.wire.push(`> ${command}`);
@@ -77,13 +90,13 @@ async function exchangeCommands(tcpSocket: Socket, expected: SmtpExpectations, r
   await sendCommand("QUIT").catch(() => undefined);
 }
 
-function connectWithTimeout(address: string, port: number): Promise<Socket> {
+function connectWithTimeout(address: string, port: number, seconds: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connectTcp({ host: address, port });
     const timer = setTimeout(() => {
       socket.destroy();
-      reject(new Error(`no connection within ${connectTimeoutSeconds} s`));
-    }, connectTimeoutSeconds * 1000);
+      reject(new TimeLimitError(`no connection within ${seconds} s`));
+    }, seconds * 1000);
     socket.once("connect", () => {
       clearTimeout(timer);
       resolve(socket);
@@ -99,13 +112,13 @@ function connectWithTimeout(address: string, port: number): Promise<Socket> {
  * Starts TLS on the socket without verifying the certificate. The caller checks it against the program's expectations,
  * not against this machine's certificate authorities.
  */
-function startTls(socket: Socket, servername = ""): Promise<TLSSocket> {
+function startTls(socket: Socket, answerMs: number, servername = ""): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const options = { socket, servername, rejectUnauthorized: false };
     const tlsSocket = connectTls(options, () => {
       resolve(tlsSocket);
     });
-    tlsSocket.setTimeout(answerSeconds * 1000, () => tlsSocket.destroy(new Error("timed out")));
+    tlsSocket.setTimeout(answerMs, () => tlsSocket.destroy(new TimeLimitError("timed out")));
     tlsSocket.once("error", reject);
   });
 }
@@ -118,7 +131,7 @@ interface ReplyReader {
 }
 
 /** Returns a reader that splits the socket's data into SMTP replies, and appends each line to the transcript. */
-function createReplyReader(socket: Socket, { wire }: DialogueRecord): ReplyReader {
+function createReplyReader(socket: Socket, { wire }: DialogueRecord, answerMs: number): ReplyReader {
   let buffered = "";
   let socketError: Error | undefined;
   let wake: (() => void) | undefined;
@@ -133,7 +146,7 @@ function createReplyReader(socket: Socket, { wire }: DialogueRecord): ReplyReade
   socket.on("data", onData);
   socket.on("error", recordError);
   socket.on("close", () => recordError(new Error("the connection was closed")));
-  socket.setTimeout(answerSeconds * 1000, () => recordError(new Error("timed out")));
+  socket.setTimeout(answerMs, () => recordError(new TimeLimitError("timed out")));
   const readLine = async (): Promise<string> => {
     for (;;) {
       const [, rawLine] = /^([^\n]*)\n/.exec(buffered) ?? [];

@@ -21,6 +21,7 @@ import { parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode, readQueue } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
+import { scaleLimit } from "../../common/timeoutFactor";
 
 export interface DrainResult extends DrainCount {
   readonly node: string;
@@ -76,7 +77,8 @@ export async function drainQueue(
   const needed = await readDrainServices(member, instance, before, runsAllServices);
   const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
   const startSeconds = 2 * serviceStartSeconds * services.length;
-  const startScript = startDrainScript(instance, startSeconds + seconds + systemdGraceSeconds, services, releasesHold);
+  const unitSeconds = seconds + scaleLimit(member.host, startSeconds + systemdGraceSeconds);
+  const startScript = startDrainScript(instance, unitSeconds, services, releasesHold, member.host);
   const startReport = parseDrainOutput(await runDrainScript(member, "start", startScript, startSeconds));
   if (startReport.words.has("runs")) throw postfixRunningError(node, instance, before);
   if (startReport.words.has("busy")) throw drainRunningError(member, instance);

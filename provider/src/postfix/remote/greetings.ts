@@ -1,5 +1,6 @@
 /** Tests the SMTP greeting at the address of each running Postfix stack, by connecting from a cluster node. */
 import { withTimeoutFallback } from "../../common/deferred";
+import { scaleLimit } from "../../common/timeoutFactor";
 import { managedIpAddress, isInNetworkNamespace } from "../../model/addresses";
 import type { Primitive } from "../../model/cib";
 import { healthCheckOf } from "../../model/healthCheck";
@@ -84,7 +85,11 @@ export function probeSmtp(
   const connectTo = (node: string): Promise<ClusterNode | undefined> =>
     session.nodes.member?.node === node
       ? Promise.resolve(session.nodes.member)
-      : withTimeoutFallback(loginTimeoutMs, findNodeByName(session, node), () => undefined);
+      : withTimeoutFallback(
+          scaleLimit(session.connection, loginTimeoutMs),
+          findNodeByName(session, node),
+          () => undefined,
+        );
   return Promise.all(
     targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node } = target;
@@ -100,7 +105,7 @@ export function probeSmtp(
 }
 
 async function readGreeting(member: ClusterNode, request: GreetingRequest): Promise<Greeting> {
-  const { argv, stdin } = greetingCommand(request);
+  const { argv, stdin } = greetingCommand(request, member.host);
   try {
     const { code, stdout, stderr } = await member.host.exec(argv, {
       stdin,

@@ -118,7 +118,7 @@ async function findFailedChecks(
         ? [
             evaluateDialogue(
               "the machine that runs Pulumi",
-              runLocalSmtpDialogue(address, verification),
+              runLocalSmtpDialogue(address, verification, session.connection),
               // This machine may have no route to the address. That is an error only if `from` explicitly lists
               // "pulumi".
               verification.from === undefined,
@@ -164,7 +164,7 @@ async function runSmtpDialogueOnNode(
   expected: SmtpExpectations,
 ): Promise<Dialogue> {
   const { port } = expected;
-  const request = dialogueRequest(address, expected);
+  const request = dialogueRequest(address, expected, host);
   const argv = pythonCommand("-", request);
   const { code, stdout, stderr } = await host.exec(argv, {
     ...{ reads: true, stdin: smtpDialogueScript() },

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { PacemakerError } from "../../common/errors";
 import { parseQueueDenial, parseQueue, parseQueueDirectory, countQueueCommand, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
+import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import {
   asPacemakerError,
   parseToolOutput,
@@ -48,7 +49,8 @@ export async function readQueues(
 ): Promise<Queues> {
   const stopWaiting = new AbortController();
   const waitEnded = once(stopWaiting.signal, "abort");
-  const timer = setTimeout(() => stopWaiting.abort(), hostTimeoutMs);
+  const limitMs = scaleLimit(session.connection, hostTimeoutMs);
+  const timer = setTimeout(() => stopWaiting.abort(), limitMs);
 
   const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
@@ -57,14 +59,14 @@ export async function readQueues(
     const reach = await Promise.race([connectToHost(session, address), waitEnded.then(() => undefined)]);
     const member = reach && (await toQueueNode(reach));
     if (!member) {
-      const error = reach && "error" in reach ? reach.error : hostTimeoutError(address);
+      const error = reach && "error" in reach ? reach.error : hostTimeoutError(address, limitMs);
       unknown.push({ address, error });
       return;
     }
     const { node } = member;
     answeredNodes.add(node);
     if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
-      setTimeout(() => stopWaiting.abort(), remainingHostsGraceMs).unref();
+      setTimeout(() => stopWaiting.abort(), scaleLimit(session.connection, remainingHostsGraceMs)).unref();
     try {
       found.set(node, await readQueue(session, member, instance));
     } catch (error) {
@@ -146,8 +148,12 @@ export async function findNode(session: ClusterSession, name: string): Promise<C
   );
 }
 
-function hostTimeoutError(address: string): PacemakerError {
-  return new PacemakerError("timeout", `${address} did not answer within ${hostTimeoutMs / 1000} s.`, address);
+function hostTimeoutError(address: string, limitMs: number): PacemakerError {
+  return new PacemakerError(
+    "timeout",
+    `${address} did not answer within ${limitMs / 1000} s. ${timeoutAdvice}`,
+    address,
+  );
 }
 
 /**
@@ -157,7 +163,7 @@ function hostTimeoutError(address: string): PacemakerError {
  */
 export async function readQueue(session: ClusterSession, member: ClusterNode, instance: string): Promise<QueueStatus> {
   const { sudo, user } = session.connection;
-  const result = await member.host.exec(countQueueCommand(instance, sudo !== false), { reads: true });
+  const result = await member.host.exec(countQueueCommand(instance, sudo !== false, member.host), { reads: true });
   const denied = parseQueueDenial(result.stdout);
   if (denied !== undefined)
     throw new PacemakerError(

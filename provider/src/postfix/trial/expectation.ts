@@ -6,7 +6,7 @@ export interface ServerExpectation {
   readonly servers: "all" | "remote" | "none";
   /** Whether clients would meet the new files at once, so that a new server that is down refuses the change. */
   readonly serves: boolean;
-  /** How long a server on the node may take to start listening. */
+  /** How long a server on the node may take to start listening. staged.py applies `timeoutFactor`. */
   readonly seconds: number;
   /** The addresses that the cluster may bring to the node. A server at one of them counts as being on the node. */
   readonly addresses: readonly string[];

@@ -4,6 +4,7 @@ import type { TrialFinding, Trial } from "../../cluster/files/trial";
 import type { Warn } from "../../common/reporter";
 import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
+import { timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
 import type { ServerExpectation } from "./expectation";
 
 /**
@@ -21,12 +22,14 @@ module.main()`;
  *
  * @param modules The module names in dependency order. The last module has the `main` function.
  */
-function trialCommand(...modules: readonly string[]): string[] {
+function trialCommand({ timeoutFactor = 1 }: TimeoutScale, ...modules: readonly string[]): string[] {
   const sources = ["findings", "configuration", "session", "servers", "reach", ...modules].map((name) => [
     name,
     readNodeScript(__dirname, `${name}.py`),
   ]);
-  return pythonCommand("-c", loader, JSON.stringify(sources));
+  const settings = `FACTOR = ${timeoutFactor}\nADVICE = ${JSON.stringify(timeoutAdvice)}\n`;
+  const limits = ["limits", `${readNodeScript(__dirname, "limits.py")}${settings}`];
+  return pythonCommand("-c", loader, JSON.stringify([limits, ...sources]));
 }
 
 /** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */
@@ -74,21 +77,22 @@ export interface TrialOptions {
   readonly pathsOfOthers: readonly string[];
   readonly expectation: (node: FilesNode, isPreflight: boolean) => ServerExpectation;
   readonly warn: Warn;
+  readonly scale?: TimeoutScale;
 }
 
 /**
  * Returns the trial of a Postfix configuration. It holds an SMTP dialogue with each service, first of a temporary
  * Postfix that runs on the staged copy of the files, and then of the live Postfix.
  */
-export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn }: TrialOptions): Trial {
+export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, scale = {} }: TrialOptions): Trial {
   const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: (node, isPreflight) => [
-      ...trialCommand("sandbox", "throwaway", "dependencies", "verdict", "staged"),
+      ...trialCommand(scale, "sandbox", "throwaway", "dependencies", "verdict", "staged"),
       ...[JSON.stringify(expectation(node, isPreflight)), folder, `{${folder}}`, ...paths],
     ],
-    live: [...trialCommand("live"), folder],
+    live: [...trialCommand(scale, "live"), folder],
     refusing: ["fails", "worse", "new-server"],
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.

@@ -25,6 +25,7 @@ from configuration import (
     with_helpers,
 )
 from findings import Finding, is_complaint, print_findings
+from limits import scaled
 from reach import Origin, Outcome, reach_all
 from servers import sasl_servers
 from session import Address, Fault, Session
@@ -87,7 +88,7 @@ def complaints_since(since: float, path: str, offset: int) -> List[str]:
                 log = file.read()
         else:
             query = ["journalctl", "-q", f"--since=@{since:.6f}", "--priority=warning", "-n200", "SYSLOG_FACILITY=2"]
-            log = subprocess.run(query, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, timeout=10).stdout
+            log = subprocess.run(query, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, timeout=scaled(10)).stdout
     except (OSError, subprocess.TimeoutExpired):
         return []
     # The time and the host name come first.

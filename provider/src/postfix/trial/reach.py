@@ -9,11 +9,12 @@ import socket
 import subprocess
 from typing import Dict, List, NamedTuple, Tuple
 
+from limits import scaled
 from servers import Server, sockets_of
 
-CONNECT_SECONDS = 3
+CONNECT_SECONDS = scaled(3)
 # This includes the lookup of a name, and each of its addresses.
-ATTEMPT_SECONDS = 10
+ATTEMPT_SECONDS = scaled(10)
 
 
 class Outcome(enum.IntEnum):

@@ -6,9 +6,10 @@ import ssl
 from typing import List, NamedTuple, Optional, Tuple, Union
 
 from configuration import Service
+from limits import ADVICE, scaled
 
 # This includes the delay of postscreen's greeting, which is 6 s by default.
-REPLY_SECONDS = 20
+REPLY_SECONDS = scaled(20)
 MOST_REPLY_LINES = 100
 
 # The replies by which Postfix reports a problem of its own: a table, a restriction, the disk or a milter. Any other 4xx
@@ -43,20 +44,24 @@ class Session:
         try:
             self.connect()
         except OSError as error:
-            self.faults.append(Fault(self.step, f"{self.step}: {error}"))
+            self.faults.append(self.fault_of(error))
             return
         try:
             self.converse()
         except OSError as error:
             # We have no certificate to show to a service that requires one.
             if not (self.is_encrypting and self.is_on("smtpd_tls_req_ccert")):
-                self.faults.append(Fault(self.step, f"{self.step}: {error}"))
+                self.faults.append(self.fault_of(error))
         try:
             self.connection.sendall(b"QUIT\r\n")
         except OSError:
             pass
         self.stream.close()
         self.connection.close()
+
+    def fault_of(self, error: OSError) -> Fault:
+        advice = f". {ADVICE}" if isinstance(error, socket.timeout) else ""
+        return Fault(self.step, f"{self.step}: {error}{advice}")
 
     def is_on(self, parameter: str) -> bool:
         return self.service.settings[parameter].lower() == "yes"

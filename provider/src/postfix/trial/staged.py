@@ -19,14 +19,15 @@ import sandbox
 from configuration import Configuration, Service, has_ipv4, label, read_configuration, speaks_smtp, with_helpers
 from dependencies import BYPASSES, dependencies_in
 from findings import Finding, is_complaint, print_findings
+from limits import ADVICE, scaled
 from reach import ATTEMPT_SECONDS, Origin
 from servers import Server, is_new, is_same, named_servers, sockets_of
 from session import REPLY_SECONDS, Address, Session
 from throwaway import ThrowawayPostfix, is_fatal
 from verdict import Expectation, judge_servers
 
-# The wait for servers comes before this. node.py ends the whole command after 130 s.
-TRIAL_SECONDS = 50
+# The wait for servers comes before this. node.py ends the whole command after 130 s, which it also scales.
+TRIAL_SECONDS = scaled(50)
 
 
 class Change(NamedTuple):
@@ -165,9 +166,9 @@ def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change
         # The change may be the repair of a configuration that postconf cannot read.
         old_servers = []
     root = copy[: -len(folder)]
-    return Change(
-        folder, root, list(paths), new, named_servers(new), old_servers, Expectation(**json.loads(expectation))
-    )
+    expected = Expectation(**json.loads(expectation))
+    expected = expected._replace(seconds=scaled(expected.seconds))
+    return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected)
 
 
 def main() -> None:
@@ -199,7 +200,7 @@ def main() -> None:
 def supervise(child: int, findings: List[Finding]) -> None:
     def give_up(*_: object) -> None:
         os.kill(child, signal.SIGKILL)
-        print_findings(findings + [Finding("incomplete", "", [f"it did not end within {TRIAL_SECONDS} s"])])
+        print_findings(findings + [Finding("incomplete", "", [f"it did not end within {TRIAL_SECONDS} s. {ADVICE}"])])
 
     signal.signal(signal.SIGALRM, give_up)
     signal.alarm(TRIAL_SECONDS)

@@ -77,7 +77,7 @@ export async function applyConstraint(
     {
       makes: desired.id,
       needs: (cib) => missingConstraintResources(cib, desired),
-      tooLate: (missing) => missingResourceError(desired.id, missing),
+      tooLate: (missing) => missingResourceError(session, desired.id, missing),
     },
   );
   const statusBefore = session.journal.startBlockers.takeStatusBeforeDelete(desired.id) ?? status;
@@ -150,10 +150,10 @@ function withPendingResources(cib: Cib, missing: readonly string[]): Cib {
   return { ...cib, ids: new Map([...cib.ids, ...missing.map((id) => [id, "primitive"] as const)]) };
 }
 
-function missingResourceError(id: string, missing: string): PacemakerError {
+function missingResourceError(session: ClusterSession, id: string, missing: string): PacemakerError {
   return new PacemakerError(
     "conflict",
-    `${id}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+    `${id}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
       `constraint. Pass the resources themselves (resource: spool), so that they are created ` +
       `first, or fix the id. Nothing was changed.`,
   );

@@ -91,7 +91,7 @@ export async function waitUntilSettled(
   const statusAfter = await waitFor(session, {
     description: `the resources moved by ${constraintId} to settle`,
     resources,
-    timeoutSeconds: startTimeoutSeconds(cib, resources),
+    timeoutSeconds: startTimeoutSeconds(session.connection, cib, resources),
     reached: (status) => status,
     untilSettled: true,
     explain: async (status) => diagnoseNotStarted(status, cib, resources, await collectEvidence(session)),

@@ -163,6 +163,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
             ),
             expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),
             warn: session.reporter.warnOnce,
+            scale: session.connection,
           }),
     reports: [startupParametersCommand(`{${folder}}`), showAddressesCommand, effectiveSettingsCommand(`{${folder}}`)],
     accept: (node, reports) =>

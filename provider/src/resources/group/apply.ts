@@ -187,7 +187,7 @@ function waitForMembers(
     (missing) =>
       new PacemakerError(
         "conflict",
-        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+        `${resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
           `group. Pass the members as the resources' own outputs (members: [address.resourceId, ...]), so ` +
           `that they are created first. If an earlier run created the member, someone else has deleted it: run "pulumi up ` +
           `--refresh" to recreate it. Nothing was changed.`,

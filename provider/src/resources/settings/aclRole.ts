@@ -137,7 +137,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       (missing) =>
         new PacemakerError(
           "conflict",
-          `${inputs.resourceId}: a permission refers to ${missing}, which is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s ` +
+          `${inputs.resourceId}: a permission refers to ${missing}, which is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s ` +
             `to create the role. Pass the resource's own resourceId, so that it is created before the role, or ` +
             `fix the id. Nothing was changed.`,
         ),

@@ -64,7 +64,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
       (missing) =>
         new PacemakerError(
           "conflict",
-          `${inputs.resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds} s to create the ` +
+          `${inputs.resourceId}: ${missing} is not in the cluster's configuration after waiting ${dependencyTimeoutSeconds(session)} s to create the ` +
             `tag. Pass the resources themselves (resources: [spool]), so that they are created first, or fix the id. ` +
             `Nothing was changed.`,
         ),
