@@ -10,7 +10,7 @@ import { needsPython36, rhel8Node } from "./node";
 
 test("node.py scales the limit of a command, and names the factor", needsPython36, async (t) => {
   const { host } = await rhel8Node(t);
-  const script = buildFileScript({ do: "probe", id: "mail", argv: ["true"], timeoutFactor: 2 });
+  const script = buildFileScript({ do: "probe", id: "mail", argv: ["true"], files: [], timeoutFactor: 2 });
   const stdin = `${script}\nprint(command(["sleep", "600"], seconds=1)["words"])\n`;
   const { stdout, stderr } = await host.exec(pythonCommand("-"), { stdin });
   assert.equal(stdout.trim().split("\n").at(-1), `it did not end within 2 s, and was ended. ${timeoutAdvice}`, stderr);

@@ -42,6 +42,8 @@ export class LocalMachine implements Host {
   }
 
   stub(program: string, script: string): void {
+    // A write through the link that `allow` has made would overwrite the real program.
+    rmSync(this.path(`bin/${program}`), { force: true });
     this.write(`bin/${program}`, `#!/bin/sh\n${script}\n`, 0o755);
   }
 
