@@ -20,7 +20,7 @@ export class UsageError extends Error {}
 export const usage = `Usage: npm run lab -- COMMAND
 
   up      start a lab, or find it up     [--suite ${suites.join("|")}] [--nodes 3] [--name NAME]
-                                         [--stage ${stages.join("|")}]
+                                         [--stage ${stages.join("|")}] [--virtual 0]
   down    remove every trace of a lab    [--all]
   status  what is up, and how it is      [--json]
   reset   back to an empty cluster
@@ -37,6 +37,7 @@ const options = {
   name: { type: "string" },
   nodes: { type: "string" },
   stage: { type: "string" },
+  virtual: { type: "string" },
   all: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   help: { type: "boolean", short: "h", default: false },
@@ -44,7 +45,7 @@ const options = {
 
 /** What each command takes besides --suite and --name. */
 const allowed: Record<string, readonly string[]> = {
-  up: ["nodes", "stage"],
+  up: ["nodes", "stage", "virtual"],
   down: ["all"],
   status: ["json"],
   reset: [],
@@ -65,7 +66,7 @@ export function parseArguments(words: readonly string[]): LabCommand {
   }
   const known = allowed[verb];
   if (!known) throw new UsageError(`There is no command "${verb}".`);
-  for (const name of ["nodes", "stage", "all", "json"] as const) {
+  for (const name of ["nodes", "stage", "virtual", "all", "json"] as const) {
     if (values[name] !== undefined && values[name] !== false) {
       if (!known.includes(name)) {
         throw new UsageError(`"${verb}" takes no --${name}.`);
@@ -101,8 +102,9 @@ export function parseArguments(words: readonly string[]): LabCommand {
         options: {
           suite,
           name: values.name,
-          nodes: parseNodes(values.nodes),
+          nodes: parseCount("--nodes", values.nodes),
           ...(values.stage !== undefined && { stage: parseStage(values.stage) }),
+          ...(values.virtual !== undefined && { virtual: parseCount("--virtual", values.virtual) }),
         },
       };
     case "down":
@@ -137,10 +139,10 @@ function parseStage(text: string): Stage {
   throw new UsageError(`--stage is ${stages.join(", ")}, not "${text}".`);
 }
 
-function parseNodes(text: string | undefined): number | undefined {
+function parseCount(option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (!/^\d+$/.test(text)) {
-    throw new UsageError(`--nodes is a number, not "${text}".`);
+    throw new UsageError(`${option} is a number, not "${text}".`);
   }
   return Number(text);
 }

@@ -2,7 +2,8 @@
 
 import { leaderOf } from "./cgroups";
 import { captureOnNode, portsOf } from "./containers";
-import type { LabPlan, NodePlan } from "./plan";
+import { containersAmong, virtualAmong, type LabPlan, type NodePlan } from "./plan";
+import { findSilentMachine } from "./virtual/boot";
 import { waitUntil, type WaitOptions } from "./wait";
 
 export interface ClusterView {
@@ -70,8 +71,12 @@ export function findSilentNode(lab: string, nodes: readonly NodePlan[], ports: r
 
 /** What a lab that is in use lacks. The nodes of a lab that came up without a cluster need only sshd. */
 export async function findMissingInUse({ name, nodes, stage }: LabPlan): Promise<string | undefined> {
+  for (const node of virtualAmong(nodes)) {
+    const silent = await findSilentMachine(name, node);
+    if (silent !== undefined) return silent;
+  }
   // Postfix may have been handed to the cluster, or stopped by a test: that is a matter for `reset`.
-  return stage ? findSilentNode(name, nodes, [22]) : findMissing(name, nodes, [22, 2224]);
+  return stage ? findSilentNode(name, containersAmong(nodes), [22]) : findMissing(name, nodes, [22, 2224]);
 }
 
 /** What a healthy lab still lacks, in words; undefined if nothing. */

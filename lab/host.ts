@@ -23,6 +23,11 @@ const tools = {
   "ssh-keygen": "openssh-client",
 } as const;
 
+/** What a lab with virtual machines runs as well. */
+export const virtualTools = { "qemu-system-x86_64": "qemu-system-x86", mke2fs: "e2fsprogs" } as const;
+
+type Tools = Readonly<Record<string, string>>;
+
 /** Of each of its two commands, a wait for somebody else's included; what takes longer is stuck. */
 const aptMs = 15 * 60_000;
 
@@ -118,26 +123,26 @@ export class ObstaclesError extends Error {
 }
 
 /** Installs the Debian packages that are missing, and says so. */
-export async function installTools(log: (line: string) => void, signal?: AbortSignal): Promise<void> {
-  if (missingPackages().length > 0) {
+export async function installTools(log: (line: string) => void, signal?: AbortSignal, more: Tools = {}): Promise<void> {
+  if (missingPackages(more).length > 0) {
     // Labs that come up at the same time miss the same packages, and one apt-get takes away what another has fetched.
-    await withLock("_packages", () => installPackages(log, signal), { log, timeoutMs: 2 * aptMs, signal });
+    await withLock("_packages", () => installPackages(more, log, signal), { log, timeoutMs: 2 * aptMs, signal });
   }
   if (!/\boverlay$/m.test(readText("/proc/filesystems"))) {
     await run(["modprobe", "overlay"], { signal });
   }
 }
 
-function missingPackages(): string[] {
-  const packages = Object.entries(tools)
+function missingPackages(more: Tools): string[] {
+  const packages = Object.entries({ ...tools, ...more })
     .filter(([tool]) => !findProgram(tool))
     .map(([, name]): string => name);
   if (!existsSync(archiveKeys)) packages.push("debian-archive-keyring");
   return [...new Set(packages)];
 }
 
-async function installPackages(log: (line: string) => void, signal?: AbortSignal): Promise<void> {
-  const packages = missingPackages();
+async function installPackages(more: Tools, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
+  const packages = missingPackages(more);
   if (packages.length === 0) return;
   log(`installing ${packages.join(", ")}`);
   await aptInstall(packages, log, signal);

@@ -1,7 +1,9 @@
 /** The lab for programs: tests, demos and measurements. */
 
 export { basePath } from "./base";
-export { labUp, prepareLabs, sshArgv, type Log } from "./up";
+export { labUp, prepareLabs, type Log } from "./up";
+export { sshArgv } from "./ssh";
+export { resetsOf, type Reset } from "./virtual/resets";
 export { labDown, labDownAtOnce } from "./down";
 export { rebuildMachine, waitBooted } from "./machines";
 export { labReset } from "./reset";

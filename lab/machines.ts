@@ -14,8 +14,9 @@ import { resetAddresses } from "./network";
 import { authorise, makeHostKeys, putMail, readHostKeys } from "./node-files";
 import { resolvConf } from "./node-texts";
 import { nodePaths } from "./paths";
-import { clientAddress, clientName, type LabPlan, type NodePlan } from "./plan";
+import { clientAddress, clientName, containersAmong, virtualAmong, type LabPlan, type NodePlan } from "./plan";
 import { bareRecipe, packageSource, recipeOf } from "./recipes";
+import { waitMachineBooted } from "./virtual/boot";
 import { waitUntil } from "./wait";
 
 /** Writes what a machine needs before its first boot. */
@@ -32,10 +33,8 @@ export async function writeMachineFiles(root: string, plan: LabPlan, node: NodeP
   put("etc/resolv.conf", resolvConf);
   put("etc/machine-id", `${randomBytes(16).toString("hex")}\n`);
   put("etc/apt/sources.list", `deb [trusted=yes] file:${packageSource} ./\n`);
-  if (plan.stage === "installed") {
-    await addPackageDefaults(root, plan);
-    putMail(root, node);
-  }
+  if (plan.stage === "installed" && !node.isVirtual) await addPackageDefaults(root, plan);
+  if (plan.stage === "installed" || node.isVirtual) putMail(root, node);
   for (const home of ["root", "home/deploy"]) authorise(root, home, publicKey);
   await makeHostKeys(root, node);
 }
@@ -53,10 +52,16 @@ async function addPackageDefaults(root: string, plan: LabPlan): Promise<void> {
   ]);
 }
 
-/** Waits until the machines accept ssh. Those with the packages also have to run pcsd. */
-export function waitBooted({ name, stage }: LabPlan, nodes: readonly NodePlan[], signal?: AbortSignal): Promise<void> {
+/** Waits until the machines accept ssh. Containers with the packages also have to run pcsd. */
+export async function waitBooted(
+  { name, stage }: LabPlan,
+  nodes: readonly NodePlan[],
+  signal?: AbortSignal,
+): Promise<void> {
   const ports = stage === "installed" ? [22, 2224] : [22];
-  return waitUntil("the machines to boot", () => Promise.resolve(findSilentNode(name, nodes, ports)), {
+  for (const node of virtualAmong(nodes)) await waitMachineBooted(name, node, signal);
+  const containers = containersAmong(nodes);
+  await waitUntil("the machines to boot", () => Promise.resolve(findSilentNode(name, containers, ports)), {
     intervalMs: 150,
     timeoutMs: 180_000,
     signal,
@@ -67,6 +72,7 @@ export function waitBooted({ name, stage }: LabPlan, nodes: readonly NodePlan[],
 export async function rebuildMachine(lab: Lab, name: string): Promise<string> {
   const node = lab.nodes.find((candidate) => candidate.name === name);
   if (!node) throw new Error(`Lab ${lab.name} has no ${name}.`);
+  if (node.isVirtual) throw new Error(`${name} is a virtual machine, and only a container can be rebuilt.`);
   await powerOff(lab.name, name);
   const paths = nodePaths(lab.name, name);
   await run(["umount", "--recursive", paths.root]);

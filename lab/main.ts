@@ -13,8 +13,9 @@ import { waitBooted } from "./machines";
 import { inNamespace } from "./network";
 import { startNode } from "./nodes";
 import { labReset } from "./reset";
+import { overSsh, sshArgv } from "./ssh";
 import { labStatus, statusText } from "./status";
-import { labUp, sshArgv } from "./up";
+import { labUp } from "./up";
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
 
@@ -85,6 +86,8 @@ async function perform(command: LabCommand): Promise<number> {
       return start(command);
     case "exec": {
       const lab = requireLab(command.name);
+      if (lab.nodes.some(({ name, isVirtual }) => name === command.node && isVirtual))
+        return passThrough(overSsh(lab, command.node, command.argv));
       const env = { ...nodeEnvironment, TERM: process.env["TERM"] };
       return passThrough(onNode(lab.name, command.node, command.argv), env);
     }

@@ -7,7 +7,15 @@
 import { existsSync, readdirSync } from "node:fs";
 
 import { capture, run } from "./command";
-import { clientAddress, namespaceOf, networkPrefix, nodeInterface, type LabPlan, type NodePlan } from "./plan";
+import {
+  clientAddress,
+  containersAmong,
+  namespaceOf,
+  networkPrefix,
+  nodeInterface,
+  type LabPlan,
+  type NodePlan,
+} from "./plan";
 
 const bridge = "lab0";
 
@@ -25,11 +33,13 @@ export async function makeNetwork(plan: LabPlan): Promise<void> {
     `link set ${bridge} up`,
     `address add ${clientAddress}/${networkPrefix} dev ${bridge}`,
     ...plan.nodes.flatMap((node) => [
-      `link add ${node.name} type veth peer name ${nodeInterface} netns ${node.namespace}`,
+      node.isVirtual
+        ? `tuntap add dev ${node.name} mode tap`
+        : `link add ${node.name} type veth peer name ${nodeInterface} netns ${node.namespace}`,
       `link set ${node.name} master ${bridge} up`,
     ]),
   ]);
-  for (const node of plan.nodes) {
+  for (const node of containersAmong(plan.nodes)) {
     await ipBatch(node.namespace, [
       "link set lo up",
       `address add ${node.address}/${networkPrefix} dev ${nodeInterface}`,

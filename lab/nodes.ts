@@ -7,6 +7,8 @@ import { viewFrom, waitHealthy } from "./health";
 import type { Lab } from "./lab";
 import { resetAddresses, setLink } from "./network";
 import type { NodePlan } from "./plan";
+import { captureOverSsh } from "./ssh";
+import { isPoweredOn, powerOn } from "./virtual/qemu";
 import { waitUntil } from "./wait";
 
 function planOf(lab: Lab, node: string): NodePlan {
@@ -15,14 +17,15 @@ function planOf(lab: Lab, node: string): NodePlan {
   return found;
 }
 
-/** Runs a program on a node, as root, without ssh; resolves whatever its exit code. */
+/** Runs a program on a node, as root, whatever its exit code. Only a virtual machine is reached by ssh. */
 export function execOnNode(
   lab: Lab,
   node: string,
   argv: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
-  return captureOnNode(lab.name, planOf(lab, node).name, argv, options);
+  if (planOf(lab, node).isVirtual) return captureOverSsh(lab, node, argv, options);
+  return captureOnNode(lab.name, node, argv, options);
 }
 
 /** Power off, the hard way: no daemon gets to say goodbye. Its disk stays. */
@@ -32,8 +35,12 @@ export async function stopNode(lab: Lab, node: string): Promise<void> {
 
 /** Boots a node that is off. Does not wait: see waitOnline. */
 export async function startNode(lab: Lab, node: string): Promise<void> {
-  if (leaderOf(lab.name, node) !== undefined) return;
   const plan = planOf(lab, node);
+  if (plan.isVirtual) {
+    if (!isPoweredOn(lab.name, node)) await powerOn(lab.name, plan);
+    return;
+  }
+  if (leaderOf(lab.name, node) !== undefined) return;
   await resetAddresses(plan);
   await boot(lab.name, plan);
 }

@@ -20,8 +20,10 @@ export const nodeInterface = "eth0";
 export interface NodePlan {
   name: string;
   address: string;
-  /** The node's own network namespace. */
+  /** The node's own network namespace. That of a virtual machine stays empty. */
   namespace: string;
+  /** Set if the node is a virtual machine with a kernel of its own, and not a container. */
+  isVirtual?: true;
 }
 
 export interface LabPlan {
@@ -39,6 +41,8 @@ export interface LabOptions {
   name?: string;
   nodes?: number;
   stage?: Stage;
+  /** How many of the nodes are virtual machines, from the first one on. `stage` then applies to the others. */
+  virtual?: number;
 }
 
 export function isSuite(text: string): text is Suite {
@@ -58,6 +62,10 @@ export function namespaceOf(lab: string, node?: string): string {
   return node ? `pacemaker-lab-${lab}.${node}` : `pacemaker-lab-${lab}`;
 }
 
+export const virtualAmong = (nodes: readonly NodePlan[]): NodePlan[] => nodes.filter((node) => node.isVirtual);
+
+export const containersAmong = (nodes: readonly NodePlan[]): NodePlan[] => nodes.filter((node) => !node.isVirtual);
+
 export function planLab(options: LabOptions = {}): LabPlan {
   const suite = options.suite ?? "bookworm";
   const name = options.name ?? suite;
@@ -66,10 +74,17 @@ export function planLab(options: LabOptions = {}): LabPlan {
   if (!Number.isInteger(count) || count < 1 || count > maxNodes) {
     throw new Error(`A lab has 1 to ${maxNodes} nodes, not ${count}.`);
   }
-  const nodes = Array.from({ length: count }, (_, index) => {
+  const { stage = "cluster", virtual = 0 } = options;
+  if (!Number.isInteger(virtual) || virtual < 0 || virtual > count) {
+    throw new Error(`A lab of ${count} nodes has 0 to ${count} virtual machines, not ${virtual}.`);
+  }
+  if (virtual > 0 && (suite !== "bookworm" || stage === "cluster")) {
+    throw new Error('A lab with virtual machines needs the suite bookworm, and the stage "bare" or "installed".');
+  }
+  const nodes = Array.from({ length: count }, (_, index): NodePlan => {
     const node = `node-${String(index + 1).padStart(2, "0")}`;
-    return { name: node, address: `192.0.2.${11 + index}`, namespace: namespaceOf(name, node) };
+    const plan = { name: node, address: `192.0.2.${11 + index}`, namespace: namespaceOf(name, node) };
+    return index < virtual ? { ...plan, isVirtual: true } : plan;
   });
-  const { stage = "cluster" } = options;
   return { ...{ name, suite, nodes, namespace: namespaceOf(name) }, ...(stage !== "cluster" && { stage }) };
 }

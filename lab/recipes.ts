@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 
-import type { LabPlan } from "./plan";
+import type { LabPlan, NodePlan } from "./plan";
 
 interface Hook {
   readonly phase: "essential" | "customize";
@@ -56,7 +56,28 @@ export const bareRecipe: Recipe = {
   ],
 };
 
-export const recipeOf = ({ stage }: Pick<LabPlan, "stage">): Recipe => (stage === "bare" ? bareRecipe : clusterRecipe);
+/** A virtual machine with the cluster packages and a kernel. sbd is only offered, so it never runs on the host's kernel. */
+export const virtualRecipe: Recipe = {
+  prefix: "virtual-",
+  packages: [
+    ...systemPackages,
+    ...clusterPackages,
+    ...["corosync-qdevice", "drbd-utils", "nftables", "psmisc"],
+    ...["linux-image-amd64", "initramfs-tools", "udev", "zstd"],
+  ],
+  hooks: [
+    { phase: "essential", script: script("essential.sh") },
+    { phase: "essential", script: script("kernel.sh") },
+    { phase: "customize", script: script("offer.sh"), args: [packageSource, "sbd"] },
+    { phase: "customize", script: script("customize.sh") },
+    { phase: "customize", script: script("virtual.sh") },
+  ],
+};
+
+export function recipeOf({ stage }: Pick<LabPlan, "stage">, node?: NodePlan): Recipe {
+  if (node?.isVirtual) return virtualRecipe;
+  return stage === "bare" ? bareRecipe : clusterRecipe;
+}
 
 /** Returns the option of mmdebstrap that runs a hook. A hook with arguments is a shell command. */
 export function hookOption({ phase, script, args }: Hook): string {

@@ -36,7 +36,7 @@ function oneText({ name, lab, healthy, missing }: LabStatus): string {
   return [
     `${name}: ${health}`,
     `  suite      ${lab.suite}, ${lab.stage ? `started at the stage "${lab.stage}"` : `pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`}`,
-    `  nodes      ${lab.nodes.map((node) => `${node.name} ${node.address}`).join(", ")}`,
+    `  nodes      ${lab.nodes.map((node) => `${node.name} ${node.address}${node.isVirtual ? " (virtual)" : ""}`).join(", ")}`,
     `  namespace  ${lab.namespace} (${lab.clientAddress})`,
     `  key        ${lab.privateKeyPath}`,
     `  described  ${lab.path}`,

@@ -3,18 +3,18 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { ensureBase } from "./base";
-import { boot, captureOnNode, mountRoot, runOnNode } from "./containers";
-import { run } from "./command";
+import { basePath, ensureBase } from "./base";
+import { boot, mountRoot, runOnNode } from "./containers";
+import { capture, run } from "./command";
 import { removeLab } from "./down";
 import { allProcesses, unifiedCgroup } from "./cgroups";
 import { labNames, makeLabFolder, refuseElsewhere, refuseForeign } from "./folder";
 import { findMissingInUse, waitHealthy } from "./health";
-import { installTools, labObstacles, ObstaclesError } from "./host";
+import { installTools, labObstacles, ObstaclesError, virtualTools } from "./host";
 import { describeLab, type Lab } from "./lab";
 import { withLock } from "./lock";
 import { waitBooted, writeMachineFiles } from "./machines";
-import { inNamespace, makeNetwork } from "./network";
+import { makeNetwork } from "./network";
 import { makeSecrets, readHostKeys, writeNodeFiles } from "./node-files";
 import { baselineFile, labFile, nodePaths } from "./paths";
 import {
@@ -22,11 +22,16 @@ import {
   floatingAddress,
   networkPrefix,
   planLab,
+  virtualAmong,
   type LabOptions,
   type LabPlan,
+  type NodePlan,
   type Suite,
 } from "./plan";
 import { bareRecipe, recipeOf } from "./recipes";
+import { overSsh } from "./ssh";
+import { makeDisks } from "./virtual/disks";
+import { powerOn } from "./virtual/qemu";
 import { allDone } from "./wait";
 
 export type Log = (line: string) => void;
@@ -55,7 +60,7 @@ export async function labUp(options: LabOptions = {}, log: Log = () => undefined
     const plan = planLab(asItWas(options, there));
     try {
       await removeLab(name);
-      await installTools(log, signal);
+      await installTools(log, signal, virtualAmong(plan.nodes).length > 0 ? virtualTools : {});
       return await build(plan, log, signal);
     } catch (error) {
       log("taking down what was there already");
@@ -73,6 +78,7 @@ function asItWas(options: LabOptions, there: Lab | undefined): LabOptions {
     suite: options.suite ?? there?.suite,
     nodes: options.nodes ?? there?.nodes.length,
     stage: options.stage ?? there?.stage,
+    virtual: options.virtual ?? (there && virtualAmong(there.nodes).length),
   };
 }
 
@@ -87,7 +93,7 @@ async function findFlaw(name: string, there: Lab | undefined, options: LabOption
 /** What is asked for and is not so; what is not asked for counts as it is. */
 export function mismatch(
   there: Pick<LabPlan, "suite" | "nodes" | "stage">,
-  { suite, nodes, stage }: LabOptions,
+  { suite, nodes, stage, virtual }: LabOptions,
 ): string | undefined {
   if (suite !== undefined && suite !== there.suite) {
     return `it is one of ${there.suite}, and ${suite} is asked for`;
@@ -98,11 +104,16 @@ export function mismatch(
   if (stage !== undefined && stage !== (there.stage ?? "cluster")) {
     return `it came up at another stage than "${stage}"`;
   }
+  const machines = virtualAmong(there.nodes).length;
+  if (virtual !== undefined && virtual !== machines) {
+    return `its number of virtual machines is ${machines}, and ${virtual} is asked for`;
+  }
   return undefined;
 }
 
 async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab> {
-  const base = await ensureBase(plan.suite, log, signal, recipeOf(plan));
+  for (const recipe of new Set(plan.nodes.map((node) => recipeOf(plan, node))))
+    await ensureBase(plan.suite, log, signal, recipe);
   if (plan.stage === "installed") await ensureBase(plan.suite, log, signal, bareRecipe);
   const dir = makeLabFolder(plan.name);
 
@@ -113,17 +124,18 @@ async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab
   await allDone([
     makeNetwork(plan),
     ...plan.nodes.map(async (node) => {
-      const root = await mountRoot(plan.name, node.name, base);
+      const root = await mountRoot(plan.name, node.name, basePath(plan.suite, recipeOf(plan, node)));
       await (plan.stage
         ? writeMachineFiles(root, plan, node, secrets.publicKey)
         : writeNodeFiles(root, plan, node, secrets));
+      if (node.isVirtual) await makeDisks(plan.name, node, signal);
     }),
   ]);
   const hostKeys = writeKnownHosts(plan, join(dir, "known_hosts"));
 
   log("booting");
   signal?.throwIfAborted();
-  await allDone(plan.nodes.map((node) => boot(plan.name, node)));
+  await allDone(plan.nodes.map((node) => (node.isVirtual ? powerOn(plan.name, node) : boot(plan.name, node))));
   if (plan.stage) {
     await waitBooted(plan, plan.nodes, signal);
   } else {
@@ -144,7 +156,7 @@ async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab
     versions: await readVersions(plan),
     path: labFile(plan.name),
   };
-  await allDone(lab.nodes.map((node) => checkSsh(lab, node.name)));
+  await allDone(lab.nodes.map((node) => checkSsh(lab, node)));
   const unfinished = `${lab.path}.new`;
   writeFileSync(unfinished, `${JSON.stringify(lab, undefined, 2)}\n`);
   renameSync(unfinished, lab.path);
@@ -180,7 +192,8 @@ async function settle(plan: LabPlan): Promise<void> {
 }
 
 async function readVersions(plan: LabPlan): Promise<Lab["versions"]> {
-  const status = await captureOnNode(plan.name, plan.nodes[0]?.name ?? "", [
+  const status = await capture([
+    ...["chroot", nodePaths(plan.name, plan.nodes[0]?.name ?? "").root],
     ...["dpkg-query", "--show", "--showformat", "${Version}\n"],
     ...["pacemaker", "pcs"],
   ]);
@@ -188,18 +201,6 @@ async function readVersions(plan: LabPlan): Promise<Lab["versions"]> {
   return { pacemaker, pcs };
 }
 
-export function sshArgv(lab: Lab, node: string): string[] {
-  const address = lab.nodes.find(({ name }) => name === node)?.address;
-  if (!address) throw new Error(`Lab ${lab.name} has no ${node}.`);
-  return inNamespace(lab.namespace, [
-    ...["ssh", "-F", "/dev/null", "-i", lab.privateKeyPath],
-    ...["-o", "IdentitiesOnly=yes"],
-    ...["-o", `UserKnownHostsFile=${lab.knownHostsPath}`],
-    ...["-o", "StrictHostKeyChecking=yes"],
-    `${lab.user}@${address}`,
-  ]);
-}
-
-async function checkSsh(lab: Lab, node: string): Promise<void> {
-  await run([...sshArgv(lab, node), "-o", "BatchMode=yes", "true"], { timeoutMs: 15_000 });
+async function checkSsh(lab: Lab, node: NodePlan): Promise<void> {
+  await run(overSsh(lab, node.name, ["true"]), { timeoutMs: node.isVirtual ? 120_000 : 15_000 });
 }

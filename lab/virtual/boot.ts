@@ -1,0 +1,29 @@
+/** Tells from outside whether a virtual machine has booted. */
+
+import { readFileSync } from "node:fs";
+
+import { capture } from "../command";
+import { inNamespace } from "../network";
+import { namespaceOf, type NodePlan } from "../plan";
+import { waitUntil } from "../wait";
+import { virtualPaths } from "./paths";
+import { isPoweredOn } from "./qemu";
+
+/** Returns what the machine lacks, in words, or undefined if its sshd answers. */
+export async function findSilentMachine(lab: string, node: NodePlan): Promise<string | undefined> {
+  if (!isPoweredOn(lab, node.name)) return `${node.name} is down`;
+  const scan = ["ssh-keyscan", "-T", "30", "-t", "ed25519", node.address];
+  const { stdout } = await capture(inNamespace(namespaceOf(lab), scan), { timeoutMs: 60_000 });
+  return stdout.includes("ssh-ed25519") ? undefined : `sshd does not answer on ${node.name}`;
+}
+
+/** @throws at once if QEMU has ended, with its last messages. */
+export function waitMachineBooted(lab: string, node: NodePlan, signal?: AbortSignal): Promise<void> {
+  const look = (): Promise<string | undefined> => {
+    if (isPoweredOn(lab, node.name)) return findSilentMachine(lab, node);
+    const { console } = virtualPaths(lab, node.name);
+    const lastLines = readFileSync(console, "utf8").trim().split("\n").slice(-5);
+    throw new Error(`QEMU does not run for ${node.name}. Its console ends with:\n${lastLines.join("\n")}`);
+  };
+  return waitUntil(`${node.name} to boot`, look, { timeoutMs: 600_000, intervalMs: 2_000, signal });
+}
