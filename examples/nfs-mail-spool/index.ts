@@ -15,50 +15,24 @@ const fencing = new pacemaker.ClusterProperties(
   { dependsOn: power },
 );
 
-// All three name the group that will start them, one after the other. A destroy stops them while the cluster can still fence.
-const afterFencing = { dependsOn: fencing };
-const spool = new pacemaker.Primitive(
-  "mail_spool",
-  {
-    agent: "ocf:heartbeat:Filesystem",
-    options: {
-      device: config.require("device"),
-      directory: "/var/spool/postfix",
-      fstype: config.require("fstype"),
-      options: config.require("mountOptions"),
-    },
-    operations: {
-      start: { timeout: "60s" },
-      // A stop that runs past it gets its node fenced.
-      stop: { timeout: "60s" },
-      monitor: { interval: "20s", timeout: "40s" },
-    },
-    group: "mail",
-  },
-  afterFencing,
-);
-const address = new pacemaker.FloatingIp(
-  "mail_ip",
+const mail = new pacemaker.SmtpStack(
+  "mail",
   {
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
-    group: "mail",
+    spool: {
+      device: config.require("device"),
+      fstype: config.require("fstype"),
+      options: config.require("mountOptions"),
+    },
+    // With these ids, the stack takes over the group of an earlier version of this example while it runs.
+    ids: { service: "mail_postfix", group: "mail" },
+    // A destroy leaves queued mail in the export, and is not refused because of it.
+    strandedMail: "leave",
   },
-  afterFencing,
+  // The spool is refused without fencing. A destroy stops the stack while the cluster can still fence.
+  { dependsOn: fencing },
 );
-// What lies in the queue is not stranded on a node: it stays in the file system.
-const strandedMail = "leave";
-const postfix = new pacemaker.SystemdResource(
-  "mail_postfix",
-  { unit: "postfix", followWrapper: true, group: "mail", strandedMail },
-  afterFencing,
-);
-const mail = new pacemaker.ResourceGroup("mail", {
-  members: [spool.resourceId, address.resourceId, postfix.resourceId],
-  meta: { "resource-stickiness": 100 },
-  listeningPorts: [25],
-  strandedMail,
-});
 
 export const activeNode = mail.activeNode;
-export const endpoint = pulumi.interpolate`${address.ip}:25`;
+export const endpoint = mail.endpoint;

@@ -4,6 +4,9 @@
  */
 import { drainQueue, type DrainResult } from "../postfix/remote/drain";
 import { readQueues, type Queues } from "../postfix/remote/queues";
+import { observeShared } from "../cluster/cibReader";
+import { withTimeoutFallback } from "../common/deferred";
+import { describeSpool, locateSpool, type SpoolLocation } from "../postfix/spool/locate";
 import type { Connection } from "../common/connection";
 import { instanceOption, isValidInstanceName } from "../postfix/instance";
 import { describeAge, describeQueue, countQueuedMessages, toQueueCounts } from "../postfix/queues";
@@ -58,6 +61,9 @@ interface QueuesOptions {
   readonly json: boolean;
 }
 
+/** How long to wait for the CIB. The queues are also shown without it, for example if Pacemaker is stopped. */
+const cibTimeoutMs = 5000;
+
 /** Prints the mail queue of each node. Returns exit code 1 if any queue could not be read. */
 async function printQueues(
   cli: Cli,
@@ -66,9 +72,14 @@ async function printQueues(
   connectionWords: string,
   { out, err }: Output,
 ): Promise<number> {
-  const queues = await readQueues(cli.deployment.session(connection), instance);
-  if (json) out(`${JSON.stringify(queuesToJson(queues), undefined, 2)}\n`);
-  else out(formatQueueTable(queues, connectionWords));
+  const session = cli.deployment.session(connection);
+  const [queues, observation] = await Promise.all([
+    readQueues(session, instance),
+    withTimeoutFallback(cibTimeoutMs, observeShared(session).catch(() => undefined), () => undefined),
+  ]);
+  const spool = observation && locateSpool(observation.cib, queues);
+  if (json) out(`${JSON.stringify({ ...queuesToJson(queues), spool }, undefined, 2)}\n`);
+  else out(formatQueueTable(queues, connectionWords, spool));
   for (const { error } of queues.unknown) err(`\n${error.kind}: ${error.message}\n`);
   return queues.unknown.length > 0 ? 1 : 0;
 }
@@ -96,7 +107,7 @@ function sortedEntries<Value>(map: ReadonlyMap<string, Value>): [string, Value][
 /**
  * Formats the queues as a table, followed by a drain command for each node that has mail while its Postfix is stopped.
  */
-export function formatQueueTable({ instance, found, unknown }: Queues, connectionWords = ""): string {
+export function formatQueueTable({ instance, found, unknown }: Queues, connectionWords = "", spool?: SpoolLocation): string {
   const rows = [
     ...sortedEntries(found).map(([node, queue]) => [
       ...[node, queue.runs ? "runs" : "stopped"],
@@ -112,7 +123,8 @@ export function formatQueueTable({ instance, found, unknown }: Queues, connectio
       ([node]) =>
         `Mail is queued on ${node}, where Postfix is not running. To deliver it, run: npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}${connectionWords}\n`,
     );
-  return formatTable([...header, "OLDEST"], rows) + (hints.length > 0 ? `\n${hints.join("")}` : "");
+  const notes = [...(spool ? [`${describeSpool(spool)}\n`] : []), ...hints];
+  return formatTable([...header, "OLDEST"], rows) + (notes.length > 0 ? `\n${notes.join("")}` : "");
 }
 
 interface DrainArguments extends QueuesOptions {

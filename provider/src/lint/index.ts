@@ -9,6 +9,7 @@ import type { LintEvidence, LintProblem, LintRule } from "./evidence";
 import { healthCheckRules } from "./rules/healthCheck";
 import { nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
+import { spoolRules } from "./rules/spool";
 import { unitStarterRules } from "./rules/unitStarters";
 
 type Rules = Readonly<Record<string, LintRule>>;
@@ -20,6 +21,7 @@ const findingRules: Rules = {
   ...nodeRules,
   ...unitStarterRules,
   ...afterPostfixRules,
+  ...spoolRules,
 };
 
 /**

@@ -2,6 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { ConstructResult } from "@pulumi/pulumi/provider";
 import { SmtpStack, type SmtpStackArgs } from "../sdk/components/smtpStack";
+import { spoolFields } from "../sdk/components/spool";
 import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
 import type { PluginConfig } from "./service";
@@ -28,6 +29,7 @@ export function constructComponent(
     connection: inputs.connection ?? configuredConnection(config),
     postfix: splitOutput(inputs.postfix, postfixFields),
     healthCheck: splitOutput(inputs.healthCheck, healthCheckFields),
+    spool: splitOutput(inputs.spool, spoolFields),
   } as unknown as SmtpStackArgs;
   const stack = new SmtpStack(name, args, {
     ...options,

@@ -6,6 +6,7 @@ import { findRequiredServices } from "../model/hotStandby";
 import { fullUnitName, shortUnitName } from "../model/unit";
 import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit, shortInstanceName } from "./instance";
 import { unitsByRole } from "./serverUnits";
+import { findSpool, mountDirectoryOf } from "./spool/locate";
 
 const unitOf = ({ agent }: Primitive): string | undefined => /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
 
@@ -20,6 +21,7 @@ const isCommonServer = (primitive: Primitive): boolean =>
  * @param folder the instance's configuration directory
  * @param allowsAll whether any member of the group may run on a second node. By default only common milters, filters,
  *   policy servers and Dovecot may, because the CIB does not tell a required service from a database before Postfix.
+ * @param queueDirectory the instance's queue directory. A spool there is not needed: a drain uses the node's own queue.
  * @throws PacemakerError (conflict) if a drain on the node would endanger the cluster, or could not run those services.
  */
 export function findDrainServices(
@@ -28,6 +30,7 @@ export function findDrainServices(
   instance: string,
   folder: string,
   allowsAll = false,
+  queueDirectory?: string,
 ): string[] {
   const refusal = ({ id }: Primitive, reason: string): PacemakerError =>
     new PacemakerError(
@@ -49,9 +52,11 @@ export function findDrainServices(
   if (!postfix) return [];
 
   const members = cib.groups.get(postfix.group ?? "")?.members;
+  const spool = queueDirectory === undefined ? undefined : findSpool(cib, queueDirectory);
   const earlier = (members?.slice(0, members.indexOf(postfix.id)) ?? findRequiredServices(cib, postfix.id))
     .flatMap((id) => cib.primitives.get(id) ?? [])
-    .filter((one) => managedIpAddress(one) === undefined && instanceOf(one) === undefined);
+    .filter((one) => managedIpAddress(one) === undefined && instanceOf(one) === undefined)
+    .filter((one) => one !== spool || mountDirectoryOf(one) !== queueDirectory);
   const isService = (one: Primitive): boolean =>
     unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
   const services = earlier.filter(isService);

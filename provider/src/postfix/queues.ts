@@ -32,6 +32,10 @@ export interface QueueStatus extends Queue {
   readonly unit?: string;
   /** The instance's configuration directory. */
   readonly folder: string;
+  /** The instance's queue directory. */
+  readonly directory?: string;
+  /** Where the file system that holds the queue is mounted. */
+  readonly mountPoint?: string;
 }
 
 /**
@@ -64,6 +68,9 @@ ${instanceShellFunctions}
 config=$(configOf ${instance}) && queue=$(postconf -c "$config" ${emptyMynetworksOption} -hx queue_directory) && cd "$queue" || exit 3
 echo folder "$config"
 echo queue "$queue"
+mount=$(findmnt -n -o TARGET -T . 2>/dev/null | tail -n 1)
+[ "$mount" != "$(pwd -P)" ] || mount=\${queue%/}
+echo mount "$mount"
 echo now $(date +%s)
 isActive() { systemctl is-active --quiet $1 && [ "$(systemctl show --property=Type --value $1)" != oneshot ]; }
 active=
@@ -88,10 +95,10 @@ echo end
 }
 
 /**
- * Extracts the configuration directory ("folder") or the queue directory ("queue") from the output of
- * `countQueueCommand`.
+ * Extracts the configuration directory ("folder"), the queue directory ("queue") or the mount point of its file system
+ * ("mount") from the output of `countQueueCommand`.
  */
-export function parseQueueDirectory(text: string, which: "folder" | "queue"): string | undefined {
+export function parseQueueDirectory(text: string, which: "folder" | "queue" | "mount"): string | undefined {
   return new RegExp(`^${which} (/.*)$`, "m").exec(text)?.[1];
 }
 
@@ -120,6 +127,8 @@ export function parseQueue(text: string): QueueStatus {
   const count = (name: string): number => values.get(name) ?? 0;
   const oldest = values.get("arrived") || (values.get("oldest") ?? 0);
   const unit = /^unit (\S+)$/m.exec(text)?.[1];
+  const directory = parseQueueDirectory(text, "queue");
+  const mountPoint = parseQueueDirectory(text, "mount");
   return {
     active: count("active"),
     deferred: count("deferred"),
@@ -130,6 +139,7 @@ export function parseQueue(text: string): QueueStatus {
     ...(count("draining") === 1 && { isDraining: true }),
     ...(unit !== undefined && { unit }),
     folder,
+    ...(directory !== undefined && mountPoint !== undefined && { directory, mountPoint }),
   };
 }
 

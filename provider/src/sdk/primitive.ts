@@ -63,6 +63,17 @@ export interface PrimitiveArgs<Agent extends AgentName = string>
    * Default: no group, and the resource starts at once.
    */
   group?: pulumi.Input<string | undefined>;
+  /**
+   * The unit of the Postfix whose queue this "ocf:heartbeat:Filesystem" mounts, such as "postfix". A change is then
+   * refused without fencing, if the nodes cannot share the queue, or if it would hide or strand mail. `spool` of an
+   * `SmtpStack` sets it. Default: none of this is checked.
+   */
+  spoolOf?: pulumi.Input<string | undefined>;
+  /**
+   * With `spoolOf`: what to do with mail in the queue when the device or the directory changes. Default: the change is
+   * refused. "leave": the mail stays on the old device.
+   */
+  strandedMail?: pulumi.Input<"leave" | undefined>;
 }
 
 /**

@@ -26,8 +26,9 @@ export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs,
   /** TCP ports that must be open at the addresses of the group after it has started. Default: none is checked. */
   listeningPorts?: pulumi.Input<pulumi.Input<number>[] | undefined>;
   /**
-   * What to do with mail that is still in a node's queue when a group with Postfix is deleted. Default: the delete is
-   * refused. "leave": the mail stays in the queue. Run `pulumi up` with this input before the delete.
+   * What to do with mail that is still in a node's queue when a group with Postfix is deleted, or when the file system
+   * with that queue leaves the group. Default: the change is refused. "leave": the mail stays in the queue. Run
+   * `pulumi up` with this input before a delete.
    */
   strandedMail?: pulumi.Input<"leave" | undefined>;
 }

@@ -1,6 +1,7 @@
 /**
- * examples/nfs-mail-spool: mail that one node has accepted is in the queue of the next one. A folder that all nodes of
- * the lab see stands in for the NFS export, and the agent bind-mounts it.
+ * examples/nfs-mail-spool: mail that one node has accepted is in the queue of the next one, and mail that was
+ * handed in on a passive node is delivered. A folder that all nodes of the lab see stands in for the NFS export, and the
+ * agent bind-mounts it.
  */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
@@ -8,11 +9,14 @@ import type { Lab } from "../../../lab";
 import { installFenceAgentFor } from "../everyType/program";
 import { addresses, banner, eventually, fenceAgent, onEveryNode, onNode, shareFolder, whereAre } from "../harness";
 import { membersOf } from "../life/observe";
+import { oursIn } from "../postfix/command";
 import { exampleLife } from "./life";
 
 const ip = "192.0.2.25";
 const members = ["mail_spool", "mail_ip", "mail_postfix"];
 const spool = "/var/spool/postfix";
+/** The domain cannot be resolved, so a message for it stays in the queue. */
+const recipient = "somebody@elsewhere.example";
 const device = "/srv/mail-spool";
 
 /** The nodes where the queue's file system is mounted. */
@@ -39,6 +43,19 @@ async function queued(lab: Lab, node: string): Promise<string[]> {
   });
 }
 
+/** A message for the node's own user root, as cron hands it in. */
+const handIn = (subject: string, body = "echo"): string =>
+  `{ echo 'Subject: ${subject}'; echo; ${body}; } | /usr/sbin/sendmail root@localhost`;
+
+/** Waits until root's mailbox on the node has the message, and asserts that it has it once. */
+async function awaitDelivery(lab: Lab, node: string, subject: string): Promise<void> {
+  const count = await eventually(`the delivery of "${subject}"`, async () => {
+    const found = await onNode(lab, node, "sh", "-c", `cat /var/mail/* | grep -cx 'Subject: ${subject}' || true`);
+    return Number(found) || undefined;
+  });
+  assert.equal(count, 1);
+}
+
 export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> {
   await installFenceAgentFor(t, lab);
   await shareFolder(t, lab, device);
@@ -63,8 +80,6 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
       assert.deepEqual(await membersOf(lab, "mail"), members);
       assert.deepEqual(await project.outputs(), { activeNode: node, endpoint: `${ip}:25` });
 
-      // The domain cannot be resolved, so the message stays in the queue.
-      const recipient = "somebody@elsewhere.example";
       await onNode(
         lab,
         node,
@@ -72,15 +87,45 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
         ...["--from", "root@lab.example", "--to", recipient],
       );
       assert.deepEqual(await queued(lab, node), [recipient]);
+
+      // Each passive node gets a message, and one whose sendmail ends only when the file "finished" exists.
+      const run = Date.now();
+      const finished = `/run/finished-${run}`;
+      const longJob = handIn(`late ${run}`, `timeout 600 sh -c 'until [ -e ${finished} ]; do sleep 1; done'`);
+      const passive = nodes.filter((one) => one !== node);
+      for (const one of passive) {
+        await onNode(lab, one, "sh", "-c", handIn(`early ${run}`));
+        await onNode(lab, one, "systemd-run", "--collect", "--unit=long-job", "sh", "-c", longJob);
+      }
+      const queues = await oursIn(project, ["queues"]);
+      assert.match(queues.stdout, new RegExp(`The queue of ${node} is on the spool mail_spool, and moves with Postfix`));
+      const explained = await oursIn(project, ["explain", "--json"]);
+      for (const one of passive) assert.match(explained.stdout, new RegExp(`${one} has mail in its own queue`));
+
       await onNode(lab, node, "pcs", "node", "standby", node);
       const other = await eventually("Postfix elsewhere", async () => {
         const now = await serves(lab);
         return now === node ? undefined : now;
       });
-      assert.deepEqual(await queued(lab, other), [recipient]);
+      assert.ok((await queued(lab, other)).includes(recipient));
+      await awaitDelivery(lab, other, `early ${run}`);
+      await onEveryNode(lab, `touch ${finished}`);
+      await awaitDelivery(lab, other, `late ${run}`);
+
+      // The node that has stayed passive delivers its mail in a drain.
+      const third = passive.find((one) => one !== other)!;
+      await eventually("the end of the job", async () => {
+        const state = await onNode(lab, third, "systemctl", "show", "--property=ActiveState", "--value", "long-job");
+        return state.trim() === "inactive" || undefined;
+      });
+      const drained = await oursIn(project, ["queues", "--drain", third]);
+      assert.equal(drained.stdout, `${third}: 2 delivered, 0 left.\n`, drained.stderr);
+
       await onNode(lab, other, "pcs", "node", "unstandby", node);
       assert.equal(await serves(lab), other);
     },
   });
   assert.deepEqual(await mounted(lab), []);
+  const left = await onEveryNode(lab, `find /etc/systemd/system -name '*mail_spool*'; cd ${device}; grep -rl ${recipient} incoming active deferred | wc -l`);
+  assert.deepEqual(Object.values(left).map((text) => text.trim()), nodes.map(() => "1"), "the units are gone, and the message is not");
 }

@@ -122,6 +122,7 @@ export function explainResources(
   requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
   unmanaged: readonly UnmanagedPostfix[] = [],
+  spoolRemarks: readonly Diagnostic[] = [],
 ): Explanation {
   const answers = resolveRequestedIds(inspection, requested).map((id) =>
     explainResource(inspection, id, requested.length > 0),
@@ -139,6 +140,7 @@ export function explainResources(
     ...diagnoseHealthChecks(inspection, healthChecks),
     ...smtp.flatMap(collectSmtpRemarks),
     ...unmanaged.map(diagnoseUnmanagedPostfix),
+    ...spoolRemarks,
     ...(requested.length > 0
       ? []
       : [...idleNodeRemarks(inspection), ...orphanRemarks(inspection), ...leftoverBanRemarks(inspection, answers)]),

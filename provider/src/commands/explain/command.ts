@@ -2,6 +2,7 @@
 import { probeSmtp, findSmtpTargets } from "../../postfix/remote/greetings";
 import { findUnmanagedPostfix, readServiceQueues } from "../../postfix/remote/unmanaged";
 import { inspectCluster } from "../../diagnosis/inspectCluster";
+import { diagnoseSpools } from "../../diagnosis/spool";
 import type { Connection } from "../../common/connection";
 import { explainResources, listExplainableIds, requestedPrimitives } from "./answer";
 import { formatExplanation } from "./text";
@@ -42,13 +43,12 @@ async function explain(
   const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, unmanaged] = await Promise.all([
+  const [smtp, queues] = await Promise.all([
     probeSmtp(session, inspection, targets),
-    readServiceQueues(session, inspection, (id) => requested.has(id)).then((queues) =>
-      findUnmanagedPostfix(session, inspection, queues),
-    ),
+    readServiceQueues(session, inspection, (id) => requested.has(id)),
   ]);
-  const explanation = explainResources(inspection, ids, smtp, unmanaged);
+  const unmanaged = await findUnmanagedPostfix(session, inspection, queues);
+  const explanation = explainResources(inspection, ids, smtp, unmanaged, diagnoseSpools(inspection.cib, queues));
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));

@@ -10,6 +10,8 @@ import { renderScreen } from "./screen";
 import { buildStatusReport, type StatusReport } from "./status";
 import { formatStatusReport } from "./text";
 import { toQueueCounts } from "../../postfix/queues";
+import { locateSpool } from "../../postfix/spool/locate";
+import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, formatConnectionOptions, withConnection } from "../connection";
@@ -99,7 +101,7 @@ export function createStatusReader(
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
   let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
-  let queues: { at: number; of: string; found: StatusReport["queues"]; unmanaged: UnmanagedPostfix[] } | undefined;
+  let queues: { at: number; of: string; byService: Map<string, Queues>; unmanaged: UnmanagedPostfix[] } | undefined;
   let probes: { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
@@ -115,14 +117,16 @@ export function createStatusReader(
     if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
     if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {
       const byService = await readServiceQueues(session, inspection);
-      const [first] = byService.values();
       const unmanaged = await findUnmanagedPostfix(session, inspection, byService);
-      queues = { at: Date.now(), of: targetsKey, found: first && toCountsByNode(inspection, first), unmanaged };
+      queues = { at: Date.now(), of: targetsKey, byService, unmanaged };
     }
+    const [first] = queues.byService.values();
+    const spool = first && locateSpool(inspection.cib, first);
     return buildStatusReport(
       inspection,
-      { drift: drift?.found, queues: queues.found, smtp: await probes.found },
+      { drift: drift?.found, queues: first && toCountsByNode(inspection, first), ...(spool && { spool }), smtp: await probes.found },
       queues.unmanaged,
+      diagnoseSpools(inspection.cib, queues.byService),
     );
   };
 }

@@ -4,6 +4,7 @@ import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Queue } from "../../postfix/queues";
+import type { SpoolLocation } from "../../postfix/spool/locate";
 import type { Drift } from "./drift";
 import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
 import { explainResources, explainResource, withSmtpFaults, type Answer } from "../explain/answer";
@@ -34,6 +35,8 @@ export interface StatusReport {
    * The mail queue of each node, if the cluster manages Postfix. An entry is undefined if the queue could not be read.
    */
   readonly queues?: Readonly<Record<string, Queue | undefined>> | undefined;
+  /** Set if that queue is on a file system that moves with Postfix. */
+  readonly spool?: SpoolLocation | undefined;
   /** The differences between the cluster and the stack's state. Undefined if there is no stack. */
   readonly drift?: readonly Drift[] | undefined;
 }
@@ -56,12 +59,13 @@ export interface ResourceRow {
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function buildStatusReport(
   inspection: ClusterInspection,
-  { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "drift" | "smtp">> = {},
+  { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "spool" | "drift" | "smtp">> = {},
   unmanaged: readonly UnmanagedPostfix[] = [],
+  spoolRemarks: readonly Diagnostic[] = [],
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged);
+  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, spoolRemarks);
   const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {

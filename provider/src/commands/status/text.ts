@@ -1,6 +1,7 @@
 /** Formats the result of `status` for a terminal. */
 import { formatTable } from "../format/table";
 import { describeAge, countQueuedMessages } from "../../postfix/queues";
+import { describeSpool } from "../../postfix/spool/locate";
 import type { Drift } from "./drift";
 import { terminalColumns, wrapText } from "../format/wrap";
 import type { ResourceRow, StatusReport } from "./status";
@@ -12,7 +13,7 @@ const maxFailoversShown = 5;
 
 /** @param connectionWords the result of `formatConnectionOptions`, for the command that the report recommends */
 export function formatStatusReport(report: StatusReport, connectionWords = ""): string {
-  const { nodes, resources, remarks, queues, drift } = report;
+  const { nodes, resources, remarks, queues, spool, drift } = report;
   const ready = nodes.filter(({ idle }) => idle.length === 0).map(({ name }) => name);
   return [
     ...formatHeading(report),
@@ -36,6 +37,7 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
     ...formatSection("Differs from the stack", formatDrift(drift)),
     ...(drift?.length === 0 ? ["", "The cluster matches the stack's state."] : []),
     ...(queues ? ["", ...wrapText(formatQueues(queues), "Mail queues: ")] : []),
+    ...(spool ? wrapText(describeSpool(spool), "") : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
       ? ["", `For the cause and the fix: npx pulumi-pacemaker explain${connectionWords}`]
       : []),

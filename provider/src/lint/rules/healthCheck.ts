@@ -5,6 +5,7 @@ import { healthCheckDefaults, healthCheckOf } from "../../model/healthCheck";
 import { isDisabled } from "../../marks/staged";
 import { findPostfixStacks, type PostfixStack } from "../../postfix/stacks";
 import type { LintEvidence, LintRule } from "../evidence";
+import { spoolOfService } from "./spool";
 import { findMonitor } from "../../plan/monitors";
 
 export const healthCheckRules = {
@@ -21,14 +22,15 @@ export const healthCheckRules = {
 
 /**
  * Whether a Postfix service has the structure of an SmtpStack, the only class with a `healthCheck` input: the service
- * is a systemd unit, and its group, if any, begins with the IPaddr2 address.
+ * is a systemd unit, and its group, if any, begins with the IPaddr2 address, or with a spool and that address.
  */
-function fitsSmtpStack({ cib }: LintEvidence, { service, addresses: [address] }: PostfixStack): boolean {
-  const group = cib.groups.get(service.group ?? "");
+function fitsSmtpStack(evidence: LintEvidence, { service, addresses: [address] }: PostfixStack): boolean {
+  const group = evidence.cib.groups.get(service.group ?? "");
+  const beginsWithSpool = group?.members[0] === spoolOfService(evidence, service)?.id;
   return (
     service.agent.startsWith("systemd:") &&
     address?.agent === "ocf:heartbeat:IPaddr2" &&
-    (!group || (group.members[0] === address.id && !group.parent))
+    (!group || (group.members[beginsWithSpool ? 1 : 0] === address.id && !group.parent))
   );
 }
 

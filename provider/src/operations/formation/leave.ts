@@ -14,6 +14,7 @@ import { parseSimulatedOutcome, parseSimulatedStatus } from "../../model/simulat
 import type { ClusterStatus } from "../../model/status";
 import { setNodeAttribute } from "../../pcs/commands";
 import type { Step } from "../../plan/formation/steps";
+import { isOnSpool } from "../../postfix/spool/locate";
 import { assertNoMailStranded, findSystemdUnitName } from "../../postfix/remote/strandedMail";
 import type { ClusterSession } from "../../session/clusterSession";
 import { stopTimeoutSeconds } from "../stop";
@@ -97,7 +98,7 @@ async function assertNoMailOn(survey: Survey, cib: Cib, node: string, outcome: s
       clusterName,
       findSystemdUnitName(cib, id) ?? "",
       strandedMail,
-      () => true,
+      (_node, queue) => !queue || !isOnSpool(cib, queue),
       outcome,
     );
 }

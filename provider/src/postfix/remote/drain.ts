@@ -108,13 +108,13 @@ export async function drainQueue(
 async function readDrainServices(
   member: ClusterNode,
   instance: string,
-  { folder }: QueueStatus,
+  { folder, directory }: QueueStatus,
   allowsAll: boolean,
 ): Promise<string[]> {
   const file = "/var/lib/pacemaker/cib/cib.xml";
   const xml = await runDrainScript(member, "read the CIB", `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`);
   if (xml.trim() === "") return [];
-  return findDrainServices(parseToolOutput(member, "the CIB", xml, parseCib), member.node, instance, folder, allowsAll);
+  return findDrainServices(parseToolOutput(member, "the CIB", xml, parseCib), member.node, instance, folder, allowsAll, directory);
 }
 
 /**

@@ -49,7 +49,8 @@ export async function warnOfMailLeftBehind(session: ClusterSession, resource: st
       );
 }
 
-function formatHostOptions({ hosts, port = 22, user = "root" }: Connection): string {
+/** Returns the options with which our CLI reaches the nodes without a stack. */
+export function formatHostOptions({ hosts, port = 22, user = "root" }: Connection): string {
   return quoteArgv([
     ...hosts.flatMap((host) => ["--host", host]),
     ...(port === 22 ? [] : ["--port", String(port)]),
@@ -71,7 +72,7 @@ export async function assertNoMailStranded(
   resource: string,
   unit: string,
   strandedMail: StrandedMail | undefined,
-  isAffected: (node: string) => boolean = () => true,
+  isAffected: (node: string, queue?: QueueStatus) => boolean = () => true,
   outcome = "Nothing was changed.",
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
@@ -85,7 +86,7 @@ export async function assertNoMailStranded(
         `Or set strandedMail to "leave" and run "pulumi up" first. ${outcome}`,
       forbidden.address,
     );
-  const stranded = [...found].filter(([node, queue]) => isAffected(node) && countQueuedMessages(queue) > 0);
+  const stranded = [...found].filter(([node, queue]) => isAffected(node, queue) && countQueuedMessages(queue) > 0);
   if (stranded.length > 0)
     throw new PacemakerError(
       "conflict",
@@ -104,11 +105,11 @@ export async function assertNoMailStranded(
 }
 
 /** Returns the CLI command that delivers the queued mail of a node. */
-const formatDrainCommand = (node: string, instance: string): string =>
+export const formatDrainCommand = (node: string, instance: string): string =>
   `npx pulumi-pacemaker queues --drain ${node}${instanceOption(instance)}`;
 
 /** Returns the sentences that tell the user how to deliver the stranded mail before the change. */
-function formatDeliveryRemedy(instance: string, stranded: readonly (readonly [string, QueueStatus])[]): string {
+export function formatDeliveryRemedy(instance: string, stranded: readonly (readonly [string, QueueStatus])[]): string {
   const formatCommand = (folder: string, command: string): string => formatPostfixCommand(instance, folder, command);
   const steps = stranded.map(([node, { runs, folder }]) =>
     runs

@@ -4,7 +4,7 @@ import { reclaimContainer } from "../../marks/operations/abandonedGroup";
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { restoreContainerCommands } from "../../marks/operations/restore";
 import { leaveGroup } from "../../operations/leaveGroup";
-import { assertStoppable } from "../../operations/stop";
+import { assertStoppable, stopResources } from "../../operations/stop";
 import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
@@ -23,6 +23,7 @@ import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
 import { recordStartBlockers } from "../../marks/operations/startBlockers";
 import { isDeclared } from "../../manifest/queries";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup } from "./declaration";
+import { checkDepartingSpools } from "./departingSpools";
 import { startMembersThatLeft } from "./formerMembers";
 import type { GroupState, Inputs, State } from "./schema";
 
@@ -34,6 +35,7 @@ export async function preflightGroup({
   const { cib, status } = await observeShared(session);
   const previousOfSameObject = previousIfSameObject(inputs, previous);
   await assertHotToColdStrandsNoMail(session, { cib, status }, inputs, previousOfSameObject);
+  await checkDepartingSpools(session, cib, inputs, previousOfSameObject?.members);
   withWaitingMembersInError(cib, inputs, () =>
     groupPreviewCommands(
       withoutReplaced(cib, inputs, previous),
@@ -54,6 +56,7 @@ export async function applyGroup({
   const wanted = desiredGroup(session, cib, inputs);
   const baseline = previous ? toDeclaredGroup(previous) : adoptionBaseline(inputs, cib);
   await assertHotToColdStrandsNoMail(session, observation, inputs, previous);
+  const spools = await checkDepartingSpools(session, cib, inputs, baseline?.members);
   const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
   await assertNotUsedByPostfix(session, observation, noLongerRequired, members);
   if (inputs.standby === "hot" || previous?.standby === "hot") {
@@ -71,7 +74,11 @@ export async function applyGroup({
   for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
     await leaveGroup(session, group, arriving, resourceId);
   // The first departing member is removed last, after the new members have joined, so that the group is never empty.
-  const leave = (departing: readonly string[]) => leaveGroup(session, resourceId, departing, undefined, wanted.clone);
+  const leave = async (departing: readonly string[]): Promise<void> => {
+    const unmounted = spools.filter((id) => departing.includes(id));
+    if (unmounted.length > 0) await stopResources(session, resourceId, () => unmounted);
+    await leaveGroup(session, resourceId, departing, undefined, wanted.clone);
+  };
   await leave(leaving.slice(1));
   warnAboutRestarts(session, cib, wanted);
   const { cib: before } = await transact(

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
 import { findActiveNode } from "../../cluster/await/activeNode";
 import { assertOptionsMatchMetadata, findReloadableOptions } from "../../cluster/preflight/metadata";
-import { observeShared } from "../../cluster/cibReader";
+import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { assertAddressNotInUse } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
@@ -20,12 +20,13 @@ import {
 import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
 import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import { asStrings, attributes, checkOwnId, id, text } from "../../lifecycle/schema";
+import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit } from "../../lifecycle/schema";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
 import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
+import { checkSpool, declaredSpool, findUnfencedSpool } from "./spool";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const agent = text(`an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`, (value) =>
@@ -38,9 +39,20 @@ const schema = inputsOf<PrimitiveArgs>()({
   operations: operationsSchema.optional(),
   utilization: attributes({}).optional(),
   group: id.optional(),
+  spoolOf: unit.optional(),
+  strandedMail: strandedMail.optional(),
   ...maxDisruptionSchema,
   ...objectSchema,
-}).superRefine(checkOwnId);
+})
+  .superRefine(checkOwnId)
+  .superRefine((inputs, context) => {
+    if (inputs.spoolOf !== undefined && !declaredSpool(inputs))
+      context.addIssue({
+        code: "custom",
+        path: ["spoolOf"],
+        message: `must be a unit of Postfix, and needs the agent "ocf:heartbeat:Filesystem" with the option "directory"`,
+      });
+  });
 
 type Inputs = z.output<typeof schema>;
 
@@ -68,6 +80,23 @@ export const primitive = define<PrimitiveOutputs>()({
   }),
 
   ...lifecycle,
+
+  validate: async ({ session, inputs }) =>
+    session && inputs.spoolOf !== undefined ? findUnfencedSpool(session.program) : undefined,
+
+  async preflight(request) {
+    await lifecycle.preflight(request);
+    const { session, inputs, previous } = request;
+    if (inputs.spoolOf !== undefined) await checkSpool(session, await observeShared(session), inputs, previous, true);
+  },
+
+  async apply(request) {
+    const { session, inputs, previous } = request;
+    // A dry run may reach the spool before the properties that enable fencing. The preflight check has covered it.
+    if (inputs.spoolOf !== undefined && !session.isShadow)
+      await checkSpool(session, await observeRecent(session), inputs, previous, false);
+    return lifecycle.apply(request);
+  },
 
   requiredFiles: ({ agent }) => agentPaths(String(agent)),
   asPrimitive: ({ agent, options, meta }) => ({ agent, options: asStrings(options), meta: asStrings(meta) }),

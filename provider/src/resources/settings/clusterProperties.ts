@@ -15,6 +15,7 @@ import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
 import { adopt, asStrings, attributes, connection, id } from "../../lifecycle/schema";
 import { pickKeysOf, keysWithEqualValues, settingsLifecycle } from "./lifecycle";
 import { sameIdReplacementInputs, predecessorOf } from "../../lifecycle/replacements";
+import { findUnfencedSpool } from "../primitives/spool";
 import type { ClusterSession } from "../../session/clusterSession";
 
 const reservedReason = "it is set by Pacemaker or by the cluster setup";
@@ -110,6 +111,7 @@ export const clusterProperties = define<SettingsOutputs>()({
   hasCibId: false,
   claims: propertyClaims,
   ...lifecycle,
+  validate: async ({ session }) => session && findUnfencedSpool(session.program),
 
   cibSection: "crm_config",
   importedOutputs: ({ properties }) => ({ before: asStrings(properties) }),

@@ -38,6 +38,8 @@ export interface CheckedStack {
   readonly listeningPorts: pulumi.Input<number[]>;
   readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
   readonly floatingIp: FloatingIp;
+  /** The resource before which nothing may be installed. */
+  readonly after: pulumi.Resource | undefined;
 }
 
 const smtpPort = 25;
@@ -146,7 +148,7 @@ export function declareHealthCheck(
   stack: CheckedStack,
   parent: pulumi.Resource,
 ): pulumi.Resource[] {
-  const { connection, adopt, ids, ip, floatingIp } = stack;
+  const { connection, adopt, ids, ip, floatingIp, after } = stack;
   const settings = resolveSettings(name, args, stack);
   // A primitive cannot be replaced inside its clone. The Pulumi names therefore contain the id, so that a new id
   // creates a new check beside the old one.
@@ -161,7 +163,7 @@ export function declareHealthCheck(
       activate: deriveFromId(ids.check, reprobeHealthCheckCommand),
       removeOnDelete: true,
     },
-    { parent },
+    { parent, ...(after && { dependsOn: after }) },
   );
   const check = new Primitive<string>(
     prefix,

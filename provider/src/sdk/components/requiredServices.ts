@@ -62,14 +62,15 @@ export interface RequiringStack {
   /** The inputs of every required service, unless its entry sets them. */
   readonly defaults: Omit<SystemdResourceArgs, "unit">;
   readonly prefixedId: (suffix: string) => pulumi.Input<string>;
-  readonly floatingIp: pulumi.Resource;
+  /** The resources on which the first service depends. */
+  readonly after: pulumi.Resource[];
 }
 
 /** Declares the services. Each depends on the one before it, so that they also start in order in a running stack. */
 export function declareRequiredServices(
   name: string,
   entries: readonly RequiredServiceArgs[],
-  { defaults, prefixedId, floatingIp }: RequiringStack,
+  { defaults, prefixedId, after }: RequiringStack,
   parent: pulumi.Resource,
 ): SystemdResource[] {
   const services: SystemdResource[] = [];
@@ -85,7 +86,7 @@ export function declareRequiredServices(
         .all([defaults.standby, pulumi.output(entry.meta)])
         .apply(([standby, meta]) => (standby === "hot" ? { ...hotStandbyMeta, ...meta } : meta)),
     };
-    services.push(new SystemdResource(name + suffix, args, { parent, dependsOn: services.at(-1) ?? floatingIp }));
+    services.push(new SystemdResource(name + suffix, args, { parent, dependsOn: services.at(-1) ?? after }));
   }
   return services;
 }

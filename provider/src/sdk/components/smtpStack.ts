@@ -13,6 +13,8 @@ import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
 import type { StandbyKind, TimeoutsArgs } from "../args";
 import { declareHealthCheck, validateHealthCheck, type HealthCheckArgs } from "./healthCheck";
 import { declareRequiredServices, parseRequires, type RequiredServiceArgs } from "./requiredServices";
+import { orderMembers } from "./members";
+import { declareSpool, validateSpool, type SpoolArgs } from "./spool";
 import { withoutStackTrace } from "./errorWithoutStack";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
@@ -54,6 +56,15 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   requires?: (string | RequiredServiceArgs)[] | undefined;
   /**
+   * Shared storage for Postfix's queue, so that the queue moves with Postfix. It is mounted before everything else in
+   * the group starts. It needs fencing and cold standby, and installs systemd units on every node. Adding, changing or
+   * removing it restarts the stack. Default: each node has a queue of its own.
+   *
+   * @example
+   * spool: { device: "198.51.100.5:/export/mail-spool", fstype: "nfs4", options: "hard,noatime" }
+   */
+  spool?: SpoolArgs | undefined;
+  /**
    * Further members of the group, such as a second address: their `resourceId` outputs. Create them with
    * `group` set to the id of the group, `NAME-stack`. They start after Postfix, in this order. A member with
    * `place: "before"` starts between the address and Postfix. `listeningPorts` are checked at every address of the
@@ -88,6 +99,8 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
         group?: pulumi.Input<string | undefined>;
         /** The id of the health check. Default `NAME_check`. */
         check?: pulumi.Input<string | undefined>;
+        /** The id of the spool. Default `NAME_spool`. */
+        spool?: pulumi.Input<string | undefined>;
       }
     | undefined;
   /**
@@ -133,8 +146,9 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   verify?: pulumi.Input<VerifyArgs | undefined>;
   /**
    * What to do with mail that is still in a node's queue when the stack is destroyed, gets another `unit`, or goes
-   * from hot to cold standby. Default: the change is refused while any node has a message, also a deferred one.
-   * "leave": the mail stays in the queue. For a destroy, run `pulumi up` with this input first.
+   * from hot to cold standby, and with mail in the `spool` when that is removed or gets another device. Default: the
+   * change is refused while there is such a message, also a deferred one. "leave": the mail stays in the queue. For a
+   * destroy, run `pulumi up` with this input first.
    */
   strandedMail?: pulumi.Input<"leave" | undefined>;
   /**
@@ -201,6 +215,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
       );
     if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
+    if (args.spool !== undefined) validateSpool(name, args.spool, args.standby);
     const requiredEntries = parseRequires(name, args.requires);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
@@ -214,6 +229,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       service: withFallback(args.ids?.service, prefixedId("_service")),
       group: withFallback(args.ids?.group, prefixedId("-stack")),
       check: withFallback(args.ids?.check, prefixedId("_check")),
+      spool: withFallback(args.ids?.spool, prefixedId("_spool")),
     };
     const common = {
       connection,
@@ -227,6 +243,10 @@ export class SmtpStack extends pulumi.ComponentResource {
     const { strandedMail } = args;
     const listeningPorts = portsOrDefault(args.listeningPorts);
 
+    const requiredUnits = requiredEntries.map(({ unit }) => unit);
+    const spool = args.spool && declareSpool(name, args.spool, args, { connection, ids, requiredUnits }, this);
+    const afterSpool = spool ? { ...parent, dependsOn: spool.mount } : parent;
+    const spoolFiles = spool ? [spool.files] : [];
     this.floatingIp = new FloatingIp(
       `${name}_ip`,
       {
@@ -237,7 +257,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         cidrNetmask: args.cidrNetmask,
         nic: args.nic,
       },
-      parent,
+      afterSpool,
     );
     const crashReports = args.healthCheck ? { reportCrashes: true } : {};
     // `verify` is left out, because a required service changes before the configuration that the dialogue checks.
@@ -245,7 +265,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     const required = declareRequiredServices(
       name,
       requiredEntries,
-      { defaults, prefixedId, floatingIp: this.floatingIp },
+      { defaults, prefixedId, after: [this.floatingIp, ...spoolFiles] },
       this,
     );
     const requiredIds = required.map(({ resourceId }) => resourceId);
@@ -266,13 +286,14 @@ export class SmtpStack extends pulumi.ComponentResource {
           ...requires,
           maxDisruption: args.maxDisruption,
         },
-        parent,
+        afterSpool,
       );
     const checkedStack = {
       ...{ connection, ids, listeningPorts, timeouts: args.timeouts },
-      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp },
+      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp, after: spool?.mount },
     };
     const dependsOn = [
+      ...spoolFiles,
       ...required,
       ...(this.configuration ? [this.configuration] : []),
       ...(args.healthCheck ? declareHealthCheck(name, args.healthCheck, checkedStack, this) : []),
@@ -300,7 +321,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         resourceId: ids.group,
         members: orderMembers(
           name,
-          this.floatingIp.resourceId,
+          [...(spool ? [spool.mount.resourceId] : []), this.floatingIp.resourceId],
           [...requiredIds, this.service.resourceId],
           args.members,
           args.standby,
@@ -394,43 +415,4 @@ function validatedMainParameters(
 function portsOrDefault(listeningPorts: SmtpStackArgs["listeningPorts"]): pulumi.Input<number[]> {
   if (listeningPorts === undefined) return [smtpPort];
   return pulumi.output(listeningPorts).apply((ports) => ports ?? [smtpPort]);
-}
-
-/**
- * Returns the ids of the group's members in start order: the address, the members with `place: "before"`, the required
- * services, Postfix, and the remaining members. The Output fails if a `place` is invalid, or if a member follows a
- * hot-standby Postfix.
- */
-function orderMembers(
-  name: string,
-  address: pulumi.Output<string>,
-  services: pulumi.Output<string>[],
-  extraMembers: SmtpStackArgs["members"],
-  standby: SmtpStackArgs["standby"],
-): pulumi.Input<pulumi.Input<string>[]> {
-  if (extraMembers === undefined) return [address, ...services];
-  const inputs = pulumi.all([address, pulumi.all(services), extraMembers, standby]);
-  return inputs.apply(([addressId, serviceIds, declaredMembers, standbyKind]) => {
-    const members = (declaredMembers ?? []).map((member) =>
-      typeof member === "string" ? { id: member, place: undefined } : member,
-    );
-    const misplaced = members.find(({ place }) => ![undefined, "before", "after"].includes(place));
-    if (misplaced)
-      throw withoutStackTrace(
-        new pulumi.RunError(
-          `${name}: members: the place of ${misplaced.id} is ${JSON.stringify(misplaced.place)}, but must be "before" or "after", or left out.`,
-        ),
-      );
-    const memberAfterPostfix = members.find(({ place }) => place !== "before");
-    if (standbyKind === "hot" && memberAfterPostfix)
-      throw withoutStackTrace(
-        new pulumi.RunError(
-          `${name}: members: ${memberAfterPostfix.id} would start after Postfix, but with standby "hot" Postfix runs on every node and ` +
-            `${memberAfterPostfix.id} does not. Additional addresses can be members with place "before", and a service that Postfix needs belongs in "requires"; for any other resource, set standby to "cold".`,
-        ),
-      );
-    const idsPlaced = (isBefore: boolean): string[] =>
-      members.filter(({ place }) => (place === "before") === isBefore).map(({ id }) => id);
-    return [addressId, ...idsPlaced(true), ...serviceIds, ...idsPlaced(false)];
-  });
 }

@@ -1,0 +1,56 @@
+/** The systemd units that prepare a mounted spool, and that move a node's own mail into it. */
+import { posix } from "node:path";
+import { readNodeScript } from "../../common/nodeScripts";
+import { fullUnitName } from "../../model/unit";
+import { drainUnit } from "../drainUnits";
+import { postfixConfigFolder, postfixServiceNames } from "../instance";
+
+export interface SpoolNodeFiles {
+  readonly folders: string[];
+  readonly files: Record<string, { content: string; mode: string }>;
+}
+
+const unitFolder = "/etc/systemd/system";
+
+/**
+ * Returns the files for the spool with the id `id`. The units are no cluster resources: each start of Postfix or of a
+ * required service pulls them in, and they do nothing on a node without the mount. Adding them therefore restarts nothing.
+ *
+ * @param requiredUnits the services that start between the mount and Postfix
+ */
+export function spoolNodeFiles(
+  id: string,
+  instance: string,
+  directory: string,
+  requiredUnits: readonly string[],
+): SpoolNodeFiles {
+  const name = `pulumi-pacemaker-${id}`;
+  const [prepare, watch] = [`${name}-prepare.service`, `${name}-watch.service`];
+  const script = `${unitFolder}/${prepare}.d/spool.sh`;
+  const unit = (description: string, dependency: string, type: string, action: string): string[] => [
+    ...["[Unit]", `Description=${description}`, `ConditionPathIsMountPoint=${directory}`, dependency],
+    ...["StartLimitIntervalSec=0", "[Service]", `Type=${type}`, "TimeoutStartSec=60", "RuntimeDirectory=%N"],
+    `ExecStart=/bin/sh ${script} ${action} ${postfixConfigFolder(instance)} ${directory} ${drainUnit(instance)}.service %t/%N`,
+  ];
+  const users = [...postfixServiceNames(instance), ...requiredUnits.map(fullUnitName)];
+  const linesByPath = {
+    [script]: [readNodeScript(__dirname, "spool.sh").trimEnd()],
+    [`${unitFolder}/${prepare}`]: unit(`Prepare the mail spool ${id}`, `Wants=${watch}`, "oneshot", "prepare"),
+    [`${unitFolder}/${watch}`]: unit(`Move this node's mail into the spool ${id}`, `After=${prepare}`, "simple", "watch"),
+    ...Object.fromEntries(
+      users.map((user) => [`${unitFolder}/${user}.d/${name}.conf`, ["[Unit]", `Wants=${prepare}`, `After=${prepare}`]]),
+    ),
+  };
+  const header = `# Installed by pulumi-pacemaker for the spool ${id}. Do not edit.`;
+  return {
+    folders: [...new Set(Object.keys(linesByPath).map((path) => posix.dirname(path)))].filter(
+      (folder) => folder !== unitFolder,
+    ),
+    files: Object.fromEntries(
+      Object.entries(linesByPath).map(([path, lines]) => [
+        path,
+        { content: `${[header, ...lines].join("\n")}\n`, mode: "0644" },
+      ]),
+    ),
+  };
+}

@@ -1,0 +1,87 @@
+#!/bin/sh
+# spool.sh ACTION CONFIG_FOLDER QUEUE DRAIN_UNIT VIEW: keeps a mounted spool usable for Postfix. VIEW is an empty folder.
+#   prepare  creates the folders that Postfix and its services need in the spool
+#   watch    moves the mail beneath the mount into the spool, until the spool is unmounted
+set -eu
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
+action=$1 config=$2 queue=$(readlink -f "$3") drain=$4 view=$5
+own=$view/${queue##*/}
+
+# Runs an action in a mount namespace of its own. An unmount of the spool on the node also applies there.
+beneath() {
+  flock --wait 60 "$0" unshare --mount --propagation slave /bin/sh "$0" "$1" "$config" "$queue" "$drain" "$view"
+}
+
+# Shows the node's own queue at $own, and enters the spool. A bind mount leaves out the mounts below its source.
+enter() {
+  mount --bind "${queue%/*}/" "$view"
+  cd "$queue"
+  # The spool may have been unmounted meanwhile.
+  [ "$(stat -c %d:%i .)" != "$(stat -c %d:%i "$own")" ] || exit 0
+}
+
+# Gives the spool the folders of the node's own queue, such as those for sockets, with their owners and modes. Only
+# folders that nobody but root can change are searched, so that no other user can redirect the chown.
+copy_folders() {
+  find "$own" -type d -printf './%P\n' \( ! -user "$(id -u)" -o -perm /022 -o -name '*
+*' \) -prune | while IFS= read -r folder; do
+    if [ -L "$folder" ] || [ ! -d "$own/$folder" ]; then continue; fi
+    [ -d "$folder" ] || mkdir "$folder"
+    chown --reference="$own/$folder" "$folder"
+    chmod --reference="$own/$folder" "$folder"
+  done
+}
+
+# Moves one message into a folder of the spool. The original is removed only when the copy is on the disk. The owner is
+# kept, because it tells Postfix who has handed the message in.
+move_message() {
+  copy=.pulumi-pacemaker-copy
+  rm -f "$copy"
+  cp --no-dereference --preserve=mode,ownership "$1" "$copy"
+  sync "$copy"
+  # A queue id ends with the number of the file's inode.
+  mv --no-clobber "$copy" "$2/$(printf '00000%X' "$(stat -c %i "$copy")")"
+  [ ! -e "$copy" ]
+  sync "$2"
+  rm "$1"
+  echo "Moved the message ${1#"$own/"} from this node's own queue into the spool."
+}
+
+move_mail() {
+  for folder in maildrop incoming active deferred hold; do
+    [ -d "$own/$folder" ] || continue
+    # As with "postsuper -r", Postfix takes up a message from any of its queues in maildrop.
+    target=maildrop
+    [ "$folder" != hold ] || target=hold
+    # Postfix sets the owner's execute bit when a message is complete.
+    find "$own/$folder" -type f -perm -u+x | while IFS= read -r message; do
+      # A drain still works on the node's own queue. It ends when Postfix starts.
+      if systemctl is-active --quiet "$drain"; then break; fi
+      move_message "$message" "$target"
+      postkick -c "$config" public pickup W >/dev/null 2>&1 || :
+    done
+  done
+}
+
+case $action in
+prepare)
+  beneath folders
+  # This creates the queue's own folders. Postfix's unit fills the chroot.
+  postfix -c "$config" check
+  ;;
+watch)
+  # A sendmail that has started before the mount, such as that of a long cron job, still writes beneath it.
+  while mountpoint -q "$queue"; do
+    beneath mail || echo "Could not move all mail from this node's own queue into the spool. The next attempt is in 10 s."
+    sleep 10
+  done
+  ;;
+folders)
+  enter
+  copy_folders
+  ;;
+mail)
+  enter
+  move_mail
+  ;;
+esac
