@@ -15,6 +15,10 @@ const fencing = new pacemaker.ClusterProperties(
   { dependsOn: power },
 );
 
+// When a failed node returns, the group stays where it is.
+const stay: pulumi.ResourceTransformation = ({ name, props, opts }) =>
+  name === "mail-stack" ? { props: { ...props, meta: { "resource-stickiness": 100 } }, opts } : undefined;
+
 const mail = new pacemaker.SmtpStack(
   "mail",
   {
@@ -31,7 +35,7 @@ const mail = new pacemaker.SmtpStack(
     strandedMail: "leave",
   },
   // The spool is refused without fencing. A destroy stops the stack while the cluster can still fence.
-  { dependsOn: fencing },
+  { dependsOn: fencing, transformations: [stay] },
 );
 
 export const activeNode = mail.activeNode;

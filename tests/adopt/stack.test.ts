@@ -228,6 +228,21 @@ const cases: Record<
   "of another service": { resources: group(ip, service("systemd:exim4")), args: undefined },
 };
 
+test("a stack with a spool and a health check is declared by its parts", () => {
+  const options = { device: "/dev/shared", directory: "/var/spool/postfix", fstype: "ext4" };
+  const spool = primitive("smtp_spool", "ocf:heartbeat:Filesystem", { options, monitor: "20s" });
+  const { resources, constraints } = joined(check(), {
+    resources: group(spool, ip, unit("opendkim"), service("systemd:postfix")),
+    constraints: "",
+  });
+  const { sections } = adoptCib(parseCib(cibWith(resources, { constraints })), new Map());
+  const statements = buildStatements(sections.flatMap(({ declarations }) => declarations));
+  assert.deepEqual(statements.map(({ className }) => className).sort(), [
+    ...["Clone", "ClusterProperties", "FloatingIp", "LocationConstraint", "Primitive", "Primitive"],
+    ...["ResourceGroup", "SystemdResource", "SystemdResource"],
+  ]);
+});
+
 /** By resourceId, as the last program has registered them. */
 const registered = new Map<unknown, Record<string, unknown>>();
 

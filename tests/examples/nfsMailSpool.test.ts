@@ -30,14 +30,29 @@ describe("examples/nfs-mail-spool", () => {
       options: "hard,noatime",
     });
     const members = ["mail_spool", "mail_ip", "mail_postfix"];
-    assert.deepEqual(inputs("mail").members, members);
-    for (const member of members) assert.equal(inputs(member).group, "mail");
+    assert.deepEqual(inputs("mail-stack").members, members);
+    for (const name of ["mail_spool", "mail_ip", "mail_service"]) assert.equal(inputs(name).group, "mail");
+  });
+
+  test("the objects in the cluster are those of the earlier version, so that a deployed copy is taken over", () => {
+    const ids = ["mail_spool", "mail_ip", "mail_service", "mail-stack"].map((name) => inputs(name).resourceId);
+    assert.deepEqual(ids, ["mail_spool", "mail_ip", "mail_postfix", "mail"]);
+    assert.deepEqual(inputs("mail-stack").meta, { "resource-stickiness": 100 });
+    assert.deepEqual(inputs("mail_spool").operations, {
+      ...{ start: { timeout: "60s" }, stop: { timeout: "60s" } },
+      monitor: { interval: "20s", timeout: "40s" },
+    });
   });
 
   test("nothing of it is there before fencing", () => {
     assert.ok(after("fencing").includes("power"));
-    for (const member of ["mail_spool", "mail_ip", "mail_postfix"])
+    for (const member of ["mail_spool", "mail_ip", "mail_service"])
       assert.ok(after(member).includes("fencing"), member);
+  });
+
+  test("nothing else is touched before the spool has passed its checks", () => {
+    for (const name of ["mail_spool_units", "mail_ip", "mail_service"])
+      assert.ok(after(name).includes("mail_spool"), name);
   });
 
   test("exports where mail is taken, and the node that does", () => {

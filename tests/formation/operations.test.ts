@@ -48,6 +48,26 @@ test("a removal that finds mail after the standby says what it has changed, and 
   );
 });
 
+test("mail in a spool does not keep its node in the cluster", async () => {
+  const { cluster, conf, request, actions } = formedCluster();
+  cluster.edit(
+    "resource create spool ocf:heartbeat:Filesystem directory=/var/spool/postfix",
+    "resource create smtp systemd:postfix",
+  );
+  const node = cluster.node("node-03");
+  const { answer } = node;
+  const stdout = "folder /etc/postfix\nqueue /var/spool/postfix\nmount /var/spool/postfix\nnow 1000\ndeferred 1\nend\n";
+  node.answer = (argv, options) => {
+    // Pacemaker forgets the node as soon as it is taken down.
+    if (argv.at(-1) === "destroy") cluster.nodes.splice(cluster.nodes.indexOf(node), 1);
+    return argv[2]?.includes("queue_directory") ? { code: 0, stdout, stderr: "" } : answer?.(argv, options);
+  };
+  const survey = await surveyCluster(request);
+  const members = memberMachines(survey);
+  await removeNode({ survey, conf, members, running: new Set(members.keys()) }, "node-03", true, conf);
+  assert.ok(actions.some(({ node, action }) => node === "node-03" && action === "destroy"));
+});
+
 describe("a restart of corosync", () => {
   test("happens in maintenance mode, which it ends afterwards", async () => {
     const { cluster, actions, request } = formedCluster();

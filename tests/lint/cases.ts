@@ -42,6 +42,10 @@ const mail = primitive("mail", "systemd:postfix@-");
 const oracle = primitive("db", "ocf:heartbeat:oracle");
 const stack = `<group id="stack">${address("ip", "192.0.2.25")}${mail}</group>`;
 
+const spool = (directory = "/var/spool/postfix"): string =>
+  primitive("disk", "ocf:heartbeat:Filesystem", { options: { directory } });
+const unfenced = { "stonith-enabled": "false" };
+
 const dkim = primitive("dkim", "systemd:opendkim");
 const signedBy = (members: string): Given => ({
   resources: `<group id="stack">${members}</group>`,
@@ -736,9 +740,28 @@ export const cases: Readonly<Record<string, Case>> = {
     has: [["dkim", undefined, signedBy(mail + dkim)]],
     hasNot: [signedBy(dkim + mail), signedBy(mail + web()), { ...signedBy(mail + dkim), nodes: {} }],
   },
+  "unsafe-spool": {
+    has: [
+      ["disk", undefined, { resources: `<group id="g">${spool()}${mail}</group>`, properties: unfenced }],
+      ["disk", "pcs resource group add g disk --before mail", { resources: `<group id="g">${mail}${spool()}</group>` }],
+      [
+        "disk",
+        undefined,
+        {
+          ...{ resources: spool("/srv/queue") + mail, properties: unfenced },
+          nodes: { "node-01": { postfix: postfix({ queue_directory: "/srv/queue" }) } },
+        },
+      ],
+    ],
+    hasNot: [
+      { resources: `<group id="g">${spool()}${mail}</group>` },
+      { resources: `<group id="g">${mail}${spool("/var/mail")}</group>`, properties: unfenced },
+    ],
+  },
   "no-health-check": {
     has: [
       ["mail", undefined, { resources: device() + stack }],
+      ["mail", undefined, { resources: `<group id="g">${spool()}${address("ip", "192.0.2.25")}${mail}</group>` }],
       [
         "mail",
         undefined,

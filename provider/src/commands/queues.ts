@@ -75,7 +75,11 @@ async function printQueues(
   const session = cli.deployment.session(connection);
   const [queues, observation] = await Promise.all([
     readQueues(session, instance),
-    withTimeoutFallback(cibTimeoutMs, observeShared(session).catch(() => undefined), () => undefined),
+    withTimeoutFallback(
+      cibTimeoutMs,
+      observeShared(session).catch(() => undefined),
+      () => undefined,
+    ),
   ]);
   const spool = observation && locateSpool(observation.cib, queues);
   if (json) out(`${JSON.stringify({ ...queuesToJson(queues), spool }, undefined, 2)}\n`);
@@ -107,7 +111,11 @@ function sortedEntries<Value>(map: ReadonlyMap<string, Value>): [string, Value][
 /**
  * Formats the queues as a table, followed by a drain command for each node that has mail while its Postfix is stopped.
  */
-export function formatQueueTable({ instance, found, unknown }: Queues, connectionWords = "", spool?: SpoolLocation): string {
+export function formatQueueTable(
+  { instance, found, unknown }: Queues,
+  connectionWords = "",
+  spool?: SpoolLocation,
+): string {
   const rows = [
     ...sortedEntries(found).map(([node, queue]) => [
       ...[node, queue.runs ? "runs" : "stopped"],

@@ -17,16 +17,14 @@ export function diagnoseSpools(cib: Cib, queuesByService: ReadonlyMap<string, Qu
     if (!spool) return [];
     const remarks = [...queues.found]
       .filter(([, queue]) => !isOnSpool(cib, queue) && !queue.runs && countQueuedMessages(queue) > 0)
-      .map(
-        ([node, queue]): Diagnostic => ({
-          code: "smtp-remark",
-          subject: service,
-          nodes: [node],
-          details: ["outside the spool"],
-          text: `${node} has mail in its own queue, outside the spool ${spool.id}: ${describeQueue(queue)}. Deliver it`,
-          remedy: commandRemedy(formatDrainCommand(node, queues.instance), ""),
-        }),
-      );
+      .map(([node, queue]): Diagnostic => ({
+        code: "smtp-remark",
+        subject: service,
+        nodes: [node],
+        details: ["outside the spool"],
+        text: `${node} has mail in its own queue, outside the spool ${spool.id}: ${describeQueue(queue)}. Deliver it`,
+        remedy: commandRemedy(formatDrainCommand(node, queues.instance), ""),
+      }));
     if (spool.node === undefined)
       remarks.push({
         code: "smtp-remark",

@@ -75,7 +75,7 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
       { active: address, holds: mount },
       { active: { program: "postfix" }, holds: address },
     ],
-    whileUp: async (project) => {
+    whileUp: async (project, watch) => {
       const node = await serves(lab);
       assert.deepEqual(await membersOf(lab, "mail"), members);
       assert.deepEqual(await project.outputs(), { activeNode: node, endpoint: `${ip}:25` });
@@ -98,7 +98,10 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
         await onNode(lab, one, "systemd-run", "--collect", "--unit=long-job", "sh", "-c", longJob);
       }
       const queues = await oursIn(project, ["queues"]);
-      assert.match(queues.stdout, new RegExp(`The queue of ${node} is on the spool mail_spool, and moves with Postfix`));
+      assert.match(
+        queues.stdout,
+        new RegExp(`The queue of ${node} is on the spool mail_spool, and moves with Postfix`),
+      );
       const explained = await oursIn(project, ["explain", "--json"]);
       for (const one of passive) assert.match(explained.stdout, new RegExp(`${one} has mail in its own queue`));
 
@@ -118,6 +121,8 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
         const state = await onNode(lab, third, "systemctl", "show", "--property=ActiveState", "--value", "long-job");
         return state.trim() === "inactive" || undefined;
       });
+      // A drain runs Postfix without the address.
+      await watch.end(third);
       const drained = await oursIn(project, ["queues", "--drain", third]);
       assert.equal(drained.stdout, `${third}: 2 delivered, 0 left.\n`, drained.stderr);
 
@@ -126,6 +131,13 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
     },
   });
   assert.deepEqual(await mounted(lab), []);
-  const left = await onEveryNode(lab, `find /etc/systemd/system -name '*mail_spool*'; cd ${device}; grep -rl ${recipient} incoming active deferred | wc -l`);
-  assert.deepEqual(Object.values(left).map((text) => text.trim()), nodes.map(() => "1"), "the units are gone, and the message is not");
+  const left = await onEveryNode(
+    lab,
+    `find /etc/systemd/system -name '*mail_spool*'; cd ${device}; grep -rl ${recipient} incoming active deferred | wc -l`,
+  );
+  assert.deepEqual(
+    Object.values(left).map((text) => text.trim()),
+    nodes.map(() => "1"),
+    "the units are gone, and the message is not",
+  );
 }

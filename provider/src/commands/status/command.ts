@@ -124,7 +124,12 @@ export function createStatusReader(
     const spool = first && locateSpool(inspection.cib, first);
     return buildStatusReport(
       inspection,
-      { drift: drift?.found, queues: first && toCountsByNode(inspection, first), ...(spool && { spool }), smtp: await probes.found },
+      {
+        drift: drift?.found,
+        queues: first && toCountsByNode(inspection, first),
+        ...(spool && { spool }),
+        smtp: await probes.found,
+      },
       queues.unmanaged,
       diagnoseSpools(inspection.cib, queues.byService),
     );

@@ -114,7 +114,14 @@ async function readDrainServices(
   const file = "/var/lib/pacemaker/cib/cib.xml";
   const xml = await runDrainScript(member, "read the CIB", `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`);
   if (xml.trim() === "") return [];
-  return findDrainServices(parseToolOutput(member, "the CIB", xml, parseCib), member.node, instance, folder, allowsAll, directory);
+  return findDrainServices(
+    parseToolOutput(member, "the CIB", xml, parseCib),
+    member.node,
+    instance,
+    folder,
+    allowsAll,
+    directory,
+  );
 }
 
 /**

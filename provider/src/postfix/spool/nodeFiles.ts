@@ -14,7 +14,7 @@ const unitFolder = "/etc/systemd/system";
 
 /**
  * Returns the files for the spool with the id `id`. The units are no cluster resources: each start of Postfix or of a
- * required service pulls them in, and they do nothing on a node without the mount. Adding them therefore restarts nothing.
+ * required service starts them, and they do nothing on a node without the mount. Adding them therefore restarts nothing.
  *
  * @param requiredUnits the services that start between the mount and Postfix
  */
@@ -33,13 +33,19 @@ export function spoolNodeFiles(
     `ExecStart=/bin/sh ${script} ${action} ${postfixConfigFolder(instance)} ${directory} ${drainUnit(instance)}.service %t/%N`,
   ];
   const users = [...postfixServiceNames(instance), ...requiredUnits.map(fullUnitName)];
+  // With After=, the service would be inactive while it waits, which Pacemaker takes for a failed start. ExecCondition runs
+  // before the service's own ExecStartPre. "-" ignores a failure, and "+" runs the command as root outside the sandbox.
+  const dropIn = ["[Service]", `ExecCondition=-+/usr/bin/systemctl start ${prepare}`];
   const linesByPath = {
     [script]: [readNodeScript(__dirname, "spool.sh").trimEnd()],
     [`${unitFolder}/${prepare}`]: unit(`Prepare the mail spool ${id}`, `Wants=${watch}`, "oneshot", "prepare"),
-    [`${unitFolder}/${watch}`]: unit(`Move this node's mail into the spool ${id}`, `After=${prepare}`, "simple", "watch"),
-    ...Object.fromEntries(
-      users.map((user) => [`${unitFolder}/${user}.d/${name}.conf`, ["[Unit]", `Wants=${prepare}`, `After=${prepare}`]]),
+    [`${unitFolder}/${watch}`]: unit(
+      `Move this node's mail into the spool ${id}`,
+      `After=${prepare}`,
+      "simple",
+      "watch",
     ),
+    ...Object.fromEntries(users.map((user) => [`${unitFolder}/${user}.d/${name}.conf`, dropIn])),
   };
   const header = `# Installed by pulumi-pacemaker for the spool ${id}. Do not edit.`;
   return {

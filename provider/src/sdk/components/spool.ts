@@ -27,7 +27,12 @@ export interface SpoolArgs {
   directory?: pulumi.Input<string | undefined>;
 }
 
-export const spoolFields: readonly string[] = ["device", "fstype", "options", "directory"] satisfies (keyof SpoolArgs)[];
+export const spoolFields: readonly string[] = [
+  "device",
+  "fstype",
+  "options",
+  "directory",
+] satisfies (keyof SpoolArgs)[];
 
 const refusal = (name: string, problem: string): Error =>
   withoutStackTrace(new pulumi.RunError(`${name}: spool${problem}.`));
@@ -41,7 +46,10 @@ const isPending = (value: unknown): boolean => pulumi.Output.isInstance(value) |
  */
 export function validateSpool(name: string, given: unknown, standby: unknown): void {
   if (typeof given !== "object" || given === null || Array.isArray(given) || isPending(given))
-    throw refusal(name, ` must be a plain object with "device" and "fstype", or be left out. Its fields may be Outputs`);
+    throw refusal(
+      name,
+      ` must be a plain object with "device" and "fstype", or be left out. Its fields may be Outputs`,
+    );
   const unknown = Object.keys(given).find((field) => !spoolFields.includes(field));
   if (unknown !== undefined) throw refusal(name, ` has no field ${unknown}. Its fields are ${spoolFields.join(", ")}`);
   for (const field of spoolFields) {

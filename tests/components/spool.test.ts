@@ -1,0 +1,56 @@
+/** What an SmtpStack declares for its `spool`, and which inputs it refuses. */
+import assert from "node:assert/strict";
+import { before, test } from "node:test";
+import * as pulumi from "@pulumi/pulumi";
+import { SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
+
+const stack = { connection: { hosts: ["127.0.0.1"], port: 9 }, ip: "192.0.2.25", cidrNetmask: 24 };
+const spool = { device: "/dev/shared", fstype: "ext4" };
+const registered = new Map<string, Record<string, unknown>>();
+
+before(() =>
+  pulumi.runtime.setMocks({
+    call: () => ({}),
+    newResource: ({ name, inputs }) => {
+      registered.set(name, inputs as Record<string, unknown>);
+      return { id: name, state: inputs as Record<string, unknown> };
+    },
+  }),
+);
+
+async function declare(name: string, args: Partial<SmtpStackArgs>): Promise<string[]> {
+  const made = new SmtpStack(name, { ...stack, ...args });
+  return new Promise((resolve) => made.group.members.apply(resolve));
+}
+
+test("the spool of a further instance is mounted at its queue first, and prepared before each service", async () => {
+  const members = await declare("mx", { spool, unit: "postfix@mx", requires: ["opendkim"] });
+  assert.deepEqual(members, ["mx_spool", "mx_ip", "mx_opendkim", "mx_service"]);
+  const { options, spoolOf } = registered.get("mx_spool")!;
+  assert.deepEqual([options, spoolOf], [{ ...spool, directory: "/var/spool/postfix-mx" }, "postfix@mx"]);
+  const files = JSON.stringify(registered.get("mx_spool_units")!.files);
+  for (const unit of ["opendkim", "postfix@mx"]) assert.ok(files.includes(`/${unit}.service.d/`), unit);
+  assert.ok(files.includes("prepare /etc/postfix-mx /var/spool/postfix-mx "));
+});
+
+test("directory names another queue_directory", async () => {
+  await declare("own", { spool: { ...spool, directory: "/srv/queue/" } });
+  assert.deepEqual(registered.get("own_spool")!.options, { ...spool, directory: "/srv/queue" });
+});
+
+test("a stack without a spool declares nothing for it", async () => {
+  assert.deepEqual(await declare("plain", {}), ["plain_ip", "plain_service"]);
+  const children = [...registered.keys()].filter((name) => name.startsWith("plain"));
+  assert.deepEqual(children.sort(), ["plain", "plain-stack", "plain_ip", "plain_service"]);
+});
+
+test("invalid inputs are refused before anything is declared", () => {
+  const cases: [object, RegExp][] = [
+    [{ spool, standby: "hot" }, /spool cannot be used with standby "hot"/],
+    [{ spool: { fstype: "ext4" } }, /spool\.device must be a text/],
+    [{ spool: { ...spool, size: 1 } }, /spool has no field size/],
+    [{ spool: { ...spool, directory: "/srv/a %n" } }, /spool\.directory is "\/srv\/a %n"/],
+    [{ spool: pulumi.output(spool) }, /spool must be a plain object/],
+  ];
+  for (const [args, expected] of cases) assert.throws(() => new SmtpStack("wrong", { ...stack, ...args }), expected);
+});

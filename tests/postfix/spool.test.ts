@@ -1,0 +1,127 @@
+/** How a spool is found in a CIB and reported, and what its script does on a node. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { describe, test, type TestContext } from "node:test";
+import { formatQueueTable } from "../../provider/src/commands/queues";
+import { formatDiagnostic } from "../../provider/src/diagnosis/diagnostic";
+import { diagnoseSpools } from "../../provider/src/diagnosis/spool";
+import { parseCib } from "../../provider/src/model/cib";
+import { findDrainServices } from "../../provider/src/postfix/drainServices";
+import type { QueueStatus } from "../../provider/src/postfix/queues";
+import { locateSpool } from "../../provider/src/postfix/spool/locate";
+import { primitive } from "../adopt/primitives";
+import { cibWith } from "../model/fixtures";
+
+const directory = "/var/spool/postfix";
+const mount = (at: string): string => primitive("disk", "ocf:heartbeat:Filesystem", { options: { directory: at } });
+const services = primitive("dkim", "systemd:opendkim") + primitive("smtp", "systemd:postfix");
+const cibOf = (at: string) => parseCib(cibWith(`<group id="mail">${mount(at)}${services}</group>`));
+
+const queue = (mountPoint: string, deferred = 0): QueueStatus => ({
+  ...{ active: 0, deferred, hold: 0, incoming: 0, oldestSeconds: 5 },
+  ...{ runs: mountPoint !== "/", folder: "/etc/postfix", directory, mountPoint },
+});
+const queuesOf = (...queues: QueueStatus[]) => ({
+  ...{ instance: "-", unknown: [] },
+  found: new Map(queues.map((one, index) => [`node-0${index + 1}`, one])),
+});
+
+describe("a spool in a hand-made group", () => {
+  test("is a file system at or above the queue directory that is not cloned", () => {
+    const expected = { id: "disk", node: "node-02" };
+    assert.deepEqual(locateSpool(cibOf(`${directory}/`), queuesOf(queue("/"), queue(directory))), expected);
+    assert.deepEqual(locateSpool(cibOf("/var/spool"), queuesOf(queue("/"), queue("/var/spool"))), expected);
+    for (const other of ["/var/mail", "/var/spool/post", `${directory}-mx`])
+      assert.equal(locateSpool(cibOf(other), queuesOf(queue("/"))), undefined, other);
+    const cloned = parseCib(cibWith(`<clone id="all">${mount(directory)}</clone>`));
+    assert.equal(locateSpool(cloned, queuesOf(queue(directory))), undefined);
+  });
+
+  test("is named below the table of queues, also if it is not mounted", () => {
+    const tableOf = (queues: ReturnType<typeof queuesOf>) =>
+      formatQueueTable(queues, "", locateSpool(cibOf(directory), queues));
+    assert.match(tableOf(queuesOf(queue(directory, 3))), /The queue of node-01 is on the spool disk, and moves/);
+    assert.match(tableOf(queuesOf(queue("/"))), /no node that answered has mounted: its mail is not counted/);
+  });
+
+  test("causes remarks only about mail outside it, and about a missing mount", () => {
+    const remarks = (...queues: QueueStatus[]) =>
+      diagnoseSpools(cibOf(directory), new Map([["smtp", queuesOf(...queues)]]))
+        .map((remark) => formatDiagnostic(remark))
+        .join("\n");
+    assert.equal(remarks(queue(directory, 3), queue("/")), "");
+    assert.match(remarks(queue(directory, 3), queue("/", 1)), /^node-02 has mail in its own queue.*--drain node-02/);
+    assert.match(remarks(queue("/")), /^no node that answered has mounted disk/);
+  });
+
+  test("does not keep a drain from running the services after it", () => {
+    const servicesOf = (at: string) => findDrainServices(cibOf(at), "node-02", "-", "/etc/postfix", false, directory);
+    assert.deepEqual(servicesOf(directory), ["opendkim.service"]);
+    assert.throws(() => servicesOf("/var/spool"), /starts after disk/);
+  });
+});
+
+describe("the script on a node", () => {
+  /** Two folders stand for the spool and for the node's own queue. Stubs take the place of mount and systemctl. */
+  function node(t: TestContext) {
+    const root = fs.mkdtempSync(join(tmpdir(), "pacemaker-spool-"));
+    t.after(() => fs.rmSync(root, { recursive: true, force: true }));
+    const [spool, own] = [join(root, "postfix"), join(root, "view/postfix")];
+    const write = (path: string, text: string, mode: number): void => {
+      fs.mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+      fs.writeFileSync(path, text, { mode });
+    };
+    for (const folder of [spool, own]) fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
+    for (const [tool, code] of Object.entries({ mount: 0, postkick: 0, systemctl: 3 }))
+      write(join(root, "bin", tool), `#!/bin/sh\nexit ${code}\n`, 0o755);
+    const script = fs
+      .readFileSync(join(__dirname, "../../provider/src/postfix/spool/spool.sh"), "utf8")
+      .replace("PATH=", `PATH=${root}/bin:`);
+    const run = (action: string): void =>
+      void execFileSync("/bin/sh", ["-c", script, "spool", action, "/etc/postfix", spool, "drain", dirname(own)], {
+        stdio: "pipe",
+      });
+    const textsIn = (folder: string): string[] =>
+      fs
+        .readdirSync(folder)
+        .map((name) => fs.readFileSync(join(folder, name), "utf8"))
+        .sort();
+    return { spool, own, write, run, textsIn };
+  }
+
+  test("gives an empty spool the folders for sockets and the chroot, and follows no link in it", (t) => {
+    const { spool, own, run } = node(t);
+    for (const folder of ["usr/lib/sasl2", "opendkim", "linked"])
+      fs.mkdirSync(join(own, folder), { recursive: true, mode: 0o755 });
+    for (const folder of ["opendkim", "linked"]) fs.chmodSync(join(own, folder), 0o750);
+    fs.symlinkSync("usr", join(spool, "linked"));
+    run("folders");
+    const modeOf = (folder: string): number => fs.statSync(join(spool, folder)).mode & 0o777;
+    assert.deepEqual(["usr/lib/sasl2", "opendkim", "usr"].map(modeOf), [0o755, 0o750, 0o755]);
+  });
+
+  test("moves complete messages into the spool, and keeps those on hold on hold", (t) => {
+    const { spool, own, write, run, textsIn } = node(t);
+    write(join(spool, "maildrop/A1"), "already there", 0o744);
+    fs.mkdirSync(join(spool, "hold"));
+    write(join(own, "maildrop/A1"), "from cron", 0o744);
+    write(join(own, "maildrop/A2"), "unfinished", 0o644);
+    write(join(own, "deferred/B/B1"), "deferred", 0o700);
+    write(join(own, "hold/C1"), "held", 0o700);
+    run("mail");
+    assert.deepEqual(textsIn(join(spool, "maildrop")), ["already there", "deferred", "from cron"]);
+    assert.deepEqual(textsIn(join(spool, "hold")), ["held"]);
+    const left = ["maildrop", "deferred/B", "hold"].flatMap((folder) => textsIn(join(own, folder)));
+    assert.deepEqual(left, ["unfinished"]);
+  });
+
+  test("keeps a message that the spool does not take", (t) => {
+    const { own, write, run, textsIn } = node(t);
+    write(join(own, "maildrop/A1"), "from cron", 0o744);
+    assert.throws(() => run("mail"), /mv: /);
+    assert.deepEqual(textsIn(join(own, "maildrop")), ["from cron"]);
+  });
+});
