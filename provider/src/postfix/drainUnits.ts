@@ -9,7 +9,7 @@
  * it would also let the drain stop them, and Pacemaker may count a start as failed while the unit waits as inactive.
  */
 import { quoteArgv } from "../ssh/quote";
-import { defaultPostfixInstance, shortInstanceName } from "./instance";
+import { drainUnit } from "./instance";
 
 const unitFolder = "/run/systemd/system";
 
@@ -18,11 +18,6 @@ const stopSeconds = 10;
 
 /** How long the copy of a service may take to start, and then to listen. */
 export const serviceStartSeconds = 60;
-
-/** Returns the name of the transient systemd unit by which an operator can recognize and stop the drain. */
-export function drainUnit(instance: string): string {
-  return `pulumi-pacemaker-drain${instance === defaultPostfixInstance ? "" : `-${shortInstanceName(instance)}`}`;
-}
 
 /** Returns the temporary Postfix configuration directory of the drain. */
 export const drainConfigFolder = (instance: string): string => `/run/${drainUnit(instance)}`;

@@ -58,6 +58,11 @@ export function postfixServiceNames(instance: string): string[] {
   return [...new Set([instance, short, `postfix-${short}`])].map((name) => `postfix@${name}.service`);
 }
 
+/** Returns the name of the transient systemd unit by which an operator can recognize and stop a drain. */
+export function drainUnit(instance: string): string {
+  return `pulumi-pacemaker-drain${instance === defaultPostfixInstance ? "" : `-${shortInstanceName(instance)}`}`;
+}
+
 /**
  * The option that sets mynetworks to empty for a postconf(1) call that only reads. If main.cf does not set mynetworks,
  * postconf computes it first, and fails if inet_interfaces names an address that is currently on another node. `-d`,

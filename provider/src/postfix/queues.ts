@@ -2,8 +2,7 @@
  * Counts the messages in the queue of a running or stopped Postfix: the command, the parser of its output, and
  * formatting.
  */
-import { drainUnit } from "./drainUnits";
-import { instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
+import { drainUnit, instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
 
 /** The message counts of one node's mail queue. `incoming` includes Postfix's maildrop queue. */
 export interface Queue {

@@ -13,8 +13,8 @@ import {
   type LogPosition,
 } from "../drain";
 import { findDrainServices } from "../drainServices";
-import { drainUnit, serviceStartSeconds } from "../drainUnits";
-import { formatPostfixCommand } from "../instance";
+import { serviceStartSeconds } from "../drainUnits";
+import { drainUnit, formatPostfixCommand } from "../instance";
 import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "../queues";
 import { indent } from "../../common/reporter";
 import { parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";

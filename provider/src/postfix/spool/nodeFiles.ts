@@ -2,8 +2,7 @@
 import { posix } from "node:path";
 import { readNodeScript } from "../../common/nodeScripts";
 import { fullUnitName } from "../../model/unit";
-import { drainUnit } from "../drainUnits";
-import { postfixConfigFolder, postfixServiceNames } from "../instance";
+import { drainUnit, postfixConfigFolder, postfixServiceNames } from "../instance";
 
 export interface SpoolNodeFiles {
   readonly folders: string[];
