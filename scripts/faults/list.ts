@@ -139,8 +139,8 @@ export const faults: readonly Fault[] = [
     name: "mail-of-stopped-node-stranded",
     harm: "Postfix is deleted although a node on which it is stopped still has queued mail.",
     file: "provider/src/postfix/remote/strandedMail.ts",
-    text: "isAffected(node) && countQueuedMessages(queue) > 0",
-    replacement: "isAffected(node) && queue.runs && countQueuedMessages(queue) > 0",
+    text: "isAffected(node, queue) && countQueuedMessages(queue) > 0",
+    replacement: "isAffected(node, queue) && queue.runs && countQueuedMessages(queue) > 0",
     tests: ["tests/resources/members.test.ts"],
   },
   {
