@@ -23,6 +23,7 @@ export {
   type ClusterHostArgs,
   type CorosyncOptions,
   type QuorumDeviceArgs,
+  type WatchdogArgs,
   type TransportArgs,
 } from "./sdk/cluster";
 export { ClusterProperties, type ClusterPropertiesArgs } from "./sdk/clusterProperties";

@@ -22,6 +22,7 @@ const packages = [
   "pacemaker-cli-utils",
   "corosync-qdevice",
   "corosync-qnetd",
+  "sbd",
 ];
 
 class FakeMachine {
@@ -33,6 +34,10 @@ class FakeMachine {
   rejects: (conf: string) => boolean = () => false;
   /** What it prints as the host of a quorum device. */
   deviceUsers = "";
+  /** What it prints about its watchdog. */
+  watchdog = "exists yes\nidentity i6300ESB timer\nstate inactive\nnowayout 0\n";
+  /** The arguments with which sbd was enabled. */
+  sbd: readonly string[] | undefined;
 
   constructor(
     public hostName: string,
@@ -44,6 +49,9 @@ class FakeMachine {
       ...[`clock ${Date.now() / 1000}`, `host-name ${this.hostName}`, `address ${this.address}`, "package-manager apt"],
       ...(this.conf ? [`conf ${toBase64(this.conf)}`, `owner ${toBase64(urn)}`, "key-digest key"] : []),
       ...(this.pending ? [`pending ${this.pending}`] : []),
+      ...(this.sbd
+        ? ["enabled sbd", `sbd SBD_WATCHDOG_DEV=${this.sbd[0]}`, `sbd SBD_WATCHDOG_TIMEOUT=${this.sbd[1]}`]
+        : []),
       ...packages.map((name) => `installed ${name}`),
       ...[...this.active].map((unit) => `active ${unit}`),
     ];
@@ -61,6 +69,8 @@ class FakeMachine {
     if (action === "stop") for (const unit of args) this.active.delete(unit);
     if (action === "start" && args.includes("corosync") && this.rejects(this.conf!)) return undefined;
     if (action === "start") for (const unit of args) this.active.add(unit);
+    if (this.active.has("corosync") && this.sbd && action === "start") this.active.add("sbd");
+    if (!this.active.has("corosync")) this.active.delete("sbd");
     return { previous: this.previous, "device-users": this.deviceUsers }[action!] ?? "";
   }
 }
@@ -84,13 +94,28 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
   for (const [index, node] of cluster.nodes.entries()) {
     const machine = machines[index]!;
     Object.defineProperty(node, "online", { get: () => machine.active.has("pacemaker") });
-    node.answer = ([program, option, script, , ...words], options) => {
+    const record = (action: string) => actions.push({ node: node.name, action, isInMaintenance: cluster.maintenance });
+    node.answer = (argv, options) => {
+      const [program, option, script, , ...words] = argv;
       if (script === actionScript) {
-        actions.push({ node: node.name, action: words.join(" "), isInMaintenance: cluster.maintenance });
+        record(words.join(" "));
         const running = machines.filter(({ active }) => active.has("corosync")).length;
         if (words[0] === "membership") return printed(`Nodes: ${running}\nQuorate: Yes\n`);
         const output = machine.run(words, String(options?.stdin ?? ""));
         return output === undefined ? { code: 1, stdout: "", stderr: "corosync has ended" } : printed(output);
+      }
+      if (script === scriptOf("watchdog.sh")) {
+        if (words[0] === "inspect") return printed(machine.watchdog);
+        record(`sbd ${words.join(" ")}`);
+        machine.sbd = words[0] === "enable" ? words.slice(1) : undefined;
+        return printed("");
+      }
+      if (program?.endsWith("crm_attribute")) {
+        const [name = "", , value] = argv.slice(argv.indexOf("--name") + 1);
+        if (value !== undefined || name in cluster.properties) record(`${name}=${value ?? ""}`);
+        if (value === undefined) delete cluster.properties[name];
+        else cluster.properties[name] = value;
+        return printed("");
       }
       if (script === scriptOf("firewall.sh")) return printed("");
       if (program?.endsWith("crm_node") && option === "--list") return printed("");
@@ -100,6 +125,7 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
       const cib = [
         ...cluster.resources.map(({ id }) => `resource ${id}`),
         ...(cluster.maintenance ? ["maintenance yes"] : []),
+        ...[cluster.properties["stonith-watchdog-timeout"] ?? []].flat().map((value) => `watchdog-property ${value}`),
       ];
       return printed([...machine.facts(), ...(machine.conf ? cib : [])].join("\n"));
     };

@@ -36,5 +36,7 @@ export const factsOf = (number: number, facts: Partial<MachineFacts> = {}): Mach
   activeUnits: new Set(),
   enabledUnits: new Set(),
   hasDeviceVote: false,
+  sbd: { device: "/dev/watchdog", timeoutSeconds: 5, softdog: false, hasDisks: false },
+  watchdogProperty: undefined,
   ...facts,
 });

@@ -4,10 +4,11 @@ import type { ClusterNode } from "../cluster/nodes/nodeSet";
 import { PacemakerError } from "../common/errors";
 import { CorosyncConf } from "../model/corosync/conf";
 import { toOptionInputs } from "../model/corosync/options";
-import { versionedPrograms } from "../model/machine";
+import { versionedPrograms, type MachineFacts } from "../model/machine";
+import { waitsForWatchdog } from "../model/watchdog";
 import { findDrift, findUndeclaredOptions, formatDrift } from "../operations/formation/drift";
 import { planNodes, surveyCluster } from "../operations/formation/survey";
-import type { ClusterSpec } from "../plan/formation/spec";
+import type { ClusterSpec, DeclaredWatchdog } from "../plan/formation/spec";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Declaration } from "./declaration";
 
@@ -27,8 +28,9 @@ export async function adoptCluster(
     );
   const options = toOptionInputs(findUndeclaredOptions(new Map(), conf));
   const startOnBoot = facts.enabledUnits.has("pacemaker");
+  const watchdog = declareWatchdog(facts);
   const spec: ClusterSpec = {
-    ...{ connection: session.connection, clusterName, startOnBoot, ...options },
+    ...{ connection: session.connection, clusterName, startOnBoot, watchdog, ...options },
     trustOnFirstUse: false,
   };
   const survey = await surveyCluster({ session, spec, urn: clusterName });
@@ -44,7 +46,13 @@ export async function adoptCluster(
     declaration: {
       kind: "cluster",
       id: clusterName,
-      inputs: { nodes, ...options, ...(quorumDevice && { quorumDevice }), ...(!startOnBoot && { startOnBoot }) },
+      inputs: {
+        nodes,
+        ...options,
+        ...(quorumDevice && { quorumDevice }),
+        ...(watchdog && { watchdog }),
+        ...(!startOnBoot && { startOnBoot }),
+      },
       left: notes,
     },
     changes: [
@@ -54,4 +62,10 @@ export async function adoptCluster(
       ...notes,
     ],
   };
+}
+
+/** Any other use of sbd stays undeclared, and so is left alone. */
+function declareWatchdog({ sbd, activeUnits, watchdogProperty }: MachineFacts): DeclaredWatchdog | undefined {
+  if (!activeUnits.has("sbd") || sbd.hasDisks || !waitsForWatchdog(watchdogProperty, sbd)) return undefined;
+  return { device: sbd.device, timeout: `${sbd.timeoutSeconds}s`, ...(sbd.softdog && { softdog: true }) };
 }

@@ -1,4 +1,5 @@
 /** Parses what cluster/machines/inspect.sh reports about a machine, which may or may not be a cluster node. */
+import { parseSbdSettings, type SbdSettings } from "./watchdog";
 
 export const versionedPrograms = ["pacemaker", "corosync", "pcs"] as const;
 
@@ -38,6 +39,9 @@ export interface MachineFacts {
   readonly enabledUnits: ReadonlySet<string>;
   /** Whether a quorum device gives its vote to this node. */
   readonly hasDeviceVote: boolean;
+  readonly sbd: SbdSettings;
+  /** The value of `stonith-watchdog-timeout` in its copy of the CIB. */
+  readonly watchdogProperty: string | undefined;
 }
 
 /**
@@ -80,6 +84,8 @@ export function parseMachineFacts(output: string, startedAt: number, endedAt: nu
     activeUnits: new Set(all("active")),
     enabledUnits: new Set(all("enabled")),
     hasDeviceVote: one("device-vote") === "yes",
+    sbd: parseSbdSettings(all("sbd"), one("softdog") === "yes"),
+    watchdogProperty: one("watchdog-property"),
   };
 }
 

@@ -49,6 +49,22 @@ export interface QuorumDeviceArgs {
   machineId?: pulumi.Input<string | undefined>;
 }
 
+/** Fencing by sbd without a shared disk. A node that loses quorum is reset by its watchdog. */
+export interface WatchdogArgs {
+  /** The watchdog device of every node. Default "/dev/watchdog". */
+  device?: pulumi.Input<string | undefined>;
+  /**
+   * How long a node may be unhealthy before it is reset, in whole seconds. The other nodes take over after twice this
+   * time. It must be longer than corosync's token timeout. Default "15s", and "35s" with a quorum device.
+   */
+  timeout?: pulumi.Input<string | undefined>;
+  /**
+   * Whether to use the kernel's software watchdog on a machine that has no other. It cannot reset a machine whose kernel
+   * hangs. Default false.
+   */
+  softdog?: pulumi.Input<boolean | undefined>;
+}
+
 export interface ClusterArgs {
   /**
    * How to reach the machines. Each host becomes a node: change `hosts` to add, remove or replace one. The user must be
@@ -83,6 +99,14 @@ export interface ClusterArgs {
   transport?: pulumi.Input<TransportArgs | undefined>;
   /** A quorum device. With it, two nodes survive the loss of any one of the three machines. Default: none. */
   quorumDevice?: pulumi.Input<QuorumDeviceArgs | undefined>;
+  /**
+   * Fences nodes by their watchdogs, so that no `StonithDevice` is needed. It needs three nodes, or two and a quorum
+   * device. A change restarts corosync in maintenance mode. Default: sbd is not set up, and an existing one is left alone.
+   *
+   * @example
+   * watchdog: {}
+   */
+  watchdog?: pulumi.Input<WatchdogArgs | undefined>;
   /** Whether corosync and Pacemaker start when a node boots. Default true. */
   startOnBoot?: pulumi.Input<boolean | undefined>;
   /**
@@ -154,8 +178,8 @@ export interface ClusterOutputs {
  * A Pacemaker cluster, from machines that have only an operating system and sshd. It installs the packages, forms the
  * cluster, and succeeds when every node is online with quorum. Give its `connection` output to the other resources.
  *
- * Fencing stays enabled, so nothing starts until the program declares a `StonithDevice`, or sets `stonith-enabled` to
- * false.
+ * Fencing stays enabled, so nothing starts until the program declares a `StonithDevice` or `watchdog`, or sets
+ * `stonith-enabled` to false.
  *
  * @example
  * const cluster = new Cluster("mail", {

@@ -69,6 +69,8 @@ for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote; do
     if [ -L "$link" ]; then echo "enabled $unit"; fi
   done
 done
+sed -n 's/^[[:space:]]*SBD_/sbd SBD_/p' /etc/default/sbd /etc/sysconfig/sbd 2>/dev/null || true
+if [ -f /etc/systemd/system/sbd.service.d/pulumi-softdog.conf ]; then echo "softdog yes"; fi
 if systemctl is-active --quiet corosync-qdevice && corosync-quorumtool -s | grep -q ' A,V,.*(local)'; then
   echo "device-vote yes"
 fi
@@ -79,4 +81,6 @@ if ! systemctl is-active --quiet pacemaker || ! cib=$(timeout "$seconds" cibadmi
   if [ -f /var/lib/pacemaker/cib/cib.xml ]; then cib=$(cat /var/lib/pacemaker/cib/cib.xml); fi
 fi
 if printf '%s\n' "$cib" | grep -qE 'name="maintenance-mode" value="(true|on|yes|y|1)"'; then echo "maintenance yes"; fi
+printf '%s\n' "$cib" | grep -oE '<nvpair [^>]*name="(stonith|fencing)-watchdog-timeout"[^>]*' |
+  sed -n 's/.* value="\([^"]*\)".*/watchdog-property \1/p'
 printf '%s\n' "$cib" | grep -oE '<(primitive|bundle) [^>]*' | sed 's/.* id="\([^"]*\)".*/resource \1/'

@@ -53,6 +53,11 @@ start() {
 
 # Ends a cluster that has no resources. A clean stop would first wait up to 20 s for the election of a DC.
 kill_empty_cluster() {
+  # sbd resets the machine if the daemons end in any other way.
+  if systemctl is-active --quiet sbd; then
+    systemctl stop pacemaker
+    systemctl stop corosync
+  fi
   processes=$(pgrep '^(corosync$|pacemaker)' || true)
   systemctl stop --no-block pacemaker corosync
   systemctl kill --signal=KILL pacemaker corosync 2>/dev/null || true
@@ -208,7 +213,7 @@ destroy)
   lock
   if command -v pcs >/dev/null; then pcs cluster destroy >&2; fi
   systemctl disable corosync-qdevice 2>/dev/null || true
-  rm -rf $state $conf.pulumi-old
+  rm -rf $state $conf.pulumi-old /etc/systemd/system/sbd.service.d/pulumi-softdog.conf
   rmdir /var/lib/pulumi-pacemaker 2>/dev/null || true
   ;;
 *)

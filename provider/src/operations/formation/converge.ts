@@ -25,6 +25,7 @@ import {
   type ClusterRequest,
   type Survey,
 } from "./survey";
+import { changeWatchdog, runningWatchdog } from "./watchdog";
 
 /** Thrown once a machine may have changed. The record lists the former and the new nodes, with their keys. */
 export class UnfinishedClusterError extends Error {
@@ -90,7 +91,7 @@ async function surveyForChange(request: ClusterRequest, earlier?: Survey): Promi
 function toLiveCluster(survey: Survey, conf: CorosyncConf): LiveCluster {
   const members = memberMachines(survey);
   const running = [...members].filter(([, { facts }]) => facts.activeUnits.has("pacemaker")).map(([name]) => name);
-  return { survey, conf, members, running: new Set(running) };
+  return { survey, conf, members, running: new Set(running), watchdog: runningWatchdog(survey) };
 }
 
 interface Outcome {
@@ -160,6 +161,8 @@ function runStep(
     }
     case "remove device":
       return removeDevice(cluster, step.conf);
+    case "watchdog":
+      return changeWatchdog(cluster, step);
     case "write":
       return writeForRestart(cluster, step.conf);
     case "restart":

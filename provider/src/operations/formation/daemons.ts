@@ -6,6 +6,7 @@ import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import type { ClusterStatus } from "../../model/status";
+import type { Watchdog } from "../../model/watchdog";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { sessionOn, type Survey } from "./survey";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -14,6 +15,8 @@ import type { ClusterSession } from "../../session/clusterSession";
 export interface LiveCluster {
   readonly survey: Survey;
   conf: CorosyncConf;
+  /** The settings with which sbd runs, if the Cluster manages it. */
+  watchdog?: Watchdog | undefined;
   /** By node name: the machines that answer ssh. */
   readonly members: Map<string, Machine>;
   /** The names of the members on which the cluster stack runs. */
@@ -55,17 +58,18 @@ export async function reloadConf(cluster: LiveCluster, conf: CorosyncConf): Prom
 export const isStepFailure = (error: unknown): error is PacemakerError =>
   error instanceof PacemakerError && error.kind === "cluster";
 
-/** Restores the previous corosync.conf after a failure, and throws the failure together with the result. */
+/** Restores the previous configuration after a failure, and throws the failure together with the result. */
 export async function undoChange(
   { survey: { spec } }: LiveCluster,
   failure: PacemakerError,
   undo: () => Promise<void>,
+  subject = "corosync.conf",
 ): Promise<never> {
   const outcome = await undo().then(
-    () => "the previous corosync.conf was restored, and the cluster runs with it.",
+    () => `the previous ${subject} was restored, and the cluster runs with it.`,
     (second: unknown) => {
       if (!(second instanceof PacemakerError)) throw second;
-      return `returning to the previous corosync.conf failed as well. The next "pulumi up" continues from there.\n${second.message}`;
+      return `returning to the previous ${subject} failed as well. The next "pulumi up" continues from there.\n${second.message}`;
     },
   );
   throw new PacemakerError(failure.kind, `${failure.message}\n${spec.clusterName}: ${outcome}`, failure.host);

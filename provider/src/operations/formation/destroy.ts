@@ -28,6 +28,9 @@ export async function destroyCluster(request: ClusterRequest): Promise<void> {
   if (survey.isOwned) {
     assertUnused(survey, configured);
     await assertSilentNodesOffline(survey, configured);
+    // sbd resets a node on which Pacemaker still runs when the others have gone.
+    if (configured.some(({ facts }) => facts.activeUnits.has("sbd")))
+      await runActionOnAll(configured, ["stop", "pacemaker"]);
     await runActionOnAll(configured, ["destroy"]);
   } else if (configured.length + survey.foreign.size > 0) return leave();
   await releaseFormerDevice(survey);

@@ -6,6 +6,7 @@ import { CorosyncConf, type CorosyncDevice } from "../../model/corosync/conf";
 import { declaredOptions, setupDefaults } from "../../model/corosync/options";
 import { findStartRefusal } from "../../model/corosync/votequorum";
 import type { ClusterSpec, PlannedNode } from "../../plan/formation/spec";
+import { declaredWatchdog, findWatchdogDrift } from "../../plan/formation/watchdog";
 import { declaredDevice, type Survey } from "./survey";
 
 /** Returns the differences by node name. Nodes without any, and nodes that are down, are left out. */
@@ -55,7 +56,9 @@ function findNodeDrift(
 }
 
 function findMachineDrift(spec: ClusterSpec, machine: Machine): string[] {
+  const watchdog = declaredWatchdog(spec);
   return [
+    ...(watchdog ? findWatchdogDrift(machine.facts, watchdog) : []),
     ...missingPackages(machine, spec.packages ?? []).map((name) => `the package ${name} is not installed`),
     ...unitsWithOtherBootSetting(spec, machine).map(
       (unit) => `${unit} ${spec.startOnBoot ? "does not start" : "starts"} at boot`,

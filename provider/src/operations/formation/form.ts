@@ -1,14 +1,17 @@
 /** Forms a new cluster from machines that have the packages. */
 import { randomBytes } from "node:crypto";
 import { allFinished, runAction, runActionOnAll, toBase64 } from "../../cluster/machines/scripts";
+import { configureSbd } from "../../cluster/machines/watchdog";
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
 import { startupProperty, withInitialSettings } from "../../model/initialCib";
 import type { Credentials, PlannedNode } from "../../plan/formation/spec";
+import { declaredWatchdog } from "../../plan/formation/watchdog";
 import { authenticatePcs, waitUntilOnline, type LiveCluster } from "./daemons";
 import { connectDevice } from "./quorumDevice";
 import { declaredDevice, type Survey } from "./survey";
+import { setFencingWait } from "./watchdog";
 
 export const randomPassword = (): string => randomBytes(24).toString("hex");
 
@@ -58,7 +61,10 @@ export async function formCluster(
     ],
   );
 
-  const cluster = { survey, conf, members, running: new Set(members.keys()) };
+  const watchdog = declaredWatchdog(spec);
+  if (watchdog) await allFinished(machines.map((machine) => configureSbd(machine, watchdog)));
+
+  const cluster = { survey, conf, watchdog, members, running: new Set(members.keys()) };
   const start = async (): Promise<void> => {
     // With all nodes in corosync's membership first, Pacemaker does not take a slow one for lost.
     await runActionOnAll(machines, ["start", "corosync"]);
@@ -66,6 +72,7 @@ export async function formCluster(
     await connectDevice(cluster);
     await runActionOnAll(machines, ["start", "pacemaker"]);
     await waitUntilOnline(cluster, [...members.keys()]);
+    if (watchdog) await setFencingWait(cluster, watchdog);
     await runClusterCommand(
       { host: first.host, node: nodes[0]!.name },
       ["/usr/sbin/crm_attribute", "--name", startupProperty, "--delete"],

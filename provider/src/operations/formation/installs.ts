@@ -8,6 +8,7 @@ import {
   type ChangedPackage,
 } from "../../cluster/machines/packages";
 import { allFinished, inspectMachine, type Machine } from "../../cluster/machines/scripts";
+import { holdSbd } from "../../cluster/machines/watchdog";
 import { PacemakerError } from "../../common/errors";
 import { stackPackages } from "../../model/machine";
 import type { PlannedNode } from "../../plan/formation/spec";
@@ -41,6 +42,7 @@ export function planInstalls(
     const packages = [
       ...(joining.includes(node) ? stackPackages(machine.facts) : []),
       ...(spec.quorumDevice ? [devicePackage] : []),
+      ...(spec.watchdog ? ["sbd"] : []),
       ...(spec.packages ?? []),
     ];
     return [[machine, packages]];
@@ -96,9 +98,12 @@ export async function runInstalls(survey: Survey, installs: Installs): Promise<v
   await allFinished(
     [...installs]
       .filter(([, packages]) => packages.length > 0)
-      .map(([machine, packages]) =>
-        installPackages(survey.session.reporter, machine, packages, () => checkInstall(survey, machine, packages)),
-      ),
+      .map(async ([machine, packages]) => {
+        if (survey.spec.watchdog && packages.includes("sbd")) await holdSbd(machine);
+        await installPackages(survey.session.reporter, machine, packages, () =>
+          checkInstall(survey, machine, packages),
+        );
+      }),
   );
 }
 

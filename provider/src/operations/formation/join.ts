@@ -1,6 +1,7 @@
 /** Adds a node to a running cluster. */
 import { observe } from "../../cluster/cibReader";
 import { runAction, toBase64, type Machine } from "../../cluster/machines/scripts";
+import { configureSbd } from "../../cluster/machines/watchdog";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -44,6 +45,7 @@ export async function joinNode(
       ["configure", "join", owner === undefined ? "" : toBase64(owner)],
       [credentials.corosyncKey, credentials.pacemakerKey, "", toBase64(conf.text)],
     );
+    if (cluster.watchdog) await configureSbd(machine, cluster.watchdog);
     if (conf.device) await copyDeviceCertificate(cluster, reference, [machine]);
     await transact(session, `add ${node.name}`, ({ cib }) => banUntilSetUp(cib, node.name));
     const previous = cluster.conf;

@@ -6,7 +6,8 @@ import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
 import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "../../plan/formation/checks";
 import type { PlannedNode } from "../../plan/formation/spec";
-import { planSteps, type Step } from "../../plan/formation/steps";
+import { planSteps, restartsCorosync, type Step } from "../../plan/formation/steps";
+import { checkWatchdogTimeout, checkWatchdogVotes, declaredWatchdog } from "../../plan/formation/watchdog";
 import { checkDeviceIsFree } from "./deviceClaim";
 import { findDrift, formatDrift } from "./drift";
 import { planFirewalls, type FirewallPlan } from "./firewall";
@@ -14,6 +15,7 @@ import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
 import { declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
+import { checkWatchdogs, managesSbd, planWatchdog, runningWatchdog, warnOfMissingFencing } from "./watchdog";
 
 export interface Preparation {
   readonly nodes: readonly PlannedNode[];
@@ -43,7 +45,8 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
     return facts && (!members.has(host) || facts.pending === "join");
   });
   const steps = conf ? await planExisting(survey, conf, nodes, joining) : [];
-  await checkFiles(survey, nodes, conf ? steps.map((step) => step.conf) : [sketchNewConf(survey, nodes)]);
+  await checkFiles(survey, nodes, conf ? steps.map((step) => step.conf) : [planNew(survey, nodes)]);
+  await checkWatchdogs(survey, nodes, joining, steps);
   if (survey.deviceMachine && (!conf || steps.some(({ kind }) => kind === "add device")))
     await checkDeviceIsFree(survey, survey.deviceMachine);
   const installs = planInstalls(survey, nodes, joining);
@@ -53,11 +56,17 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
 }
 
 /** Returns the nodes, the options and the device of a new cluster. pcs writes the rest, and may not be installed yet. */
-function sketchNewConf({ spec }: Survey, nodes: readonly PlannedNode[]): CorosyncConf {
-  return nodes
+function planNew({ spec }: Survey, nodes: readonly PlannedNode[]): CorosyncConf {
+  const sketch = nodes
     .reduce((conf, { name, addresses }) => conf.withNode(name, addresses), new CorosyncConf(""))
     .withOptions(declaredOptions(spec))
     .withDevice(declaredDevice(spec));
+  const watchdog = declaredWatchdog(spec);
+  if (watchdog) {
+    checkWatchdogVotes(spec.clusterName, sketch);
+    checkWatchdogTimeout(spec.clusterName, sketch, watchdog);
+  }
+  return sketch;
 }
 
 /** Checks that corosync can start on each node, as that node, from each file that the change will write. */
@@ -128,6 +137,8 @@ async function planExisting(
     device: declaredDevice(spec),
     options: declaredOptions(spec),
     formerOptions: [...declaredOptions(formerSpec ?? {}).keys()],
+    watchdog: runningWatchdog(survey),
+    watchdogChange: planWatchdog(survey),
   });
   if (steps.length === 0) return steps;
 
@@ -143,12 +154,14 @@ async function planExisting(
     );
   const [reference] = [...members.values()];
   const usesSbd = reference!.facts.enabledUnits.has("sbd");
-  if (usesSbd && steps.some(({ kind }) => kind !== "reload"))
+  if (usesSbd && !managesSbd(survey) && steps.some(({ kind }) => kind !== "reload"))
     throw new PacemakerError(
       "conflict",
-      `${spec.clusterName}: the cluster uses sbd, which a Cluster does not manage. Make this change with pcs, and then declare it.`,
+      `${spec.clusterName}: the cluster uses sbd, which the program does not declare. If sbd has no shared disk, declare "watchdog". ` +
+        `Otherwise make this change with pcs, and then declare it.`,
     );
-  if (steps.some(({ kind }) => kind === "restart")) assertRestartable(spec.clusterName, observation);
+  if (steps.some(restartsCorosync)) assertRestartable(spec.clusterName, observation);
+  warnOfMissingFencing(survey, observation, steps);
   await checkLeavingNodes(survey, session, observation, steps);
   const mayRebalance =
     joining.length > 0 &&

@@ -39,10 +39,10 @@ export async function recordCluster(
   const { spec, record, session } = survey;
   const { cib, status } = await observe(liveSession(cluster));
   const hasDevice = [...cib.primitives.values()].some(isFencingDevice);
-  if (status.fencing && !hasDevice && record?.membershipId === undefined)
+  if (status.fencing && !hasDevice && !spec.watchdog && record?.membershipId === undefined)
     session.reporter.warn(
       spec.clusterName,
-      `fencing is enabled and there is no fencing device, so no resource will start yet. Declare a StonithDevice, or, if you accept ` +
+      `fencing is enabled and there is no fencing device, so no resource will start yet. Declare a StonithDevice or "watchdog", or, if you accept ` +
         `the risk of a service running twice, ClusterProperties with "stonith-enabled": false.`,
     );
   // Even a run without steps may follow a killed one that has changed the other nodes.

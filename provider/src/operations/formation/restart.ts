@@ -39,16 +39,27 @@ export function assertRestartable(clusterName: string, { status }: Observation):
     );
 }
 
-/** If the cluster does not come back with the new file, it is started again with the previous one. */
-export async function restartWithConf(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
+export function restartWithConf(cluster: LiveCluster, conf: CorosyncConf): Promise<void> {
   const previous = cluster.conf;
+  return restartInMaintenance(cluster, {
+    change: () => restartDaemons(cluster, conf),
+    undo: () => restartDaemons(cluster, previous),
+  });
+}
+
+interface Restart {
+  /** What is changed, for the error. The default is corosync.conf. */
+  readonly subject?: string;
+  readonly change: () => Promise<void>;
+  /** Starts the cluster as it was, if it has not come back from the change. */
+  readonly undo: () => Promise<void>;
+}
+
+export async function restartInMaintenance(cluster: LiveCluster, { subject, change, undo }: Restart): Promise<void> {
   await enterMaintenance(cluster);
-  await restartDaemons(cluster, conf).catch((error: unknown) => {
+  await change().catch((error: unknown) => {
     if (!isRestartFailure(error)) throw error;
-    return undoChange(cluster, error, async () => {
-      await restartDaemons(cluster, previous);
-      await leaveMaintenance(cluster);
-    });
+    return undoChange(cluster, error, () => undo().then(() => leaveMaintenance(cluster)), subject);
   });
   await leaveMaintenance(cluster);
 }

@@ -49,7 +49,7 @@ export const deviceServerPackage = "corosync-qnetd";
 const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] =>
   namesToInspect([
     ...[...versionedPrograms, "resource-agents", "pacemaker-cli-utils"],
-    ...[devicePackage, deviceServerPackage, ...packages],
+    ...[devicePackage, deviceServerPackage, "sbd", ...packages],
   ]);
 
 interface SurveyOptions {

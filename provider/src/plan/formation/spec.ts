@@ -17,12 +17,19 @@ export interface DeclaredDevice {
   machineId?: string | undefined;
 }
 
+export interface DeclaredWatchdog {
+  device?: string | undefined;
+  timeout?: string | undefined;
+  softdog?: boolean | undefined;
+}
+
 export interface ClusterSpec extends OptionInputs {
   connection: Connection;
   clusterName: string;
   nodes?: DeclaredNode[] | undefined;
   packages?: string[] | undefined;
   quorumDevice?: DeclaredDevice | undefined;
+  watchdog?: DeclaredWatchdog | undefined;
   startOnBoot: boolean;
   trustOnFirstUse: boolean;
   openFirewall?: boolean | undefined;

@@ -4,8 +4,17 @@ import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf, CorosyncDevice } from "../../model/corosync/conf";
 import { allOptions, selectOptions, wantedOptions } from "../../model/corosync/options";
 import { findStartRefusal, tracksExpectedVotes, waitsForAll } from "../../model/corosync/votequorum";
+import { fencingWaitSeconds, type Watchdog } from "../../model/watchdog";
 import { checkStartable } from "./checks";
 import type { PlannedNode } from "./spec";
+import { checkWatchdogTimeout, checkWatchdogVotes, describeWatchdog } from "./watchdog";
+
+export interface WatchdogChange {
+  /** Undefined turns it off. */
+  readonly watchdog: Watchdog | undefined;
+  /** False if only the cluster property has to change. */
+  readonly restarts: boolean;
+}
 
 export interface StepsRequest {
   readonly clusterName: string;
@@ -23,6 +32,9 @@ export interface StepsRequest {
   readonly options: ReadonlyMap<string, string>;
   /** The paths of the options that the program declared before. */
   readonly formerOptions: readonly string[];
+  /** The settings with which sbd runs now, if the Cluster manages it. */
+  readonly watchdog?: Watchdog | undefined;
+  readonly watchdogChange?: WatchdogChange | undefined;
 }
 
 /** `conf` is the corosync.conf after the step. */
@@ -32,6 +44,7 @@ export type Step = { readonly conf: CorosyncConf } & (
   | { readonly kind: "remove device" | "add device" }
   /** Writes the quorum options, which a later restart puts into effect. */
   | { readonly kind: "write" }
+  | ({ readonly kind: "watchdog" } & WatchdogChange)
   | { readonly kind: "reload" | "restart"; readonly changes: readonly string[] }
 );
 
@@ -87,12 +100,18 @@ function planInOrder(request: StepsRequest, timing: QuorumTiming): Step[] {
   // A rebuilt machine that keeps its place in corosync.conf is offline until it joins, which later steps may not allow.
   const rejoining = nodes.filter(({ name }) => joining.has(name) && planner.conf.node(name));
   for (const node of rejoining) planner.join(node);
+  // sbd must have its longer timeout before whatever needs that, and its shorter one only afterwards.
+  const { watchdog, watchdogChange } = request;
+  const isRelaxed = watchdog && (watchdogChange?.watchdog?.timeoutSeconds ?? Infinity) >= watchdog.timeoutSeconds;
+  if (watchdogChange && isRelaxed) planner.setWatchdog(watchdogChange);
   if (hasOtherDevice && conf.device) planner.setDevice(undefined);
   planner.reconfigure(timing === "last" ? selectOptions(options, "others") : options);
   for (const node of nodes) if (joining.has(node.name) && !rejoining.includes(node)) planner.join(node);
   for (const node of leaving) if (!leavingFirst.includes(node)) planner.remove(node.name);
   if (timing === "last") planner.reconfigure(options);
   if (hasOtherDevice && device) planner.setDevice(device);
+  if (watchdogChange && !isRelaxed) planner.setWatchdog(watchdogChange);
+  if (planner.watchdog && planner.steps.length > 0) checkWatchdogVotes(request.clusterName, planner.conf);
   return planner.steps;
 }
 
@@ -100,6 +119,7 @@ function planInOrder(request: StepsRequest, timing: QuorumTiming): Step[] {
 class Planner {
   readonly steps: Step[] = [];
   conf: CorosyncConf;
+  watchdog: Watchdog | undefined;
   private readonly online: Set<string>;
   private isDeviceVoting: boolean;
   /** What is in corosync.conf already, but takes effect only in a restart. */
@@ -107,6 +127,7 @@ class Planner {
 
   constructor(private readonly request: StepsRequest) {
     this.conf = request.conf;
+    this.watchdog = request.watchdog;
     this.online = new Set(request.online);
     this.isDeviceVoting = request.isDeviceVoting;
     if (request.isRestartPending) this.awaitingRestart = "the options of an interrupted run";
@@ -142,6 +163,16 @@ class Planner {
     this.assertQuorum(action);
   }
 
+  setWatchdog(change: WatchdogChange): void {
+    // Pacemaker would take a node without sbd for reset while it still runs.
+    this.assertAllOnline("changing the watchdog");
+    this.watchdog = change.watchdog;
+    this.add({ kind: "watchdog", conf: this.conf, ...change });
+    if (!change.restarts) return;
+    this.awaitingRestart = undefined;
+    this.assertQuorumAfterStart();
+  }
+
   /** Changes the options, and the addresses of the nodes that stay. */
   reconfigure(wanted: ReadonlyMap<string, string | undefined>): void {
     const { nodes } = this.request;
@@ -174,6 +205,7 @@ class Planner {
 
   private add(step: Step): void {
     this.assertExpectedVotesFollow(step.conf);
+    if (this.watchdog) checkWatchdogTimeout(this.request.clusterName, step.conf, this.watchdog);
     this.steps.push(step);
     this.conf = step.conf;
   }
@@ -244,6 +276,12 @@ class Planner {
   }
 }
 
+export const restartsCorosync = (step: Step): boolean =>
+  step.kind === "restart" || (step.kind === "watchdog" && step.restarts);
+
+const restartEffect =
+  "restarts on all nodes in maintenance mode: the services keep running, but do not fail over meanwhile";
+
 /** Returns what a step will do, as the end of a sentence that starts with "this change will". */
 export function describeStep(step: Step): string {
   switch (step.kind) {
@@ -262,9 +300,12 @@ export function describeStep(step: Step): string {
     case "reload":
       return `set ${step.changes.join(", ")}, without a restart`;
     case "restart":
-      return (
-        `set ${step.changes.join(", ")}. Corosync cannot reload that, so it restarts on all nodes in maintenance mode: ` +
-        `the services keep running, but do not fail over meanwhile`
-      );
+      return `set ${step.changes.join(", ")}. Corosync cannot reload that, so it ${restartEffect}`;
+    case "watchdog": {
+      const { watchdog, restarts } = step;
+      if (!restarts) return `set stonith-watchdog-timeout to ${fencingWaitSeconds(watchdog!)} s`;
+      const action = watchdog ? `fence by the watchdog ${describeWatchdog(watchdog)}` : "turn the watchdog off";
+      return `${action}. sbd starts and stops only with corosync, so that ${restartEffect}`;
+    }
   }
 }

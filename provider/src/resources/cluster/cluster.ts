@@ -19,6 +19,7 @@ import {
   type Survey,
 } from "../../operations/formation/survey";
 import { describeStep } from "../../plan/formation/steps";
+import { declaredWatchdog, describeWatchdog } from "../../plan/formation/watchdog";
 import type { ClusterSession } from "../../session/clusterSession";
 import { clusterSchema } from "./schema";
 import { recordOf, specOf, toOutputs, withDeclaredInputs } from "./state";
@@ -138,12 +139,14 @@ async function describeRecovery(survey: Survey): Promise<string[]> {
 }
 
 /** Returns the ends of sentences that start with "this change will". */
-function describeChange({ conf, record }: Survey, { nodes, steps, installs, firewalls }: Preparation): string[] {
+function describeChange({ spec, conf, record }: Survey, { nodes, steps, installs, firewalls }: Preparation): string[] {
   const listed = nodes.map(({ name, addresses }) => `${name} (${addresses.join(", ")})`).join(", ");
+  const watchdog = declaredWatchdog(spec);
   return [
     ...[...installs].map(([{ host }, packages]) => `install ${packages.join(", ")} on ${host.address}`),
     ...describeOpenings(firewalls),
     ...(conf ? [] : [`form a cluster of ${listed}`]),
+    ...(watchdog && !conf ? [`fence by the watchdog ${describeWatchdog(watchdog)}`] : []),
     ...(conf && !record ? ["take over the existing cluster"] : []),
     ...(conf?.expectedVotes !== undefined && steps.some((step) => step.conf.expectedVotes === undefined)
       ? ["remove expected_votes from corosync.conf, so that corosync counts the votes itself"]

@@ -13,6 +13,7 @@ import {
   type OptionRule,
   type OptionValues,
 } from "../../model/corosync/options";
+import { isPcsDuration, parseDuration } from "../../model/duration";
 import { isLoopback, nodeNamePattern } from "../../plan/formation/checks";
 import type { ClusterArgs } from "../../sdk/cluster";
 
@@ -29,6 +30,15 @@ const address = hostSchema.refine((value) => !isIP(value) || !isLoopback(value),
 });
 
 const machineId = z.string().min(1, "must not be empty").optional();
+
+const watchdogDevice = text(`the path of a watchdog device, such as "/dev/watchdog1"`, (value) =>
+  /^\/dev(\/\w[\w.-]*)+$/.test(value),
+);
+
+const watchdogTimeout = text(`whole seconds from 5 to 600, such as "15s"`, (value) => {
+  const seconds = isPcsDuration(value) ? parseDuration(value)! / 1000 : NaN;
+  return Number.isInteger(seconds) && seconds >= 5 && seconds <= 600;
+});
 
 function findOptionProblem(group: OptionGroupName, option: string, value: OptionValues[string]): string | undefined {
   const rules: Readonly<Record<string, OptionRule>> = optionGroups[group].rules;
@@ -85,6 +95,9 @@ const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
       algorithm: z.enum(["ffsplit", "lms"], { error: `must be "ffsplit" or "lms"` }).default("ffsplit"),
       machineId,
     })
+    .optional(),
+  watchdog: z
+    .strictObject({ device: watchdogDevice.optional(), timeout: watchdogTimeout.optional(), softdog: flag.optional() })
     .optional(),
   startOnBoot: flag.default(true),
   trustOnFirstUse: flag.default(false),

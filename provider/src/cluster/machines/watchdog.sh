@@ -1,0 +1,66 @@
+#!/bin/sh
+# Sets up sbd without a shared disk. The first argument names the action. No action opens the watchdog, which would arm
+# it, or starts or stops sbd, which systemd does together with corosync.
+set -eu
+PATH=$PATH:/usr/sbin:/sbin
+export SYSTEMCTL_SKIP_SYSV=1
+drop_in=/etc/systemd/system/sbd.service.d/pulumi-softdog.conf
+preset=/run/systemd/system-preset/00-pulumi-pacemaker.preset
+settings=/etc/sysconfig/sbd
+if command -v apt-get >/dev/null; then settings=/etc/default/sbd; fi
+
+action=$1
+shift
+case $action in
+# inspect DEVICE: prints facts about the watchdog. model/watchdog.ts parses them.
+inspect)
+  if systemd-detect-virt --quiet --container; then echo "container yes"; fi
+  if modinfo softdog >/dev/null 2>&1; then echo "has-softdog yes"; fi
+  [ -c "$1" ] || exit 0
+  name=$(basename "$(readlink -f "$1")")
+  # /dev/watchdog is another way to the first device.
+  if [ "$name" = watchdog ]; then name=watchdog0; fi
+  folder=/sys/class/watchdog/$name
+  [ -d "$folder" ] || exit 0
+  echo "exists yes"
+  # A software watchdog has no hardware behind it.
+  [ -e "$folder/device" ] || echo "virtual yes"
+  for attribute in identity state nowayout max_timeout; do
+    if [ -f "$folder/$attribute" ]; then echo "$attribute $(cat "$folder/$attribute")"; fi
+  done
+  ;;
+# hold: keeps Debian's package from enabling sbd, which would then start with corosync and with the package's settings.
+hold)
+  mkdir -p "${preset%/*}"
+  printf 'disable sbd.service\ndisable sbd_remote.service\n' >$preset
+  ;;
+# enable DEVICE SECONDS true|false: the last argument says whether to load softdog if the device is missing.
+enable)
+  if systemd-detect-virt --quiet --container; then
+    echo "This is a container, in which sbd would reset the host." >&2
+    exit 1
+  fi
+  {
+    grep -sEv '^[[:space:]]*SBD_(WATCHDOG_DEV|WATCHDOG_TIMEOUT|PACEMAKER)=' $settings || true
+    printf 'SBD_WATCHDOG_DEV=%s\nSBD_WATCHDOG_TIMEOUT=%s\nSBD_PACEMAKER=yes\n' "$1" "$2"
+  } >$settings.pulumi-new
+  sync $settings.pulumi-new
+  mv $settings.pulumi-new $settings
+  rm -f $drop_in $preset
+  if [ "$3" = true ]; then
+    # modules-load.d would not do, because Ubuntu's blacklist for watchdog modules applies to it.
+    mkdir -p "${drop_in%/*}"
+    printf '[Service]\nExecStartPre=/bin/sh -c "test -c %s || modprobe softdog"\n' "$1" >$drop_in
+  fi
+  systemctl enable sbd
+  sync
+  ;;
+disable)
+  rm -f $drop_in $preset
+  systemctl disable sbd
+  sync
+  ;;
+*)
+  exit 64
+  ;;
+esac
