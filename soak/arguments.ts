@@ -2,8 +2,9 @@
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
+import { selectSteps, stepNames, type StepName } from "./machines/plan";
 
-export const parts = ["chaos", "properties", "preview", "mail", "corosync"] as const;
+export const parts = ["chaos", "properties", "preview", "mail", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
 
 export interface SoakOptions {
@@ -17,6 +18,8 @@ export interface SoakOptions {
   readonly rounds: number;
   /** The faults of "chaos"; undefined: all. */
   readonly kinds?: FaultKind[];
+  /** The steps of "machines". */
+  readonly steps: readonly StepName[];
   readonly isQuick: boolean;
   readonly lab?: string;
   readonly keep: boolean;
@@ -25,6 +28,7 @@ export interface SoakOptions {
 }
 
 export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|corosync [OPTIONS]
+       npm run soak -- machines [--keep] [--from STEP] [--to STEP]
        npm run soak -- scenarios [--suite NAME] [PART_OF_A_PATH...]
 
 chaos        changes two stacks by the Pulumi CLI on a lab, under faults, and looks after each round whether all is well
@@ -37,17 +41,21 @@ mail         submits mail to examples/mail-gateway, cold and then hot, through e
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
              service must not have stopped, and corosync must start from the file of every node
+machines     forms a Cluster with a watchdog on two virtual machines, cuts the network and the power of the active one, and
+             turns the watchdog off and on. Its steps are ${stepNames.join(", ")}
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
   --rounds N     how many (100; corosync: 20)
   --from K       the first round: with --rounds 1, that one alone is played again (1)
+  --from STEP    machines: the first step. After "boot", it continues on kept machines, and keeps them (boot)
+  --to STEP      machines: the last step (enable)
   --suite NAME   bookworm or trixie (bookworm; preview, mail: both)
   --messages N   mail: how many at least are sent through each fault (200)
   --path PATH    properties: only what fast-check printed with a failure
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
-  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync)
+  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync and machines)
   --keep         leave the lab up
   --log FILE     chaos, preview, corosync: where everything that was printed goes, a line of JSON for each round
                  (soak-PART-SEED.log in the system's folder for temporary files)`;
@@ -60,7 +68,8 @@ export function parseArguments(words: readonly string[]): SoakOptions {
       help: { type: "boolean", short: "h", default: false },
       seed: { type: "string" },
       rounds: { type: "string" },
-      from: { type: "string", default: "1" },
+      from: { type: "string" },
+      to: { type: "string" },
       suite: { type: "string" },
       messages: { type: "string", default: "200" },
       fault: { type: "string", multiple: true },
@@ -73,10 +82,14 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   });
   const part = parts.find((name) => name === positionals[0]);
   if (!values.help && (!part || positionals.length > 1)) throw new Error(`Say one of ${parts.join(", ")}.`);
-  if (part === "corosync" && values.lab !== undefined)
-    throw new Error("The corosync soak needs new machines, so it cannot use --lab.");
+  const isOnMachines = part === "machines";
+  if ((part === "corosync" || isOnMachines) && values.lab !== undefined)
+    throw new Error(`The ${part} soak needs new machines, so it cannot use --lab.`);
+  if (!isOnMachines && values.to !== undefined) throw new Error("Only the machines soak takes --to.");
+  const steps = isOnMachines ? selectSteps(values.from, values.to) : [];
   const suite = suites.find((name) => name === values.suite);
   if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is no suite.`);
+  if (isOnMachines && suite === "trixie") throw new Error("The virtual machines have only the suite bookworm.");
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
     if (!kind) throw new Error(`"${word}" is none of ${faultKinds.join(", ")}.`);
@@ -88,12 +101,13 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     suites: suite ? [suite] : part === "mail" || part === "preview" ? suites : ["bookworm"],
     messages: whole("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole("--seed", values.seed, 0),
-    from: whole("--from", values.from),
+    from: isOnMachines ? 1 : whole("--from", values.from ?? "1"),
+    steps,
     rounds: whole("--rounds", values.rounds ?? (part === "corosync" ? "20" : "100")),
     ...(kinds === undefined ? {} : { kinds }),
     isQuick: values.quick,
     ...(values.lab === undefined ? {} : { lab: values.lab }),
-    keep: values.keep,
+    keep: values.keep || (isOnMachines && !steps.includes("boot")),
     ...(values.path === undefined ? {} : { path: values.path }),
     ...(values.log === undefined ? {} : { log: values.log }),
   };

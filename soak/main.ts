@@ -18,6 +18,7 @@ import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";
+import { machineSteps } from "./machines/run";
 import { columns, mailThroughFailovers, row, standbys } from "./mail/run";
 import { tally } from "./preview/verdict";
 import { holds, previews, type PreviewReport } from "./preview/run";
@@ -163,6 +164,7 @@ async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
   if (!options.keep && options.lab === undefined) takenDownOnInterrupt(own);
   try {
     if (options.part === "corosync") return await corosyncRounds(own, suite, options, say);
+    if (options.part === "machines") return await machineSteps(own, options, say);
     const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own }, say);
     return await work[options.part](lab, options);
   } finally {

@@ -1,0 +1,67 @@
+/** Reads a virtual machine by ssh. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { execOnNode, type Lab } from "../../lab";
+import type { CommandOptions } from "../../lab/command";
+import { parseCrmMon } from "../../lab/health";
+import { all, parseXml } from "../../tests/cluster/harness/xml";
+
+export interface NodeState {
+  readonly sbdUnit: string;
+  readonly sbdProcesses: number;
+  readonly votes: number;
+  readonly online: readonly string[];
+  readonly properties: Readonly<Record<string, string>>;
+}
+
+/** One moment on both clocks, in milliseconds. */
+export interface ClockReading {
+  readonly host: number;
+  readonly uptime: number;
+}
+
+/** @throws if the program fails, or does not end within five minutes. */
+export async function query(lab: Lab, node: string, argv: string[], options: CommandOptions = {}): Promise<string> {
+  const { code, stdout, stderr } = await execOnNode(lab, node, argv, { timeoutMs: 300_000, ...options });
+  if (code !== 0) throw new Error(`"${argv.join(" ")}" ended with code ${code} on ${node}: ${stderr.trim()}`);
+  return stdout;
+}
+
+/** Reads the output of observe.sh. */
+export function parseState(xml: string): NodeState {
+  const document = parseXml(xml);
+  const pairs = all(document, "nvpair").map(({ attributes: { name, value } }): [string, string] => [name!, value!]);
+  return {
+    sbdUnit: document.attributes["sbd-unit"]!,
+    sbdProcesses: Number(document.attributes["sbd-processes"]),
+    votes: Number(document.attributes["votes"]),
+    online: parseCrmMon(xml).online,
+    properties: Object.fromEntries(pairs),
+  };
+}
+
+export async function readState(lab: Lab, node: string): Promise<NodeState> {
+  const stdin = readFileSync(join(__dirname, "observe.sh"), "utf8");
+  return parseState(await query(lab, node, ["sh", "-s"], { stdin }));
+}
+
+/** The host's time is taken when the line arrives, so the seconds that the login takes do not count. */
+export async function readClock(lab: Lab, node: string): Promise<ClockReading> {
+  let host = 0;
+  const text = await query(lab, node, ["cat", "/proc/uptime"], { onLine: () => (host ||= Date.now()) });
+  return { host, uptime: parseFloat(text) * 1000 };
+}
+
+/** Reads `journalctl --output=json`, and returns the uptime of each entry in milliseconds. */
+export function parseUptimes(journal: string): number[] {
+  return journal
+    .split("\n")
+    .filter((line) => line !== "")
+    .map((line) => Number((JSON.parse(line) as Record<string, string>)["__MONOTONIC_TIMESTAMP"]) / 1000);
+}
+
+/** Returns the uptimes at which systemd has begun or finished a start of Postfix since the node's boot. */
+export async function readPostfixStarts(lab: Lab, node: string): Promise<number[]> {
+  const matches = ["UNIT=postfix@-.service", "JOB_TYPE=start"];
+  return parseUptimes(await query(lab, node, ["journalctl", "--boot", "--quiet", "--output=json", ...matches]));
+}
