@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
-import { selectSteps, stepNames, type StepName } from "./machines/plan";
+import { defaultLastStep, selectSteps, stepNames, type StepName } from "./machines/plan";
 
 export const parts = ["chaos", "properties", "preview", "mail", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
@@ -41,15 +41,15 @@ mail         submits mail to examples/mail-gateway, cold and then hot, through e
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
              service must not have stopped, and corosync must start from the file of every node
-machines     forms a Cluster with a watchdog on two virtual machines, cuts the network and the power of the active one, and
-             turns the watchdog off and on. Its steps are ${stepNames.join(", ")}
+machines     deploys a Cluster with a watchdog and a replicated spool on two virtual machines, and cuts the power and the network
+             of the active one. No accepted message may be lost. Its steps are ${stepNames.join(", ")}
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
   --rounds N     how many (100; corosync: 20)
   --from K       the first round: with --rounds 1, that one alone is played again (1)
   --from STEP    machines: the first step. After "boot", it continues on kept machines, and keeps them (boot)
-  --to STEP      machines: the last step (enable)
+  --to STEP      machines: the last step (${defaultLastStep}; after that step, the last of all)
   --suite NAME   bookworm or trixie (bookworm; preview, mail: both)
   --messages N   mail: how many at least are sent through each fault (200)
   --path PATH    properties: only what fast-check printed with a failure

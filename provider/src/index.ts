@@ -41,6 +41,7 @@ export { FloatingIp, type FloatingIpArgs } from "./sdk/floatingIp";
 export { NodeAttributes, type NodeAttributesArgs } from "./sdk/nodeAttributes";
 export type { AgentOptions } from "./sdk/agentOptions";
 export { Primitive, type AgentName, type OptionsOf, type PrimitiveArgs } from "./sdk/primitive";
+export { ReplicatedDisk, type ReplicatedDiskArgs } from "./sdk/replicatedDisk";
 export { ResourceGroup, type ResourceGroupArgs } from "./sdk/resourceGroup";
 export { StonithDevice, type StonithDeviceArgs } from "./sdk/stonithDevice";
 export { StonithLevel, type StonithLevelArgs } from "./sdk/stonithLevel";

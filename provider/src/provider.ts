@@ -31,3 +31,4 @@ export const alert = handlersOf("alert");
 export const tag = handlersOf("tag");
 export const synchronizedFiles = handlersOf("synchronizedFiles");
 export const cluster = handlersOf("cluster");
+export const replicatedDisk = handlersOf("replicatedDisk");

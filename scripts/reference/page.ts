@@ -8,6 +8,7 @@ const topics: Readonly<Record<string, readonly string[]>> = {
   "What runs on the cluster": ["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"],
   "Where and when it runs": ["LocationConstraint", "ColocationConstraint", "OrderConstraint", "TicketConstraint"],
   "Files on every node": ["SynchronizedFiles", "PostfixConfiguration"],
+  Storage: ["ReplicatedDisk"],
   Fencing: ["StonithDevice", "StonithLevel"],
   "Settings of the cluster": [
     "ClusterProperties",

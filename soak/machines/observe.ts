@@ -52,16 +52,23 @@ export async function readClock(lab: Lab, node: string): Promise<ClockReading> {
   return { host, uptime: parseFloat(text) * 1000 };
 }
 
-/** Reads `journalctl --output=json`, and returns the uptime of each entry in milliseconds. */
+/** Reads the kernel's entries of `journalctl --output=json`, and returns the uptime of each in milliseconds. */
 export function parseUptimes(journal: string): number[] {
   return journal
     .split("\n")
     .filter((line) => line !== "")
-    .map((line) => Number((JSON.parse(line) as Record<string, string>)["__MONOTONIC_TIMESTAMP"]) / 1000);
+    .map((line) => Number((JSON.parse(line) as Record<string, string>)["_SOURCE_MONOTONIC_TIMESTAMP"]) / 1000);
 }
 
-/** Returns the uptimes at which systemd has begun or finished a start of Postfix since the node's boot. */
-export async function readPostfixStarts(lab: Lab, node: string): Promise<number[]> {
-  const matches = ["UNIT=postfix@-.service", "JOB_TYPE=start"];
-  return parseUptimes(await query(lab, node, ["journalctl", "--boot", "--quiet", "--output=json", ...matches]));
+/** Returns the uptimes at which the kernel has begun or finished a mount of a DRBD device since the node's boot. */
+export async function readSpoolMounts(lab: Lab, node: string): Promise<number[]> {
+  const argv = [
+    "journalctl",
+    "--dmesg",
+    "--quiet",
+    "--output=json",
+    "--grep",
+    "^EXT4-fs \\(drbd\\d+\\): (recovery|mounted)",
+  ];
+  return parseUptimes(await query(lab, node, argv));
 }

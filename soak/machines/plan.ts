@@ -2,8 +2,14 @@
 
 export const clusterNodes: readonly string[] = ["node-01", "node-02"];
 
-export const stepNames = ["boot", "form", "cut", "power", "disable", "enable"] as const;
+export const stepNames = [
+  ...(["boot", "form", "power", "return", "cut"] as const),
+  ...(["replace", "unspool", "disable", "enable"] as const),
+] as const;
 export type StepName = (typeof stepNames)[number];
+
+/** The steps after this one run only if they are asked for. */
+export const defaultLastStep: StepName = "cut";
 
 function indexOf(option: string, word: string): number {
   const index = stepNames.findIndex((name) => name === word);
@@ -11,10 +17,12 @@ function indexOf(option: string, word: string): number {
   return index;
 }
 
-/** Returns the steps from `from` to `to`, including both. */
-export function selectSteps(from = "boot", to = "enable"): StepName[] {
-  const steps = stepNames.slice(indexOf("--from", from), indexOf("--to", to) + 1);
-  if (steps.length === 0) throw new Error(`The step "${to}" comes before "${from}".`);
+/** Returns the steps from `from` to `to`, including both. Without `to`, a start after the default end runs the rest. */
+export function selectSteps(from = "boot", to?: string): StepName[] {
+  const first = indexOf("--from", from);
+  const usualLast = first > stepNames.indexOf(defaultLastStep) ? stepNames.at(-1)! : defaultLastStep;
+  const steps = stepNames.slice(first, indexOf("--to", to ?? usualLast) + 1);
+  if (steps.length === 0) throw new Error(`The step "${String(to)}" comes before "${from}".`);
   return steps;
 }
 

@@ -4,19 +4,24 @@ import { hostsOf, noFencing, smtpAfterFencing } from "../../tests/cluster/format
 /** With "watchdog", fencing stays enabled although there is no StonithDevice. */
 export type Fencing = "watchdog" | "none";
 
-const smtp = `
-new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask });`;
+export const spoolDisk = "/dev/vdb";
 
-export function sourceOf(fencing: Fencing): string {
+/** The machines are emulated, and far slower than the limits of the provider and of corosync expect. */
+export const timeoutFactor = 10;
+const tokenMs = 10_000;
+
+export function sourceOf(fencing: Fencing, hasSpool: boolean): string {
+  const inputs = `healthCheck: {}${hasSpool ? `, spool: { replicate: "${spoolDisk}" }` : ""}`;
+  const smtp = `new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask, ${inputs} });`;
   return `
-const login = { privateKey: connection.privateKey, timeoutFactor: 10 };
+const login = { privateKey: connection.privateKey, timeoutFactor: ${timeoutFactor} };
 const cluster = new pacemaker.Cluster("mail", {
   connection: { ...login, hosts: ${JSON.stringify(hostsOf(1, 2))} },
   trustOnFirstUse: true,
   quorumDevice: { connection: { ...login, hosts: ${JSON.stringify(hostsOf(3))} } },
-  totem: { token: 10000 },
+  totem: { token: ${tokenMs} },
   ${fencing === "watchdog" ? "watchdog: {}," : ""}
 });
-${fencing === "watchdog" ? smtp : noFencing + smtpAfterFencing()}
+${fencing === "watchdog" ? smtp : noFencing + smtpAfterFencing(inputs)}
 `;
 }

@@ -39,13 +39,13 @@ export async function openProject(lab: Lab, say: Log): Promise<Project> {
 }
 
 /** Runs `pulumi up`, and shows its output as it comes, because it takes minutes. */
-export async function deploy(project: Project, source: string): Promise<void> {
+export async function deploy(project: Project, source: string, args: readonly string[]): Promise<void> {
   project.writeProgram(source);
   let shown = 0;
   const onOutput = (output: string): void => {
     process.stdout.write(output.slice(shown));
     shown = output.length;
   };
-  const { code, stderr } = await project.up([], { timeoutSeconds: upSeconds, onOutput });
+  const { code, stderr } = await project.up(args, { timeoutSeconds: upSeconds, onOutput });
   if (code !== 0) throw new Error(`"pulumi up" ended with code ${code}. ${stderr.trim()}`);
 }

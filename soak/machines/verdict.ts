@@ -1,7 +1,9 @@
 /** Judges what was observed. Each function returns one sentence for each thing that is wrong. */
+import { countQueuedMessages } from "../../provider/src/postfix/queues";
 import type { ClockReading, NodeState } from "./observe";
 import { clusterNodes } from "./plan";
 import type { Fencing } from "./program";
+import type { SpoolStatus } from "./status";
 
 /** Each node and the quorum device have one vote. */
 const allVotes = clusterNodes.length + 1;
@@ -33,17 +35,33 @@ export interface Takeover {
   /** The clock of the other node before the cut, and after it has greeted. */
   readonly before: ClockReading;
   readonly after: ClockReading;
-  /** The uptimes of the other node at which it has started Postfix. */
-  readonly starts: readonly number[];
+  /** The uptimes of the other node at which it has mounted the spool. */
+  readonly mounts: readonly number[];
 }
 
-/** Judges whether the reset came first. The start counts at the earliest time that the clock readings allow. */
-export function judgeOrder({ resetAt, before, after, starts }: Takeover): string[] {
+/** Judges whether the reset came first. The mount counts at the earliest time that the clock readings allow. */
+export function judgeOrder({ resetAt, before, after, mounts }: Takeover): string[] {
   if (resetAt === undefined) return ["The other node greets, but the isolated node has not reset itself."];
-  const start = starts.find((uptime) => uptime > before.uptime);
-  if (start === undefined) return ["The journal of the other node has no start of Postfix after the cut."];
+  const mount = mounts.find((uptime) => uptime > before.uptime);
+  if (mount === undefined) return ["The journal of the other node has no mount of the spool after the cut."];
   const bootedAt = Math.min(before.host - before.uptime, after.host - after.uptime) - clockErrorMs;
-  if (resetAt < bootedAt + start) return [];
-  const [reset, started] = [resetAt, bootedAt + start].map((time) => new Date(time).toISOString());
-  return [`The isolated node reset itself at ${reset}, but the other node may have started Postfix at ${started}.`];
+  if (resetAt < bootedAt + mount) return [];
+  const [reset, mounted] = [resetAt, bootedAt + mount].map((time) => new Date(time).toISOString());
+  return [`The isolated node reset itself at ${reset}, but the other node may have mounted the spool at ${mounted}.`];
+}
+
+/** Judges what `status` says while only one node is on, and the accepted messages wait. */
+export function judgeLoneReplica(
+  { queues, spool, replicas, remarks }: SpoolStatus,
+  node: string,
+  accepted: number,
+): string[] {
+  const queue = queues?.[node];
+  const waiting = queue ? countQueuedMessages(queue) : 0;
+  return [
+    ...(spool?.node === node ? [] : [`It does not find the spool on ${node}.`]),
+    ...(waiting >= accepted ? [] : [`It counts ${waiting} of ${accepted} messages.`]),
+    ...(replicas?.[node]?.peerDisk === "Outdated" ? [] : ["The other replica does not count as outdated."]),
+    ...(remarks.some(({ why }) => why.includes(" is behind")) ? [] : ["It shows no replica that is behind."]),
+  ];
 }

@@ -1,6 +1,7 @@
 /** The waits of one step. Each of them fails at once if a node resets that should not. */
 import { resetsOf, type Lab, type Log, type Reset } from "../../lab";
 import { waitUntil } from "../../lab/wait";
+import { parseReplicaState } from "../../provider/src/model/drbd/state";
 import { Prober } from "../../tests/cluster/harness/prober";
 import { query, readState } from "./observe";
 import { clusterNodes } from "./plan";
@@ -73,11 +74,26 @@ export class Watch {
     await query(this.lab, clusterNodes[0]!, ["crm_resource", "--wait"]);
   }
 
-  private until(
-    what: string,
-    look: () => Promise<string | undefined> | string | undefined,
-    intervalMs: number,
-  ): Promise<void> {
+  /** Waits until both replicas are up to date, and DRBD's ban is gone. */
+  async replicasInStep(): Promise<void> {
+    const script = "grep -s ' cs:' /proc/drbd; cibadmin --query --scope constraints";
+    const look = async (): Promise<string | undefined> => {
+      const output = await query(this.lab, clusterNodes[0]!, ["sh", "-c", script]);
+      const { disk, peerDisk } = parseReplicaState(output) ?? {};
+      if (disk !== "UpToDate" || peerDisk !== "UpToDate")
+        return `the disks are ${String(disk)} and ${String(peerDisk)}`;
+      return output.includes("drbd-fence-by-handler-") ? "one node is still banned" : undefined;
+    };
+    await this.until("both replicas to be up to date", look, 10_000);
+  }
+
+  async emptyQueue(node: string): Promise<void> {
+    const look = async (): Promise<string | undefined> =>
+      (await query(this.lab, node, ["postqueue", "-j"])) === "" ? undefined : "it has mail";
+    await this.until(`the queue of ${node} to be empty`, look, 5_000);
+  }
+
+  until(what: string, look: () => Promise<string | undefined> | string | undefined, intervalMs: number): Promise<void> {
     this.say(`  waiting for ${what}`);
     const checkedLook = async (): Promise<string | undefined> => {
       const missing = await look();

@@ -69,11 +69,11 @@ interface Client {
 }
 
 /** One process makes all attempts of a worker, because starting it costs more than a message does. */
-function startClient(lab: Lab, login: Login | undefined): Client {
+export function startClient(lab: Lab, login: Login | undefined, to = recipient): Client {
   const script = readFileSync(join(__dirname, "submit.py"), "utf8");
   const [program = "", ...argv] = inNamespace(lab.namespace, [
     ...["chroot", basePath(lab.suite), "/usr/bin/python3", "-IBc", script, lab.floatingAddress],
-    ...(login ? ["587", login.user, recipient, login.user, login.password] : ["25", recipient, recipient]),
+    ...(login ? ["587", login.user, to, login.user, login.password] : ["25", recipient, to]),
   ]);
   const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
   const outcomes = createInterface(child.stdout)[Symbol.asyncIterator]();

@@ -50,7 +50,32 @@ test("invalid inputs are refused before anything is declared", () => {
     [{ spool: { fstype: "ext4" } }, /spool\.device must be a text/],
     [{ spool: { ...spool, size: 1 } }, /spool has no field size/],
     [{ spool: { ...spool, directory: "/srv/a %n" } }, /spool\.directory is "\/srv\/a %n"/],
+    [{ spool: { replicate: "/dev/vdb" }, standby: "hot" }, /spool cannot be used with standby "hot"/],
+    [{ spool: { ...spool, replicate: "/dev/vdb" } }, /spool\.device cannot be set with "replicate"/],
+    [{ spool: { ...spool, nodes: ["n1", "n2"] } }, /spool\.nodes is only for a spool with "replicate"/],
+    [{ spool: { replicate: "" } }, /spool\.replicate must be a text/],
     [{ spool: pulumi.output(spool) }, /spool must be a plain object/],
   ];
   for (const [args, expected] of cases) assert.throws(() => new SmtpStack("wrong", { ...stack, ...args }), expected);
+});
+
+test("a replicated spool mounts DRBD's device where it is promoted, on its two nodes", async () => {
+  await declare("two", { spool: { replicate: "/dev/vdb", nodes: ["n1", "n3"], port: 7790 } });
+  const directory = "/var/spool/postfix";
+  const of = (suffix: string, ...names: string[]) => names.map((name) => registered.get(`two_spool${suffix}`)![name]);
+  assert.deepEqual(of("", "options"), [{ device: "/dev/drbd7790", directory, fstype: "ext4", options: "noatime" }]);
+  assert.deepEqual(of("_disk", "disk", "nodes", "port"), ["/dev/vdb", ["n1", "n3"], 7790]);
+  const clone = "two_spool_drbd-clone";
+  assert.deepEqual(of("-with-drbd", "resource", "withResource", "withResourceRole"), ["two_spool", clone, "Promoted"]);
+  assert.deepEqual(of("-after-drbd", "first", "firstAction", "then", "thenAction"), [
+    clone,
+    "promote",
+    "two_spool",
+    "start",
+  ]);
+  assert.deepEqual(of("_drbd-nodes", "resource", "rule", "score"), [
+    clone,
+    "#uname ne n1 and #uname ne n3",
+    "-INFINITY",
+  ]);
 });

@@ -3,18 +3,18 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { parseArguments } from "../../soak/arguments";
 import { parseState, parseUptimes, type NodeState } from "../../soak/machines/observe";
-import { stepNames } from "../../soak/machines/plan";
 import { judgeOrder, judgeState, type Takeover } from "../../soak/machines/verdict";
 
 describe("the options of the machines soak", () => {
-  test("all steps run by default, on machines that are not kept", () => {
+  test("the steps up to the cut of the network run by default, on machines that are not kept", () => {
     const { steps, keep } = parseArguments(["machines"]);
-    assert.deepEqual({ steps, keep }, { steps: stepNames, keep: false });
+    assert.deepEqual({ steps, keep }, { steps: ["boot", "form", "power", "return", "cut"], keep: false });
   });
 
   test("a run that continues on kept machines keeps them", () => {
-    const { steps, keep } = parseArguments(["machines", "--from", "cut", "--to", "power"]);
-    assert.deepEqual({ steps, keep }, { steps: ["cut", "power"], keep: true });
+    const { steps, keep } = parseArguments(["machines", "--from", "power", "--to", "return"]);
+    assert.deepEqual({ steps, keep }, { steps: ["power", "return"], keep: true });
+    assert.deepEqual(parseArguments(["machines", "--from", "disable"]).steps, ["disable", "enable"]);
   });
 
   test("unknown or reversed steps, and other machines, are refused", () => {
@@ -53,27 +53,27 @@ describe("the state of a node", () => {
 });
 
 describe("the order of the reset and the takeover", () => {
-  // The other node booted at the host's time 1,000,000. It started Postfix during its boot, and again at 1,160,000.
+  // The other node booted at the host's time 1,000,000. It mounted the spool soon after that, and again at 1,160,000.
   const takeover: Takeover = {
     resetAt: 1_150_000,
     before: { host: 1_100_000, uptime: 100_000 },
     after: { host: 1_200_000, uptime: 200_000 },
-    starts: parseUptimes('{"__MONOTONIC_TIMESTAMP":"40000000"}\n{"__MONOTONIC_TIMESTAMP":"160000000"}\n'),
+    mounts: parseUptimes('{"_SOURCE_MONOTONIC_TIMESTAMP":"40000000"}\n{"_SOURCE_MONOTONIC_TIMESTAMP":"160000000"}\n'),
   };
   const verdict = (change: Partial<Takeover>): string => judgeOrder({ ...takeover, ...change }).join();
 
-  test("holds if the reset comes before the first start after the cut", () => {
+  test("holds if the reset comes before the first mount after the cut", () => {
     assert.equal(verdict({}), "");
-    assert.match(verdict({ starts: [140_000, 160_000] }), /may have started/);
+    assert.match(verdict({ mounts: [140_000, 160_000] }), /may have mounted/);
   });
 
   test("does not hold if the clocks cannot tell", () => {
-    assert.match(verdict({ resetAt: 1_159_500 }), /may have started/);
-    assert.match(verdict({ after: { host: 1_200_000, uptime: 215_000 } }), /may have started/);
+    assert.match(verdict({ resetAt: 1_159_500 }), /may have mounted/);
+    assert.match(verdict({ after: { host: 1_200_000, uptime: 215_000 } }), /may have mounted/);
   });
 
-  test("does not hold without a reset or without a start", () => {
+  test("does not hold without a reset or without a mount", () => {
     assert.match(verdict({ resetAt: undefined }), /has not reset/);
-    assert.match(verdict({ starts: [40_000] }), /no start of Postfix/);
+    assert.match(verdict({ mounts: [40_000] }), /no mount of the spool/);
   });
 });

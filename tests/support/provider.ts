@@ -20,4 +20,5 @@ export const stonithLevel = handlersOf("stonithLevel");
 export const aclRole = handlersOf("aclRole");
 export const alert = handlersOf("alert");
 export const tag = handlersOf("tag");
+export const replicatedDisk = handlersOf("replicatedDisk");
 export const synchronizedFiles = handlersOf("synchronizedFiles");

@@ -10,6 +10,7 @@ import { operationDefaults, resourceDefaults } from "./settings/defaults";
 import { nodeAttributes } from "./settings/nodeAttributes";
 import { cluster } from "./cluster/cluster";
 import { clone } from "./clone";
+import { replicatedDisk } from "./replicatedDisk";
 import { locationConstraint } from "./constraints/location";
 import { colocationConstraint } from "./constraints/colocation";
 import { orderConstraint } from "./constraints/order";
@@ -36,6 +37,7 @@ export const resourceTypes: ResourceTypes = new Map(
     orderConstraint,
     postfixConfiguration,
     primitive,
+    replicatedDisk,
     resourceDefaults,
     resourceGroup,
     stonithDevice,

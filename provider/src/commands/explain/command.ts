@@ -1,7 +1,9 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
 import { probeSmtp, findSmtpTargets } from "../../postfix/remote/greetings";
+import { readSpoolReplicas } from "../../postfix/remote/replicas";
 import { findUnmanagedPostfix, readServiceQueues } from "../../postfix/remote/unmanaged";
 import { inspectCluster } from "../../diagnosis/inspectCluster";
+import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import type { Connection } from "../../common/connection";
 import { explainResources, listExplainableIds, requestedPrimitives } from "./answer";
@@ -48,7 +50,11 @@ async function explain(
     readServiceQueues(session, inspection, (id) => requested.has(id)),
   ]);
   const unmanaged = await findUnmanagedPostfix(session, inspection, queues);
-  const explanation = explainResources(inspection, ids, smtp, unmanaged, diagnoseSpools(inspection.cib, queues));
+  const spoolRemarks = [
+    ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
+    ...diagnoseSpools(inspection.cib, queues),
+  ];
+  const explanation = explainResources(inspection, ids, smtp, unmanaged, spoolRemarks);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));

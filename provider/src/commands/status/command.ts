@@ -1,6 +1,7 @@
 /** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { queueOfNode, type Queues } from "../../postfix/remote/queues";
+import { readSpoolReplicas } from "../../postfix/remote/replicas";
 import { findUnmanagedPostfix, readServiceQueues, type UnmanagedPostfix } from "../../postfix/remote/unmanaged";
 import { probeSmtp, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/greetings";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
@@ -11,6 +12,7 @@ import { buildStatusReport, type StatusReport } from "./status";
 import { formatStatusReport } from "./text";
 import { toQueueCounts } from "../../postfix/queues";
 import { locateSpool } from "../../postfix/spool/locate";
+import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
@@ -90,7 +92,7 @@ async function printStatus(
 }
 
 /**
- * Returns a function that reads a status report. Each call runs three commands on one node. The more expensive parts
+ * Returns a function that reads a status report. Each call runs three commands on one node, and reads DRBD's state if a spool is on DRBD. The more expensive parts
  * (drift, mail queues and SMTP probes) are cached between calls.
  */
 export function createStatusReader(
@@ -122,16 +124,19 @@ export function createStatusReader(
     }
     const [first] = queues.byService.values();
     const spool = first && locateSpool(inspection.cib, first);
+    const replicasBySpool = await readSpoolReplicas(session, inspection, queues.byService);
+    const replicas = spool && replicasBySpool.get(spool.id);
     return buildStatusReport(
       inspection,
       {
         drift: drift?.found,
         queues: first && toCountsByNode(inspection, first),
         ...(spool && { spool }),
+        ...(replicas && { replicas }),
         smtp: await probes.found,
       },
       queues.unmanaged,
-      diagnoseSpools(inspection.cib, queues.byService),
+      [...diagnoseReplicas(replicasBySpool), ...diagnoseSpools(inspection.cib, queues.byService)],
     );
   };
 }

@@ -1,5 +1,6 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
 import type { UnmanagedPostfix } from "../../postfix/remote/unmanaged";
+import type { Replicas } from "../../postfix/remote/replicas";
 import type { SmtpProbe } from "../../postfix/remote/greetings";
 import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
@@ -37,6 +38,8 @@ export interface StatusReport {
   readonly queues?: Readonly<Record<string, Queue | undefined>> | undefined;
   /** Set if that queue is on a file system that moves with Postfix. */
   readonly spool?: SpoolLocation | undefined;
+  /** Set if the spool is on DRBD. */
+  readonly replicas?: Replicas | undefined;
   /** The differences between the cluster and the stack's state. Undefined if there is no stack. */
   readonly drift?: readonly Drift[] | undefined;
 }
@@ -59,7 +62,7 @@ export interface ResourceRow {
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function buildStatusReport(
   inspection: ClusterInspection,
-  { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "spool" | "drift" | "smtp">> = {},
+  { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp">> = {},
   unmanaged: readonly UnmanagedPostfix[] = [],
   spoolRemarks: readonly Diagnostic[] = [],
 ): StatusReport & { toJSON(): object } {

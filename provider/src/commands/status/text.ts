@@ -6,6 +6,7 @@ import type { Drift } from "./drift";
 import { terminalColumns, wrapText } from "../format/wrap";
 import type { ResourceRow, StatusReport } from "./status";
 import { formatTimestamp } from "../format/time";
+import { describeReplicas } from "../../diagnosis/replicas";
 import { formatSummary } from "../../diagnosis/diagnostic";
 
 /** The number of recent failovers that are shown. */
@@ -13,7 +14,7 @@ const maxFailoversShown = 5;
 
 /** @param connectionWords the result of `formatConnectionOptions`, for the command that the report recommends */
 export function formatStatusReport(report: StatusReport, connectionWords = ""): string {
-  const { nodes, resources, remarks, queues, spool, drift } = report;
+  const { nodes, resources, remarks, queues, spool, replicas, drift } = report;
   const ready = nodes.filter(({ idle }) => idle.length === 0).map(({ name }) => name);
   return [
     ...formatHeading(report),
@@ -38,6 +39,7 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
     ...(drift?.length === 0 ? ["", "The cluster matches the stack's state."] : []),
     ...(queues ? ["", ...wrapText(formatQueues(queues), "Mail queues: ")] : []),
     ...(spool ? wrapText(describeSpool(spool), "") : []),
+    ...(replicas ? wrapText(describeReplicas(replicas), "") : []),
     ...(resources.some(({ state }) => state !== "runs") || remarks.length > 0
       ? ["", `For the cause and the fix: npx pulumi-pacemaker explain${connectionWords}`]
       : []),

@@ -3,6 +3,7 @@ import type { Observation } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { asStrings } from "../../lifecycle/schema";
 import type { KnownProgram } from "../../manifest/knownProgram";
+import { isDrbdDevice } from "../../model/drbd/names";
 import { isFalse, parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import { postfixInstanceOfUnit, shortInstanceName } from "../../postfix/instance";
@@ -77,7 +78,7 @@ export async function checkSpool(
   if (isFalse((isPlanned ? declaredFencing(session.program) : undefined) ?? fencing.value))
     throw new PacemakerError(
       "conflict",
-      `${resourceId}: a spool needs fencing, but the cluster has ${fencing.name}=false: ${fencingReason}. Declare a StonithDevice, and ` +
+      `${resourceId}: a spool needs fencing, but the cluster has ${fencing.name}=false: ${fencingReason}. Declare a StonithDevice or the "watchdog" of the Cluster, and ` +
         `ClusterProperties with "stonith-enabled": true, and name those properties in "dependsOn" of the stack. Nothing was changed.`,
     );
   const cloned = [...cib.primitives.values()].find(
@@ -93,6 +94,14 @@ export async function checkSpool(
   const current = findSpool(cib, former.directory);
   const keepsStorage =
     !current || (mountDirectoryOf(current) === wanted.directory && current.options.device === inputs.options?.device);
+  const devices = [current?.options.device, inputs.options?.device];
+  // DRBD is set up and taken down by other resources, which would do that while the mount restarts.
+  if (current && devices[0] !== devices[1] && devices.some(isDrbdDevice))
+    throw new PacemakerError(
+      "conflict",
+      `${resourceId}: the spool cannot change from ${String(devices[0])} to ${String(devices[1])} in one run. Remove the spool in a run ` +
+        `of its own, and add the new one afterwards. Nothing was changed.`,
+    );
   if (!keepsStorage)
     assertSpoolIsEmpty(session, cib, resourceId, await readQueues(session, former.instance), inputs.strandedMail);
   await assertNodesCanShareSpool(session, observation, resourceId, wanted.instance, wanted.directory);

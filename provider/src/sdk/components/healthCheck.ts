@@ -12,6 +12,7 @@ import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
 import { Primitive } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
+import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
@@ -38,8 +39,8 @@ export interface CheckedStack {
   readonly listeningPorts: pulumi.Input<number[]>;
   readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
   readonly floatingIp: FloatingIp;
-  /** The resource before which nothing may be installed. */
-  readonly after: pulumi.Resource | undefined;
+  /** The resources before which nothing may be installed. */
+  readonly after: pulumi.Resource[] | undefined;
 }
 
 const smtpPort = 25;
@@ -88,14 +89,6 @@ export function validateHealthCheck(name: string, given: unknown): void {
         new pulumi.RunError(`${name}: healthCheck.${field} is ${JSON.stringify(value)}, but must be ${expected}.`),
       );
   }
-}
-
-/**
- * Derives a value from an id, synchronously if the id is a plain string. The other resources of the program can wait
- * only for ids that are known when they are constructed, so a plain id must not become an Output.
- */
-function deriveFromId<Value>(id: pulumi.Input<string>, derive: (id: string) => Value): Value | pulumi.Output<Value> {
-  return typeof id === "string" ? derive(id) : pulumi.output(id).apply(derive);
 }
 
 /**

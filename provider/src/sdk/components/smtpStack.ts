@@ -56,10 +56,12 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   requires?: (string | RequiredServiceArgs)[] | undefined;
   /**
-   * Shared storage for Postfix's queue, so that the queue moves with Postfix. It is mounted before everything else in
-   * the group starts. It needs fencing and cold standby, and installs systemd units on every node. Adding, changing or
-   * removing it restarts the stack. Default: each node has a queue of its own.
+   * Shared storage or a replicated disk for Postfix's queue, so that the queue moves with Postfix. It is mounted before
+   * everything else in the group starts. It needs fencing and cold standby, and installs systemd units on every node.
+   * Adding, changing or removing it restarts the stack. Default: each node has a queue of its own.
    *
+   * @example
+   * spool: { replicate: "/dev/vdb" }
    * @example
    * spool: { device: "198.51.100.5:/export/mail-spool", fstype: "nfs4", options: "hard,noatime" }
    */
@@ -245,7 +247,7 @@ export class SmtpStack extends pulumi.ComponentResource {
 
     const requiredUnits = requiredEntries.map(({ unit }) => unit);
     const spool = args.spool && declareSpool(name, args.spool, args, { connection, ids, requiredUnits }, this);
-    const afterSpool = spool ? { ...parent, dependsOn: spool.mount } : parent;
+    const afterSpool = spool ? { ...parent, dependsOn: spool.checked } : parent;
     const spoolFiles = spool ? [spool.files] : [];
     this.floatingIp = new FloatingIp(
       `${name}_ip`,
@@ -290,7 +292,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       );
     const checkedStack = {
       ...{ connection, ids, listeningPorts, timeouts: args.timeouts },
-      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp, after: spool?.mount },
+      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp, after: spool?.checked },
     };
     const dependsOn = [
       ...spoolFiles,
@@ -336,7 +338,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         survives: args.survives,
         strandedMail,
       },
-      parent,
+      spool ? { ...parent, dependsOn: spool.constraints } : parent,
     );
 
     this.ip = this.floatingIp.ip;

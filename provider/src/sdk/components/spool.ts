@@ -7,18 +7,31 @@ import type { ConnectionArgs } from "../connection";
 import { Primitive } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
 import { withoutStackTrace } from "./errorWithoutStack";
+import { declareReplication, replicatedMount } from "./replicatedSpool";
 import type { SmtpStackArgs } from "./smtpStack";
 
-/** Storage that every node can mount, for Postfix's queue. */
+/** The storage for Postfix's queue: either `device` and `fstype`, or `replicate`. */
 export interface SpoolArgs {
   /**
-   * What is mounted: an NFS export such as "198.51.100.5:/export/spool", or a shared block device that has a file
-   * system. It is never formatted or erased.
+   * Storage that every node can mount: an NFS export such as "198.51.100.5:/export/spool", or a shared block device
+   * that has a file system. It is never formatted or erased. Required unless `replicate` is set.
    */
-  device: pulumi.Input<string>;
-  /** The type of the file system, such as "nfs4" or "ext4". */
-  fstype: pulumi.Input<string>;
-  /** The options of the mount, such as "hard,noatime". Default: none. */
+  device?: pulumi.Input<string> | undefined;
+  /** With `device`, and then required: the type of its file system, such as "nfs4" or "ext4". */
+  fstype?: pulumi.Input<string> | undefined;
+  /**
+   * Instead of `device`: a disk that two nodes have at this path, such as "/dev/vdb". DRBD keeps the queue on both. A
+   * blank disk is formatted, and any other is refused unless it is a replica of this spool. Default: none.
+   */
+  replicate?: pulumi.Input<string> | undefined;
+  /**
+   * With `replicate`: the names of the two nodes that have the disk. Postfix runs only on these. Default: the nodes of
+   * the cluster, which must then be two.
+   */
+  nodes?: pulumi.Input<pulumi.Input<string>[]> | undefined;
+  /** With `replicate`: the TCP port of the replication, which each spool needs for itself. Default 7788. */
+  port?: pulumi.Input<number> | undefined;
+  /** The options of the mount, such as "hard,noatime". Default: none, and "noatime" with `replicate`. */
   options?: pulumi.Input<string | undefined>;
   /**
    * Postfix's `queue_directory`, which the preview compares with that of each node. Default: /var/spool/postfix, and
@@ -30,6 +43,9 @@ export interface SpoolArgs {
 export const spoolFields: readonly string[] = [
   "device",
   "fstype",
+  "replicate",
+  "nodes",
+  "port",
   "options",
   "directory",
 ] satisfies (keyof SpoolArgs)[];
@@ -48,13 +64,22 @@ export function validateSpool(name: string, given: unknown, standby: unknown): v
   if (typeof given !== "object" || given === null || Array.isArray(given) || isPending(given))
     throw refusal(
       name,
-      ` must be a plain object with "device" and "fstype", or be left out. Its fields may be Outputs`,
+      ` must be a plain object with "device" and "fstype" or with "replicate", or be left out. Its fields may be Outputs`,
     );
   const unknown = Object.keys(given).find((field) => !spoolFields.includes(field));
   if (unknown !== undefined) throw refusal(name, ` has no field ${unknown}. Its fields are ${spoolFields.join(", ")}`);
-  for (const field of spoolFields) {
-    const value = (given as Record<string, unknown>)[field];
-    if (isPending(value) || (value === undefined && !["device", "fstype"].includes(field))) continue;
+  const values = given as Record<string, unknown>;
+  const isGiven = (field: string): boolean => values[field] !== undefined && !isPending(values[field]);
+  const misplaced = (values.replicate === undefined ? ["nodes", "port"] : []).find(isGiven);
+  if (misplaced !== undefined) throw refusal(name, `.${misplaced} is only for a spool with "replicate"`);
+  const excess = (isGiven("replicate") ? ["device", "fstype"] : []).find(isGiven);
+  if (excess !== undefined)
+    throw refusal(name, `.${excess} cannot be set with "replicate", which makes its own device and file system`);
+  const required = values.replicate === undefined ? ["device", "fstype"] : [];
+  // The ReplicatedDisk validates the other fields.
+  for (const field of ["device", "fstype", "replicate", "options", "directory"]) {
+    const value = values[field];
+    if (isPending(value) || (value === undefined && !required.includes(field))) continue;
     if (typeof value !== "string" || value === "") throw refusal(name, `.${field} must be a text that is not empty`);
     // The directory becomes a part of unit files, in which other characters have a meaning.
     if (field === "directory" && !/^(\/\w[\w.@+-]*)+\/?$/.test(value))
@@ -78,8 +103,12 @@ export interface SpooledStack {
 }
 
 export interface DeclaredSpool {
-  /** The first member of the group. Its checks can refuse the spool, so every other part of the stack depends on it. */
+  /** The first member of the group. */
   readonly mount: Primitive;
+  /** The resources whose checks can refuse the spool. Every other part of the stack depends on them. */
+  readonly checked: pulumi.Resource[];
+  /** The constraints that tie the mount to a replicated disk. They must exist for as long as the group does. */
+  readonly constraints: pulumi.Resource[];
   /** The files that the nodes need before a service starts on the spool. */
   readonly files: SynchronizedFiles;
 }
@@ -93,6 +122,7 @@ export function declareSpool(
 ): DeclaredSpool {
   const { adopt, rollback, maxDisruption, strandedMail, unit = "postfix" } = args;
   const place = resolvePlace(name, unit, spool.directory);
+  const isReplicated = spool.replicate !== undefined && spool.device === undefined;
   const options = pulumi
     .all([pulumi.output(spool), args.standby, place, pulumi.output(args.postfix?.main).apply(declaredQueueDirectory)])
     .apply(([resolved, standby, { directory }, declared]) => {
@@ -102,8 +132,22 @@ export function declareSpool(
           name,
           ` is mounted at ${directory}, but postfix.main sets another queue_directory. Give spool.directory and queue_directory the same value`,
         );
-      const { device, fstype, options: mountOptions } = resolved;
-      return { device, directory, fstype, ...(mountOptions !== undefined && { options: mountOptions }) };
+      const hasNodes = (one: { nodes?: unknown }): boolean => one.nodes !== undefined;
+      if (
+        isReplicated !== (resolved.replicate !== undefined) ||
+        (isReplicated && hasNodes(spool) !== hasNodes(resolved))
+      )
+        throw refusal(
+          name,
+          `: whether "replicate" and "nodes" are set decides which resources the stack has, so it must not depend on an Output`,
+        );
+      const { device, fstype, options: mountOptions } = isReplicated ? replicatedMount(resolved) : resolved;
+      return {
+        device: device!,
+        directory,
+        fstype: fstype!,
+        ...(mountOptions !== undefined && { options: mountOptions }),
+      };
     });
   const mount = new Primitive<string>(
     `${name}_spool`,
@@ -118,6 +162,10 @@ export function declareSpool(
     },
     { parent },
   );
+  const replication = isReplicated
+    ? declareReplication(name, spool, { connection, adopt, id: ids.spool, mount }, parent)
+    : undefined;
+  const checked = [mount, ...(replication ? [replication.disk] : [])];
   const nodeFiles = pulumi
     .all([ids.spool, place])
     .apply(([id, { instance, directory }]) => spoolNodeFiles(id, instance, directory, requiredUnits));
@@ -132,9 +180,9 @@ export function declareSpool(
       service: ids.service,
       removeOnDelete: true,
     },
-    { parent, dependsOn: mount },
+    { parent, dependsOn: checked },
   );
-  return { mount, files };
+  return { mount, checked, constraints: replication?.constraints ?? [], files };
 }
 
 /** Returns the stack's Postfix instance and the directory of its queue. The Output fails if the unit is not Postfix's. */

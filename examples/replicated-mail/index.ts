@@ -1,0 +1,25 @@
+import * as pulumi from "@pulumi/pulumi";
+import * as pacemaker from "pulumi-pacemaker";
+
+const config = new pulumi.Config();
+
+// The two nodes come from `pacemaker:connection`. The third machine has the same login.
+const login = new pulumi.Config("pacemaker").requireSecretObject<pacemaker.Connection>("connection");
+
+const cluster = new pacemaker.Cluster("mail", {
+  trustOnFirstUse: true,
+  packages: ["postfix", "drbd-utils"],
+  quorumDevice: { connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey } },
+  watchdog: {},
+});
+
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection: cluster.connection,
+  ip: config.require("ip"),
+  cidrNetmask: config.requireNumber("cidrNetmask"),
+  healthCheck: {},
+  spool: { replicate: config.require("disk") },
+});
+
+export const activeNode = smtp.activeNode;
+export const endpoint = smtp.endpoint;

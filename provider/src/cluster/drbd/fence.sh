@@ -1,0 +1,77 @@
+#!/bin/sh
+# fence.sh fence|unfence NODE PEER: DRBD's handler that keeps Pacemaker from promoting a replica that is out of date.
+#   fence    DRBD has lost its peer, and holds back all writes until this has banned every other node from the promotion.
+#   unfence  removes that ban if both replicas are up to date.
+# See docs/decisions/0019-a-fence-handler-for-drbd.md.
+set -u
+export PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" LC_ALL=C
+action=$1 node=$2 peer=$3
+id=drbd-fence-by-handler-$DRBD_RESOURCE
+
+# The exit codes of a fence handler.
+failed=1 peer_is_outdated=4 not_up_to_date=5
+
+has_state() {
+  grep -q "^ *$DRBD_MINOR: .*$1" /proc/drbd
+}
+
+is_in_step() {
+  has_state 'cs:Connected .*ds:UpToDate/UpToDate'
+}
+
+# Succeeds if the peer cannot be promoted without seeing this node's CIB: it answers, or is known to be off.
+peer_is_accounted_for() {
+  status=$(crm_mon --output-as=xml --exclude=all --include=summary,nodes) || return
+  case $status in *'with_quorum="true"'*) ;; *) return 1 ;; esac
+  case $(printf '%s\n' "$status" | grep -F "<node name=\"$peer\" ") in
+  *' unclean="true"'* | *' pending="true"'*) return 1 ;;
+  *' online="true"'*) timeout 20 crmadmin --status "$peer" >/dev/null ;;
+  esac
+}
+
+# has_ban [CONDITION]
+has_ban() {
+  cibadmin --query --xpath "//rsc_location[@id='$id']${1:-}" >/dev/null 2>&1
+}
+
+place_ban() {
+  clone=$(cibadmin --query --no-children --xpath \
+    "//resources/*[primitive/instance_attributes/nvpair[@name='drbd_resource' and @value='$DRBD_RESOURCE']]" |
+    sed -n 's/.* id="\([^"]*\)".*/\1/p')
+  [ -n "$clone" ] || return
+  # Older schemas of the CIB have only the second name of the role.
+  for role in Promoted Master; do
+    has_ban || cibadmin --create --scope constraints --xml-text "<rsc_location id=\"$id\" rsc=\"$clone\">
+      <rule id=\"$id-rule\" role=\"$role\" score=\"-INFINITY\">
+      <expression id=\"$id-expression\" attribute=\"#uname\" operation=\"ne\" value=\"$node\"/></rule></rsc_location>"
+  done
+  has_ban "[rule/expression/@value='$node']"
+}
+
+lift_ban() {
+  if has_ban && is_in_step; then
+    cibadmin --delete --xml-text "<rsc_location id=\"$id\"/>" && logger -t "$id" "Both replicas are up to date again."
+  fi
+}
+
+exec 9>"/run/$id.lock"
+if [ "$action" = unfence ]; then
+  # A fence handler that holds the lock lifts its own ban if the peer has returned.
+  if flock --nonblock 9; then lift_ban; fi
+  exit 0
+fi
+
+flock 9
+has_state 'ds:UpToDate/' || exit $not_up_to_date
+# The peer is checked again after the ban, because the network may have split in between.
+until peer_is_accounted_for && place_ban && peer_is_accounted_for; do
+  # Only the writes of a promoted replica wait. A promotion fails, and a peer that has returned needs no ban.
+  if ! has_state 'ro:Primary/Unknown'; then
+    lift_ban
+    exit $failed
+  fi
+  sleep 2
+done
+logger -t "$id" "Only $node can be promoted until the replica on $peer is up to date again."
+lift_ban
+exit $peer_is_outdated

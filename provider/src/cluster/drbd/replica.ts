@@ -1,0 +1,32 @@
+/** Runs the actions of replica.sh on a node, as root. */
+import { readNodeScript } from "../../common/nodeScripts";
+import type { DiskSpec } from "../../model/drbd/config";
+import { parseReplicaFacts, type ReplicaFacts } from "../../model/drbd/facts";
+import { outputOf } from "../machines/scripts";
+import { parseToolOutput, type ClusterNode } from "../nodes/nodeSet";
+
+/** Long enough to write the metadata and the file system of a large disk. */
+const actionTimeoutSeconds = 600;
+
+export function fenceHandlerText(): string {
+  return `# Installed by pulumi-pacemaker. Do not edit.\n${readNodeScript(__dirname, "fence.sh")}`;
+}
+
+export async function runReplicaAction(
+  { host }: Pick<ClusterNode, "host">,
+  { name, port, disk }: DiskSpec,
+  [action, ...args]: readonly [string, ...string[]],
+  stdin = "",
+): Promise<string> {
+  const reads = action === "inspect";
+  const result = await host.exec(
+    ["/bin/sh", "-c", readNodeScript(__dirname, "replica.sh"), "sh", action, name, String(port), disk, ...args],
+    { rights: "root", reads, stdin, timeoutSeconds: reads ? 30 : actionTimeoutSeconds },
+  );
+  return outputOf(host, `${action} ${name}`, result);
+}
+
+export async function inspectReplica(member: ClusterNode, spec: DiskSpec): Promise<ReplicaFacts> {
+  const output = await runReplicaAction(member, spec, ["inspect"]);
+  return parseToolOutput(member, "the check of the disk", output, parseReplicaFacts);
+}
