@@ -1,9 +1,12 @@
 /** The loop beneath every wait for the cluster or a node. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { TimeoutScale } from "./timeoutFactor";
 
 export interface PollOptions {
   /** The pause before the next round. A function gets the number of pauses so far. */
   readonly intervalMs: number | ((pauses: number) => number);
+  /** The connection whose nodes each round queries. If its `timeoutFactor` is above 1, the pauses grow with the rounds. */
+  readonly nodes?: TimeoutScale;
   /** Ends the current pause early. The caller decides in the next round whether to stop. */
   readonly signal?: AbortSignal | undefined;
   /** Replaces the plain sleep, for a pause that an event can end early. */
@@ -21,9 +24,13 @@ export interface PollRound {
 
 const firstProgressMs = 10_000;
 
+/** On slow nodes, a pause is at most this many times as long as the round before it, and has this limit. */
+const slowNodeRest = { ratio: 2, maxMs: 15_000 };
+
 /** Yields at once, and then after each pause. It never ends: the caller returns, or throws at its time limit. */
 export async function* poll({
   intervalMs,
+  nodes: { timeoutFactor = 1 } = {},
   signal,
   pause = (milliseconds) => sleep(milliseconds, undefined, { signal }).catch(() => undefined),
 }: PollOptions): AsyncGenerator<PollRound, never> {
@@ -40,8 +47,12 @@ export async function* poll({
     },
   };
   for (let pauses = 0; ; pauses += 1) {
+    const roundStartedAt = Date.now();
     yield round;
-    await pause(typeof intervalMs === "number" ? intervalMs : intervalMs(pauses));
+    // Queries without a rest would take the processor of a slow node from the start that they wait for.
+    const restMs = (Date.now() - roundStartedAt) * Math.min(slowNodeRest.ratio, timeoutFactor - 1);
+    const usualMs = typeof intervalMs === "number" ? intervalMs : intervalMs(pauses);
+    await pause(Math.max(usualMs, Math.min(slowNodeRest.maxMs, restMs)));
   }
 }
 

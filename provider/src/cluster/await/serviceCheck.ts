@@ -50,7 +50,7 @@ export async function checkPorts(
 ): Promise<void> {
   if (ports.length === 0) return;
   const limitSeconds = scaleLimit(session.connection, listenTimeoutSeconds);
-  for await (const round of poll({ intervalMs: 100 })) {
+  for await (const round of poll({ intervalMs: 100, nodes: session.connection })) {
     const network = await readNetworkState(session, node, resource);
     const closed = network && describeClosedPorts(network.socketTables, ports, addresses);
     if (closed === undefined) return;

@@ -80,7 +80,7 @@ export async function waitFor<Result>(session: ClusterSession, wait: WaitOptions
   const intervalMs = (pauses: number): number => Math.min(maxPollIntervalMs, minPollIntervalMs * 1.3 ** pauses);
   let idleSince: number | undefined;
   let lastBusyAt = Date.now();
-  for await (const round of poll({ intervalMs })) {
+  for await (const round of poll({ intervalMs, nodes: session.connection })) {
     const status = await readStatusWithRetry(session);
     const readPlans = () => observeScheduledActions(session, status);
     const result = await checkReached(wait, status, readPlans);

@@ -79,7 +79,7 @@ export async function undoChange(
 export async function waitForMembership({ survey: { spec, session }, members }: LiveCluster): Promise<void> {
   const [first] = members.values();
   const limitSeconds = scaleLimit(session.connection, onlineTimeoutSeconds);
-  for await (const round of poll({ intervalMs: 200 })) {
+  for await (const round of poll({ intervalMs: 200, nodes: session.connection })) {
     const output = await runAction(first!, ["membership"]);
     const count = Number(/^Nodes:\s+(\d+)/m.exec(output)?.[1] ?? 0);
     const isQuorate = /^Quorate:\s+Yes/m.test(output);
@@ -104,7 +104,7 @@ export async function waitUntilOnline(
   const [node = ""] = names;
   const awaited = `${names.join(", ")} to be online with quorum`;
   const limitSeconds = scaleLimit(survey.session.connection, onlineTimeoutSeconds);
-  for await (const round of poll({ intervalMs: 200 })) {
+  for await (const round of poll({ intervalMs: 200, nodes: survey.session.connection })) {
     const status = await readPartitionStatus({ host: members.get(node)!.host, node }).catch((error: unknown) => {
       // Pacemaker's tools fail in various ways while its daemons start.
       const isStarting = error instanceof PacemakerError && ["quorum", "cluster"].includes(error.kind);

@@ -142,7 +142,7 @@ async function waitUntilSettled(
 ): Promise<void> {
   const session = liveSession(cluster);
   const limitSeconds = scaleLimit(session.connection, settleTimeoutSeconds);
-  for await (const round of poll({ intervalMs: 250 })) {
+  for await (const round of poll({ intervalMs: 250, nodes: session.connection })) {
     const isIdle = await isDcIdle(session, (await observe(session)).status);
     const obstacles = isIdle ? await findObstacles(await observe(session)) : ["the DC is busy"];
     if (obstacles.length === 0) return;

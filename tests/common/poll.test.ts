@@ -1,0 +1,22 @@
+/** The pauses of a wait, on a clock that the test moves. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { poll } from "../../provider/src/common/poll";
+
+test("a wait rests between its queries only on slow nodes", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"] });
+  const pauseAfter = async (roundMs: number, timeoutFactor?: number) => {
+    const pauses: number[] = [];
+    const pause = (milliseconds: number) => Promise.resolve(void pauses.push(milliseconds));
+    const rounds = poll({ intervalMs: 100, nodes: { timeoutFactor }, pause });
+    await rounds.next();
+    t.mock.timers.tick(roundMs);
+    await rounds.next();
+    return pauses[0];
+  };
+  assert.equal(await pauseAfter(3000), 100);
+  assert.equal(await pauseAfter(3000, 1.5), 1500);
+  assert.equal(await pauseAfter(3000, 30), 6000);
+  assert.equal(await pauseAfter(10, 30), 100);
+  assert.equal(await pauseAfter(60_000, 30), 15_000);
+});
