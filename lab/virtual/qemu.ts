@@ -17,6 +17,8 @@ const kernelOptions: readonly string[] = [
   ...["root=/dev/vda", "rw", "net.ifnames=0", "console=ttyS0", "loglevel=5"],
   // These save time on an emulated processor.
   ...["mitigations=off", "init_on_alloc=0", "cryptomgr.notests", "systemd.show_status=error"],
+  // With the same addresses in each process, QEMU reuses the code that it has translated.
+  "norandmaps",
   // The machine has no such drives, and the base lacks the SCSI modules that the ATA drivers need.
   "modprobe.blacklist=ata_piix,ata_generic,floppy",
   // On a busy host the kernel's test of its timer can fail, and the kernel would panic.
