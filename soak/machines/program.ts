@@ -6,12 +6,13 @@ export type Fencing = "watchdog" | "none";
 
 export const spoolDisk = "/dev/vdb";
 
-/** The machines are emulated, and far slower than the limits of the provider and of corosync expect. */
+/** The machines are emulated, and far slower than the limits of the provider, corosync and Pacemaker expect. */
 export const timeoutFactor = 10;
 const tokenMs = 10_000;
+const slowStack = `healthCheck: { interval: "30s", timeout: "30s" }, timeouts: { start: "300s", stop: "300s" }`;
 
 export function sourceOf(fencing: Fencing, hasSpool: boolean): string {
-  const inputs = `healthCheck: {}${hasSpool ? `, spool: { replicate: "${spoolDisk}" }` : ""}`;
+  const inputs = `${slowStack}${hasSpool ? `, spool: { replicate: "${spoolDisk}" }` : ""}`;
   const smtp = `new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask, ${inputs} });`;
   return `
 const login = { privateKey: connection.privateKey, timeoutFactor: ${timeoutFactor} };

@@ -144,7 +144,9 @@ async function replaceDisk(scene: Scene): Promise<void> {
 }
 
 async function readFileSystemIds({ lab }: Scene): Promise<string> {
-  const argv = ["blkid", "--probe", "--match-types", "ext4", "--match-tag", "UUID", "--output", "value", spoolDisk];
+  // DRBD writes past the cache of the disk.
+  const probe = `blkid --probe --match-types ext4 --match-tag UUID --output value ${spoolDisk}`;
+  const argv = ["sh", "-c", `blockdev --flushbufs ${spoolDisk} && ${probe}`];
   return (await Promise.all(clusterNodes.map((node) => query(lab, node, argv)))).join("");
 }
 

@@ -34,7 +34,7 @@ function setting(first = disks.blank, second = disks.blank) {
 test("the preview says that it formats, and changes nothing", async () => {
   const { nodes, inputs } = setting();
   assert.deepEqual((await handlers.check({}, inputs)).failures, []);
-  assert.match(stderr.text(), /will format \/dev\/vdb on n1\.[^]*will format \/dev\/vdb on n2\./);
+  assert.match(stderr.text, /will format \/dev\/vdb on n1\.[^]*will format \/dev\/vdb on n2\./);
   assert.deepEqual(
     nodes.flatMap(({ actions }) => actions),
     [],

@@ -118,7 +118,8 @@ connect)
 format)
   drbdadm new-current-uuid --clear-bitmap "$name/0"
   drbdadm primary "$name"
-  mkfs.ext4 -q -F "/dev/drbd$minor"
+  # DRBD would turn a discard into writing zeros to the whole disk.
+  mkfs.ext4 -q -F -E nodiscard "/dev/drbd$minor"
   # udev opens the device after a write, and an open device cannot be demoted.
   udevadm settle || true
   drbdadm secondary "$name"
