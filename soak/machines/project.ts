@@ -10,7 +10,7 @@ import { succeeded } from "../../tests/cluster/harness/pulumi";
 /** The stack on which `Project` operates. */
 const stack = "test";
 
-const upSeconds = 1800;
+const upSeconds = 2700;
 
 /** Creates the project or opens it again. Its program sees the provider as it is built now. */
 export async function openProject(lab: Lab, say: Log): Promise<Project> {

@@ -74,6 +74,10 @@ describe("a new spool", () => {
       ({ cluster }) => cluster.edit("property set stonith-enabled=false"),
       /needs fencing, but the cluster has stonith-enabled=false.*"dependsOn"/,
     ],
+    "while Postfix runs on every node": [
+      ({ cluster }) => cluster.edit("resource create smtp systemd:postfix", "resource clone smtp"),
+      /smtp runs Postfix on every node, but only one node can have the spool/,
+    ],
     "if the user postfix has different ids": [
       ({ nodes }) => (nodes[1]!.uid = 104),
       /different ids.*node-01 has user postfix 103.*node-02 has user postfix 104/,
@@ -173,6 +177,27 @@ describe("a running spool", () => {
     assert.match(stderr.text, /leaves mail on the present device/);
     for (const node of nodes) Object.assign(node, { spoolMail: 0, ownMail: 1 });
     assert.equal(await refusalOf(primitive, moved, spool), "");
+  });
+
+  test("does not change to DRBD in one run, even if it may leave its mail", async () => {
+    const { cluster, spool } = deployed();
+    const replicated = { ...spool, options: { ...options, device: "/dev/drbd7788" }, strandedMail: "leave" };
+    const expected = /cannot change from \/dev\/shared to \/dev\/drbd7788 in one run/;
+    assert.match(await refusalOf(primitive, replicated, spool), expected);
+    await assert.rejects(primitive.update("spool", spool, replicated), expected);
+    assert.deepEqual(cluster.commits, []);
+  });
+
+  test("keeps its group from changing to hot standby in the run that removes it", async () => {
+    const { cluster, group } = deployed();
+    cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.25", "resource group add mail vip");
+    const cold = { ...group, members: ["spool", "smtp", "vip"] };
+    const hot = { ...group, members: ["vip", "smtp"], standby: "hot", strandedMail: "leave" };
+    await assert.rejects(
+      resourceGroup.update("mail", cold, hot),
+      /cannot change to hot standby while it runs on the spool/,
+    );
+    assert.deepEqual(cluster.commits, []);
   });
 
   test("gets other mount options although it has mail", async () => {
