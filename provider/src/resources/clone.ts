@@ -9,7 +9,8 @@ import { holdDependents } from "../marks/operations/holdDependents";
 import { warnAboutLostReferences } from "../operations/references";
 import { withStoppedResourcesInError, stopResources } from "../operations/stop";
 import { waitForDependentDeletes } from "../operations/deleteOrder";
-import { waitForClone, findCloneInstances } from "../cluster/await/clone";
+import { waitForClone, findCloneInstances, findMisconfiguredProbes } from "../cluster/await/clone";
+import { cleanUpResource } from "../cluster/cleanUp";
 import { waitForStart } from "../cluster/await/start";
 import { previewChange } from "../preview/changePreview";
 import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
@@ -96,10 +97,13 @@ export const clone = define<CloneState>()({
     // time. Neither transaction would then have seen the other and started the content.
     await transact(session, `start the resources waiting for ${resourceId}`, plan);
     session.journal.startBlockers.recordWritten(resourceId);
-    const { cib } = await observeRecent(session);
+    const { cib, status: statusAfter } = await observeRecent(session);
     await reclaimContainer(session, cib.clones.get(resourceId));
     const content = clonedPrimitives(cib, resource);
     await cleanUpFailures(session, status, content);
+    // This saves the wait from running into the probes that have failed without the clone.
+    if (!before.clones.has(resourceId))
+      for (const id of findMisconfiguredProbes(statusAfter, content)) await cleanUpResource(session, id);
     // Only an update retries failed instances. Adopting a clone leaves them as they are.
     if (previous) await cleanUpFailedInstances(session, status, content);
     await cleanUpBlocked(session, status, content);

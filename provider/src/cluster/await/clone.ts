@@ -4,13 +4,14 @@ import { clonedPrimitives } from "../../model/cib";
 import { isDisabled } from "../../marks/staged";
 import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { observeRecent } from "../cibReader";
+import { cleanUpResource } from "../cleanUp";
 import { collectEvidence } from "../../diagnosis/collectEvidence";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
 import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
 import { newStartFailures } from "./startFailures";
 import { startTimeoutSeconds } from "./start";
-import { waitFor } from "./wait";
+import { waitFor, type WaitOptions } from "./wait";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatDiagnostics } from "../../diagnosis/diagnostic";
 
@@ -75,7 +76,7 @@ export async function waitForClone(
   }
   const explain = async (current: ClusterStatus) =>
     diagnoseNotStarted(current, cib, primitiveIds, await collectEvidence(session));
-  const started = await waitFor(session, {
+  const started = await waitAfterEarlyProbes(session, {
     description: `${id} to start`,
     resources: primitiveIds,
     timeoutSeconds: startTimeoutSeconds(session.connection, cib, primitiveIds),
@@ -115,4 +116,36 @@ export async function waitForClone(
         `Fix the cause and run this again; the next run cleans up the recorded failures.`,
     );
   return instances;
+}
+
+/** OCF_ERR_CONFIGURED, after which Pacemaker starts the resource nowhere. */
+const exitNotConfigured = 6;
+
+/**
+ * Returns the primitives whose probe has reported that they are not configured. Pacemaker probes a new primitive before
+ * its clone exists, with this result if the agent needs the clone's attributes, as DRBD's does.
+ */
+export function findMisconfiguredProbes({ failures }: ClusterStatus, primitiveIds: readonly string[]): string[] {
+  return primitiveIds.filter((id) =>
+    failures.some(
+      ({ resource, operationKey, exitCode }) =>
+        resource === id && operationKey.endsWith("_monitor_0") && exitCode === exitNotConfigured,
+    ),
+  );
+}
+
+/** The result of a probe from before the clone may arrive after it. If the wait fails, such probes are repeated once. */
+async function waitAfterEarlyProbes<Result>(session: ClusterSession, wait: WaitOptions<Result>): Promise<Result> {
+  let misconfigured: readonly string[] = [];
+  const reached = (status: ClusterStatus): Result | undefined => {
+    misconfigured = findMisconfiguredProbes(status, wait.resources);
+    return wait.reached(status);
+  };
+  try {
+    return await waitFor(session, { ...wait, reached });
+  } catch (error) {
+    if (!(error instanceof PacemakerError) || error.kind !== "cluster" || misconfigured.length === 0) throw error;
+    for (const id of misconfigured) await cleanUpResource(session, id);
+    return waitFor(session, wait);
+  }
 }

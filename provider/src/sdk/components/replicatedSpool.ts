@@ -61,8 +61,6 @@ export function declareReplication(
         adjust_master_score: "0 0 1000 10000",
         unfence_if_all_uptodate: true,
       },
-      // Pacemaker probes the primitive before its clone exists, and the agent fails without this attribute.
-      meta: { "clone-max": 2 },
       operations: {
         monitor: [
           { role: "Promoted", interval: "15s", timeout: "60s" },
