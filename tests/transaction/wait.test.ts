@@ -157,6 +157,29 @@ describe("waiting", { concurrency: true }, () => {
     assert.deepEqual(found.nodes, rest);
   });
 
+  test("repeats a probe that has failed without the clone, and fails if that does not help", async () => {
+    const withFailedProbe = (isCured: boolean) => {
+      const fake = new FakeCluster();
+      fake.edit("resource create c ocf:linbit:drbd", "resource clone c");
+      const cleanups = () => fake.log.filter((line) => line.includes("--cleanup")).length;
+      const failure = `<failure op_key="c_monitor_0" node="node-01" task="monitor" exitcode="6" status="complete"/>`;
+      for (const node of fake.nodes)
+        node.answer = async (argv, options) => {
+          if (!/crm_(mon|simulate)$/.test(argv[0]!) || (isCured && cleanups() > 0)) return undefined;
+          const real = await fake.run(node, argv, options);
+          const stdout = real.stdout
+            .replaceAll('role="Started"', 'role="Stopped"')
+            .replace("<failures>", `$&${failure}`);
+          return { ...real, stdout };
+        };
+      return { waited: waitForClone(handle(fake), "c-clone"), cleanups };
+    };
+    const [cured, broken] = [withFailedProbe(true), withFailedProbe(false)];
+    await assert.rejects(broken.waited, /the cluster has stopped trying/);
+    assert.equal((await cured.waited).nodes.length, 3);
+    assert.deepEqual([cured.cleanups(), broken.cleanups()], [1, 1]);
+  });
+
   test("does not time out for a running resource whose first monitor stays pending for minutes", async () => {
     const fake = withPending("Monitoring");
     fake.idle = false;
