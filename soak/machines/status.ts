@@ -15,7 +15,8 @@ const command = join(__dirname, "../../bin/pulumi-pacemaker.js");
 /** @param nodes the nodes that are switched on */
 export async function readStatus(lab: Lab, nodes: readonly string[]): Promise<SpoolStatus> {
   const hosts = lab.nodes.filter(({ name }) => nodes.includes(name)).map(({ address }) => address);
-  const stdin = JSON.stringify({ ...labConnection(lab), hosts, timeoutFactor });
+  const hostKeys = Object.fromEntries(hosts.map((host) => [host, lab.hostKeys[host]]));
+  const stdin = JSON.stringify({ ...labConnection(lab), hosts, hostKeys, timeoutFactor });
   const argv = [process.execPath, command, "status", "--json", "--connection", "-"];
   return JSON.parse(await run(inNamespace(lab.namespace, argv), { stdin, timeoutMs: 600_000 })) as SpoolStatus;
 }

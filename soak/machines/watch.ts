@@ -42,7 +42,7 @@ export class Watch {
     const greeter = (): string | undefined =>
       nodes.find((node) => prober.answers.some(({ ok, banner }) => ok && banner.includes(node)));
     try {
-      const look = (): string | undefined => (greeter() ? undefined : (prober.answers.at(-1)?.banner ?? "no answer"));
+      const look = (): string | undefined => (greeter() ? undefined : "no greeting yet");
       await this.until(`a greeting from ${nodes.join(" or ")}`, look, 500);
     } finally {
       await prober.stop();
