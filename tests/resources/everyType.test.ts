@@ -12,6 +12,8 @@ const exportedTypes = Object.entries(pacemaker)
   .map(([name]) => name)
   // It needs machines without a cluster. tests/cluster/formation/life.test.ts covers it in `npm test`.
   .filter((name) => name !== "Cluster")
+  // It needs DRBD in the kernel, which a container lacks. `npm run soak -- machines` covers it.
+  .filter((name) => name !== "ReplicatedDisk")
   .sort();
 
 test("the shared program declares every exported resource type", async () => {
