@@ -35,10 +35,16 @@ async function prepareMachines({ lab }: Scene): Promise<void> {
   }
 }
 
-/** Waits until the cluster is complete, and returns the active node. */
-async function settled({ watch }: Scene, fencing: Fencing = "watchdog", hasSpool = true): Promise<string> {
+/** Waits until the cluster is complete, and greets. */
+async function settled({ watch }: Scene, fencing: Fencing = "watchdog", hasSpool = true): Promise<void> {
   await watch.wholeCluster(fencing);
   if (hasSpool) await watch.replicasInStep();
+  await watch.greeting();
+}
+
+/** Waits until the other node could take over, which it cannot yet if kept machines have just been switched on. */
+async function findActiveNode({ watch }: Scene): Promise<string> {
+  await watch.replicasInStep();
   return watch.greeting();
 }
 
@@ -82,7 +88,7 @@ async function checkLoneReplica({ lab, say }: Scene, node: string, accepted: rea
 
 async function cutPower(scene: Scene): Promise<void> {
   const { lab, watch, say } = scene;
-  const active = await settled(scene);
+  const active = await findActiveNode(scene);
   const other = otherNode(active);
   const accepted = await queueMessages(scene, 100);
   say(`  switching ${active} off`);
@@ -105,7 +111,7 @@ async function bringBack(scene: Scene): Promise<void> {
 
 async function cutNetwork(scene: Scene): Promise<void> {
   const { lab, watch, say } = scene;
-  const active = await settled(scene);
+  const active = await findActiveNode(scene);
   const other = otherNode(active);
   const accepted = await queueMessages(scene, 10);
   const before = await readClock(lab, other);
@@ -125,7 +131,7 @@ async function cutNetwork(scene: Scene): Promise<void> {
 
 async function replaceDisk(scene: Scene): Promise<void> {
   const { lab, watch, say } = scene;
-  const active = await settled(scene);
+  const active = await findActiveNode(scene);
   const passive = otherNode(active);
   say(`  switching ${passive} off, and giving it a blank disk`);
   await stopNode(lab, passive);

@@ -78,7 +78,7 @@ export class Watch {
   async replicasInStep(): Promise<void> {
     const script = "grep -s ' cs:' /proc/drbd; cibadmin --query --scope constraints";
     const look = async (): Promise<string | undefined> => {
-      const output = await query(this.lab, clusterNodes[0]!, ["sh", "-c", script]);
+      const output = await query(this.lab, clusterNodes[0]!, ["sh", "-c", script]).catch(() => "");
       const { disk, peerDisk } = parseReplicaState(output) ?? {};
       if (disk !== "UpToDate" || peerDisk !== "UpToDate")
         return `the disks are ${String(disk)} and ${String(peerDisk)}`;
