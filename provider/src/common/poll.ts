@@ -24,7 +24,7 @@ export interface PollRound {
 
 const firstProgressMs = 10_000;
 
-/** On slow nodes, a pause is at most this many times as long as the round before it, and has this limit. */
+/** With a `timeoutFactor` above 1, a poll pauses for up to `ratio` times the duration of its last query, and `maxMs` at most. */
 const slowNodeRest = { ratio: 2, maxMs: 15_000 };
 
 /** Yields at once, and then after each pause. It never ends: the caller returns, or throws at its time limit. */

@@ -101,7 +101,7 @@ export const clone = define<CloneState>()({
     await reclaimContainer(session, cib.clones.get(resourceId));
     const content = clonedPrimitives(cib, resource);
     await cleanUpFailures(session, status, content);
-    // This saves the wait from running into the probes that have failed without the clone.
+    // Clean up probes that failed before the clone existed, or Pacemaker would not start it on any node.
     if (!before.clones.has(resourceId))
       for (const id of findMisconfiguredProbes(statusAfter, content)) await cleanUpResource(session, id);
     // Only an update retries failed instances. Adopting a clone leaves them as they are.

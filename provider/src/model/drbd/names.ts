@@ -4,7 +4,7 @@ export const drbdAgent = "ocf:linbit:drbd";
 
 export const defaultReplicationPort = 7788;
 
-/** The minor number of the device is its TCP port, so that one input keeps two disks apart. */
+/** Returns the path of the DRBD device. Its minor number equals the TCP port, so a unique port gives a unique device. */
 export const replicatedDevice = (port: number): string => `/dev/drbd${port}`;
 
 export const isDrbdDevice = (device: unknown): boolean => typeof device === "string" && device.startsWith("/dev/drbd");

@@ -37,7 +37,10 @@ export function runningWatchdog(survey: Survey): Watchdog | undefined {
     .sort((a, b) => a.timeoutSeconds - b.timeoutSeconds)[0];
 }
 
-/** Returns undefined if the nodes are as declared. A joining node gets the settings of the others when it joins. */
+/**
+ * Returns the change that gives the nodes the declared sbd settings, or undefined if they have them. Joining nodes are
+ * left out, because their join configures sbd.
+ */
 export function planWatchdog(survey: Survey): WatchdogChange | undefined {
   if (!managesSbd(survey)) return undefined;
   const watchdog = declaredWatchdog(survey.spec);

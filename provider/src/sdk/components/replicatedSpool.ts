@@ -43,7 +43,7 @@ export function declareReplication(
   const idWith = (suffix: string): pulumi.Input<string> => deriveFromId(id, (spool) => `${spool}${suffix}`);
   const named = (suffix: string) =>
     [`${name}_spool${suffix}`, { connection, adopt, resourceId: idWith(suffix) }] as const;
-  // The mount is created stopped. Its checks come first, so that a refused spool formats nothing.
+  // The disk depends on the Filesystem resource, whose checks can refuse the spool before any disk is formatted.
   const disk = new ReplicatedDisk(
     `${name}_spool_disk`,
     { connection, resourceId: idWith("_disk"), disk: replicate!, nodes, port },

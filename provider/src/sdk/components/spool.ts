@@ -29,7 +29,7 @@ export interface SpoolArgs {
    * the cluster, which must then be two.
    */
   nodes?: pulumi.Input<pulumi.Input<string>[]> | undefined;
-  /** With `replicate`: the TCP port of the replication, which each spool needs for itself. Default 7788. */
+  /** With `replicate`: the TCP port that DRBD uses. Each spool must have a different port. Default 7788. */
   port?: pulumi.Input<number> | undefined;
   /** The options of the mount, such as "hard,noatime". Default: none, and "noatime" with `replicate`. */
   options?: pulumi.Input<string | undefined>;
