@@ -25,7 +25,7 @@ import {
 } from "../harness";
 import { all } from "../harness/xml";
 import { ours } from "../postfix/command";
-import { sh, waitForResults } from "../postfix/stack";
+import { everywhere, sh, waitForResults } from "../postfix/stack";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {
@@ -88,6 +88,38 @@ async function assertDestroysEverything(project: Project, recording: Recording) 
   assert.deepEqual(await project.resources(), []);
 }
 
+/** @param results what the new agent has to publish */
+async function assertScriptsAreReplaced(
+  project: Project,
+  recording: Recording,
+  updates: string[],
+  results: Record<string, string>,
+) {
+  const { lab } = project;
+  const before = await activity(lab, recording);
+  const operations = await Operations.watch(lab);
+  const { steps } = succeeded(await project.up(["--refresh"]));
+  assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), updates);
+  await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
+  await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
+  await waitForResults(lab, results);
+  assert.deepEqual(await operations.words(), []);
+  assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+}
+
+/** For a hot standby with required services. */
+async function upgradeRequires(t: TestContext, recording: Recording) {
+  const lab = await freshLab(t, recording.cluster.suite);
+  await restoreCluster(t, lab, recording);
+  const project = await importStack(t, lab, recording);
+
+  await t.test("the agent is replaced, and nothing restarts", () =>
+    assertScriptsAreReplaced(project, recording, ["update smtp-smtp_check_agent"], everywhere(lab, "passed")),
+  );
+  await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
+  await t.test("destroy removes everything", () => assertDestroysEverything(project, recording));
+}
+
 /** For a program that was deployed on an existing cluster. */
 async function upgrade(t: TestContext, recording: Recording, configurationBefore: string) {
   const lab = await freshLab(t, recording.cluster.suite);
@@ -136,19 +168,8 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   });
 
   await t.test("the agent and the script of the crash report are replaced, and nothing restarts", async () => {
-    const before = await activity(lab, recording);
-    const operations = await Operations.watch(lab);
-    const { steps } = succeeded(await project.up(["--refresh"]));
-    assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), [
-      "update smtp-smtp_check_agent",
-      "update smtp_service",
-    ]);
-    await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
-    // The new agent has to publish the result again.
-    await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
-    await waitForResults(lab, { "node-01": "passed" });
-    assert.deepEqual(await operations.words(), []);
-    assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+    const updates = ["update smtp-smtp_check_agent", "update smtp_service"];
+    await assertScriptsAreReplaced(project, recording, updates, { "node-01": "passed" });
   });
 
   await t.test("after that, preview, up and refresh change nothing", async () => {
@@ -197,5 +218,7 @@ for (const recording of recordings.map(readRecording)) {
     test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) =>
       configurationBefore === undefined
         ? upgradeFormedCluster(t, recording)
-        : upgrade(t, recording, configurationBefore));
+        : recording.program.includes("requires:")
+          ? upgradeRequires(t, recording)
+          : upgrade(t, recording, configurationBefore));
 }

@@ -3,12 +3,12 @@
  * default is this checkout. It never overwrites a recording.
  *
  *     npm run lab -- up --name record --suite bookworm --stage installed --nodes 2
- *     node scripts/start.mjs tests/cluster/life/golden/record.ts record NAME [CHECKOUT]
+ *     node scripts/start.mjs tests/cluster/life/golden/record.ts record NAME [CHECKOUT [requires]]
  *     npm run lab -- down --name record
  *
  * Machines without a cluster, as above, get the program with a Cluster (format 3). A lab that is a cluster of three nodes
- * gets the program with every other resource type (format 2), and is reset before and afterwards. Add the name to
- * `recordings` in recording.ts.
+ * gets the program with every other resource type (format 2), and is reset before and afterwards. With `requires`, it
+ * gets a hot standby with required services instead (format 4). Add the name to `recordings` in recording.ts.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -61,6 +61,17 @@ new pacemaker.LocationConstraint("smtp-location", {
   connection: cluster.connection, resource: smtp.group, node: "node-01", score: 100,
 });
 exports.credentials = cluster.credentials;
+`;
+
+const withRequires = `
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection, ip, cidrNetmask, standby: "hot", healthCheck: {},
+  requires: ["opendkim", { unit: "dovecot", monitorInterval: "10s" }],
+  postfix: { main: { smtpd_banner: "$myhostname recorded" } },
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection, resource: smtp.floatingIp, node: "node-01", score: 100,
+});
 `;
 
 /** Files that are newer than this one were written while the program ran. */
@@ -119,9 +130,9 @@ function modulesOf(t: TestContext, checkout: string): string {
   return dirname(copyModules(folder, checkout));
 }
 
-const [labName, name, givenCheckout = REPO] = process.argv.slice(2);
-if (!labName || !name || !/^[\w-]+$/.test(name)) {
-  console.error("Usage: record.ts LAB NAME [CHECKOUT], with a NAME such as format-3");
+const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
+if (!labName || !name || !/^[\w-]+$/.test(name) || ![undefined, "requires"].includes(variant)) {
+  console.error("Usage: record.ts LAB NAME [CHECKOUT [requires]], with a NAME such as format-3");
   process.exit(2);
 }
 const files = recordingFiles(name);
@@ -134,14 +145,14 @@ const lab = requireLab(labName);
 const checkout = resolve(givenCheckout);
 const commit = execFileSync("git", ["-C", checkout, "rev-parse", "HEAD"], { encoding: "utf8" }).trim();
 const isCluster = lab.stage === undefined;
-const program = isCluster ? everyType : withCluster;
+const program = !isCluster ? withCluster : variant ? withRequires : everyType;
 if (isCluster) after(() => labReset(lab));
 
 // The test runner is used for the clean-up that the harness registers.
 test(`record ${name}`, async (t) => {
   if (isCluster) {
     await labReset(lab);
-    await prepareLab(t, lab);
+    if (program === everyType) await prepareLab(t, lab);
   }
   const configurationBefore = isCluster ? await exportConfiguration(lab) : undefined;
   const enabledBefore = await enabledUnits(lab);
