@@ -26,6 +26,9 @@ const exempt = [
   "provider/src/ssh/session.py",
 ];
 
+/** On a node, the modules of these folders are loaded together with those of the health check. */
+const sharedModuleFolders = ["provider/src/postfix/trial", "provider/src/postfix/intake"];
+
 /** Includes new files that git does not ignore. */
 function filesMatching(pattern: string): string[] {
   // With --git-dir, git accepts a checkout that belongs to another user.
@@ -38,9 +41,10 @@ function filesMatching(pattern: string): string[] {
 
 async function main(): Promise<void> {
   const bin = await ensureConda(linters, console.log);
+  const env = { ...process.env, MYPYPATH: sharedModuleFolders.join(":") };
   const run = (tool: string, options: string[], files: string[]): void => {
     if (files.length === 0) return;
-    const { status, error } = spawnSync(join(bin, tool), [...options, ...files], { cwd: REPO, stdio: "inherit" });
+    const { status, error } = spawnSync(join(bin, tool), [...options, ...files], { cwd: REPO, stdio: "inherit", env });
     if (error) throw error;
     if (status !== 0) process.exitCode = 1;
   };

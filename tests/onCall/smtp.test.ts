@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findSmtpTargets } from "../../provider/src/postfix/remote/greetings";
+import { findSmtpTargets } from "../../provider/src/postfix/remote/intake";
 import { buildStatusReport } from "../../provider/src/commands/status/status";
-import type { Greeting } from "../../provider/src/postfix/greeting";
+import type { Intake, IntakeDefect } from "../../provider/src/postfix/intake";
 import { explainAsJson, nightOn } from "./situations";
 
 const stack = { service: "mail_service", addressId: "mail_ip", address: "192.0.2.25", node: "node-02" };
-const probed = (greeting: Greeting) => [{ ...stack, from: "node-02", ...greeting }];
+const probed = (greeting: Intake) => [{ ...stack, from: "node-02", ...greeting }];
 
 /** Returns the `nightOn` cluster with a health check for `mail`, and its results on node-01, node-02 and so on. */
 const withVerdicts = (...results: string[]) =>
@@ -90,4 +90,32 @@ test("explain suggests lifting a health check ban by deleting the node attribute
   assert.deepEqual(found.remarks[0], ban);
   assert.deepEqual(found.answers[0]!.elsewhere[0]!.why[0], ban);
   assert.doesNotMatch(JSON.stringify(found), /location-check-banned/);
+});
+
+const refusing = (defect: Pick<IntakeDefect, "part" | "name" | "problem" | "text" | "unit">): Intake => ({
+  outcome: "refusing",
+  port: 25,
+  defects: [{ ...defect, refuses: true }],
+});
+
+test("a hung milter is blamed, and the command restarts its resource on that node only", () => {
+  const clone = `<clone id="scan-clone"><primitive id="scan" class="systemd" type="rspamd"/></clone>`;
+  const inspection = nightOn("bookworm", (cib) => cib.replace("</resources>", `${clone}$&`));
+  const hung = refusing({ part: "milter", name: "unix:a", problem: "hung", text: "it hangs", unit: "rspamd.service" });
+  assert.deepEqual(explainAsJson(inspection, ["mail"], probed(hung)).answers[0]!.causes, [
+    {
+      why:
+        "it hangs, so node-02 refuses mail at 192.0.2.25. Read its log on node-02 (journalctl -e -u rspamd.service), " +
+        "and restart it. Pacemaker notices this only with the input healthCheck.acceptsMail",
+      commands: ["pcs resource restart scan-clone node-02"],
+    },
+  ]);
+});
+
+test("a full queue fails the stack on the active node, and is a remark on a passive one", () => {
+  const full = probed(refusing({ part: "queue", name: "/q", problem: "full", text: "/q is full", unit: null }));
+  assert.equal(buildStatusReport(nightOn("bookworm"), { smtp: full }).resources[0]!.state, "failed");
+  const { resources, remarks } = buildStatusReport(nightOn("bookworm"), { standbys: full });
+  assert.equal(resources[0]!.state, "runs");
+  assert.equal(remarks[0]!.text, "mail_service would not take mail on node-02: /q is full");
 });

@@ -1,16 +1,24 @@
 """Runs the monitor of the health check on the node "a" of a simulated cluster, once for each step on standard input.
 
-healthCheckAgent.test.ts describes the steps. The argument is the folder of the agent.
+healthCheckAgent.test.ts describes the steps. The modules of the agent are on the PYTHONPATH.
 """
 
+import importlib
 import json
 import os
-import runpy
 import sys
 import tempfile
 from pathlib import Path
-from typing import Any, Dict, List, Optional
+from typing import Any, Dict, List
 from unittest.mock import patch
+
+Problem = importlib.import_module("probe").Problem
+
+CAUSES = {
+    "queue": Problem("full", False),
+    "spool": Problem("full", False, moves_along=True),
+    "dovecot": Problem("hung", False, ["dovecot.service"]),
+}
 
 
 class World:
@@ -22,10 +30,13 @@ class World:
     def sleep(self, seconds: float) -> None:
         self.now += seconds
 
-    def probe(self, *_: object) -> Optional[str]:
+    def probe(self, *_: object) -> object:
         self.events.append("probe")
         self.facts.update(self.facts.pop("afterProbe", {}))
-        return None if self.facts["answers"] else "timed out"
+        return None if self.facts["answers"] else Problem("timed out")
+
+    def probe_intake(self, *_: object) -> object:
+        return CAUSES.get(self.facts["cause"], self.probe())
 
     def attributes(self, template: str) -> str:
         facts = self.facts
@@ -43,8 +54,9 @@ class World:
             <{parent}>{resources}</{parent}><node_attributes>{shown}</node_attributes></r>"""
 
     def cib(self) -> str:
-        states = self.attributes("""<node_state uname="{}"><transient_attributes><instance_attributes>
-            <nvpair name="{}" value="{}"/></instance_attributes></transient_attributes></node_state>""")
+        state = """<node_state uname="{}"><transient_attributes><instance_attributes>
+            <nvpair name="{}" value="{}"/></instance_attributes></transient_attributes></node_state>"""
+        states = self.attributes(state) + state.format("a", "fail-count-dovecot#asyncmon_0", self.facts["failCount"])
         return f"<cib><configuration>{self.facts['configuration']}</configuration><status>{states}</status></cib>"
 
     def run(self, argv: List[str]) -> bytes:
@@ -53,7 +65,7 @@ class World:
             self.facts["a"] = None if argv[-1] == "--delete" else argv[-1]
             self.events.append(self.facts["a"] or "cleared")
         if argv[0] == "crm_resource":
-            self.events.append("report")
+            self.events.append(("report " if argv[1] == "--fail" else "cleanup ") + argv[3])
         since = int((self.now - self.facts["unitSeconds"]) * 1e6)
         outputs = {
             "crm_mon": self.status(),
@@ -65,17 +77,17 @@ class World:
 
 
 def main(folder: Path) -> None:
-    sys.path.insert(0, sys.argv[1])
     world = World()
     patch("cluster.run", world.run).start()
     patch("cluster.would_serve", lambda *_: world.facts["othersCanServe"]).start()
-    patch("probe.probe", world.probe).start()
+    patch("probe.probe_greeting", world.probe).start()
+    patch("probe.probe_intake", world.probe_intake).start()
     patch("time.sleep", world.sleep).start()
     patch("time.monotonic", lambda: world.now).start()
     patch("syslog.syslog").start()
     options = dict(CRM_meta_on_node="a", service="mx", address="ip", ip="::1", port="25", timeout="1", failures="2")
     os.environ.update({"OCF_RESKEY_" + name: value for name, value in options.items()})
-    agent = runpy.run_path(os.path.join(sys.argv[1], "__main__.py"))
+    agent = importlib.import_module("monitor")
     for step in json.load(sys.stdin):
         world.facts.update(step)
         world.events.clear()
@@ -83,7 +95,8 @@ def main(folder: Path) -> None:
         world.sleep(seconds)
         for file in folder.iterdir():
             os.utime(str(file), (0, file.stat().st_mtime - seconds))
-        agent["HealthCheck"](world.facts["check"], folder).monitor(1)
+        os.environ["OCF_CHECK_LEVEL"] = "10" if world.facts["acceptsMail"] else "0"
+        agent.HealthCheck(world.facts["check"], folder).monitor(1)
         print(" ".join(world.events))
 
 

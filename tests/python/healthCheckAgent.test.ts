@@ -4,11 +4,10 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ensurePython36 } from "../../scripts/testing/python36";
-import { needsPython36 } from "./node";
+import { agentPath, needsPython36 } from "./node";
 
-const folder = join(__dirname, "../../provider/src/postfix/healthCheck");
-
-const primitive = (id: string): string => `<primitive id="${id}"/>`;
+const primitive = (id: string): string => `<primitive id="${id}" class="systemd" type="${id}"><meta_attributes>
+  <nvpair name="migration-threshold" value="1"/><nvpair name="failure-timeout" value="60s"/></meta_attributes></primitive>`;
 const group = (...ids: string[]): string =>
   `<resources><group id="g">${ids.map(primitive).join("")}</group></resources>`;
 const clones = `<resources>${["dovecot", "mx"].map((id) => `<clone id="${id}-clone">${primitive(id)}</clone>`).join("")}</resources>`;
@@ -23,6 +22,11 @@ const initialFacts = {
   a: "",
   b: "",
   answers: true,
+  acceptsMail: false,
+  /** What only the intake test finds: "queue", "spool" or "dovecot". */
+  cause: "",
+  /** Dovecot's fail count. */
+  failCount: "",
   othersCanServe: true,
   /** Dovecot's role in Pacemaker, its state in systemd, and the time since its start. */
   dovecot: "Started",
@@ -41,8 +45,12 @@ function scenario(title: string, facts: Facts, ...steps: Step[]): void {
   test(title, needsPython36, async () => {
     const [first, ...later] = steps.map(([changes]) => changes);
     const input = JSON.stringify([{ ...initialFacts, ...facts, ...first }, ...later]);
-    const argv = ["-B", join(__dirname, "healthCheckAgent.py"), folder];
-    const output = execFileSync(await ensurePython36(console.log), argv, { input, encoding: "utf8" });
+    const argv = ["-B", join(__dirname, "healthCheckAgent.py")];
+    const output = execFileSync(await ensurePython36(console.log), argv, {
+      input,
+      encoding: "utf8",
+      env: { PYTHONPATH: agentPath },
+    });
     assert.deepEqual(
       output.split("\n").slice(0, -1),
       steps.map(([, events]) => events),
@@ -56,7 +64,7 @@ const banned = "probe failing probe banned";
 scenario(
   "hot: a node is banned until the check passes there, and Postfix is restarted once",
   hot,
-  [{}, `${banned} report`],
+  [{}, `${banned} report mx`],
   [{ runsOn: "b" }, ""],
   [{ runsOn: "ab", minutes: 60 }, "probe"],
   [{ b: "failed" }, "probe"],
@@ -134,3 +142,61 @@ scenario("an unrelated resource does not delay the check", { configuration: clon
   { dovecot: "Stopped" },
   "probe passed",
 ]);
+
+const required = { configuration: clones + colocation, acceptsMail: true };
+const lastNode = { runsOn: "a", b: "", othersCanServe: false };
+const gaveUp = "probe failing probe failed";
+
+scenario("without acceptsMail, a full queue passes", { cause: "queue" }, [{}, "probe passed"]);
+
+scenario("hot: a full queue moves the address, and Postfix goes on delivering", { ...hot, ...required }, [
+  { cause: "queue" },
+  banned,
+]);
+
+scenario(
+  "hot: a hung required service is restarted in the place of Postfix, also on a banned node",
+  { ...hot, ...required, cause: "dovecot" },
+  [{}, `${banned} report dovecot`],
+  [{}, "probe probe report dovecot"],
+);
+
+scenario(
+  "a hung required service is restarted on the last node, with a pause if that does not help",
+  { ...lastNode, configuration: group("dovecot", "mx"), acceptsMail: true, cause: "dovecot" },
+  [{}, `${gaveUp} report dovecot`],
+  [{}, "probe probe report dovecot"],
+  [{}, "probe probe report dovecot"],
+  [{}, "probe probe"],
+  [{ minutes: 11 }, "probe probe report dovecot"],
+);
+
+scenario("a hung service that Postfix does not require is left alone", { ...lastNode, configuration: clones }, [
+  { acceptsMail: true, cause: "dovecot" },
+  gaveUp,
+]);
+
+scenario("a full spool moves nothing, because it would move along", { acceptsMail: true }, [
+  { cause: "spool" },
+  gaveUp,
+]);
+
+scenario(
+  "hot: a crashed service is retried at once, but only if no other node can serve",
+  { configuration: clones + colocation, runsOn: "b", dovecot: "Stopped", failCount: "1" },
+  [{}, ""],
+  [{ runsOn: "", othersCanServe: false }, "cleanup dovecot"],
+  [{ dovecot: "Stopping" }, ""],
+  [{ dovecot: "Stopped", failCount: "INFINITY" }, ""],
+);
+
+scenario(
+  "cold: a passive node is banned for as long as its queue is full",
+  { acceptsMail: true, runsOn: "b", b: "passed" },
+  [{}, "probe"],
+  [{ cause: "queue" }, "probe banned"],
+  [{ minutes: 60, b: "failed" }, "probe"],
+  [{ cause: "" }, "probe cleared"],
+  [{ cause: "queue" }, "probe banned"],
+  [{ runsOn: "", othersCanServe: false }, "failed"],
+);

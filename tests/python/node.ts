@@ -56,3 +56,8 @@ export async function rhel8Node(t: TestContext) {
   const host: Host = { address: "node-01", label: "node-01", exec };
   return { root, path, python, write, stub, host, exec, commands };
 }
+
+/** The PYTHONPATH with the modules that a node has in the folder of a health check. */
+export const agentPath = ["healthCheck", "intake", "trial"]
+  .map((folder) => join(__dirname, "../../provider/src/postfix", folder))
+  .join(":");

@@ -1,15 +1,12 @@
-/** The dialogue of the health check, on Python 3.6 and against servers on the loopback address. */
+/** The dialogue of a health check without acceptsMail, on Python 3.6 and against servers on the loopback address. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
-import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { ensurePython36 } from "../../scripts/testing/python36";
-import { needsPython36 } from "./node";
-
-const folder = join(__dirname, "../../provider/src/postfix/healthCheck");
+import { agentPath, needsPython36 } from "./node";
 
 const replying =
   (greeting: string, ...replies: string[]) =>
@@ -25,14 +22,15 @@ const cases: [string, (client: Socket) => void, string, string][] = [
     "None",
     "EHLO localhost\r\nQUIT\r\n",
   ],
-  ["a refusal by policy passes", replying("554 No\r\n"), "None", ""],
-  ["silence fails", replying(""), "timed out", ""],
-  ["nothing is sent before the greeting has ended", replying("220-wait\r\n"), "timed out", ""],
-  ["no reply to EHLO fails", replying("220 a\r\n"), "timed out", "EHLO localhost\r\n"],
+  ["a refusal by policy passes", replying("554 No\r\n", "221 Bye\r\n"), "None", "QUIT\r\n"],
+  ["so does a problem of the server", replying("421 4.3.0 Error\r\n", "221 Bye\r\n"), "None", "QUIT\r\n"],
+  ["silence fails", replying(""), "no greeting within 2 s", ""],
+  ["nothing is sent before the greeting has ended", replying("220-wait\r\n"), "no greeting within 2 s", ""],
+  ["no reply to EHLO fails", replying("220 a\r\n"), "the SMTP dialogue fails at EHLO: timed out", "EHLO localhost\r\n"],
   [
     "a connection that is closed at once fails",
     (client) => client.end(),
-    "the connection was closed without a reply",
+    "the connection was closed without a greeting",
     "",
   ],
 ];
@@ -47,11 +45,12 @@ for (const [title, serve, expected, sent] of cases)
     t.after(() => server.close());
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
-    const timeout = expected === "timed out" ? 1 : 30;
-    const script = `import probe; print(probe.probe("127.0.0.1", ${port}, ${timeout}))`;
+    const timeout = /within|timed out/.test(expected) ? 1 : 30;
+    const script = `import probe
+problem = probe.probe_greeting(probe.Request("127.0.0.1", ${port}, "running", [], [], ${timeout}, ${timeout}), "", False)
+print(problem and problem.text)`;
     const { stdout } = await promisify(execFile)(await ensurePython36(console.log), ["-B", "-c", script], {
-      cwd: folder,
-      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" },
+      env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", PYTHONPATH: agentPath },
     });
     assert.deepEqual([stdout.trim(), received], [expected, sent]);
   });

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
 import { healthCheckBanConstraint, healthCheckAgent, healthCheckDefaults } from "../model/healthCheck";
-import { healthCheckOperations } from "../model/healthCheckOperations";
+import { healthCheckOperations, intakeCheckLevel } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import type { Declaration, Inputs } from "./declaration";
@@ -39,11 +39,12 @@ export function asHealthCheck(
 ): AdoptedHealthCheck | undefined {
   const { options = {}, operations = {} } = check.inputs as {
     options?: { port?: number; timeout?: number; failures?: number };
-    operations?: { monitor?: { interval?: string } };
+    operations?: { monitor?: { interval?: string; OCF_CHECK_LEVEL?: number } };
   };
   const { port = 0, timeout = 0, failures = 0 } = options;
   const interval = operations.monitor?.interval ?? "";
-  const settings = { interval, timeout: `${timeout}s`, failures, port };
+  const acceptsMail = operations.monitor?.OCF_CHECK_LEVEL === intakeCheckLevel;
+  const settings = { acceptsMail, interval, timeout: `${timeout}s`, failures, port };
   if (!areValidSettings(settings)) return undefined;
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
   const expected: Record<string, Inputs> = {
@@ -57,7 +58,7 @@ export function asHealthCheck(
         timeout,
         failures,
       },
-      operations: healthCheckOperations({ interval, timeout, failures }),
+      operations: healthCheckOperations({ interval, timeout, failures, acceptsMail }),
     },
     [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },

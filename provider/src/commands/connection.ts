@@ -8,7 +8,7 @@ import type { ClusterRecord } from "../plan/formation/spec";
 import { quoteArgv } from "../ssh/quote";
 import { readTextAsync } from "./files";
 import { typeNameFromToken } from "./preview/steps";
-import { parseConfigObject, runPulumiCli } from "./pulumiCli";
+import { parseConfigObject, runPulumiCli, type StackChoice } from "./pulumiCli";
 import { buildSshConfigConnection } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
@@ -69,6 +69,11 @@ export function formatConnectionOptions(values: ConnectionValues): string {
     }),
   );
   return words.length > 0 ? ` ${quoteArgv(words)}` : "";
+}
+
+/** Returns the stack from which the connection comes, if any. Only its state may be compared with the cluster. */
+export function stackOfConnection({ host, connection, stack, cwd }: ConnectionValues): StackChoice | undefined {
+  return !host && connection === undefined ? { stack, cwd } : undefined;
 }
 
 interface FindOptions {

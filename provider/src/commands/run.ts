@@ -1,11 +1,11 @@
 /** Dispatches a command line to its command, prints the help, and turns errors into exit codes. */
 import { parseArgs } from "node:util";
-import { PacemakerError } from "../common/errors";
 import { adoptCommand } from "./adopt";
 import { parseCommandArguments, type Command, type Output } from "./command";
 import { connectionHelp } from "./connection";
 import { drillCommand } from "./drill/command";
 import { explainCommand } from "./explain/command";
+import { reportFailure } from "./failure";
 import { graphCommand } from "./graph/command";
 import { hostKeysCommand } from "./hostKeys";
 import { lintCommand } from "./lintCommand";
@@ -42,6 +42,7 @@ Exit code:
      adopt wrote would change something or could not adopt everything
   2  the command line is invalid
   3  the previewed change violates --max-disruption or --survives
+"explain --check" has exit codes of its own.
 `;
 
 /** Returns the help text for the given commands. */
@@ -50,10 +51,13 @@ function formatHelp(names: readonly string[]): string {
   return [`Usage: ${usages.join("\n       ")}\n`, ...names.map((name) => commands[name]!.help), helpFooter].join("\n");
 }
 
-const usageExitCode = 2;
-
 /** Runs a command line and returns its exit code. */
 export async function run(argv: readonly string[], output: Output, pool: Pool = createPool()): Promise<number> {
+  let hasPrinted = false;
+  const out = (text: string): void => {
+    hasPrinted = true;
+    output.out(text);
+  };
   try {
     const [name, ...rest] = moveCommandFirst(argv);
     const isHelp = argv.some((argument) => argument === "--help" || argument === "-h");
@@ -72,15 +76,11 @@ export async function run(argv: readonly string[], output: Output, pool: Pool = 
     const command = findCommand(name);
     if (!command) throw new UsageError(`unknown command "${name}"`);
     const deployment = new Deployment({ transport: pool, resourceTypes });
-    return await command.run(name, rest, output, { pool, deployment });
+    return await command.run(name, rest, { ...output, out }, { pool, deployment });
   } catch (error) {
-    if (error instanceof UsageError) {
-      output.err(`pulumi-pacemaker: ${error.message}\nSee: pulumi-pacemaker --help\n`);
-      return usageExitCode;
-    }
-    if (!(error instanceof PacemakerError)) throw error;
-    output.err(`${error.kind}: ${error.message}\n`);
-    return 1;
+    // The flags are looked up as words, because the command line may be what is invalid.
+    const json = argv.includes("--json") && !hasPrinted;
+    return reportFailure(error, { json, check: argv.includes("--check") && argv.includes("explain") }, output);
   }
 }
 

@@ -16,6 +16,15 @@ export const findPython = [
 ].join("; ");
 
 /**
+ * A shell script that prints the path of the Python interpreter to run with sudo. Existing sudoers rules name
+ * /usr/bin/python3, so that path is preferred.
+ */
+export const findPythonForSudo = `PATH=/usr/sbin:/usr/bin:/sbin:/bin
+command -v /usr/bin/python3 && exit
+${findPython}
+`;
+
+/**
  * The start of a shell command that runs Python in isolated mode, without the user's site packages or the working
  * directory in `sys.path`. It sets a UTF-8 locale, because the provider's commands run in the C locale, in which Python
  * 3.6 accepts only ASCII in arguments and file names.

@@ -1,12 +1,16 @@
-/** Diagnoses what Pacemaker's status does not show about Postfix: its SMTP greeting and its health check results. */
-import type { SmtpProbe } from "../postfix/remote/greetings";
-import type { UnmanagedPostfix } from "../postfix/remote/unmanaged";
+/** Diagnoses what Pacemaker's status does not show about Postfix: whether it takes mail, and its health check. */
+import type { SmtpProbe } from "../postfix/remote/intake";
+import type { UnmanagedService } from "../postfix/remote/unmanaged";
 import { joinWithAnd } from "./causes/evidence";
 import { healthBanDiagnostic } from "./causes/location";
 import type { ClusterInspection } from "./inspectCluster";
 import { healthCheckOf, isHealthCheck } from "../model/healthCheck";
-import { isCloneOrBundle } from "../model/inherited";
-import { resourceAndAncestors } from "../model/placement";
+import type { Cib } from "../model/cib";
+import { fullUnitName } from "../model/unit";
+import { checksIntake } from "../plan/healthCheck";
+import type { IntakeDefect } from "../postfix/intake";
+import { systemdUnitOf } from "../postfix/stacks";
+import { quoteArgv } from "../ssh/quote";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 
 /** The latest result that a health check has published on a node, as a node attribute. */
@@ -57,35 +61,85 @@ export function diagnoseHealthChecks(inspection: ClusterInspection, verdicts: re
   });
 }
 
-/** Diagnoses a Postfix that does not answer the SMTP probe. Returns undefined if the probe shows no fault. */
-export function diagnoseSmtpFault(inspection: ClusterInspection, probe: SmtpProbe): Diagnostic | undefined {
+const refusingDefects = ({ defects = [] }: SmtpProbe): IntakeDefect[] => defects.filter(({ refuses }) => refuses);
+
+/** Says where mail is not accepted, and why. Returns undefined if the probe shows no fault. */
+export function describeSmtpFault(probe: SmtpProbe): string | undefined {
   const symptom = describeSymptom(probe);
   if (symptom === undefined) return undefined;
-  const { service, node, from } = probe;
-  const { cib, evidence } = inspection;
-  const clone = resourceAndAncestors(evidence.placement, service).find(isCloneOrBundle);
-  const viewpoint = from === node ? "" : ` (seen from ${from})`;
-  const healthCheckHint = healthCheckOf(cib, service) ? "" : `. Pacemaker notices this only with the input healthCheck`;
+  const viewpoint = probe.from === probe.node ? "" : ` (seen from ${probe.from})`;
+  return probe.outcome === "refusing"
+    ? `${symptom}${viewpoint}, so ${probe.node} refuses mail at ${probe.address}`
+    : `Postfix does not answer at ${formatEndpoint(probe)}${viewpoint}: ${symptom}`;
+}
+
+/** Diagnoses a Postfix stack that does not take mail. Returns undefined if the probe shows no fault. */
+export function diagnoseSmtpFault({ cib }: { readonly cib: Cib }, probe: SmtpProbe): Diagnostic | undefined {
+  const fault = describeSmtpFault(probe);
+  if (fault === undefined) return undefined;
+  const check = healthCheckOf(cib, probe.service);
+  const [isNoticed, input] =
+    probe.outcome === "refusing"
+      ? [checksIntake(check), "healthCheck.acceptsMail"]
+      : [check !== undefined, "healthCheck"];
+  const { advice, command } = adviseOn(cib, probe);
   return {
     code: "smtp-fault",
     ...identifyProbe(probe),
-    text:
-      `Postfix does not answer at ${formatEndpoint(probe)}${viewpoint}: ${symptom}. ` +
-      `Read its log on ${node} (journalctl -e SYSLOG_FACILITY=2), and restart it${healthCheckHint}`,
-    remedy: commandRemedy(`pcs resource restart ${clone ? `${clone.id} ${node}` : service}`, ""),
+    text: `${fault}. ${advice}${isNoticed ? "" : `. Pacemaker notices this only with the input ${input}`}`,
+    remedy: commandRemedy(command, ""),
   };
 }
 
-/** Returns the remark about a Postfix that runs on a node where Pacemaker has not started it. */
-export function diagnoseUnmanagedPostfix({ service, node, stopCommand }: UnmanagedPostfix): Diagnostic {
+/** Advises on the first defect. The queue comes first, because a server may fail for its sake. */
+function adviseOn(cib: Cib, probe: SmtpProbe): { advice: string; command: string } {
+  const { service, node } = probe;
+  const [defect] = refusingDefects(probe);
+  const readLog = "journalctl -e SYSLOG_FACILITY=2";
+  if (!defect || defect.part === "Postfix")
+    return {
+      advice: `Read ${defect ? "Postfix's" : "its"} log on ${node} (${readLog}), and restart it`,
+      command: restartCommand(cib, service, node),
+    };
+  const { part, name, problem, unit } = defect;
+  if (part === "queue")
+    return problem === "full"
+      ? { advice: `Free space or inodes on ${node}`, command: quoteArgv(["df", "-h", "--output", name]) }
+      : { advice: `Look for the cause in the kernel's log on ${node}`, command: "journalctl -e -k" };
+  if (unit === null) return { advice: `Bring it back. Postfix's log on ${node} may say more`, command: readLog };
+  const resource = [...cib.primitives.values()].find((one) => fullUnitName(systemdUnitOf(one) ?? "") === unit);
+  return {
+    advice: `Read its log on ${node} (${quoteArgv(["journalctl", "-e", "-u", unit])}), and restart it`,
+    command: resource ? restartCommand(cib, resource.id, node) : quoteArgv(["systemctl", "restart", unit]),
+  };
+}
+
+/** Without the name of the node, pcs would restart all instances of a clone at once. */
+function restartCommand(cib: Cib, id: string, node: string): string {
+  const { parent, group = "" } = cib.primitives.get(id) ?? {};
+  const clone = parent ?? cib.groups.get(group)?.parent;
+  return `pcs resource restart ${clone ? `${clone.id} ${node}` : id}`;
+}
+
+/** Returns the remark about a passive node that would not take mail after a failover. */
+export function diagnoseUnfitStandby(probe: SmtpProbe): Diagnostic[] {
+  const symptom = describeSymptom(probe);
+  if (symptom === undefined) return [];
+  const text = `${probe.service} would not take mail on ${probe.node}: ${symptom}`;
+  return [{ code: "smtp-remark", ...identifyProbe(probe), text }];
+}
+
+/** Returns the remark about a Postfix or a required unit that runs on a node where Pacemaker has not started it. */
+export function diagnoseUnmanagedService({ service, requiredUnit, node, stopCommand }: UnmanagedService): Diagnostic {
+  const risk = requiredUnit
+    ? `A probe or a failover to that node can interrupt ${service}, and Postfix with it`
+    : `It may send mail without its milters, and a probe or a failover to that node can interrupt ${service}`;
   return {
     code: "smtp-remark",
     subject: service,
     nodes: [node],
     details: ["unmanaged"],
-    text:
-      `Postfix runs on ${node}, but Pacemaker has not started it there. It may send mail without its milters, and ` +
-      `a probe or a failover to that node can interrupt ${service}. Stop it on ${node}`,
+    text: `${requiredUnit ?? "Postfix"} runs on ${node}, but Pacemaker has not started it there. ${risk}. Stop it on ${node}`,
     remedy: commandRemedy(stopCommand, ""),
   };
 }
@@ -96,8 +150,12 @@ function identifyProbe(probe: SmtpProbe): Pick<Diagnostic, "subject" | "nodes" |
 }
 
 /** Describes the fault that the probe shows. Returns undefined if its outcome is not a fault. */
-function describeSymptom(probe: SmtpProbe): string | undefined {
+export function describeSymptom(probe: SmtpProbe): string | undefined {
   switch (probe.outcome) {
+    case "refusing":
+      return refusingDefects(probe)
+        .map(({ text }) => text)
+        .join("; ");
     case "suspended":
       return "a signal has stopped its master process";
     case "silent":
@@ -114,7 +172,24 @@ function describeSymptom(probe: SmtpProbe): string | undefined {
 /** Returns a remark if the probe's outcome is notable but not a fault, for example if Postfix is busy. */
 export function collectSmtpRemarks(probe: SmtpProbe): Diagnostic[] {
   const text = describeNotableOutcome(probe);
-  return text === undefined ? [] : [{ code: "smtp-remark", ...identifyProbe(probe), text }];
+  const tolerated = (probe.defects ?? [])
+    .filter(({ refuses }) => !refuses)
+    .map((defect) => describeTolerated(probe, defect));
+  return [
+    ...(text === undefined ? [] : [{ code: "smtp-remark", ...identifyProbe(probe), text } as const]),
+    ...tolerated,
+  ];
+}
+
+function describeTolerated({ service, node }: SmtpProbe, { name, problem, text }: IntakeDefect): Diagnostic {
+  const consequence = problem === "untested" ? ": that needs root" : `, and ${service} accepts mail without it`;
+  return {
+    code: "smtp-remark",
+    subject: service,
+    nodes: [node],
+    details: [name],
+    text: `on ${node}, ${text}${consequence}`,
+  };
 }
 
 function describeNotableOutcome(probe: SmtpProbe): string | undefined {

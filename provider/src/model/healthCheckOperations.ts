@@ -6,7 +6,14 @@ export interface HealthCheckTiming {
   /** The timeout of each wait in an SMTP dialogue, in seconds. */
   readonly timeout: number;
   readonly failures: number;
+  readonly acceptsMail?: boolean;
 }
+
+/**
+ * The `OCF_CHECK_LEVEL` of a monitor with `acceptsMail`. It is no parameter of the agent, because the preview would
+ * compare that with the metadata of the agent that an earlier release has installed.
+ */
+export const intakeCheckLevel = 10;
 
 /**
  * Returns the operations of a health check primitive. They set `on-fail` explicitly, so that neither the operation
@@ -14,7 +21,12 @@ export interface HealthCheckTiming {
  */
 export function healthCheckOperations(timing: HealthCheckTiming) {
   return {
-    monitor: { interval: timing.interval, timeout: monitorTimeout(timing), "on-fail": "restart" },
+    monitor: {
+      interval: timing.interval,
+      timeout: monitorTimeout(timing),
+      "on-fail": "restart",
+      ...(timing.acceptsMail && { OCF_CHECK_LEVEL: intakeCheckLevel }),
+    },
     start: { "on-fail": "restart" },
     stop: { "on-fail": "ignore" },
   } as const;
@@ -22,10 +34,14 @@ export function healthCheckOperations(timing: HealthCheckTiming) {
 
 /**
  * Returns the timeout of the health check's monitor operation. One monitor runs up to `failures` SMTP dialogues, each
- * with at most five waits, and then waits for the results of the other nodes.
+ * with at most five waits, and then waits for the results of the other nodes. With `acceptsMail` there may be one
+ * more attempt, and each has up to twelve waits, and three of at least 20 s for MAIL and RCPT.
  */
-function monitorTimeout({ interval, timeout, failures }: HealthCheckTiming): string {
+function monitorTimeout({ interval, timeout, failures, acceptsMail }: HealthCheckTiming): string {
   const slowNodeMarginSeconds = 90;
   const otherNodesWaitSeconds = parseDuration(interval)! / 1000 + timeout;
-  return `${failures * 5 * timeout + otherNodesWaitSeconds + slowNodeMarginSeconds}s`;
+  const attemptsSeconds = acceptsMail
+    ? (failures + 1) * (12 * timeout + 3 * Math.max(timeout, 20))
+    : failures * 5 * timeout;
+  return `${attemptsSeconds + otherNodesWaitSeconds + slowNodeMarginSeconds}s`;
 }

@@ -2,6 +2,7 @@
 import { managedIpAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
 import { findHotStandby } from "../model/hotStandby";
+import { infinityScore, parseScore } from "../model/score";
 import { postfixInstanceOfUnit, defaultPostfixInstance } from "./instance";
 
 export interface PostfixStack {
@@ -34,5 +35,21 @@ export function findPostfixStacks(cib: Cib): PostfixStack[] {
 export function instanceRunBy({ agent, options }: Primitive): string | undefined {
   if (agent === "ocf:heartbeat:postfix")
     return (options.config_dir ?? "/etc/postfix") === "/etc/postfix" ? defaultPostfixInstance : undefined;
-  return postfixInstanceOfUnit(/^(?:systemd|service):(.+)$/.exec(agent)?.[1] ?? "");
+  return postfixInstanceOfUnit(systemdUnitOf({ agent }) ?? "");
+}
+
+export function systemdUnitOf({ agent }: Pick<Primitive, "agent">): string | undefined {
+  return /^(?:systemd|service):(.+)$/.exec(agent)?.[1];
+}
+
+/** Returns the primitives that a service needs: the members before it in its group, and the clones that it runs with. */
+export function findPrerequisites(cib: Cib, service: string): Primitive[] {
+  const { group = "", parent } = cib.primitives.get(service) ?? {};
+  const { members = [service] } = cib.groups.get(group) ?? {};
+  const cloned = cib.constraints
+    .filter(({ kind, attributes }) => kind === "colocation" && parseScore(attributes.score) === infinityScore)
+    .filter(({ attributes: { rsc } }) => rsc !== undefined && [...members, group, parent?.id].includes(rsc))
+    .flatMap(({ attributes }) => cib.clones.get(attributes["with-rsc"] ?? "")?.content ?? []);
+  const ids = new Set([...members.slice(0, members.indexOf(service)), ...cloned]);
+  return [...ids].flatMap((id) => cib.primitives.get(id) ?? []);
 }

@@ -101,5 +101,5 @@ async function runDrill(
   out(json ? `${JSON.stringify(drillReportToJson(report), undefined, 2)}\n` : formatDrillReport(report));
   // Write the SVG last. If its folder is missing, the report is already printed and the drill need not be repeated.
   if (svg !== undefined) writeText(svg, formatDrillSvg(report, probes));
-  return report.noFailoverWithinMs === undefined ? 0 : 1;
+  return report.noFailoverWithinMs === undefined && report.refusesMail === undefined ? 0 : 1;
 }

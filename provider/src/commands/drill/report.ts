@@ -63,6 +63,8 @@ export interface DrillReport {
    * fault.
    */
   readonly noFailoverWithinMs?: number;
+  /** Set to the cause if the node greeted clients after the failover, but would not have accepted their mail. */
+  readonly refusesMail?: string | undefined;
   /** The longest gap between answers after the fault was reverted. */
   readonly onReturn?: Outage | undefined;
   readonly phases: readonly Phase[];
@@ -116,6 +118,7 @@ export function formatDrillReport(report: DrillReport): string {
   const rows = [
     ["outage seen by the client", formatSeconds(outageDurationMs(report.outage))],
     ...report.phases.map(({ name, from: begin, to: end }) => [`  ${name}`, formatSeconds((end - begin) * 1000)]),
+    ...(report.refusesMail === undefined ? [] : [["mail is still refused", report.refusesMail]]),
     ["outage after reverting the fault", formatSeconds(outageDurationMs(report.onReturn))],
     ["sessions reset", String(report.sessionsReset)],
     ...(mail ? mailRows(mail) : []),

@@ -19,6 +19,7 @@ import {
   runDrillScript,
   collectMailReport,
 } from "./nodes";
+import { assertNodesTakeMail, findRefusal } from "./intake";
 import { assertDrillIsSafe } from "./preflight";
 import { findDrillTarget, parseCorosyncTimeouts, type DrillTarget } from "./target";
 import { waitForDrillRecovery, requiredAnswerCount, waitForFailover, pollDrillCondition } from "./wait";
@@ -64,6 +65,7 @@ export async function performDrill(
   await assertDrillIsSafe(target, observation, { ...options, ...crashReport });
   const faultNode = await findNode(session, target.node);
   if (isServiceFault(kind)) await assertUnitIsNotWrapper(kind, faultNode, target);
+  await assertNodesTakeMail(session, kind, target, observation);
   const bounds = {
     monitorIntervalMs: target.monitorIntervalMs,
     ...parseCorosyncTimeouts((await runDrillScript(faultNode, "read corosync's settings", "corosync-cmapctl")).stdout),
@@ -108,6 +110,7 @@ interface FaultOutcome {
   readonly revertedAt: number;
   /** The node that served clients after the fault. Undefined if there was no failover. */
   readonly servingNode: string | undefined;
+  readonly refusesMail: DrillReport["refusesMail"];
 }
 
 /** Injects the fault, and waits for the failover. Even if that fails, it reverts the fault and waits for the recovery. */
@@ -124,6 +127,7 @@ async function injectAndRevertFault(
   let faultAt = Date.now();
   let drillError: unknown;
   let servingNode: string | undefined;
+  let refusesMail: string | undefined;
   try {
     const injection = await runDrillScript(
       faultNode,
@@ -136,6 +140,7 @@ async function injectAndRevertFault(
     // The faulty node may be leaving the cluster, so send further queries to another node.
     if (session.nodes.member?.node === target.node) deprioritizeNode(session, session.nodes.member);
     servingNode = await waitForFailover(session, target, client, faultAt, options);
+    if (servingNode !== undefined && !options.signal.aborted) refusesMail = await findRefusal(session, target);
   } catch (error) {
     drillError = error;
   }
@@ -155,7 +160,7 @@ async function injectAndRevertFault(
     if (isServiceFault(kind)) await revertFault();
   }
   if (drillError) throw drillError;
-  return { faultAt, revertedAt, servingNode };
+  return { faultAt, revertedAt, servingNode, refusesMail };
 }
 
 /** Cleans up the failure of a killed service, once the cluster has stopped what was left of it. */
@@ -171,7 +176,7 @@ async function buildReport(
   session: ClusterSession,
   options: DrillOptions,
   { target, client }: RunningDrill,
-  { faultAt, revertedAt, servingNode }: FaultOutcome,
+  { faultAt, revertedAt, servingNode, refusesMail }: FaultOutcome,
   bounds: DrillReport["bounds"],
 ): Promise<DrillReport> {
   const { kind, port, seconds } = options;
@@ -192,6 +197,7 @@ async function buildReport(
     ...{ kind, target: target.id, address: target.ip, port },
     ...{ from: target.node, to: servingNode ?? target.node, fault: faultAt, outage, bounds },
     ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
+    ...(refusesMail !== undefined && { refusesMail }),
     onReturn: findLongestOutage(client.probes, recoveryFrom),
     phases:
       outage && !noFailover

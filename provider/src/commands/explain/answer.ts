@@ -1,7 +1,7 @@
 /** Builds the result of `explain`: the state of each resource and the causes, as data. */
 import { failureDiagnostic, collectFindings } from "../../diagnosis/explain";
-import type { UnmanagedPostfix } from "../../postfix/remote/unmanaged";
-import type { SmtpProbe } from "../../postfix/remote/greetings";
+import type { UnmanagedService } from "../../postfix/remote/unmanaged";
+import type { SmtpProbe } from "../../postfix/remote/intake";
 import { failCountCauses } from "../../diagnosis/causes/capacity";
 import {
   joinWithAnd,
@@ -35,7 +35,8 @@ import {
   diagnoseHealthChecks,
   readHealthVerdicts,
   diagnoseSmtpFault,
-  diagnoseUnmanagedPostfix,
+  diagnoseUnfitStandby,
+  diagnoseUnmanagedService,
   collectSmtpRemarks,
   type HealthVerdict,
 } from "../../diagnosis/smtp";
@@ -69,8 +70,10 @@ export interface Answers<Cause = DiagnosticJson> {
   readonly answers: readonly Answer<Cause>[];
   /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Cause[];
-  /** The results of connecting to the address of each running Postfix stack. */
+  /** The results of the intake test at the address of each running Postfix stack. */
   readonly smtp: readonly SmtpProbe[];
+  /** The results of the same test on the other nodes. */
+  readonly standbys: readonly SmtpProbe[];
   readonly healthChecks: readonly HealthVerdict[];
 }
 
@@ -121,8 +124,9 @@ export function explainResources(
   inspection: ClusterInspection,
   requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
-  unmanaged: readonly UnmanagedPostfix[] = [],
+  unmanaged: readonly UnmanagedService[] = [],
   spoolRemarks: readonly Diagnostic[] = [],
+  standbys: readonly SmtpProbe[] = [],
 ): Explanation {
   const answers = resolveRequestedIds(inspection, requested).map((id) =>
     explainResource(inspection, id, requested.length > 0),
@@ -139,7 +143,8 @@ export function explainResources(
     ...clusterRemarks(inspection, running),
     ...diagnoseHealthChecks(inspection, healthChecks),
     ...smtp.flatMap(collectSmtpRemarks),
-    ...unmanaged.map(diagnoseUnmanagedPostfix),
+    ...standbys.flatMap(diagnoseUnfitStandby),
+    ...unmanaged.map(diagnoseUnmanagedService),
     ...spoolRemarks,
     ...(requested.length > 0
       ? []
@@ -150,13 +155,14 @@ export function explainResources(
     answers: answers.map((answer) => withSmtpFaults(inspection, answer, smtp)),
     remarks: uniqueDiagnostics(remarks, findingKey).filter((remark) => !causeKeys.has(findingKey(remark))),
     smtp,
+    standbys,
     healthChecks,
   };
   return { ...result, toJSON: () => answersToJson(result) };
 }
 
 /**
- * Adds SMTP faults to an answer. A Postfix that does not answer, and its address, count as failed even if Pacemaker
+ * Adds SMTP faults to an answer. A Postfix that does not take mail, and its address, count as failed even if Pacemaker
  * reports them as running.
  */
 export function withSmtpFaults(inspection: ClusterInspection, answer: Answer, smtp: readonly SmtpProbe[]): Answer {

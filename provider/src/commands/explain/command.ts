@@ -1,62 +1,117 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
-import { probeSmtp, findSmtpTargets } from "../../postfix/remote/greetings";
+import { probeSmtp, probeStandbys, findSmtpTargets } from "../../postfix/remote/intake";
 import { readSpoolReplicas } from "../../postfix/remote/replicas";
-import { findUnmanagedPostfix, readServiceQueues } from "../../postfix/remote/unmanaged";
-import { inspectCluster } from "../../diagnosis/inspectCluster";
+import { findUnmanagedServices, readServiceQueues } from "../../postfix/remote/unmanaged";
+import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
-import type { Connection } from "../../common/connection";
-import { explainResources, listExplainableIds, requestedPrimitives } from "./answer";
+import type { ClusterSession } from "../../session/clusterSession";
+import { explainResources, listExplainableIds, requestedPrimitives, type Explanation } from "./answer";
+import { formatCheckResult, judge, type CheckSubject } from "./check";
+import { findWeaknesses } from "./redundancy";
 import { formatExplanation } from "./text";
-import { defineCommand, type Output, type Cli } from "../command";
-import { connectionOptions, withConnection } from "../connection";
+import { defineCommand, type Output } from "../command";
+import { connectionOptions, stackOfConnection, withConnection } from "../connection";
+import type { StackChoice } from "../pulumiCli";
+import { exportClusterResources } from "../stackState";
+import { detectDrift } from "../status/drift";
 import { UsageError } from "../usage";
 
 export const explainCommand = defineCommand({
-  usage: "[RESOURCE...] [--json] [CONNECTION]",
+  usage: "[RESOURCE...] [--check] [--json] [CONNECTION]",
   help: `explain shows why a resource is not running: the cause, related observations, and the
 commands that fix it. For a running resource, it shows why it is on its node. It also
-connects from a node to the address of each Postfix stack.
+tests on the nodes whether each Postfix stack takes mail.
 
   RESOURCE             the id of a resource, group, clone, fencing device or tag
                        (default: all resources)
+  --check              print one line for a monitoring system, and exit with 0 (served,
+                       with a standby), 1 (served, but the next failure is an outage),
+                       2 (not served, or a resource is missing) or 3 (could not ask)
   --json               print the result as JSON
 `,
-  options: { ...connectionOptions, json: { type: "boolean" } },
+  options: { ...connectionOptions, check: { type: "boolean" }, json: { type: "boolean" } },
   takesWords: true,
   run: ({ values, output, words: ids, cli }) =>
-    withConnection(cli, values, (connection) => explain(cli, connection, { ids, json: values.json === true }, output)),
+    withConnection(cli, values, (connection) => {
+      const options = { ids, json: values.json === true, stack: stackOfConnection(values) };
+      return (values.check ? check : explain)(cli.deployment.session(connection), options, output);
+    }),
 });
 
+interface ExplainOptions {
+  readonly ids: readonly string[];
+  readonly json: boolean;
+  readonly stack: StackChoice | undefined;
+}
+
 /** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
-async function explain(
-  cli: Cli,
-  connection: Connection,
-  { ids, json }: { readonly ids: readonly string[]; readonly json: boolean },
-  { out }: Output,
-): Promise<number> {
-  const session = cli.deployment.session(connection);
+async function explain(session: ClusterSession, { ids, json }: ExplainOptions, { out }: Output): Promise<number> {
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
     throw new UsageError(`the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`);
+  const explanation = await collectExplanation(session, inspection, ids);
+  out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));
+  return explanation.answers.some(({ state }) => state !== "runs") ? 1 : 0;
+}
+
+/** Prints the line for a monitoring system, and returns its exit code. */
+async function check(session: ClusterSession, { ids, json, stack }: ExplainOptions, { out }: Output): Promise<number> {
+  const compared = stack && ids.length === 0 ? await compareWithStack(session, stack) : undefined;
+  const inspection = await inspectCluster(session);
+  const known = listExplainableIds(inspection);
+  const present = ids.filter((id) => known.includes(id));
+  const explanation = await collectExplanation(session, inspection, present);
+  const subject: CheckSubject = {
+    inspection,
+    explanation,
+    requested: requestedPrimitives(inspection, present),
+    missing: compared?.missing ?? ids.filter((id) => !known.includes(id)),
+    unread: compared?.unread ?? [],
+  };
+  const result = await judge(subject, (served) => findWeaknesses(session, inspection, explanation, served));
+  out(
+    json ? `${JSON.stringify({ check: result, ...explanation.toJSON() }, undefined, 2)}\n` : formatCheckResult(result),
+  );
+  return result.code;
+}
+
+async function compareWithStack(
+  { connection, deployment }: ClusterSession,
+  stack: StackChoice,
+): Promise<Pick<CheckSubject, "missing" | "unread">> {
+  const { found, problem } = await exportClusterResources(stack, connection);
+  if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
+  const drift = await detectDrift(deployment, found);
+  return {
+    missing: drift.filter(({ isGone }) => isGone).map(({ resourceId }) => resourceId),
+    unread: drift.flatMap((one) => (one.problem ? `${one.resourceId} could not be compared: ${one.problem}` : [])),
+  };
+}
+
+async function collectExplanation(
+  session: ClusterSession,
+  inspection: ClusterInspection,
+  ids: readonly string[],
+): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
   const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, queues] = await Promise.all([
+  const [smtp, standbys, queues] = await Promise.all([
     probeSmtp(session, inspection, targets),
+    probeStandbys(session, inspection, targets),
     readServiceQueues(session, inspection, (id) => requested.has(id)),
   ]);
-  const unmanaged = await findUnmanagedPostfix(session, inspection, queues);
+  const unmanaged = await findUnmanagedServices(session, inspection, queues);
   const spoolRemarks = [
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),
   ];
-  const explanation = explainResources(inspection, ids, smtp, unmanaged, spoolRemarks);
+  const explanation = explainResources(inspection, ids, smtp, unmanaged, spoolRemarks, standbys);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
-  out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));
-  return explanation.answers.some(({ state }) => state !== "runs") ? 1 : 0;
+  return explanation;
 }

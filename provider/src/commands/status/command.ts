@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { queueOfNode, type Queues } from "../../postfix/remote/queues";
 import { readSpoolReplicas } from "../../postfix/remote/replicas";
-import { findUnmanagedPostfix, readServiceQueues, type UnmanagedPostfix } from "../../postfix/remote/unmanaged";
-import { probeSmtp, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/greetings";
+import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../postfix/remote/unmanaged";
+import { probeSmtp, probeStandbys, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/intake";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
@@ -16,7 +16,7 @@ import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
-import { connectionOptions, formatConnectionOptions, withConnection } from "../connection";
+import { connectionOptions, formatConnectionOptions, stackOfConnection, withConnection } from "../connection";
 import type { StackChoice } from "../pulumiCli";
 import { exportClusterResources } from "../stackState";
 import { UsageError } from "../usage";
@@ -27,17 +27,15 @@ export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
   help: `status shows the nodes, where each resource runs, the addresses, the recent failovers in
 Pacemaker's history, failures, and the Postfix queues. In the folder of a Pulumi
-project, it also shows how the cluster differs from the stack's state. It connects from
-a node to the address of each Postfix stack.
+project, it also shows how the cluster differs from the stack's state. It tests on the
+nodes whether each Postfix stack takes mail.
 
   --watch              refresh every 2 s, until Ctrl-C
   --json               print the result as JSON
 `,
   options: { ...connectionOptions, json: { type: "boolean" }, watch: { type: "boolean" } },
   run: ({ values, output, cli }) => {
-    const { json = false, watch = false, host, stack, cwd } = values;
-    // Compare with a stack's state only if the connection comes from that stack.
-    const usesStack = !host && values.connection === undefined;
+    const { json = false, watch = false } = values;
     return withConnection(cli, values, (connection) =>
       printStatus(
         cli,
@@ -46,7 +44,7 @@ a node to the address of each Postfix stack.
           json,
           watch,
           connectionWords: formatConnectionOptions(values),
-          stack: usesStack ? { stack, cwd } : undefined,
+          stack: stackOfConnection(values),
         },
         output,
       ),
@@ -103,15 +101,20 @@ export function createStatusReader(
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
   let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
-  let queues: { at: number; of: string; byService: Map<string, Queues>; unmanaged: UnmanagedPostfix[] } | undefined;
-  let probes: { at: number; of: string; found: Promise<SmtpProbe[]> } | undefined;
+  let queues: { at: number; of: string; byService: Map<string, Queues>; unmanaged: UnmanagedService[] } | undefined;
+  let probes: { at: number; of: string; found: Promise<SmtpProbe[]>; standbys: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
     const targets = findSmtpTargets(inspection);
     const targetsKey = JSON.stringify(targets);
     // The probes are awaited last, so that they run while the state and the queues are read.
     if (probes?.of !== targetsKey || Date.now() - probes.at > probeCacheMs)
-      probes = { at: Date.now(), of: targetsKey, found: probeSmtp(session, inspection, targets) };
+      probes = {
+        at: Date.now(),
+        of: targetsKey,
+        found: probeSmtp(session, inspection, targets),
+        standbys: probeStandbys(session, inspection, targets),
+      };
     const { epoch } = inspection.cib.version;
     const isDriftStale = drift?.epoch !== epoch || (drift.found?.length && Date.now() - drift.at > driftCacheMs);
     const declared = isDriftStale ? await (firstExport ?? exportStack()) : undefined;
@@ -119,7 +122,7 @@ export function createStatusReader(
     if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
     if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {
       const byService = await readServiceQueues(session, inspection);
-      const unmanaged = await findUnmanagedPostfix(session, inspection, byService);
+      const unmanaged = await findUnmanagedServices(session, inspection, byService);
       queues = { at: Date.now(), of: targetsKey, byService, unmanaged };
     }
     const [first] = queues.byService.values();
@@ -134,6 +137,7 @@ export function createStatusReader(
         ...(spool && { spool }),
         ...(replicas && { replicas }),
         smtp: await probes.found,
+        standbys: await probes.standbys,
       },
       queues.unmanaged,
       [...diagnoseReplicas(replicasBySpool), ...diagnoseSpools(inspection.cib, queues.byService)],

@@ -1,7 +1,7 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
-import type { UnmanagedPostfix } from "../../postfix/remote/unmanaged";
+import type { UnmanagedService } from "../../postfix/remote/unmanaged";
 import type { Replicas } from "../../postfix/remote/replicas";
-import type { SmtpProbe } from "../../postfix/remote/greetings";
+import type { SmtpProbe } from "../../postfix/remote/intake";
 import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Queue } from "../../postfix/queues";
@@ -29,8 +29,10 @@ export interface StatusReport {
   readonly failovers: readonly Failover[];
   /** Findings that are worth knowing even if every resource runs. */
   readonly remarks: readonly Diagnostic[];
-  /** The results of connecting to the address of each running Postfix stack. */
+  /** The results of the intake test at the address of each running Postfix stack. */
   readonly smtp: readonly SmtpProbe[];
+  /** The results of the same test on the other nodes. */
+  readonly standbys: readonly SmtpProbe[];
   readonly healthChecks: readonly HealthVerdict[];
   /**
    * The mail queue of each node, if the cluster manages Postfix. An entry is undefined if the queue could not be read.
@@ -62,13 +64,17 @@ export interface ResourceRow {
 /** Builds the status report. `JSON.stringify` turns it into the output of `status --json`. */
 export function buildStatusReport(
   inspection: ClusterInspection,
-  { smtp = [], ...extras }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp">> = {},
-  unmanaged: readonly UnmanagedPostfix[] = [],
+  {
+    smtp = [],
+    standbys = [],
+    ...extras
+  }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp" | "standbys">> = {},
+  unmanaged: readonly UnmanagedService[] = [],
   spoolRemarks: readonly Diagnostic[] = [],
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, spoolRemarks);
+  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, spoolRemarks, standbys);
   const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
@@ -78,6 +84,7 @@ export function buildStatusReport(
     failovers: findFailovers(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
     smtp,
+    standbys,
     healthChecks,
     ...extras,
   };

@@ -3,10 +3,12 @@ import { posix } from "node:path";
 import { ocfProviderName } from "../../model/healthCheck";
 import { onFailShellFunction } from "../../pcs/onFail";
 import { runPython } from "../../common/python";
-import { readNodeScript } from "../../common/nodeScripts";
+import { instanceShellFunctions } from "../instance";
+import { intakeModules } from "../intake";
+import { readModules } from "../trial/modules";
 
 const libraryRoot = `/usr/lib/ocf/lib/${ocfProviderName}`;
-const modules = ["__main__.py", "cluster.py", "companions.py", "memory.py", "probe.py"];
+const agentModules = ["cluster", "companions", "memory", "recovery", "probe", "monitor", "__main__"];
 
 export interface AgentFiles {
   readonly folders: string[];
@@ -26,12 +28,14 @@ export function healthCheckAgentFiles(checkId: string): AgentFiles {
     'check="${0##*/}"',
     `exec ${runPython} -B "${libraryRoot}/$check" "$check" "$@"\n`,
   ].join("\n");
+  const modules = [...intakeModules(), ...readModules(__dirname, agentModules)];
   return {
     folders: [posix.dirname(agentPath), libraryRoot, libraryFolder],
     files: {
       ...Object.fromEntries(
-        modules.map((name) => [`${libraryFolder}/${name}`, { content: readNodeScript(__dirname, name), mode: "0644" }]),
+        modules.map(([name, content]) => [`${libraryFolder}/${name}.py`, { content, mode: "0644" }]),
       ),
+      [`${libraryFolder}/instance.sh`]: { content: `${instanceShellFunctions}\n`, mode: "0644" },
       [`${libraryFolder}/onFail.sh`]: { content: onFailShellFunction(), mode: "0644" },
       [agentPath]: { content: launcher, mode: "0755" },
     },

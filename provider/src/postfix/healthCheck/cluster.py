@@ -7,6 +7,7 @@ from typing import Dict, Iterable, List, Optional, Set
 from xml.etree import ElementTree
 
 COMMAND_TIMEOUT_SECONDS = 15
+INFINITY = 1000000
 
 
 def run(argv: List[str], cib_file: Optional[str] = None) -> bytes:
@@ -36,23 +37,43 @@ class Status:
         self.root = root
         self.cib = ElementTree.fromstring(run(["cibadmin", "--query"]))
         self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
-        # The nodes where the service is up, and where Pacemaker is neither acting on it nor told to leave it alone.
-        self.running = nodes_of(
+        self.running = self.running_nodes(service)
+        self.is_cloned = self.is_in_clone(service)
+        online = {node.get("name", "") for node in root.findall("nodes/node[@online='true']")}
+        results = {node: self.attributes(node).get(check) for node in online}
+        self.results: Dict[str, str] = {node: result for node, result in results.items() if result}
+
+    def running_nodes(self, resource: str) -> Set[str]:
+        """The nodes where the resource is up, and where Pacemaker neither acts on it nor is told to leave it alone."""
+        return nodes_of(
             one
-            for one in instances(root, service)
+            for one in instances(self.root, resource)
             if one.get("managed") == "true"
             and one.get("failed") == "false"
             and one.get("pending") not in ("Starting", "Stopping")
         )
-        self.is_cloned = any(one.get("id") == service for one in self.cib.findall(".//clone//primitive"))
-        online = {node.get("name") for node in root.findall("nodes/node[@online='true']")}
+
+    def is_in_clone(self, resource: str) -> bool:
+        return any(one.get("id") == resource for one in self.cib.findall(".//clone//primitive"))
+
+    def attributes(self, node: str) -> Dict[str, str]:
         # crm_mon hides the attributes whose names begin like one of Pacemaker's own, such as "standby".
-        self.results: Dict[str, str] = {
-            node.get("uname", ""): attribute.get("value", "")
-            for node in self.cib.findall("status/node_state")
-            for attribute in node.findall("transient_attributes/instance_attributes/nvpair")
-            if attribute.get("name") == check and attribute.get("value") and node.get("uname") in online
+        return {
+            attribute.get("name", ""): attribute.get("value", "")
+            for state in self.cib.findall("status/node_state")
+            if state.get("uname") == node
+            for attribute in state.findall("transient_attributes/instance_attributes/nvpair")
         }
+
+    def meta(self, resource: str, name: str) -> str:
+        pair = self.cib.find(f".//primitive[@id='{resource}']/meta_attributes/nvpair[@name='{name}']")
+        return "" if pair is None else pair.get("value", "")
+
+    def unit_of(self, resource: str) -> str:
+        """The full name of the systemd service that the resource runs, or an empty text."""
+        primitive = self.cib.find(f".//primitive[@id='{resource}'][@class='systemd']")
+        name = "" if primitive is None else primitive.get("type", "")
+        return name if name == "" or name.endswith(".service") else f"{name}.service"
 
     def on_node(self, resource: str, node: str) -> List[ElementTree.Element]:
         return [one for one in elements_of(self.root, resource) if node in nodes_of([one])]
@@ -74,6 +95,10 @@ def on_fail_of_report(service: str, question: str) -> bool:
 
 def report_failure(service: str, node: str) -> None:
     run(["crm_resource", "--fail", "--resource", service, "--node", node])
+
+
+def clear_failure(resource: str, node: str) -> None:
+    run(["crm_resource", "--cleanup", "--resource", resource, "--node", node])
 
 
 def would_serve(address: str, service: str, without: Iterable[str]) -> bool:

@@ -5,7 +5,7 @@ early would therefore cause the outage that it looks for.
 """
 
 import time
-from typing import Set
+from typing import List, Set
 from xml.etree import ElementTree
 
 import cluster
@@ -28,6 +28,13 @@ def find(cib: ElementTree.Element, service: str) -> Set[str]:
         if constraint.get("rsc") in own and constraint.get("score") in ("INFINITY", "+INFINITY")
     }
     return {primitive for resource in own | colocated for primitive in contents.get(resource, ())} - {service}
+
+
+def mounts(status: cluster.Status, service: str) -> List[str]:
+    """The directories of the file systems that move with the service."""
+    path = ".//primitive[@id='{}'][@type='Filesystem']/instance_attributes/nvpair[@name='directory']"
+    moving = [one for one in find(status.cib, service) if not status.is_in_clone(one)]
+    return [pair.get("value", "") for one in moving for pair in status.cib.findall(path.format(one))]
 
 
 def is_starting(status: cluster.Status, resource: str, node: str) -> bool:

@@ -11,6 +11,9 @@ FIRST_BAN_SECONDS = 600
 RECOVERY_SECONDS = 600
 # How long a resource that stays down can suspend the check.
 MAX_WAIT_SECONDS = 120
+# How often the check tries one remedy without a pass in between, and how long it then pauses.
+MOST_TRIES = 3
+TRY_PAUSE_SECONDS = 600
 
 
 def age(file: Path) -> float:
@@ -36,13 +39,29 @@ class Memory:
         self.recovery = folder / f"{check}.recovery"
         # This file has the time since which the check has waited for each resource.
         self.waits = folder / f"{check}.waits"
+        # This file exists while this node is banned for a fault that shows without Postfix.
+        self.unfit = folder / f"{check}.unfit"
+        # These files have a line for each try of a remedy since the last pass.
+        self.tries = {remedy: folder / f"{check}.{remedy}" for remedy in ("restarts", "retries")}
 
     def clear(self) -> None:
-        remove(self.ban, self.expired, self.recovery, self.waits)
+        remove(self.ban, self.expired, self.recovery, self.waits, self.unfit, *self.tries.values())
+
+    def may_try(self, remedy: str) -> bool:
+        """Counts a try, unless the remedy has not helped several times in a row."""
+        file = self.tries[remedy]
+        earlier = "" if age(file) > TRY_PAUSE_SECONDS else file.read_text()
+        if earlier.count("\n") >= MOST_TRIES:
+            return False
+        file.write_text(earlier + "tried\n")
+        return True
+
+    def forget_faults(self) -> None:
+        remove(self.unfit, *self.tries.values())
 
     def begin_ban(self) -> None:
         self.ban.write_text("")
-        remove(self.recovery)
+        remove(self.recovery, self.unfit)
 
     def ban_seconds(self) -> int:
         """Each ban that has expired doubles the next one. A ban that an operator or a drill has lifted does not."""
@@ -65,6 +84,7 @@ class Memory:
             os.utime(str(self.ban), (ban.st_atime, ban.st_mtime))
 
     def record_pass(self) -> None:
+        self.forget_faults()
         if self.expired.exists() and age(self.recovery) > RECOVERY_SECONDS:
             remove(self.expired, self.recovery)
 

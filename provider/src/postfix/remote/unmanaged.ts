@@ -1,16 +1,22 @@
-/** Finds a Postfix that runs on a node where Pacemaker has not started it. */
+/** Finds a Postfix, or a unit that it requires, that runs on a node where Pacemaker has not started it. */
 import { observeStatus } from "../../cluster/cibReader";
+import { queryNodes } from "../../cluster/nodes/onEach";
+import { filterActiveUnits } from "../../cluster/systemd/inspect";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Cib } from "../../model/cib";
 import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
+import { fullUnitName } from "../../model/unit";
+import { quoteArgv } from "../../ssh/quote";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatPostfixCommand } from "../instance";
-import { instanceRunBy } from "../stacks";
+import { findPrerequisites, instanceRunBy, systemdUnitOf } from "../stacks";
 import { queueOfNode, readQueues, type Queues } from "./queues";
 
-export interface UnmanagedPostfix {
-  /** The id of the resource that runs the same instance. */
+export interface UnmanagedService {
+  /** The id of the resource that runs the same instance or unit. */
   readonly service: string;
+  /** Undefined for Postfix itself. */
+  readonly requiredUnit?: string;
   readonly node: string;
   /** The command that stops it on that node. */
   readonly stopCommand: string;
@@ -32,13 +38,13 @@ export async function readServiceQueues(
 }
 
 /** @param queues the result of `readServiceQueues`, read after the inspection */
-export async function findUnmanagedPostfix(
+export async function findUnmanagedServices(
   session: ClusterSession,
-  { status }: Pick<ClusterInspection, "status">,
+  { cib, status }: Pick<ClusterInspection, "cib" | "status">,
   queues: ReadonlyMap<string, Queues>,
-): Promise<UnmanagedPostfix[]> {
+): Promise<UnmanagedService[]> {
   const running = [...queues].flatMap(([service, ofService]) =>
-    status.nodes.flatMap(({ name: node }): UnmanagedPostfix[] => {
+    status.nodes.flatMap(({ name: node }): UnmanagedService[] => {
       const queue = queueOfNode(ofService, node);
       if (!queue?.runs || queue.isDraining) return [];
       const stopCommand = queue.unit
@@ -47,12 +53,38 @@ export async function findUnmanagedPostfix(
       return [{ service, node, stopCommand }];
     }),
   );
-  const isUnknownTo = ({ resources }: ClusterStatus, { service, node }: UnmanagedPostfix): boolean =>
+  const isUnknownTo = ({ resources }: ClusterStatus, { service, node }: UnmanagedService): boolean =>
     !resources.get(service)?.nodes.includes(node) && !hasOperationInProgress(resources.get(service));
-  const suspects = running.filter((one) => isUnknownTo(status, one));
+  const required = await findActiveRequiredUnits(session, cib, status, [...queues.keys()]);
+  const suspects = [...running, ...required].filter((one) => isUnknownTo(status, one));
   // Without quorum, the status says nothing about the other partition.
   if (suspects.length === 0 || !status.quorate) return [];
   // Pacemaker may have started it since the inspection.
   const later = await observeStatus(session);
   return suspects.filter((one) => isUnknownTo(later, one));
+}
+
+/** Returns the required units that are active on an online node where Pacemaker does not list them. */
+async function findActiveRequiredUnits(
+  session: ClusterSession,
+  cib: Cib,
+  { nodes, resources }: ClusterStatus,
+  services: readonly string[],
+): Promise<UnmanagedService[]> {
+  const candidates = services
+    .flatMap((service) => findPrerequisites(cib, service))
+    .flatMap((primitive) => {
+      const unit = systemdUnitOf(primitive);
+      if (unit === undefined) return [];
+      const requiredUnit = fullUnitName(unit);
+      const stopCommand = quoteArgv(["systemctl", "stop", requiredUnit]);
+      return nodes
+        .filter(({ name, online }) => online && !resources.get(primitive.id)?.nodes.includes(name))
+        .map(({ name: node }) => ({ service: primitive.id, requiredUnit, node, stopCommand }));
+    });
+  if (candidates.length === 0) return [];
+  const units = [...new Set(candidates.map(({ requiredUnit }) => requiredUnit))];
+  const names = [...new Set(candidates.map(({ node }) => node))];
+  const active = await queryNodes(session, names, (member) => filterActiveUnits(member, units));
+  return candidates.filter(({ node, requiredUnit }) => active.get(node)?.includes(requiredUnit));
 }

@@ -5,18 +5,23 @@ import socket
 import subprocess
 from typing import Dict, List, NamedTuple, Optional, Set
 
+from limits import scaled
+
 PARAMETERS = [
     "compatibility_level",
     "daemon_directory",
     "data_directory",
+    "default_process_limit",
     "inet_interfaces",
     "inet_protocols",
     "mail_owner",
     "maillog_file",
     "master_service_disable",
+    "message_size_limit",
     "myhostname",
     "postscreen_upstream_proxy_protocol",
     "queue_directory",
+    "queue_minfree",
     "setgid_group",
     "smtpd_sasl_path",
     "smtpd_sasl_type",
@@ -48,9 +53,8 @@ class Configuration(NamedTuple):
 
 
 def postconf(folder: str, *arguments: str) -> List[str]:
-    output = subprocess.run(
-        ["/usr/sbin/postconf", "-c", folder, *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=True
-    ).stdout
+    argv = ["/usr/sbin/postconf", "-c", folder, *arguments]
+    output = subprocess.check_output(argv, stderr=subprocess.PIPE, timeout=scaled(20))
     return [line for line in output.decode("utf-8", "surrogateescape").split("\n") if line]
 
 

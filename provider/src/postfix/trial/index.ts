@@ -3,33 +3,18 @@ import type { FilesNode } from "../../cluster/files/inspect";
 import type { TrialFinding, Trial } from "../../cluster/files/trial";
 import type { Warn } from "../../common/reporter";
 import { pythonCommand } from "../../common/python";
-import { readNodeScript } from "../../common/nodeScripts";
-import { timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
+import type { TimeoutScale } from "../../common/timeoutFactor";
 import type { ServerExpectation } from "./expectation";
-
-/**
- * A Python program that loads the sources in its first argument as modules, and calls `main` of the last one. Nothing
- * is installed on the node.
- */
-const loader = `import json, sys, types
-for name, source in json.loads(sys.argv.pop(1)):
-    module = sys.modules[name] = types.ModuleType(name)
-    exec(compile(source, name + ".py", "exec"), vars(module))
-module.main()`;
+import { moduleLoader, readModules, sharedModules } from "./modules";
 
 /**
  * Returns the command that runs the trial's shared Python modules and the given ones on a node.
  *
  * @param modules The module names in dependency order. The last module has the `main` function.
  */
-function trialCommand({ timeoutFactor = 1 }: TimeoutScale, ...modules: readonly string[]): string[] {
-  const sources = ["findings", "configuration", "session", "servers", "reach", ...modules].map((name) => [
-    name,
-    readNodeScript(__dirname, `${name}.py`),
-  ]);
-  const settings = `FACTOR = ${timeoutFactor}\nADVICE = ${JSON.stringify(timeoutAdvice)}\n`;
-  const limits = ["limits", `${readNodeScript(__dirname, "limits.py")}${settings}`];
-  return pythonCommand("-c", loader, JSON.stringify([limits, ...sources]));
+function trialCommand(scale: TimeoutScale, ...modules: readonly string[]): string[] {
+  const sources = [...sharedModules(scale), ...readModules(__dirname, modules)];
+  return pythonCommand("-c", moduleLoader, JSON.stringify(sources));
 }
 
 /** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */

@@ -2,7 +2,7 @@
 
 import math
 
-# index.ts appends the real values to this source.
+# modules.ts appends the real values to this source.
 FACTOR = 1.0
 ADVICE = ""
 

@@ -15,6 +15,7 @@ from servers import Server, sockets_of
 CONNECT_SECONDS = scaled(3)
 # This includes the lookup of a name, and each of its addresses.
 ATTEMPT_SECONDS = scaled(10)
+LOOKUP_KEY = "postmaster@example.invalid"
 
 
 class Outcome(enum.IntEnum):
@@ -95,11 +96,17 @@ def is_this_node(host: str, origin: Origin) -> bool:
         return False
 
 
+def join_groups_of(user: str) -> int:
+    """Gives this process the groups of the user, and returns the user's id."""
+    entry = pwd.getpwnam(user)
+    os.setgid(entry.pw_gid)
+    os.initgroups(user, entry.pw_gid)
+    return entry.pw_uid
+
+
 def reach_paths(paths: List[str], server: Server, origin: Origin) -> Outcome:
     os.chdir(origin.queue)
-    owner = pwd.getpwnam(origin.owner)
-    os.setgid(owner.pw_gid)
-    os.initgroups(origin.owner, owner.pw_gid)
+    owner = join_groups_of(origin.owner)
     listens_outside = any(map(listens, paths))
     # Any daemon may read a table, so its socket may be in either place.
     if server.is_chrooted or (server.kind == "database" and not listens_outside):
@@ -108,7 +115,7 @@ def reach_paths(paths: List[str], server: Server, origin: Origin) -> Outcome:
             return Outcome.OUTSIDE_CHROOT if listens_outside else Outcome.DOWN_HERE
     elif not listens_outside:
         return Outcome.DOWN_HERE
-    os.setuid(owner.pw_uid)
+    os.setuid(owner)
     return Outcome.ANSWERS if any(os.access(path, os.W_OK) for path in paths) else Outcome.DENIED
 
 
@@ -124,10 +131,13 @@ def listens(path: str) -> bool:
 
 
 def look_up(table: str, folder: str) -> Outcome:
+    return Outcome.DOWN_HERE if lookup_error(table, folder) else Outcome.ANSWERS
+
+
+def lookup_error(table: str, folder: str) -> bytes:
+    """What postmap prints if it cannot look up a key, and otherwise nothing."""
     lookup = subprocess.run(
-        ["/usr/sbin/postmap", "-c", folder, "-q", "postmaster@example.invalid", table],
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.PIPE,
+        ["/usr/sbin/postmap", "-c", folder, "-q", LOOKUP_KEY, table], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
     )
     # The exit code is 1 both for a key that is not found and for an error.
-    return Outcome.DOWN_HERE if b"fatal: " in lookup.stderr else Outcome.ANSWERS
+    return lookup.stderr if b"fatal: " in lookup.stderr else b""

@@ -17,6 +17,12 @@ import { withoutStackTrace } from "./errorWithoutStack";
 
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
 export interface HealthCheckArgs {
+  /**
+   * Whether a node is healthy only if it would accept a remote client's message. The check then also tests the queue,
+   * the milters, the policy and SASL servers and the tables, and has a hung service of `requires` restarted. A change
+   * after which the stack takes no mail fails. Default false: Postfix only has to greet and answer EHLO.
+   */
+  acceptsMail?: pulumi.Input<boolean | undefined>;
   /** The pause between two checks, in whole seconds. Default "5s". */
   interval?: pulumi.Input<string | undefined>;
   /** How long the check waits for each reply of Postfix, in whole seconds. Default "3s". */
@@ -59,6 +65,7 @@ const fieldRules: Readonly<Record<string, readonly [string, (value: unknown) => 
   timeout: [expectedDuration, isValidDuration],
   failures: ["a whole number from 1 to 100", (value) => isInRange(value, 100)],
   port: ["a TCP port from 1 to 65535", (value) => isInRange(value, 65535)],
+  acceptsMail: ["true or false", (value) => typeof value === "boolean"],
 };
 
 /**
@@ -113,7 +120,7 @@ function resolveSettings(
   name: string,
   args: HealthCheckArgs,
   { listeningPorts, timeouts }: CheckedStack,
-): pulumi.Output<{ interval: string; timeout: number; failures: number; port: number }> {
+): pulumi.Output<{ interval: string; timeout: number; failures: number; port: number; acceptsMail: boolean }> {
   const inputs = pulumi.all([pulumi.output(args), listeningPorts, pulumi.output(timeouts)]);
   return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
     validateHealthCheck(name, healthCheck);
@@ -124,6 +131,7 @@ function resolveSettings(
       timeout: parseDuration(healthCheck.timeout ?? healthCheckDefaults.timeout)! / 1000,
       failures: healthCheck.failures ?? healthCheckDefaults.failures,
       port: healthCheck.port ?? defaultPort ?? smtpPort,
+      acceptsMail: healthCheck.acceptsMail ?? healthCheckDefaults.acceptsMail,
     };
   });
 }

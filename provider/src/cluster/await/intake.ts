@@ -1,0 +1,77 @@
+/** Asks at the end of a change, and in a refresh, whether a Postfix stack takes mail. */
+import { withTimeoutFallback } from "../../common/deferred";
+import { PacemakerError } from "../../common/errors";
+import { poll, pollNeverEnds } from "../../common/poll";
+import { scaleLimit } from "../../common/timeoutFactor";
+import { formatDiagnostic, type Diagnostic } from "../../diagnosis/diagnostic";
+import { diagnoseSmtpFault } from "../../diagnosis/smtp";
+import { healthCheckOf } from "../../model/healthCheck";
+import { hasOperationInProgress } from "../../model/status";
+import { checksIntake } from "../../plan/healthCheck";
+import { findSmtpTargets, probeSmtp, stableNodesOf, type ClusterView } from "../../postfix/remote/intake";
+import { findPostfixStacks } from "../../postfix/stacks";
+import type { ClusterSession } from "../../session/clusterSession";
+import { observe, observeShared } from "../cibReader";
+
+/** How long a server may take to listen after systemd has called it started. */
+const settleSeconds = 20;
+
+/** How long a run waits for a cluster that it has no other reason to contact. */
+const optionalQueryMs = 5000;
+
+/**
+ * Waits until the running Postfix stacks that have one of the resources as their service or address take mail.
+ *
+ * @returns The faults that remain after `settleSeconds`. The subject of each is the id of its service.
+ */
+export async function awaitIntake(
+  session: ClusterSession,
+  initial: ClusterView,
+  ids: readonly string[],
+): Promise<Diagnostic[]> {
+  let faults: Diagnostic[] = [];
+  for await (const round of poll({ intervalMs: 500, nodes: session.connection })) {
+    const view = faults.length === 0 ? initial : await observe(session);
+    const targets = findSmtpTargets(view).filter((one) => ids.includes(one.service) || ids.includes(one.addressId));
+    // A stack that the health check is moving has no target, and keeps its faults until it runs again.
+    if (targets.length > 0)
+      faults = (await probeSmtp(session, view, targets)).flatMap((probe) => diagnoseSmtpFault(view, probe) ?? []);
+    if (faults.length === 0 || round.isPast(scaleLimit(session.connection, settleSeconds))) return faults;
+  }
+  return pollNeverEnds();
+}
+
+/**
+ * Warns if a changed resource is part of a Postfix stack that does not take mail.
+ *
+ * @throws PacemakerError (cluster) instead, if the stack's health check has `acceptsMail`.
+ */
+export async function checkIntake(
+  session: ClusterSession,
+  view: ClusterView,
+  { resourceId, members = [] }: { readonly resourceId: string; readonly members?: readonly string[] },
+): Promise<void> {
+  if (session.isShadow) return;
+  for (const fault of await awaitIntake(session, view, [resourceId, ...members])) {
+    if (checksIntake(healthCheckOf(view.cib, fault.subject)))
+      throw new PacemakerError("cluster", `${resourceId}: ${formatDiagnostic(fault)}.`);
+    session.reporter.warnOnce(fault.subject, `${formatDiagnostic(fault)}.`);
+  }
+}
+
+/** Warns if a Postfix or one of its addresses runs on no node. Does nothing if the cluster does not answer. */
+export async function warnIfServedNowhere(session: ClusterSession, service: string): Promise<void> {
+  const reading = observeShared(session).catch(() => undefined);
+  const view = await withTimeoutFallback(scaleLimit(session.connection, optionalQueryMs), reading, () => undefined);
+  const stack = view && findPostfixStacks(view.cib).find((one) => one.service.id === service);
+  if (!view || !stack) return;
+  const stopped = [stack.service, ...stack.addresses].find(
+    ({ id }) => stableNodesOf(view.status, id).length === 0 && !hasOperationInProgress(view.status.resources.get(id)),
+  );
+  if (!stopped) return;
+  session.reporter.warnOnce(
+    service,
+    `${stopped === stack.service ? "" : `its address ${stopped.id} `}runs on no node, so no mail is accepted. ` +
+      `"npx pulumi-pacemaker explain" says why.`,
+  );
+}

@@ -1,0 +1,39 @@
+/** Runs the intake test before and after the failover of a drill, whose own client only waits for the greeting. */
+import { awaitIntake } from "../../cluster/await/intake";
+import { observe } from "../../cluster/cibReader";
+import { PacemakerError } from "../../common/errors";
+import { describeSmtpFault, diagnoseUnfitStandby } from "../../diagnosis/smtp";
+import { findSmtpTargets, probeSmtp, probeStandbys, type ClusterView } from "../../postfix/remote/intake";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { DrillKind } from "./report";
+import type { DrillTarget } from "./target";
+
+/** @throws PacemakerError (conflict) if the active node does not take mail, or no other node would. */
+export async function assertNodesTakeMail(
+  session: ClusterSession,
+  kind: DrillKind,
+  { id, addressId }: DrillTarget,
+  view: ClusterView,
+): Promise<void> {
+  const targets = findSmtpTargets(view).filter((target) => target.addressId === addressId);
+  const [active, standbys] = await Promise.all([
+    probeSmtp(session, view, targets),
+    probeStandbys(session, view, targets),
+  ]);
+  const unfit = standbys.flatMap(diagnoseUnfitStandby).map(({ text }) => text);
+  const reasons = [
+    ...active.flatMap((probe) => describeSmtpFault(probe) ?? []),
+    ...(unfit.length === standbys.length ? unfit : []),
+  ];
+  if (reasons.length > 0)
+    throw new PacemakerError(
+      "conflict",
+      `${id}: cannot run the drill "${kind}": ${reasons.join("; ")}. Nothing was done.`,
+    );
+}
+
+/** Returns why the node that has the address now does not take mail, or undefined if it does. */
+export async function findRefusal(session: ClusterSession, { addressId }: DrillTarget): Promise<string | undefined> {
+  const [fault] = await awaitIntake(session, await observe(session), [addressId]);
+  return fault?.text;
+}

@@ -1,0 +1,131 @@
+/** Decides the result of `explain --check`, by the convention of the Monitoring Plugins. */
+import { joinWithAnd } from "../../diagnosis/causes/evidence";
+import { formatSummary } from "../../diagnosis/diagnostic";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import { collectSmtpRemarks, describeSmtpFault } from "../../diagnosis/smtp";
+import { isFencingDevice } from "../../model/cib";
+import { healthCheckOf, isHealthCheck } from "../../model/healthCheck";
+import { stableNodesOf } from "../../postfix/remote/intake";
+import { findPostfixStacks } from "../../postfix/stacks";
+import { explainResource, type Explanation } from "./answer";
+
+/** The index of a state is its exit code. */
+const states = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const;
+
+export interface CheckResult {
+  readonly code: number;
+  readonly state: (typeof states)[number];
+  readonly summary: string;
+}
+
+/** How many findings the line has room for. */
+const maxFindingsShown = 3;
+
+export function checkResult(state: CheckResult["state"], findings: readonly string[]): CheckResult {
+  const unique = [...new Set(findings)];
+  const rest = unique.length > maxFindingsShown ? [`and ${unique.length - maxFindingsShown} more`] : [];
+  const text = [...unique.slice(0, maxFindingsShown), ...rest].join("; ");
+  // A monitoring system reads what follows a "|" as performance data.
+  return { code: states.indexOf(state), state, summary: text.replace(/[\s\p{Cc}|]+/gu, " ").trim() };
+}
+
+export const formatCheckResult = ({ state, summary }: CheckResult): string => `PACEMAKER ${state} - ${summary}\n`;
+
+export interface CheckSubject {
+  readonly inspection: ClusterInspection;
+  readonly explanation: Explanation;
+  /** The primitives that were asked about. */
+  readonly requested: ReadonlySet<string>;
+  /** The ids that the command line or the stack's state names, and that the cluster does not have. */
+  readonly missing: readonly string[];
+  /** Why the stack's state, or a resource in it, could not be compared with the cluster. */
+  readonly unread: readonly string[];
+}
+
+/**
+ * @param findWeaknesses Returns why the next failure would be an outage of the given primitives. It is called only if
+ *   they are served.
+ */
+export async function judge(
+  subject: CheckSubject,
+  findWeaknesses: (ids: readonly string[]) => Promise<string[]>,
+): Promise<CheckResult> {
+  const { inspection, explanation, unread } = subject;
+  const { services, guards } = classifyPrimitives(subject);
+  const outages = findOutages(subject, services);
+  if (outages.length > 0) return checkResult("CRITICAL", outages);
+  const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
+  if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
+  const weaknesses = [...describeStopped(inspection, guards), ...(await findWeaknesses(services))];
+  if (weaknesses.length > 0) return checkResult("WARNING", weaknesses);
+  const served =
+    explanation.smtp.length > 0
+      ? explanation.smtp.map(({ address, node }) => `${address} takes mail on ${node}`)
+      : explanation.answers.map(({ id, nodes }) => `${id} runs on ${joinWithAnd(nodes)}`);
+  return checkResult(
+    "OK",
+    served.map((text) => `${text}, with a standby`),
+  );
+}
+
+/**
+ * Separates what serves clients from the guards, which only the next failure needs. A Postfix stack counts as a whole
+ * if its service or an address is requested.
+ */
+function classifyPrimitives({ inspection: { cib }, requested }: CheckSubject): Record<"services" | "guards", string[]> {
+  const stackIds = findPostfixStacks(cib)
+    .map(({ service, addresses }) => [service, ...addresses].map(({ id }) => id))
+    .filter((ids) => ids.some((id) => requested.has(id)))
+    .flat();
+  const checkIds = stackIds.flatMap((id) => healthCheckOf(cib, id)?.id ?? []);
+  const isGuard = (id: string): boolean => {
+    const primitive = cib.primitives.get(id);
+    return primitive !== undefined && (isFencingDevice(primitive) || isHealthCheck(primitive));
+  };
+  const ids = [...new Set([...requested, ...stackIds, ...checkIds])];
+  return { services: ids.filter((id) => !isGuard(id)), guards: ids.filter(isGuard) };
+}
+
+function findOutages({ inspection, explanation, requested, missing }: CheckSubject, ids: readonly string[]): string[] {
+  const { cib, status } = inspection;
+  // A health check still names the parts of its stack after somebody has deleted them.
+  const deleted = [...cib.primitives.values()]
+    .filter((primitive) => isHealthCheck(primitive) && requested.has(primitive.id))
+    .flatMap(({ options }) => [options.service, options.address])
+    .filter((id) => id !== undefined && !cib.primitives.has(id));
+  const stranded = findPostfixStacks(cib)
+    .filter(({ service }) => ids.includes(service.id))
+    .flatMap(({ service, addresses }) => {
+      const serviceNodes = stableNodesOf(status, service.id);
+      return addresses
+        .flatMap(({ id }) => stableNodesOf(status, id))
+        .filter((node) => serviceNodes.length > 0 && !serviceNodes.includes(node))
+        .map((node) => `${service.id} does not run on ${node}, which has its address`);
+    });
+  return [
+    ...[...missing, ...deleted].map((id) => `${id} is missing from the cluster`),
+    ...(cib.primitives.size === 0 ? ["the cluster has no resources"] : []),
+    ...explanation.smtp.flatMap((probe) => describeSmtpFault(probe) ?? []),
+    ...describeOutcomes(explanation, "not configured"),
+    ...stranded,
+    ...describeStopped(inspection, ids),
+    ...explanation.answers.filter(({ state }) => state === "not promoted").map(({ id }) => `${id} is not promoted`),
+  ];
+}
+
+function describeOutcomes({ smtp }: Explanation, wanted: "unknown" | "not configured"): string[] {
+  return smtp
+    .filter(({ outcome }) => outcome === wanted)
+    .flatMap(collectSmtpRemarks)
+    .map(({ text }) => text);
+}
+
+/** Describes the primitives that have no working instance, with the most likely cause for the first. */
+function describeStopped(inspection: ClusterInspection, ids: readonly string[]): string[] {
+  const stopped = ids.filter((id) => stableNodesOf(inspection.status, id).length === 0);
+  if (stopped.length === 0) return [];
+  const [cause] = explainResource(inspection, stopped[0]!, false).causes;
+  return [
+    `${joinWithAnd(stopped)} ${stopped.length > 1 ? "do" : "does"} not run${cause ? `: ${formatSummary(cause)}` : ""}`,
+  ];
+}

@@ -1,0 +1,97 @@
+/** Finds the reasons why the next failure would be an outage. */
+import { observe } from "../../cluster/cibReader";
+import { parseToolOutput } from "../../cluster/nodes/nodeSet";
+import { readVotes } from "../../cluster/nodes/votes";
+import { simulate } from "../../cluster/simulate";
+import { joinWithAnd } from "../../diagnosis/causes/evidence";
+import { diagnoseOtherNodes } from "../../diagnosis/causes/otherNodes";
+import { formatSummary } from "../../diagnosis/diagnostic";
+import type { ClusterInspection } from "../../diagnosis/inspectCluster";
+import { describeSymptom } from "../../diagnosis/smtp";
+import { withNodesInStandby } from "../../model/hypotheticalCluster";
+import { parseSimulatedOutcome } from "../../model/simulatedStatus";
+import { explainQuorumLoss } from "../../model/votes";
+import { stableNodesOf } from "../../postfix/remote/intake";
+import type { ClusterSession } from "../../session/clusterSession";
+import type { Explanation } from "./answer";
+
+/** The loss of one node, and the primitives that must go on without it. */
+interface Loss {
+  readonly node: string;
+  readonly ids: readonly string[];
+  /** The other nodes that would not serve clients although Pacemaker may choose them, each with the reason. */
+  readonly unfit: ReadonlyMap<string, string>;
+}
+
+export async function findWeaknesses(
+  session: ClusterSession,
+  inspection: ClusterInspection,
+  explanation: Explanation,
+  ids: readonly string[],
+): Promise<string[]> {
+  const { status } = inspection;
+  if (!status.quorate) return ["the cluster has no quorum"];
+  const { member, fullXml } = await observe(session);
+  const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {
+    const without = [loss.node, ...loss.unfit.keys()];
+    const text = await simulate(member, withNodesInStandby(fullXml, without), { execute: true });
+    const outcome = parseToolOutput(member, "crm_simulate", text, parseSimulatedOutcome);
+    const stopped = loss.ids.filter(
+      (id) => !outcome.get(id)?.some(({ nodes }) => nodes.some((node) => !without.includes(node))),
+    );
+    return stopped.length > 0 ? [describeLoss(inspection, loss, stopped)] : [];
+  });
+  const [votes, ...losses] = await Promise.all([readVotes(member), ...simulations]);
+  const voters =
+    status.quorumPolicy === "ignore" || !votes ? [] : status.nodes.filter((one) => one.online && !one.isRemote);
+  return [
+    ...losses.flat(),
+    ...voters.flatMap(({ name }) => explainQuorumLoss(votes, [name]) ?? []).map((why) => `if a node fails, ${why}`),
+    ...explanation.remarks
+      .filter(
+        ({ code, details }) =>
+          ["no-fencing-device", "cluster-maintenance", "unmanaged"].includes(code) || details?.[0] === "replica",
+      )
+      .map((remark) => formatSummary(remark)),
+  ];
+}
+
+/** Returns a loss for each Postfix stack, and one for each node that is the only one to run some other primitive. */
+function listLosses({ status }: ClusterInspection, explanation: Explanation, ids: readonly string[]): Loss[] {
+  const stacks = explanation.smtp.map(({ node, addressId, service }) => ({
+    node,
+    ids: [addressId, service],
+    unfit: new Map(findUnfitNodes(explanation, service).filter(([other]) => other !== node)),
+  }));
+  const others = ids.filter((id) => !stacks.some((stack) => stack.ids.includes(id)));
+  const nodes = status.nodes.map(({ name }) => ({
+    node: name,
+    ids: others.filter((id) => stableNodesOf(status, id).every((node) => node === name)),
+    unfit: new Map<string, string>(),
+  }));
+  return [...stacks, ...nodes.filter((loss) => loss.ids.length > 0)];
+}
+
+/** The test that has just run comes last, because it names the cause. */
+function findUnfitNodes({ healthChecks, standbys }: Explanation, service: string): (readonly [string, string])[] {
+  return [
+    ...healthChecks
+      .filter((verdict) => verdict.service === service && ["failed", "banned"].includes(verdict.result))
+      .map(({ node, check }) => [node, `the health check ${check} has failed`] as const),
+    ...standbys
+      .filter((probe) => probe.service === service)
+      .flatMap((probe) => {
+        const symptom =
+          probe.outcome === "not configured" ? "Postfix does not listen at the address" : describeSymptom(probe);
+        return symptom === undefined ? [] : [[probe.node, symptom] as const];
+      }),
+  ];
+}
+
+function describeLoss({ evidence }: ClusterInspection, { node, unfit }: Loss, stopped: readonly string[]): string {
+  const reasons = diagnoseOtherNodes(evidence, stopped[0]!).flatMap(({ node: other, why: [cause] }) => {
+    if (unfit.has(other)) return `on ${other}, ${unfit.get(other)}`;
+    return cause && cause.code !== "node-allowed" ? formatSummary(cause) : [];
+  });
+  return `no node can take over ${joinWithAnd(stopped)} from ${node}${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`;
+}

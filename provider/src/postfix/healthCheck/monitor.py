@@ -1,0 +1,239 @@
+"""One monitor of the health check: it tests this node, publishes the result, and decides what follows from it."""
+
+import os
+import syslog
+import time
+from pathlib import Path
+from typing import List, Optional
+
+import cluster
+import companions
+import recovery
+from memory import Memory
+from probe import Problem, probe_greeting, probe_intake
+from visit import Request
+
+# How much longer than usual another node may take to publish its next result.
+SLOW_NODE_SECONDS = 20
+# How long one monitor waits for Pacemaker to stop a resource that has failed.
+STOP_SECONDS = 20
+POLL_SECONDS = 0.2
+# The OCF_CHECK_LEVEL of the monitor with acceptsMail.
+INTAKE_LEVEL = "10"
+
+
+def option(name: str) -> str:
+    return os.environ["OCF_RESKEY_" + name]
+
+
+class HealthCheck:
+    def __init__(self, check: str, state_folder: Path) -> None:
+        self.check = check
+        self.node = option("CRM_meta_on_node")
+        self.service = option("service")
+        self.address = option("address")
+        self.memory = Memory(check, state_folder)
+        self.status = cluster.Status(check, self.service)
+        self.timeout = float(option("timeout"))
+        self.attempts = range(1, int(option("failures")) + 1)
+        self.tests_intake = os.environ.get("OCF_CHECK_LEVEL") == INTAKE_LEVEL
+
+    def monitor(self, interval: float) -> None:
+        started = time.monotonic()
+        had_failed = self.result() == "failed"
+        for attempt in self.attempts:
+            if not self.may_probe():
+                return self.while_idle()
+            problem = self.probe(attempt)
+            if problem is None:
+                return self.record_pass()
+            if self.is_banned_hot() and not self.hung(problem):
+                # The address has left already, and another restart would not help.
+                self.refresh_at(time.monotonic())
+                return self.while_idle()
+            # A refused connection fails at once. The attempts must not all fall into one short restart.
+            self.refresh_at(started + attempt * self.timeout)
+            if attempt == 1 and self.node in self.status.running and not self.is_banned_hot():
+                self.announce_failure()
+        assert problem is not None
+        if self.is_banned_hot():
+            recovery.restart_hung(self.hung(problem), self.node, self.memory)
+            return self.while_idle()
+        if self.status.is_cloned:
+            self.await_other_nodes(time.monotonic() + interval + self.timeout + SLOW_NODE_SECONDS)
+        if not self.may_probe():
+            return self.while_idle()
+        if problem.moves_along or not self.has_better_node():
+            return self.stay(problem)
+        # If a server that all nodes share is back, the other node may only have been the first to notice.
+        if self.tests_intake and had_failed and self.probe(attempt) is None:
+            return self.record_pass()
+        return self.leave_node(problem)
+
+    def probe(self, attempt: int, role: str = "running") -> Optional[Problem]:
+        unit, mounts = self.status.unit_of(self.service), companions.mounts(self.status, self.service)
+        request = Request(option("ip"), int(option("port")), role, mounts, [unit], self.timeout, self.timeout)
+        is_last = attempt == self.attempts[-1]
+        problem = probe_intake(request, unit) if self.tests_intake else probe_greeting(request, unit, is_last)
+        if problem:
+            syslog.syslog(syslog.LOG_WARNING, f"the check of {self.service} failed: {problem.text}")
+        return problem
+
+    def record_pass(self) -> None:
+        self.memory.record_pass()
+        self.publish("passed")
+
+    def is_banned_hot(self) -> bool:
+        return self.status.is_cloned and self.result() == "banned"
+
+    def hung(self, problem: Problem) -> List[str]:
+        return recovery.running_units(self.status, self.service, self.node, problem.hung_units)
+
+    def may_probe(self) -> bool:
+        """Whether Postfix runs on this node, and the check waits for none of the resources that run with it."""
+        status, node = self.status, self.node
+        is_running = node in status.running
+        others = companions.find(status.cib, self.service) if is_running else set()
+        unready = {one for one in others if not companions.is_ready(status, one, node)}
+        # A start has its own timeout, so the limit of the wait does not apply to it.
+        starting = {one for one in unready if companions.is_starting(status, one, node)}
+        awaited = self.memory.wait_for(unready) | starting
+        if awaited:
+            syslog.syslog(syslog.LOG_INFO, f"the check of {self.service} waits for {', '.join(sorted(awaited))}")
+        return is_running and not awaited
+
+    def announce_failure(self) -> None:
+        """Deletes the other nodes' "passed", which may be older than the fault. A healthy node sets it again."""
+        others = self.status.passing() - {self.node}
+        for node in others:
+            cluster.publish(self.check, node, None)
+        if others or self.result() not in ("failed", "banned"):
+            self.publish("failing")
+
+    def await_other_nodes(self, deadline: float) -> None:
+        """Waits until another node has passed a new dialogue, or all have failed one."""
+        while self.node in self.status.running and time.monotonic() < deadline:
+            others = [self.status.results.get(node) for node in self.status.running - {self.node}]
+            # Our own result was published after the deletions, so a status that shows it shows those too.
+            if self.result() in ("failing", "failed") and ("passed" in others or None not in others):
+                return
+            self.refresh_at(time.monotonic() + POLL_SECONDS)
+
+    def has_better_node(self) -> bool:
+        status = self.status
+        untried = {node for node in status.nodes if status.results.get(node) not in ("failed", "banned")}
+        candidates = (status.passing() if status.is_cloned else untried) - {self.node}
+        return bool(candidates) and cluster.would_serve(self.address, self.service, status.nodes - candidates)
+
+    def stay(self, problem: Problem) -> None:
+        syslog.syslog(syslog.LOG_ERR, f"{self.service} stays on this node: no other node is better")
+        self.publish("failed")
+        recovery.restart_hung(self.hung(problem), self.node, self.memory)
+        self.refresh_at(time.monotonic())
+        self.retry_if_last()
+
+    def leave_node(self, problem: Problem) -> None:
+        """Has Pacemaker take the address from this node. In cold standby, that stops the whole group here."""
+        self.ban()
+        if not self.status.is_cloned:
+            return
+        # A Postfix that is not at fault goes on delivering, which may be what empties a full queue.
+        if problem.is_postfix_at_fault:
+            recovery.request(self.service, self.node)
+        recovery.restart_hung(self.hung(problem), self.node, self.memory)
+
+    def ban(self) -> None:
+        self.memory.begin_ban()
+        end = "until the check passes" if self.status.is_cloned else f"for {self.memory.ban_seconds() // 60} minutes"
+        syslog.syslog(syslog.LOG_ERR, f"banning {self.address} from this node {end}")
+        self.publish("banned")
+
+    def while_idle(self) -> None:
+        """Forgets the last result. A failure is kept until the check passes elsewhere, so each node is tried once."""
+        self.retry_if_last()
+        if self.is_cold_standby() and self.review_cold_standby():
+            return
+        if self.status.is_cloned and self.result() in ("failed", "banned"):
+            self.review_hot_failure()
+        elif self.result() == "banned":
+            self.review_cold_ban()
+        elif self.result() != "failed" or self.status.passing():
+            self.publish(None)
+
+    def retry_if_last(self) -> None:
+        """A crashed resource waits for its failure-timeout so that the address moves. That needs another node."""
+        crashed = recovery.awaiting_retry(self.status, self.service, self.node)
+        unfit = {node for node, result in self.status.results.items() if result == "failed"}
+        if not crashed or cluster.would_serve(self.address, self.service, unfit):
+            return
+        # A cleanup before the stop would find a hung service active, and leave it so.
+        deadline = time.monotonic() + STOP_SECONDS
+        while any(self.status.on_node(one, self.node) for one in crashed):
+            if time.monotonic() > deadline:
+                return
+            self.refresh_at(time.monotonic() + POLL_SECONDS)
+        recovery.retry_now(crashed, self.node, self.memory)
+
+    def is_cold_standby(self) -> bool:
+        """Whether this node is tested without Postfix, which runs on another one."""
+        status = self.status
+        return self.tests_intake and not status.is_cloned and bool(status.running) and self.node not in status.running
+
+    def review_cold_standby(self) -> bool:
+        """Bans this node for as long as a fault shows without Postfix. Returns whether that has decided the result."""
+        clones = list(filter(self.status.is_in_clone, companions.find(self.status.cib, self.service)))
+        for attempt in self.attempts:
+            if not all(companions.is_ready(self.status, one, self.node) for one in clones):
+                return self.memory.unfit.exists()
+            problem = self.probe(attempt, "stopped")
+            if problem is None:
+                was_unfit = self.memory.unfit.exists()
+                self.memory.forget_faults()
+                if was_unfit:
+                    self.publish(None)
+                return was_unfit
+            self.refresh_at(time.monotonic())
+            if not self.is_cold_standby():
+                return False
+            # This ban interrupts nothing, so it does not wait for further attempts.
+            self.memory.begin_ban()
+            self.memory.unfit.touch()
+            self.publish("banned" if cluster.would_serve(self.address, self.service, [self.node]) else "failed")
+            hung = self.hung(problem)
+            if not hung:
+                return True
+        recovery.restart_hung(hung, self.node, self.memory)
+        return True
+
+    def review_hot_failure(self) -> None:
+        """Keeps this node banned while another node can serve clients. Only a dialogue that passes ends the failure."""
+        if self.result() == "failed":
+            if self.has_better_node():
+                self.ban()
+        elif not cluster.would_serve(self.address, self.service, []):
+            syslog.syslog(syslog.LOG_NOTICE, f"{self.address} may run on this node again: no other node can serve")
+            self.publish("failed")
+
+    def review_cold_ban(self) -> None:
+        """Lifts the ban when it has expired, or when the other nodes can no longer serve clients."""
+        has_expired = self.memory.has_ban_expired()
+        if self.status.passing():
+            self.memory.record_pass_elsewhere()
+        is_failing_elsewhere = any(self.status.results.get(node) == "failed" for node in self.status.running)
+        if has_expired or is_failing_elsewhere or not cluster.would_serve(self.address, self.service, []):
+            syslog.syslog(syslog.LOG_NOTICE, f"{self.service} may run on this node again")
+            self.publish(None if self.memory.has_passed_elsewhere() else "failed")
+            if has_expired:
+                self.memory.record_expiry()
+
+    def refresh_at(self, moment: float) -> None:
+        time.sleep(max(0.0, moment - time.monotonic()))
+        self.status = cluster.Status(self.check, self.service)
+
+    def result(self) -> Optional[str]:
+        return self.status.results.get(self.node)
+
+    def publish(self, result: Optional[str]) -> None:
+        # Each change of an attribute makes the scheduler run.
+        if result != self.result():
+            cluster.publish(self.check, self.node, result)

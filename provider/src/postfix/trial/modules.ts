@@ -1,0 +1,32 @@
+/** Loads the Python modules that the trial shares with the intake test. */
+import { readNodeScript } from "../../common/nodeScripts";
+import { timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
+
+export type PythonModule = readonly [name: string, source: string];
+
+/**
+ * A Python program that loads the sources in its first argument as modules, and calls `main` of the last one. Nothing
+ * is installed on the node.
+ */
+export const moduleLoader = `import json, sys, types
+for name, source in json.loads(sys.argv.pop(1)):
+    module = sys.modules[name] = types.ModuleType(name)
+    exec(compile(source, name + ".py", "exec"), vars(module))
+module.main()`;
+
+export function readModules(folder: string, names: readonly string[]): PythonModule[] {
+  return names.map((name) => [name, readNodeScript(folder, `${name}.py`)]);
+}
+
+/**
+ * Returns the shared modules in dependency order.
+ *
+ * @param scale Undefined for modules that are installed on a node, where no connection sets the time limits.
+ */
+export function sharedModules(scale: TimeoutScale | undefined): PythonModule[] {
+  const settings = scale ? `FACTOR = ${scale.timeoutFactor ?? 1}\nADVICE = ${JSON.stringify(timeoutAdvice)}\n` : "";
+  return [
+    ["limits", readNodeScript(__dirname, "limits.py") + settings],
+    ...readModules(__dirname, ["findings", "configuration", "session", "servers", "reach"]),
+  ];
+}

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { explainResources, requestedPrimitives } from "../../provider/src/commands/explain/answer";
+import { formatCheckResult, judge } from "../../provider/src/commands/explain/check";
+import { run } from "../../provider/src/commands/run";
+import type { Intake } from "../../provider/src/postfix/intake";
+import { nightOn } from "./situations";
+
+async function check({
+  ids = ["mail"],
+  intake = { outcome: "answered", port: 25 } as Intake,
+  missing = [] as string[],
+  weaknesses = [] as string[],
+}) {
+  const inspection = nightOn("bookworm");
+  const stack = { service: "mail_service", addressId: "mail_ip", address: "192.0.2.25", node: "node-02" };
+  const explanation = explainResources(inspection, ids, [{ ...stack, from: "node-02", ...intake }]);
+  const subject = { inspection, explanation, requested: requestedPrimitives(inspection, ids), missing, unread: [] };
+  const result = await judge(subject, async () => weaknesses);
+  return `${result.code} ${formatCheckResult(result)}`;
+}
+
+test("a stack that takes mail is OK with a standby, also if it is busy, and a warning without one", async () => {
+  const ok = "0 PACEMAKER OK - 192.0.2.25 takes mail on node-02, with a standby\n";
+  assert.equal(await check({}), ok);
+  assert.equal(await check({ intake: { outcome: "busy", port: 25, limit: 2 } }), ok);
+  assert.equal(await check({ weaknesses: [..."abcde"] }), "1 PACEMAKER WARNING - a; b; c; and 2 more\n");
+});
+
+test("what is not served or is missing is critical", async () => {
+  for (const [given, expected] of [
+    [
+      { intake: { outcome: "closed", port: 25 } },
+      "Postfix does not answer at 192.0.2.25:25: it closes the connection without a greeting",
+    ],
+    [{ missing: ["mail_opendkim"] }, "mail_opendkim is missing from the cluster"],
+    [{ ids: ["mail", "off"] }, "off does not run: off is disabled by an operator (target-role=Stopped)"],
+    [{ ids: ["db-clone"] }, "db-clone is not promoted"],
+  ] as [Parameters<typeof check>[0], string][])
+    assert.equal(await check({ ...given, weaknesses: ["a"] }), `2 PACEMAKER CRITICAL - ${expected}\n`);
+});
+
+test("a test that could not run is unknown, and its text stays one line without performance data", async () => {
+  assert.equal(
+    await check({ intake: { outcome: "unknown", error: "a|b\nc" } }),
+    "3 PACEMAKER UNKNOWN - whether mail_service answers at 192.0.2.25 could not be checked from node-02: a b c\n",
+  );
+});
+
+async function command(...argv: string[]) {
+  const printed = { out: "", err: "" };
+  const code = await run(argv, { out: (text) => (printed.out += text), err: (text) => (printed.err += text) });
+  return { code, ...printed };
+}
+
+const conflicting = ["--host", "127.0.0.1", "--connection", "file"];
+const conflict = "--host and --connection are two ways to name the nodes: give one of them";
+
+test("with --check, an error is unknown and not critical", async () => {
+  const expected = { code: 3, out: `PACEMAKER UNKNOWN - ${conflict}\n`, err: "" };
+  assert.deepEqual(await command("explain", "--check", ...conflicting), expected);
+  const { out } = await command("explain", "--check", "--json", ...conflicting);
+  assert.deepEqual(JSON.parse(out), { check: { code: 3, state: "UNKNOWN", summary: conflict }, errors: [conflict] });
+});
+
+for (const name of ["status", "explain", "preview", "lint", "queues", "drill"])
+  test(`${name} --json prints JSON when it fails`, async () => {
+    const { code, out } = await command(name, "--json", ...conflicting);
+    assert.deepEqual([code, JSON.parse(out)], [2, { errors: [conflict] }]);
+    assert.match(JSON.parse((await command(name, "--json", "--nothing")).out).errors[0], /--nothing/);
+  });
