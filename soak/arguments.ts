@@ -4,14 +4,18 @@ import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
 import { defaultLastStep, selectSteps, stepNames, type StepName } from "./machines/plan";
 
-export const parts = ["chaos", "properties", "preview", "mail", "corosync", "machines"] as const;
+export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
+
+const standbys = ["cold", "hot"] as const;
+export type Standby = (typeof standbys)[number];
 
 export interface SoakOptions {
   readonly help: boolean;
   readonly part: Part;
   /** Those that were asked for, or the usual ones of the part. */
   readonly suites: readonly Suite[];
+  readonly standbys: readonly Standby[];
   readonly seed: number;
   readonly messages: number;
   readonly from: number;
@@ -27,7 +31,7 @@ export interface SoakOptions {
   readonly path?: string;
 }
 
-export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|corosync [OPTIONS]
+export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|gateway|corosync [OPTIONS]
        npm run soak -- machines [--keep] [--from STEP] [--to STEP]
        npm run soak -- scenarios [--suite NAME] [PART_OF_A_PATH...]
 
@@ -37,7 +41,9 @@ properties   makes random configurations, has the package work on ours in each, 
 preview      changes a random program at random, after an operator has changed the cluster, and compares what
              "npx pulumi-pacemaker preview" predicts with what Pacemaker then does. Both chaos and preview check in Pacemaker's
              log that no resource starts where the programs forbid it
-mail         submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
+mail         draws faults of the queue, rspamd, postgrey, Dovecot and a table, and harmless conditions, cold and then hot. "explain
+             --check" must agree with a remote client, nothing harmless may move the address, and no message may be lost
+gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
              service must not have stopped, and corosync must start from the file of every node
@@ -46,12 +52,13 @@ machines     deploys a Cluster with a watchdog and a replicated spool on two vir
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
-  --rounds N     how many (100; corosync: 20)
+  --rounds N     how many (100; mail, corosync: 20)
   --from K       the first round: with --rounds 1, that one alone is played again (1)
   --from STEP    machines: the first step. After "boot", it continues on kept machines, and keeps them (boot)
   --to STEP      machines: the last step (${defaultLastStep}; after that step, the last of all)
-  --suite NAME   bookworm or trixie (bookworm; preview, mail: both)
-  --messages N   mail: how many at least are sent through each fault (200)
+  --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway: both)
+  --standby KIND mail, gateway: only cold or only hot (both)
+  --messages N   gateway: how many at least are sent through each fault (200)
   --path PATH    properties: only what fast-check printed with a failure
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
@@ -71,6 +78,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
       from: { type: "string" },
       to: { type: "string" },
       suite: { type: "string" },
+      standby: { type: "string" },
       messages: { type: "string", default: "200" },
       fault: { type: "string", multiple: true },
       quick: { type: "boolean", default: false },
@@ -90,6 +98,9 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   const suite = suites.find((name) => name === values.suite);
   if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is no suite.`);
   if (isOnMachines && suite === "trixie") throw new Error("The virtual machines have only the suite bookworm.");
+  const standby = standbys.find((name) => name === values.standby);
+  if (values.standby !== undefined && !standby)
+    throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
     if (!kind) throw new Error(`"${word}" is none of ${faultKinds.join(", ")}.`);
@@ -98,12 +109,13 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   return {
     help: values.help,
     part: part ?? "chaos",
-    suites: suite ? [suite] : part === "mail" || part === "preview" ? suites : ["bookworm"],
+    suites: suite ? [suite] : part === "mail" || part === "gateway" || part === "preview" ? suites : ["bookworm"],
+    standbys: standby ? [standby] : standbys,
     messages: whole("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole("--seed", values.seed, 0),
     from: isOnMachines ? 1 : whole("--from", values.from ?? "1"),
     steps,
-    rounds: whole("--rounds", values.rounds ?? (part === "corosync" ? "20" : "100")),
+    rounds: whole("--rounds", values.rounds ?? (part === "corosync" || part === "mail" ? "20" : "100")),
     ...(kinds === undefined ? {} : { kinds }),
     isQuick: values.quick,
     ...(values.lab === undefined ? {} : { lab: values.lab }),

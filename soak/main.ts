@@ -18,8 +18,9 @@ import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";
+import { intakeRounds } from "./intake/run";
 import { machineSteps } from "./machines/run";
-import { columns, mailThroughFailovers, row, standbys } from "./mail/run";
+import { columns, mailThroughFailovers, row } from "./mail/run";
 import { tally } from "./preview/verdict";
 import { holds, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
@@ -132,9 +133,9 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
 }
 
 /** The table so far is printed after each stack: a run that is ended early has not been for nothing. */
-async function mailRuns(lab: Lab, options: SoakOptions): Promise<number> {
+async function gatewayRuns(lab: Lab, options: SoakOptions): Promise<number> {
   let code = 0;
-  for (const standby of standbys) {
+  for (const standby of options.standbys) {
     await labReset(lab);
     const runs = await mailThroughFailovers(lab, { standby, messages: options.messages }, say);
     mailRows.push(...runs.map((run) => row(lab.suite, run)));
@@ -148,7 +149,13 @@ async function mailRuns(lab: Lab, options: SoakOptions): Promise<number> {
 
 const mailRows: string[][] = [];
 
-const work = { chaos: chaosRounds, properties: propertyCases, preview: previewRounds, mail: mailRuns };
+const work = {
+  chaos: chaosRounds,
+  properties: propertyCases,
+  preview: previewRounds,
+  mail: (lab: Lab, options: SoakOptions): Promise<number> => intakeRounds(lab, options, say),
+  gateway: gatewayRuns,
+};
 
 /** Whoever ends a run early finds no lab left either: the process ends with the signal, so it is taken down before that. */
 function takenDownOnInterrupt(name: string): void {
@@ -165,7 +172,8 @@ async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
   try {
     if (options.part === "corosync") return await corosyncRounds(own, suite, options, say);
     if (options.part === "machines") return await machineSteps(own, options, say);
-    const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own }, say);
+    const nodes = options.part === "mail" ? 2 : undefined;
+    const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own, nodes }, say);
     return await work[options.part](lab, options);
   } finally {
     endRunning();

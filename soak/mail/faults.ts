@@ -1,4 +1,4 @@
-/** The faults of the mail soak. Each is undone afterwards, and the stack then runs as it did before. */
+/** The faults of the gateway soak. Each is undone afterwards, and the stack then runs as it did before. */
 import type { Lab } from "../../lab";
 import { eventually, isControllerIdle, onNode, remembered, whereAre } from "../../tests/cluster/harness";
 import { ours } from "../../tests/cluster/postfix/command";

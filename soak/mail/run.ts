@@ -3,14 +3,12 @@ import type { Lab } from "../../lab";
 import { exampleProject } from "../../tests/cluster/examples/life";
 import { login, mailGatewaySettings } from "../../tests/cluster/examples/mailGatewaySettings";
 import { eventually, succeeded } from "../../tests/cluster/harness";
+import type { Standby } from "../arguments";
 import { Cleanup } from "../chaos/run";
 import { emptyMailboxes, takeCensus } from "./census";
 import { causeFault, faults, type Fault } from "./faults";
 import { judge, type SentMessage, type Verdict } from "./ledger";
 import { startSender } from "./sender";
-
-export const standbys = ["cold", "hot"] as const;
-export type Standby = (typeof standbys)[number];
 
 export interface MailOptions {
   readonly standby: Standby;
@@ -25,7 +23,7 @@ export interface MailRun {
 }
 
 /** What runs in the cluster, and with it stops everywhere. */
-const resources = { cold: "smtp-stack", hot: "smtp_service-clone" };
+export const postfixResources = { cold: "smtp-stack", hot: "smtp_service-clone" };
 
 /** Deploys the example once, submits mail through each fault, stops Postfix everywhere and looks at each message. */
 export async function mailThroughFailovers(
@@ -47,7 +45,7 @@ export async function mailThroughFailovers(
       batches.push({ fault, sent });
       say(`${lab.suite}, ${standby}, ${fault}: ${sent.length} messages were sent`);
     }
-    const places = await takeCensus(lab, resources[standby]);
+    const places = await takeCensus(lab, postfixResources[standby]);
     return batches.map(({ fault, sent }) => ({
       standby,
       fault,

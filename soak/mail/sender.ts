@@ -12,9 +12,6 @@ export const recipient = "operator@localhost";
 /** Sessions at the same time. */
 const workers = 2;
 
-/** Between two attempts of a session, in milliseconds. */
-const pause = 100;
-
 export interface Sender {
   /** How many messages were accepted by now. */
   accepted(): number;
@@ -34,8 +31,9 @@ const timeoutMs = 120_000;
 /**
  * @param run stands in each Message-ID
  * @param login if it is given, messages are submitted on port 587 instead of port 25
+ * @param pause between two attempts of a session, in milliseconds
  */
-export function startSender(lab: Lab, run: string, login?: Login): Sender {
+export function startSender(lab: Lab, run: string, login?: Login, pause = 100): Sender {
   const messages: { messageId: string; attempts: AttemptOutcome[] }[] = [];
   let end = Infinity;
   const work = async (): Promise<void> => {
@@ -69,10 +67,10 @@ interface Client {
 }
 
 /** One process makes all attempts of a worker, because starting it costs more than a message does. */
-export function startClient(lab: Lab, login: Login | undefined, to = recipient): Client {
+export function startClient(lab: Lab, login: Login | undefined, to = recipient, replySeconds = 5): Client {
   const script = readFileSync(join(__dirname, "submit.py"), "utf8");
   const [program = "", ...argv] = inNamespace(lab.namespace, [
-    ...["chroot", basePath(lab.suite), "/usr/bin/python3", "-IBc", script, lab.floatingAddress],
+    ...["chroot", basePath(lab.suite), "/usr/bin/python3", "-IBc", script, String(replySeconds), lab.floatingAddress],
     ...(login ? ["587", login.user, to, login.user, login.password] : ["25", recipient, to]),
   ]);
   const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });

@@ -1,6 +1,6 @@
 """Makes one attempt to send a message for each Message-ID on stdin, and prints how it ended (see ledger.ts).
 
-The arguments are HOST PORT SENDER RECIPIENT, and optionally USER PASSWORD.
+The arguments are TIMEOUT HOST PORT SENDER RECIPIENT, and optionally USER PASSWORD.
 """
 
 import smtplib
@@ -8,14 +8,12 @@ import sys
 from contextlib import closing
 from email.utils import formatdate
 
-TIMEOUT_SECONDS = 5
 
-
-def attempt(message_id: str, host: str, port: str, sender: str, recipient: str, *login: str) -> str:
+def attempt(message_id: str, timeout: str, host: str, port: str, sender: str, recipient: str, *login: str) -> str:
     headers = [f"From: {sender}", f"To: {recipient}", f"Date: {formatdate()}", f"Message-ID: {message_id}"]
     outcome = "not taken"
     try:
-        with closing(smtplib.SMTP(host, int(port), "client.lab.example", TIMEOUT_SECONDS)) as smtp:
+        with closing(smtplib.SMTP(host, int(port), "client.lab.example", float(timeout))) as smtp:
             smtp.starttls()
             smtp.ehlo()
             if login:

@@ -1,4 +1,4 @@
-/** The stack configuration of examples/mail-gateway on a lab, for its test and for the mail soak. */
+/** The stack configuration of examples/mail-gateway on a lab, for its test and for the gateway soak. */
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

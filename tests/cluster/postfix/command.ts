@@ -58,3 +58,9 @@ export async function remarksOn(project: Project): Promise<string[]> {
   const { findings } = JSON.parse(stdout) as { findings: { name: string; object: string }[] };
   return findings.map(({ name, object }) => `${name} ${object}`);
 }
+
+/** The exit code and the line of `explain --check`. */
+export async function checkLine(lab: Lab, ...args: string[]): Promise<string> {
+  const { code, stdout } = await ours(lab, ["explain", "--check", ...args]);
+  return `${code} ${stdout.trim()}`;
+}

@@ -1,6 +1,7 @@
 /** With `healthCheck`, the cluster notices a hung or dead Postfix in cold standby, and the check never takes mail down. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readOnlyQueue } from "../../../soak/intake/conditions";
 import {
   banner,
   configuration,
@@ -17,7 +18,7 @@ import {
 } from "../harness";
 import { hasReportedFailure, watchReports } from "../harness/crashReport";
 import { Operations } from "../life/operations";
-import { ours } from "./command";
+import { checkLine, ours, oursIn } from "./command";
 import {
   addressLeaves,
   addressNode,
@@ -67,6 +68,24 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     assert.deepEqual(answers[0].causes[0].commands, ["pcs resource restart smtp_service"]);
     await banner(lab);
     assert.match((await ours(lab, ["lint"])).stdout, /^no-health-check: smtp_service /m);
+  });
+
+  await t.test("without it, explain, drill and up report a queue that takes no mail", async (t) => {
+    assert.equal(
+      await checkLine(lab),
+      `0 PACEMAKER OK - ${lab.floatingAddress} takes mail on ${first}, with a standby`,
+    );
+    await sh(lab, first, readOnlyQueue.apply);
+    t.after(() => sh(lab, first, readOnlyQueue.undo));
+    const cause = `the queue /var/spool/postfix is read-only, so ${first} refuses mail at ${lab.floatingAddress}`;
+    for (const user of ["root", "deploy", "operator"])
+      assert.equal(await checkLine(lab, "--user", user), `2 PACEMAKER CRITICAL - ${cause}`);
+    assert.deepEqual(JSON.parse((await ours(lab, ["drill", "--json"])).stdout), {
+      errors: [`smtp-stack: cannot run the drill "standby": ${cause}. Nothing was done.`],
+    });
+    project.writeProgram(stack({ ipMonitorInterval: "1800s" }));
+    const { output } = succeeded(await project.up());
+    assert.ok(output.includes(`smtp_service: ${cause}`), output);
   });
 
   await t.test("it needs root, and is turned on without a restart", async () => {
@@ -127,6 +146,7 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     await served(first);
     await waitForResults(lab, { [first]: "passed" });
     assert.equal(await loggedReports(second), 0);
+    assert.match(await checkLine(lab), /^1 PACEMAKER WARNING - no node can take over .* is in standby/);
   });
 
   await t.test("a check that fails everywhere tries each available node once, and then moves nothing", async () => {
@@ -159,6 +179,25 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     await waitForResults(lab, { [await smtpStack.serves(lab)]: "passed" });
   });
 
+  await t.test("with acceptsMail, such a queue moves the stack, and bans its node until it is repaired", async () => {
+    const before = await masters(lab);
+    project.writeProgram(stack({ healthCheck: { acceptsMail: true } }));
+    succeeded(await project.up());
+    assert.deepEqual(await masters(lab), before);
+    assert.match((await ours(lab, ["adopt"])).stdout, /healthCheck: \{ acceptsMail: true \}/);
+
+    const node = await addressNode(lab);
+    await sh(lab, node, readOnlyQueue.apply);
+    try {
+      await served(await addressLeaves(lab, node));
+      await eventually("the test of the standby", () => sh(lab, node, "ls /run/resource-agents/smtp_check.unfit"), 60);
+      assert.equal((await results(lab))[node], "banned");
+    } finally {
+      await sh(lab, node, readOnlyQueue.undo);
+    }
+    await waitForResults(lab, { [await addressNode(lab)]: "passed" });
+  });
+
   await t.test("it is turned off without a restart, and leaves nothing behind", async () => {
     const before = await masters(lab);
     project.writeProgram(stack({}));
@@ -168,5 +207,17 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     assert.deepEqual(await results(lab), {});
     const resources = (text: string) => text.slice(text.indexOf("<resources"));
     assert.equal(resources(await configuration(lab)), resources(withoutCheck));
+  });
+
+  await t.test("an update without changes and a refresh warn if Postfix runs nowhere", async () => {
+    await sh(lab, first, "pcs resource disable smtp_service; crm_resource --wait");
+    for (const outcome of [await project.up(), await project.refresh()])
+      assert.match(succeeded(outcome).output, /smtp_service: runs on no node, so no mail is accepted/);
+  });
+
+  await t.test("a resource of the stack that is missing from the cluster is critical", async () => {
+    await sh(lab, first, "pcs resource delete smtp_service");
+    const { code, stdout } = await oursIn(project, ["explain", "--check"]);
+    assert.deepEqual([code, stdout], [2, "PACEMAKER CRITICAL - smtp_service is missing from the cluster\n"]);
   });
 });
