@@ -7,7 +7,7 @@ const config = new pulumi.Config();
 const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
-  healthCheck: {},
+  healthCheck: { acceptsMail: true },
   nic: config.get("nic"),
   unit: config.get("unit"),
   monitorInterval: config.get("monitorInterval"),

@@ -38,7 +38,7 @@ const smtp = new pacemaker.SmtpStack(
     connection,
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
-    healthCheck: {},
+    healthCheck: { acceptsMail: true },
   },
   { dependsOn: fencing },
 );

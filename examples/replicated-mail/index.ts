@@ -17,7 +17,7 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   connection: cluster.connection,
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
-  healthCheck: {},
+  healthCheck: { acceptsMail: true },
   spool: { replicate: config.require("disk") },
 });
 

@@ -8,7 +8,7 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
   // The cluster itself notices when Postfix crashes or hangs.
-  healthCheck: {},
+  healthCheck: { acceptsMail: true },
 });
 
 export const activeNode = smtp.activeNode;
