@@ -6,6 +6,10 @@ export const milterPort = 8891;
 const selector = "mail";
 const keyFile = `/etc/dkimkeys/${selector}.private`;
 
+// A reload keeps the old settings if the new ones are wrong, so only this test finds a mistake before the next start.
+// The test opens the key, which is not in its place yet, so it gets the path of the new copy.
+const testConfiguration = `sed "s|${keyFile}|$2|" "$1" | opendkim -n -x /dev/stdin`;
+
 /** OpenDKIM signs the domain's mail if it comes from an authenticated user or from the node itself. */
 export function opendkimFiles(domain: string, key: pulumi.Input<string>): pacemaker.SynchronizedFilesArgs {
   const content = `Mode s
@@ -24,6 +28,7 @@ Syslog yes
       "/etc/opendkim.conf": { content },
       [keyFile]: { content: key, owner: "opendkim", group: "opendkim", mode: "0600" },
     },
+    check: ["/bin/sh", "-c", testConfiguration, "opendkim -n", "{/etc/opendkim.conf}", `{${keyFile}}`],
     activate: ["/usr/bin/systemctl", "try-reload-or-restart", "opendkim"],
   };
 }

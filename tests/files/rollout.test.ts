@@ -9,6 +9,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeRollout } from "../../provider/src/cluster/files/rollout";
 import { inspectFilesOnAllNodes } from "../../provider/src/cluster/files/inspect";
+import { runCensored } from "../../provider/src/cluster/files/script";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
   filesLifecycle,
@@ -108,6 +109,15 @@ test("the error of a failed activation command contains no secret from the new o
   assert.match(error, /The old files were restored on [^]*"the reload" failed with/);
   assert.doesNotMatch(error, /canary/);
   assert.equal(readFileSync(path, "utf8"), "password = canary-old\n");
+});
+
+test("a log that is read during a rollout contains no secret from the new or the old file", async (t) => {
+  const { folder, path } = newFile(t, "canary-new\n");
+  writeFileSync(join(folder, ".a.conf.web.old"), "canary-old\n", { mode: 0o600 });
+  const target = { host: { address: "here", label: "here", exec: execHere }, user: "root", resource: "web" };
+  const files = [{ path, content: "canary-new\n", owner, group, mode: "0600" }];
+  const { words } = await runCensored(target, "here", { files, argv: ["echo", "canary-old and canary-new"] });
+  assert.equal(words, "[secret] and [secret]\n");
 });
 
 test("does not install files that would disrupt their service more than it allows", async (t) => {

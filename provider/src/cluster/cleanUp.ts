@@ -6,7 +6,21 @@ import { observeRecent } from "./cibReader";
 const crmResource = "/usr/sbin/crm_resource";
 
 /** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
-export async function cleanUpResource(session: ClusterSession, id: string, node?: string): Promise<void> {
+export function cleanUpResource(session: ClusterSession, id: string, node?: string): Promise<void> {
+  return clearHistory(session, "--cleanup", id, node);
+}
+
+/** Like `cleanUpResource`, but Pacemaker probes the resource on the node even if it knows of no failure there. */
+export function reprobeResource(session: ClusterSession, id: string, node: string): Promise<void> {
+  return clearHistory(session, "--refresh", id, node);
+}
+
+async function clearHistory(
+  session: ClusterSession,
+  verb: "--cleanup" | "--refresh",
+  id: string,
+  node: string | undefined,
+): Promise<void> {
   const { cib } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
   // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
@@ -16,7 +30,10 @@ export async function cleanUpResource(session: ClusterSession, id: string, node?
     runClusterCommand(
       member,
       [
-        ...[crmResource, "--cleanup", "--resource", id],
+        crmResource,
+        verb,
+        "--resource",
+        id,
         ...(node === undefined ? [] : ["--node", node]),
         ...(isGroupMember ? ["--force"] : []),
       ],

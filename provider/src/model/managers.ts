@@ -24,6 +24,12 @@ export interface UnitManager {
 /** Matches the agents whose type is a unit name. LSB init scripts count, because systemd exposes them as units. */
 const unitAgentPattern = /^(systemd|service|lsb):(.+)$/;
 
+/** Returns the full name of the unit that an agent such as "systemd:nginx" starts and stops. */
+export function unitOfAgent(agent: string): string | undefined {
+  const [, , name] = unitAgentPattern.exec(agent) ?? [];
+  return name === undefined ? undefined : fullUnitName(name);
+}
+
 const mysqlUnits = ["mariadb", "mysql", "mysqld"];
 const postgresUnits = ["postgresql", "postgresql@*", "postgresql-*"];
 
@@ -109,8 +115,8 @@ function asUnitManager(primitive: Primitive): UnitManager | undefined {
   // A bundle's primitive runs in a container, which does not share the node's units.
   if (parent?.kind === "bundle") return undefined;
   const common = { id, agent, ...(parent ? { parent } : {}) };
-  const [, , name] = unitAgentPattern.exec(agent) ?? [];
-  if (name !== undefined) return { ...common, kind: "unit", units: [fullUnitName(name)] };
+  const unit = unitOfAgent(agent);
+  if (unit !== undefined) return { ...common, kind: "unit", units: [unit] };
   const [, type = ""] = /^ocf:(?:[^:]+:)?([^:]+)$/.exec(agent) ?? [];
   const units = unitsByAgentType.get(type)?.map(fullUnitName);
   if (!units) return undefined;

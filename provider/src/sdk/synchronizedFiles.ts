@@ -33,7 +33,8 @@ export interface SynchronizedFilesArgs extends GateArgs {
   /**
    * A command that must succeed on every node before any file is replaced: the absolute path of a program, and its
    * arguments. `{PATH}` stands for the new copy of that file, or of the folder that contains it. The command runs as
-   * root, also in the preview. It must end within 60 s and must not change anything. Default: no check.
+   * root, also in the preview. It must end within 60 s and must not change anything. Without it, only a restart in
+   * `activate` shows that the service can start with the files. Default: no check.
    *
    * @example
    * check: ["/usr/sbin/haproxy", "-c", "-f", "{/etc/haproxy/haproxy.cfg}"]
@@ -41,8 +42,9 @@ export interface SynchronizedFilesArgs extends GateArgs {
   check?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
    * A command that makes the service use the new files. It runs as root on the nodes where a file was replaced, and
-   * must end within 120 s. If it fails, the old files are restored on every node. It must not start a service that
-   * the cluster manages: use `try-reload-or-restart`, which does nothing if the service is stopped. Default: none.
+   * must end within 120 s. If it fails, or a resource on that node does not keep running for 5 s after it, the old
+   * files are restored on every node. It must not start a service that the cluster manages: use
+   * `try-reload-or-restart` or `try-restart`, which do nothing if the service is stopped. Default: none.
    *
    * @example
    * activate: ["/usr/bin/systemctl", "try-reload-or-restart", "haproxy"]
@@ -50,7 +52,7 @@ export interface SynchronizedFilesArgs extends GateArgs {
   activate?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
    * The id of the resource that reads the files, as a text: with the resource's output `resourceId`, it would start
-   * before it has them. The node where it runs is changed last. Default: the order of `connection.hosts`.
+   * before it has them. The node where it runs is changed last. Default: the node with the most cluster addresses.
    */
   service?: pulumi.Input<string | undefined>;
 }

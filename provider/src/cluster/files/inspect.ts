@@ -2,6 +2,7 @@
 import { userOf } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { timeoutAdvice } from "../../common/timeoutFactor";
+import { isAddressAgent } from "../../model/addresses";
 import { parseStatus, type ClusterStatus, type ResourceStatus } from "../../model/status";
 import { asPacemakerError, noUsableHostError } from "../nodes/nodeSet";
 import { findMaintenanceHold, findUnmanagedResources, type OperatorHold } from "../../diagnosis/explain";
@@ -98,11 +99,25 @@ export async function inspectFilesOnAllNodes(
     );
   const down = missing.map(({ name }) => name);
   return {
-    nodes: [...nodes.filter(({ isActive }) => !isActive), ...nodes.filter(({ isActive }) => isActive)],
+    nodes: passiveNodesFirst(nodes),
     // If every host has answered, a missing node is not in `connection.hosts`, so it is not reported as down.
     down: lost.length === 0 ? [] : status ? down : lost.map(({ address }) => address),
     status,
   };
+}
+
+/**
+ * Sorts the nodes by what a mistake would cost there. If the active resource does not decide, because it runs on every
+ * node or none is named, nodes with more of the cluster's addresses come later.
+ */
+function passiveNodesFirst(nodes: readonly FilesNode[]): FilesNode[] {
+  // crm_mon of Pacemaker 2.0 writes "ocf::heartbeat:IPaddr2".
+  const addressCount = ({ node, resources, nodesRunning }: FilesNode): number =>
+    resources.filter(({ id, agent }) => isAddressAgent(agent.replace("::", ":")) && nodesRunning(id).includes(node))
+      .length;
+  return [...nodes].sort(
+    (left, right) => Number(left.isActive) - Number(right.isActive) || addressCount(left) - addressCount(right),
+  );
 }
 
 /**

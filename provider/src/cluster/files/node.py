@@ -329,6 +329,15 @@ def probe():
     return findings_of(request["argv"])
 
 
+def censor():
+    """Runs a command whose output may quote the declared files, or the files that they have replaced."""
+    backups = [os.path.join(os.path.dirname(file["path"]), beside(file["path"], "old")) for file in request["files"]]
+    request["texts"] = backups
+    for seen in [look_at(path) for path in backups if os.path.lexists(path)]:
+        request["files"].append({"mode": seen["mode"], "content": seen["text"]})
+    return shown(command(request["argv"]))
+
+
 def stage():
     for file in request["files"] + [{"path": one["makes"]} for one in request["builds"]]:
         look_at(file["path"])
@@ -534,7 +543,7 @@ def look():
 
 def run():
     try:
-        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "probe": probe}[request["do"]]()
+        return {"look": look, "stage": stage, "commit": commit, "revert": revert, "unstage": unstage, "finish": finish, "delete": delete, "probe": probe, "censor": censor}[request["do"]]()
     except Problem as problem:
         return {"problems": [problem.told]}
     except OSError as error:

@@ -6,6 +6,7 @@ import { PacemakerError } from "../../common/errors";
 import type { FileBuild, DesiredFile } from "../../model/files";
 import { asPacemakerError } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
+import type { ClusterSession } from "../../session/clusterSession";
 import { quoteArgv } from "../../ssh";
 import type { FilesNode } from "./inspect";
 import {
@@ -18,6 +19,8 @@ import {
   type CommandReport,
   type TrialFinding,
 } from "./script";
+import { recoverServices } from "./serviceRecovery";
+import { assertServicesKeepRunning, beginWatch, describeBrokenServices, type WatchedNode } from "./serviceWatch";
 import { recordServiceBaseline, formatBlockingFindings, warnOfFindings, type Trial } from "./trial";
 
 /** The part of a rollout that applies to one node. */
@@ -65,6 +68,8 @@ export interface Rollout {
   /** Commands that must succeed on every node before any file is replaced. */
   readonly checks: readonly (readonly string[])[];
   readonly trial?: Trial | undefined;
+  /** If it is set, the resources of this cluster must keep running after each activation. A rollback recovers them. */
+  readonly watchedCluster?: ClusterSession | undefined;
   /** Commands that run on the staged copy, and whose output is passed to `accept` and `activation`. */
   readonly reports?: readonly (readonly string[])[];
   /**
@@ -123,7 +128,7 @@ export async function rollOut(
   upToDate: readonly NodeRollout[] = [],
   lostDuringCleanup: readonly string[] = [],
 ): Promise<readonly string[]> {
-  const { resource, trial } = rollout;
+  const { resource, trial, watchedCluster } = rollout;
   const reports = await stageOnAllNodes(rollout, nodes, false);
   try {
     validateActivations(rollout, nodes, reports);
@@ -137,7 +142,8 @@ export async function rollOut(
     try {
       const activation = rollout.activation(node, reports.get(node) ?? []);
       const wasInterrupted = hasBackups(node) && !completed.includes(node);
-      const updatedNode: UpdatedNode = { node, activation, byCluster: wasInterrupted };
+      const watched = watchedCluster && (await beginWatch(node));
+      const updatedNode: UpdatedNode = { node, activation, watched, byCluster: wasInterrupted };
       const assertServiceNotWorse =
         trial && activation.isServing ? await recordServiceBaseline(resource, trial, node) : undefined;
       updated.push(updatedNode);
@@ -151,7 +157,11 @@ export async function rollOut(
       if (failed.length > 0)
         throw new PacemakerError(
           "cluster",
-          `${resource}: the new files could not be activated on ${node.at.node}:\n${formatFailedCommands(failed)}`,
+          [
+            `${resource}: the new files could not be activated on ${node.at.node}:`,
+            formatFailedCommands(failed),
+            ...(watched ? await describeBrokenServices(watched) : []),
+          ].join("\n"),
           node.at.target.host.address,
         );
       if (activation.byCluster) {
@@ -159,12 +169,13 @@ export async function rollOut(
         await activation.byCluster();
       }
       await assertServiceNotWorse?.();
+      if (watched) await assertServicesKeepRunning(watchedCluster, watched);
     } catch (error) {
       const remaining = nodes.slice(updated.length);
       await unstage(remaining);
       const notCompleted = remaining.filter((remainingNode) => !completed.includes(remainingNode));
       throw await rollBack(
-        resource,
+        rollout,
         [...updated, ...findInterruptedNodes(rollout, notCompleted, reports)],
         asPacemakerError(error),
       );
@@ -233,6 +244,7 @@ function inspectedDigests({ at, files, paths }: NodeRollout) {
 interface UpdatedNode {
   readonly node: NodeRollout;
   readonly activation: Activation;
+  readonly watched?: WatchedNode | undefined;
   /** Whether the Pacemaker step of the activation was started, by this rollout or by an interrupted one. */
   byCluster: boolean;
 }
@@ -298,14 +310,15 @@ async function unstage(nodes: readonly NodeRollout[]): Promise<void> {
 }
 
 /**
- * Restores and activates the old files on the nodes. Returns the error to throw, which is a `HalfAppliedError` if the
- * rollback failed on a node.
+ * Restores and activates the old files on the nodes, and recovers the watched resources. Returns the error to throw,
+ * which is a `HalfAppliedError` if the rollback failed on a node.
  */
 async function rollBack(
-  resource: string,
+  { watchedCluster }: Rollout,
   nodes: readonly UpdatedNode[],
   cause: PacemakerError,
 ): Promise<PacemakerError> {
+  const restored = new Set<UpdatedNode>();
   const problemsByNode = await Promise.all(
     nodes.map(async (updatedNode) => {
       const { node } = updatedNode;
@@ -316,6 +329,7 @@ async function rollBack(
           paths: node.all,
           activate: [...activation.argv, ...(activation.onReturn ?? [])],
         });
+        restored.add(updatedNode);
         if (byCluster) await activation.byCluster?.();
         return failed.length === 0
           ? []
@@ -328,13 +342,23 @@ async function rollBack(
     }),
   );
   const problems = problemsByNode.flat();
+  let recovered: readonly string[] = [];
+  try {
+    const watched = nodes.filter((node) => restored.has(node)).flatMap((node) => node.watched ?? []);
+    if (watchedCluster) recovered = await recoverServices(watchedCluster, watched);
+  } catch (error) {
+    problems.push(`The services did not recover after the old files were restored: ${asPacemakerError(error).message}`);
+  }
   const ErrorClass = problems.length > 0 ? HalfAppliedError : PacemakerError;
   return new ErrorClass(
     cause.kind,
     `${cause.message}\n` +
       (problems.length === 0
         ? `The old files were restored on every node.`
-        : `${problems.join("\n")}\nRun this again: it checks the files on each node and completes the remaining steps.`),
+        : `${problems.join("\n")}\nRun this again: it checks the files on each node and completes the remaining steps.`) +
+      (recovered.length > 0
+        ? `\nThese resources run again, and their failures were cleared: ${recovered.join(", ")}.`
+        : ""),
     cause.host,
   );
 }

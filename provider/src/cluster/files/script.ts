@@ -200,6 +200,17 @@ export async function probeService(
   return { findings: response.findings ?? [], state: response.state };
 }
 
+/** Runs a command that is safe to repeat. Secret words of the files and of their backups are masked in its output. */
+export async function runCensored(
+  target: FileScriptTarget,
+  node: string,
+  request: Pick<ActivateRequest, "files"> & { argv: readonly string[] },
+): Promise<CommandReport> {
+  const response = await runFileScript<CommandReport & ProblemResponse>(target, { do: "censor", ...request }, true, 90);
+  assertNoFileProblems(target.resource, [{ node, problems: response.problems ?? [] }]);
+  return response;
+}
+
 /**
  * Moves the staged files into place, keeps the old ones as backups, and runs the activation commands. Returns the
  * command that failed, if any.

@@ -16,6 +16,8 @@ export interface DeclaredFiles extends Rollout {
   readonly session: ClusterSession;
   /** The cluster resource whose node is updated last. */
   readonly active: string | undefined;
+  /** Whether neither a check nor a restart shows that a service can start with the files. */
+  readonly isUnproven?: boolean;
   /** What to read from each node before planning. */
   readonly look: FileInspectionRequest;
   /**
@@ -232,7 +234,10 @@ function formatDrift(files: Record<string, string>): string {
     .join("; ");
 }
 
-function reportPlannedChanges({ session, resource }: DeclaredFiles, { nodePlans, down }: RolloutPlan): void {
+function reportPlannedChanges(
+  { session, resource, isUnproven }: DeclaredFiles,
+  { nodePlans, down, status }: RolloutPlan,
+): void {
   const parts = nodePlans
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
     .map(({ target, plan }) => {
@@ -245,6 +250,15 @@ function reportPlannedChanges({ session, resource }: DeclaredFiles, { nodePlans,
       ? "this change will not replace any file."
       : `this change will replace ${parts.join("; then ")}.`,
   );
+  const hasServices = [...(status?.resources.values() ?? [])].some(
+    ({ active, agent }) => active && !agent.startsWith("stonith:"),
+  );
+  if (isUnproven && parts.length > 0 && hasServices)
+    session.reporter.preview(
+      resource,
+      `these files cannot be proven without a restart, so a mistake in them may show only at the next failover. ` +
+        `Set "check" to the service's own configuration test, or use "systemctl try-restart" in "activate".`,
+    );
   warnOfPendingNodes(session, resource, down);
 }
 

@@ -56,11 +56,25 @@ async function removeUndeclaredFiles(
   await removeFiles(session, resourceId, { paths, folders, activate: activate ? [activate] : [] });
 }
 
+/**
+ * Whether a component of this package installs the file, such as the agent of a health check. The activation of those
+ * files touches no running service.
+ */
+function isPackageFile(path: string): boolean {
+  return /^\/(etc|usr)\/.*\bpulumi-pacemaker\b/.test(path);
+}
+
+/** Whether the command, or a shell script in it, asks for a restart. `try-reload-or-restart` prefers a reload. */
+function restartsService(activate: readonly string[] = []): boolean {
+  return /\s(try-|cond)?restart(\s|$)/.test(activate.join(" "));
+}
+
 function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { check, activate, service, resourceId, folders } = inputs;
   const files = Object.entries(inputs.files)
     .sort(([left], [right]) => (left < right ? -1 : 1))
     .map(([path, file]) => ({ path, ...file }));
+  const isFromUser = !files.every(({ path }) => isPackageFile(path));
   return {
     session,
     resource: resourceId,
@@ -75,6 +89,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     },
     wanted: () => ({ files, builds: [] }),
     checks: check ? [check] : [],
+    isUnproven: isFromUser && !check && !restartsService(activate),
+    watchedCluster: isFromUser && activate ? session : undefined,
     activation: () => ({ argv: activate ? [activate] : [] }),
     permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
