@@ -758,6 +758,17 @@ export const cases: Readonly<Record<string, Case>> = {
       { resources: `<group id="g">${mail}${spool("/var/mail")}</group>`, properties: unfenced },
     ],
   },
+  "unlimited-stop": {
+    has: [
+      [
+        "web",
+        "mkdir -p /etc/systemd/system/nginx.service.d && " +
+          "printf '[Service]\\nTimeoutStopSec=40\\n' >/etc/systemd/system/nginx.service.d/stop-limit.conf && systemctl daemon-reload",
+        { resources: web(), nodes: { "node-02": { units: [unit(nginx("disabled"), Infinity)] } } },
+      ],
+    ],
+    hasNot: [{ resources: web() }, { resources: web(), nodes: { "node-02": { units: [unit(nginx("disabled"))] } } }],
+  },
   "no-health-check": {
     has: [
       ["mail", undefined, { resources: device() + stack }],

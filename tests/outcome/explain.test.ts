@@ -86,6 +86,8 @@ for (const suite of suites)
           "smtp_service is Started on node-01 (failed, blocked, unmanaged)",
           `smtp_service failed to stop on node-01: ${error} ("User-injected result"), exit code 1; ` +
             `see "journalctl -u postfix" on node-01`,
+          `smtp_service is blocked until its unit has ended and the failure is cleared. Kill the unit on node-01, which loses its unsaved data: ` +
+            `run "systemctl kill --signal=KILL postfix.service; systemctl stop postfix.service; pcs resource cleanup smtp_service node=node-01" there`,
         ),
       );
     });

@@ -757,7 +757,7 @@ describe("delete", () => {
       error.message,
       "[cluster] smtp_service could not be stopped and is blocked on node-01; it is left in the configuration.\n" +
         "- smtp_service failed to stop on node-01: error\n" +
-        `Stop it there by hand, then run "pcs resource cleanup smtp_service", and run this again.\n` +
+        `Kill its unit, which loses its unsaved data: run "systemctl kill --signal=KILL postfix.service; systemctl stop postfix.service; pcs resource cleanup smtp_service node=node-01" on node-01, and run this again.\n` +
         `These resources were stopped for this change and left stopped: smtp_ip, smtp_service. Run the same command again to continue, ` +
         `or run "pulumi up --refresh" to start the resources that are still declared.`,
     );

@@ -52,6 +52,7 @@ export type DiagnosticCode =
   | "no-promotion-score"
   // Failures.
   | "failure"
+  | "failed-stop"
   | "past-failure"
   | "fail-count"
   | "misconfigured"

@@ -6,6 +6,7 @@ import { parsePlacement } from "../model/placement";
 import { diagnoseAbsentNodes, diagnoseCluster } from "./causes/clusterState";
 import type { ClusterStatus, FailureStatus, ResourceStatus } from "../model/status";
 import { configuredIdOf, pcsCommandFor, type ConfigurationEvidence, type Evidence } from "./causes/evidence";
+import { failedStopDiagnostic, findFailedUnitStops } from "./causes/failedStop";
 import { findReasonsNotStarted } from "./causes/notStarted";
 import {
   disabledDiagnostic,
@@ -55,7 +56,14 @@ export function collectFindings(
     ? findReasonsNotStarted(evidence, resources)
     : [...diagnosePlainBans(cib, resources), ...resources.flatMap((id) => diagnoseDisabled(cib, id))];
   const failed = reasons.filter(({ code }) => code === "fail-count" || code === "misconfigured");
-  const failedDependencies = new Set(failed.map(({ subject }) => subject).filter((id) => !resources.includes(id)));
+  // A member that cannot stop keeps its whole group from starting or moving.
+  const groups = new Set(resources.flatMap((id) => cib.primitives.get(id)?.group ?? []));
+  const blockers = [...groups]
+    .flatMap((group) => cib.groups.get(group)?.members ?? [])
+    .filter((id) => findFailedUnitStops(status, id).length > 0);
+  const failedDependencies = new Set(
+    [...blockers, ...failed.map(({ subject }) => subject)].filter((id) => !resources.includes(id)),
+  );
   return {
     states: resources.map((id) => diagnoseState(status, id)),
     holds: diagnoseAllHolds(status, cib, resources, evidence),
@@ -265,10 +273,13 @@ function diagnoseDisabled(cib: Cib, id: string): Diagnostic[] {
   );
 }
 
-/** Returns a diagnostic for each failed operation of the resource that crm_mon lists. */
+/** Returns a diagnostic for each failed operation of the resource that crm_mon lists, and for a resulting block. */
 export function diagnoseFailures(status: ClusterStatus, cib: Cib, id: string): Diagnostic[] {
   const failures = cib.memo(indexByResource<FailureStatus>, status.failures);
-  return failures([id]).map((failure) => failureDiagnostic(failure, cib));
+  return [
+    ...failures([id]).map((failure) => failureDiagnostic(failure, cib)),
+    ...findFailedUnitStops(status, id).map(failedStopDiagnostic),
+  ];
 }
 
 /** Builds the diagnostic for a failed operation, with a pointer to the relevant log. */

@@ -44,6 +44,12 @@ export function rankCauses(
   );
   // The headline already says that the resource is stopped.
   const notableStates = states.filter(({ code }) => code !== "stopped");
+  // Neither a cleanup alone nor a move works while a unit cannot stop, so no such command is offered.
+  if (failures.some(({ code }) => code === "failed-stop"))
+    return {
+      causes: [...multipleActive, ...holds, ...cluster, ...failures, ...unclean],
+      observations: [...notableStates, ...specific.map(withoutRemedy)],
+    };
   // Fencing another node does not fix a failure on a usable node.
   const hasFailedOnUsableNode = specific.length === 0 && primitives.some((id) => isFailedOnUsableNode(inspection, id));
   // If no node can run anything, earlier failures are not the cause.

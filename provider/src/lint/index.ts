@@ -11,6 +11,7 @@ import { nodeRules } from "./rules/nodes";
 import { resourceRules } from "./rules/resources";
 import { spoolRules } from "./rules/spool";
 import { unitStarterRules } from "./rules/unitStarters";
+import { unlimitedStopRules } from "./rules/unlimitedStop";
 
 type Rules = Readonly<Record<string, LintRule>>;
 
@@ -25,10 +26,10 @@ const findingRules: Rules = {
 };
 
 /**
- * Rules that recommend an optional feature. They do not affect the exit code, so adding one does not make a cluster
- * fail lint.
+ * Rules that recommend an optional feature or setting. They do not affect the exit code, so adding one does not make a
+ * cluster fail lint.
  */
-const recommendationRules: Rules = healthCheckRules;
+const recommendationRules: Rules = { ...healthCheckRules, ...unlimitedStopRules };
 
 export const lintRules: Rules = { ...findingRules, ...recommendationRules };
 

@@ -2,6 +2,11 @@
  * Steps before and after the create or update of a primitive: tracking its group membership, and cleaning up its
  * failures.
  */
+import { PacemakerError } from "../common/errors";
+import { findNodeByName } from "../cluster/nodes/nodeSet";
+import { systemctl } from "../cluster/systemd/inspect";
+import { failedStopDiagnostic, findFailedUnitStops, type FailedUnitStop } from "../diagnosis/causes/failedStop";
+import { formatDiagnostic } from "../diagnosis/diagnostic";
 import type { Cib } from "../model/cib";
 import { hasStagedMark, movingMark } from "../marks/staged";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
@@ -145,13 +150,27 @@ const isRunning = (role: string): boolean => ["started", "promoted", "unpromoted
  * they are no longer meant to stop, or Pacemaker would retry the stop.
  *
  * @param status the cluster status before the change
+ * @throws PacemakerError (cluster) if systemd is still stopping one of their units.
  */
 export async function cleanUpBlocked(
   session: ClusterSession,
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
-  for (const id of findBlockedResources(status, resources)) await cleanUpResource(session, id);
+  for (const id of findBlockedResources(status, resources)) {
+    for (const stop of findFailedUnitStops(status, id)) await assertStopHasEnded(session, stop);
+    await cleanUpResource(session, id);
+  }
+}
+
+/** A cleanup during the stop would erase the cause, and Pacemaker would then wait for minutes on its probe. */
+async function assertStopHasEnded(session: ClusterSession, stop: FailedUnitStop): Promise<void> {
+  const member = await findNodeByName(session, stop.node);
+  const state = await member?.host.exec([systemctl, "show", "--property=ActiveState", "--", stop.unit], {
+    reads: true,
+  });
+  if (state?.stdout.includes("ActiveState=deactivating"))
+    throw new PacemakerError("cluster", `${formatDiagnostic(failedStopDiagnostic(stop))}, and run this again.`);
 }
 
 /** Returns the resources that are both failed and blocked, as they are after a failed stop. */

@@ -5,6 +5,7 @@ import { waitTimeoutSeconds } from "../cluster/await/timeout";
 import { findOperatorHold, type OperatorHold, diagnoseNotStopped } from "../diagnosis/explain";
 import { findDisablingResource } from "../cluster/await/start";
 import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
+import { findFailedUnitStops } from "../diagnosis/causes/failedStop";
 import { resourceAndAncestors, parsePlacement } from "../model/placement";
 import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../marks/staged";
 import type { ClusterStatus } from "../model/status";
@@ -168,9 +169,16 @@ export function hasStopped(status: ClusterStatus, cib: Cib, id: string): boolean
     throw new PacemakerError(
       "cluster",
       `${id} could not be stopped and is blocked on ${resourceStatus.nodes.join(", ")}; it is left in the configuration.\n` +
-        `${describeFailures(status, id)}Stop it there by hand, then run "pcs resource cleanup ${id}", and run this again.`,
+        `${describeFailures(status, id)}${adviseOnFailedStop(status, id)}, and run this again.`,
     );
   return !resourceStatus.active && resourceStatus.nodes.length === 0;
+}
+
+function adviseOnFailedStop(status: ClusterStatus, id: string): string {
+  const steps = findFailedUnitStops(status, id).map(({ node, command }) => `"${command}" on ${node}`);
+  return steps.length > 0
+    ? `Kill its unit, which loses its unsaved data: run ${steps.join(" and ")}`
+    : `Stop it there by hand, then run "pcs resource cleanup ${id}"`;
 }
 
 /** Explains why a resource is blocked although it has not failed, and gives the remedy. */

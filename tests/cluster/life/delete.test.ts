@@ -104,7 +104,7 @@ onLab(oneSuite("trixie"), "a destroy", (lab) => {
       await project.destroy(),
       `web_service could not be stopped and is blocked on ${node}`,
       /web_service failed to stop on/,
-      'then run "pcs resource cleanup web_service", and run this again',
+      `pcs resource cleanup web_service node=${node}" on ${node}, and run this again`,
     );
     assert.deepEqual(await kept(), all);
     assert.deepEqual(await membersOf(lab(), "web"), members);

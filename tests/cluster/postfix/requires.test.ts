@@ -1,11 +1,13 @@
 /** A milter comes and goes in a running stack, while a client sends mail. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Answers } from "../../../provider/src/commands/explain/answer";
 import { emptyMailboxes } from "../../../soak/mail/census";
 import { startSender } from "../../../soak/mail/sender";
-import { deploy } from "../config/helpers";
-import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot } from "../harness";
-import { addressNode, everywhere, masters, program } from "./stack";
+import { declare, deploy, previewOf } from "../config/helpers";
+import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot, whereAre } from "../harness";
+import { ours } from "./command";
+import { addressNode, everywhere, masters, program, sh } from "./stack";
 
 const suite = oneSuite("bookworm");
 
@@ -14,11 +16,30 @@ const stack = (standby: string, requires: string[], milters: string | null) =>
 const withMilter = (standby: string) => stack(standby, ["opendkim"], "inet:127.0.0.1:8891");
 const withoutMilter = (standby: string) => stack(standby, [], null);
 
+const dropInFolder = "/etc/systemd/system/opendkim.service.d";
+const optionsFile = "/etc/default/milter";
+
+/** Like Debian's postgrey, this unit is active before it has read its options. Like its redis, it has no stop limit. */
+const simpleUnit = `[Service]
+Type=simple
+EnvironmentFile=${optionsFile}
+ExecStart=
+ExecStart=/bin/sh -c 'sleep 1; exec /usr/sbin/opendkim -f $OPTIONS'
+TimeoutStopSec=0`;
+
+const milterOptions = (options: string, verb = "try-restart") =>
+  declare("SynchronizedFiles", "options", {
+    files: { [optionsFile]: { content: `OPTIONS=${options}\n`, mode: "0600" } },
+    activate: ["/usr/bin/systemctl", verb, "opendkim"],
+  });
+const badOptions = "-x /canary-in-a-file";
+
 test(`a required milter in a running stack (${suite})`, async (t) => {
   const lab = await freshLab(t, suite);
   await onEveryNode(lab, "cp -p /etc/opendkim.conf /run/");
   t.after(() => onEveryNode(lab, "mv /run/opendkim.conf /etc/"));
   t.after(() => emptyMailboxes(lab));
+  t.after(() => onEveryNode(lab, `rm -rf ${dropInFolder} ${optionsFile}; systemctl daemon-reload`));
   const configureMilter = (mode: string) =>
     onEveryNode(
       lab,
@@ -54,6 +75,21 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     assert.equal(await addressNode(lab), active);
     assert.equal((await masters(lab))[active], master);
   }
+  /** Asserts that bad options fail with the milter's own words, and leave neither a file nor a failure. */
+  async function assertBadOptionsAreUndone(stackProgram: string): Promise<void> {
+    const before = await onEveryNode(lab, `cat ${optionsFile}`);
+    project.writeProgram(stackProgram + milterOptions(badOptions));
+    const { output } = failedWith(
+      await project.up(),
+      "options: a service does not keep running with the new files on",
+      "opendkim: [secret]:",
+      "The old files were restored on every node.",
+      "These resources run again, and their failures were cleared: smtp_opendkim.",
+    );
+    assert.doesNotMatch(output, /canary/);
+    assert.deepEqual(await onEveryNode(lab, `cat ${optionsFile}`), before);
+    assert.doesNotMatch(await sh(lab, active, "crm_mon --output-as=xml"), /<failure |fail-count/);
+  }
 
   await t.test("a milter that does not start leaves Postfix and its configuration alone", async () => {
     await configureMilter("invalid");
@@ -76,6 +112,24 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     await assertUndisturbed();
   });
 
+  await t.test("a file that ends the milter never reaches the active node", async () => {
+    await onEveryNode(
+      lab,
+      `mkdir -p ${dropInFolder}; touch ${optionsFile}; cat >${dropInFolder}/simple.conf <<'EOF'\n${simpleUnit}\nEOF\nsystemctl daemon-reload`,
+    );
+    assert.match(
+      await previewOf(project, withMilter("hot") + milterOptions(badOptions, "try-reload-or-restart")),
+      /options: these files cannot be proven without a restart/,
+    );
+    const milter = (await milters())[active];
+    await withoutRefusedMail(() => assertBadOptionsAreUndone(withMilter("hot")));
+    assert.equal((await milters())[active], milter);
+    await servesHot(lab);
+    const { output } = await deploy(project, withMilter("hot") + milterOptions("-l"));
+    assert.doesNotMatch(output, /cannot be proven/);
+    await assertUndisturbed();
+  });
+
   await t.test("it is not removed while Postfix uses it", async () => {
     project.writeProgram(program({ standby: "hot" }));
     failedWith(
@@ -92,9 +146,49 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
 
   await t.test("a milter that systemd has started goes on through its takeover and a change to cold", async () => {
     await onEveryNode(lab, "systemctl start opendkim");
+    await eventually(
+      "a milter on every node",
+      async () => (await nodesWithMilter()).length === lab.nodes.length || undefined,
+    );
     const before = await milters();
     await deploy(project, program({ requires: ["opendkim"] }));
     assert.deepEqual(await milters(), { ...everywhere(lab, ""), [active]: before[active] });
     await assertUndisturbed();
+  });
+
+  const reporting = (inputs: object = {}) =>
+    program({ requires: [{ unit: "opendkim", reportCrashes: true, timeouts: { stop: "10s" }, ...inputs }] });
+
+  await t.test("in cold standby, a milter that reports its crash runs again with the old file", async () => {
+    await deploy(project, reporting());
+    await assertBadOptionsAreUndone(reporting());
+    const node = await addressNode(lab);
+    assert.deepEqual(await nodesWithMilter(), [node]);
+    assert.notEqual((await masters(lab))[node], "");
+  });
+
+  await t.test("the advice for a milter that cannot stop works as printed", async () => {
+    assert.match((await ours(lab, ["lint"])).stdout, /unlimited-stop: smtp_opendkim/);
+    const node = await addressNode(lab);
+    await sh(
+      lab,
+      node,
+      `printf '[Service]\\nKillSignal=SIGCONT\\n' >${dropInFolder}/hang.conf; systemctl daemon-reload
+      crm_resource --fail --resource smtp_opendkim --node ${node}`,
+    );
+    await eventually(
+      "the stop to fail",
+      async () => /blocked="true"/.test(await sh(lab, node, "crm_mon --output-as=xml")) || undefined,
+    );
+    await sh(lab, node, `rm ${dropInFolder}/hang.conf; systemctl daemon-reload`);
+    const { answers } = JSON.parse((await ours(lab, ["explain", "smtp_service", "--json"])).stdout) as Answers;
+    const [advice = "", ...others] = answers
+      .flatMap(({ causes }) => causes.flatMap(({ commands }) => commands))
+      .filter((command) => !command.startsWith("journalctl"));
+    assert.deepEqual(others, []);
+    project.writeProgram(reporting({ monitorInterval: "20s" }));
+    failedWith(await project.up(), "smtp_opendkim is blocked until its unit has ended", advice);
+    await sh(lab, node, advice);
+    await eventually("the stack to run", () => whereAre(lab, ["smtp_ip", "smtp_opendkim", "smtp_service"]));
   });
 });

@@ -70,22 +70,9 @@ export const nodeRules = {
     servicePrimitives(evidence).flatMap((primitive): LintProblem[] => {
       const timeout = stopTimeout(evidence, primitive);
       const timeoutMs = parseDuration(timeout ?? "");
-      const [, name] = /^systemd:(.+)$/.exec(primitive.agent) ?? [];
-      if (name === undefined || !timeoutMs) return [];
-      const unit = `${shortUnitName(name)}.service`;
-      const systemdTimeoutMs = Math.max(
-        ...[...evidence.nodes.values()].flatMap((snapshot) =>
-          evidence.cib
-            .memo(
-              indexUnits,
-              snapshot,
-            )([unit])
-            .filter(({ names }) => names.includes(unit))
-            .map(({ stopTimeoutMs }) => stopTimeoutMs),
-        ),
-      );
-      // If systemd never kills the unit, no Pacemaker timeout is long enough, so there is nothing to recommend.
-      if (!(systemdTimeoutMs > timeoutMs) || systemdTimeoutMs === Infinity) return [];
+      // No Pacemaker timeout is long enough for a unit that systemd never kills. "unlimited-stop" reports that.
+      const systemdTimeoutMs = Math.max(...systemdStopLimits(evidence, primitive).map(({ limitMs }) => limitMs));
+      if (!timeoutMs || !(systemdTimeoutMs > timeoutMs) || systemdTimeoutMs === Infinity) return [];
       const seconds = Math.ceil(systemdTimeoutMs / 1000);
       return [
         {
@@ -247,8 +234,24 @@ function createNetworkMatcher(addresses: readonly NodeAddress[]): (ip: string) =
   return (ip) => prefixes.some((prefix) => networks.has(keyOf(ip, prefix)));
 }
 
+/** Returns, for each node, how long systemd waits for the stop of a primitive's unit before it kills the unit. */
+export function systemdStopLimits(
+  { cib, nodes }: LintEvidence,
+  { agent }: Primitive,
+): { node: string; unit: string; limitMs: number }[] {
+  const [, name] = /^systemd:(.+)$/.exec(agent) ?? [];
+  if (name === undefined) return [];
+  const unit = `${shortUnitName(name)}.service`;
+  return [...nodes].flatMap(([node, snapshot]) => {
+    const findUnits = cib.memo(indexUnits, snapshot);
+    return findUnits([unit])
+      .filter(({ names }) => names.includes(unit))
+      .map(({ stopTimeoutMs }) => ({ node, unit, limitMs: stopTimeoutMs }));
+  });
+}
+
 /** Returns the timeout of a primitive's stop operation, or undefined if it cannot be determined with certainty. */
-function stopTimeout(evidence: LintEvidence, { operations }: Primitive) {
+export function stopTimeout(evidence: LintEvidence, { operations }: Primitive): string | undefined {
   const stopOperation = operations.find(({ name }) => name === "stop");
   if (stopOperation?.attributes.timeout !== undefined) return stopOperation.attributes.timeout;
   return stopOperation?.nested ? undefined : defaultOperationTimeout(evidence);

@@ -2,6 +2,7 @@
 import { managedIpAddress } from "../../model/addresses";
 import type { ConfiguredOperation, Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
+import { failedStopDiagnostic, findFailedUnitStops } from "../../diagnosis/causes/failedStop";
 import { failCount } from "../../model/failures";
 import { isHealthCheck } from "../../model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
@@ -85,6 +86,9 @@ export const resourceRules = {
       if (barred.length === 0) return [];
       const names = barred.map(({ name }) => name).join(", ");
       const counts = barred.map((node) => formatScore(failCount(placement, node, id)));
+      const [stop] = findFailedUnitStops(evidence.status, id);
+      if (stop)
+        return { object: id, why: `${failedStopDiagnostic(stop).text}.`, command: stop.command, on: [stop.node] };
       return {
         object: id,
         why: `It cannot move to ${names}, because it has failed there before (fail-count ${counts.join(", ")}).`,
