@@ -69,8 +69,13 @@ const smtp = new pacemaker.SmtpStack(
     ip,
     cidrNetmask: config.requireNumber("cidrNetmask"),
     standby: config.require<"cold" | "hot">("standby"),
-    // These start in this order before Postfix, and stop after it.
-    requires: ["amavis", "dovecot", "opendkim"],
+    // These start in this order before Postfix, and stop after it. They run on every node, so that a failover does
+    // not wait for them.
+    requires: [
+      { unit: "amavis", everyNode: true },
+      { unit: "dovecot", everyNode: true },
+      { unit: "opendkim", everyNode: true },
+    ],
     postfix,
     listeningPorts: [25, 587],
     healthCheck: {},

@@ -13,6 +13,8 @@ const cases: [string, unknown, RegExp][] = [
   ["a name that is known later", [{ unit: Promise.resolve("opendkim") }], /The name cannot be an Output/],
   ["a field that the stack sets", [{ unit: "opendkim", group: "web" }], /requires\[0\] has no field group/],
   ["one unit in two spellings", ["opendkim", { unit: "opendkim.service" }], /requires\[1\] repeats requires\[0\]/],
+  ["everyNode as a text", [{ unit: "opendkim", everyNode: "yes" }], /requires\[0\]\.everyNode must be true or false/],
+  ["everyNode after an entry without it", ["redis", { unit: "rspamd", everyNode: true }], /cannot start after "redis"/],
 ];
 
 for (const [title, requires, message] of cases)
@@ -24,3 +26,14 @@ for (const [title, requires, message] of cases)
     );
     assert.deepEqual(registered, []);
   });
+
+test("everyNode with a spool is refused before anything is declared", () => {
+  const { connection, registered } = startProgram();
+  const requires = [{ unit: "dovecot", everyNode: true }];
+  const spool = { replicate: "/dev/vdb" };
+  assert.throws(
+    () => new SmtpStack("smtp", { connection, ip: "192.0.2.25", cidrNetmask: 24, requires, spool }),
+    /"dovecot", cannot have everyNode in a stack with a spool/,
+  );
+  assert.deepEqual(registered, []);
+});

@@ -21,11 +21,12 @@ import { describeUndeclaredParts } from "./parts";
 import { asAddressOrService, withoutOperatorMeta } from "./resources";
 import { toTypedValues } from "../model/typedValues";
 
-export interface HotStack {
+/** Objects of the CIB that a stack declares together, instead of one by one. */
+export interface MergedObjects {
   /** The CIB ids of the address, the services, their clones and the constraints. */
   readonly ids: readonly string[];
-  /** The id of Postfix's clone. The stack's declarations take the clone's position in the program. */
-  readonly clone: string;
+  /** The id of Postfix's clone or group. The declarations take its position in the program. */
+  readonly anchor: string;
   /** The address, the services and the group that declare the stack. */
   readonly declarations: readonly ConvertedObject[];
 }
@@ -34,7 +35,7 @@ export interface HotStack {
  * Finds the clones whose ids, meta attributes and constraints match what an SmtpStack with `standby: "hot"` creates.
  * Each is declared as an address, a service and a hot-standby ResourceGroup, although the CIB has no such group.
  */
-export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] {
+export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjects[] {
   const constraintsById = indexById(cib.constraints);
   const isInCib = (binding: StandbyConstraint): boolean =>
     constraintsById([binding.id]).some((constraint) => matchesStandbyConstraint(constraint, binding));
@@ -63,7 +64,7 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] 
     // A service that `requires` cannot express stays a Primitive, with its Clone and its constraints.
     const requires: string[] = [];
     const required = findRequiredServices(cib, content).flatMap((id) => {
-      const candidate = asRequiredService(cib, cib.primitives.get(id)!, agentActions);
+      const candidate = asRequiredService(cib, cib.primitives.get(id)!, agentActions, Object.keys(hotStandbyMeta));
       const isBound = desiredRequirementConstraints([...requires, id], content).every(isInCib);
       if (!candidate || !isBound || declaredIds.has(id)) return [];
       requires.push(id);
@@ -76,7 +77,7 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): HotStack[] 
     return [
       {
         ids: [...members, clone, ...requires.map(hotStandbyCloneId), ...constraints.map(({ id }) => id)],
-        clone,
+        anchor: clone,
         declarations: [
           fitDeclaration(address.id, [withInputs(addressCandidate, { group })]),
           ...required,
@@ -105,7 +106,12 @@ function asMember(cib: Cib, primitive: Primitive, agentActions: AgentActions): C
 }
 
 /** Returns undefined unless the primitive and its clone have all that `requires` would give them. */
-function asRequiredService(cib: Cib, primitive: Primitive, agentActions: AgentActions): Candidate | undefined {
+export function asRequiredService(
+  cib: Cib,
+  primitive: Primitive,
+  agentActions: AgentActions,
+  defaultMetaNames: readonly string[],
+): Candidate | undefined {
   const candidate = asMember(cib, primitive, agentActions);
   if (candidate?.kind !== "systemdResource" || !isInHotStandbyClone(cib, primitive.id)) return undefined;
   const clone = withoutOperatorMeta(cib.clones.get(hotStandbyCloneId(primitive.id))!);
@@ -114,7 +120,7 @@ function asRequiredService(cib: Cib, primitive: Primitive, agentActions: AgentAc
     // Another instance of Postfix may be the service of its own stack.
     postfixInstanceOfUnit(String(candidate.inputs.unit)) === undefined &&
     isDeepStrictEqual(toTypedValues(clone.declarable), { interleave: true }) &&
-    Object.keys(hotStandbyMeta).every((name) => name in meta);
+    defaultMetaNames.every((name) => name in meta);
   return matches ? { ...withInputs(candidate, { meta }), left: [...candidate.left, ...clone.left] } : undefined;
 }
 

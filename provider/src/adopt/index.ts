@@ -3,6 +3,7 @@ import type { Cib } from "../model/cib";
 import { indexBy } from "../model/lookup";
 import { constraintDeclarations } from "./constraints";
 import { isDeclaration, type Declaration, type ConvertedObject, type Undeclared } from "./declaration";
+import { findEveryNodeGroups } from "./everyNode";
 import { createHealthCheckAdjuster } from "./healthCheck";
 import { findHotStacks } from "./hotStack";
 import type { AgentActions } from "./operations";
@@ -39,18 +40,21 @@ export function convertObjects(cib: Cib, agentActions: AgentActions) {
  * SmtpStack would give them, so that they can be printed as one component.
  */
 export function adoptCib(cib: Cib, agentActions: AgentActions): AdoptedProgram {
-  const hotStacksById = indexBy(findHotStacks(cib, agentActions), ({ ids }) => ids);
-  const mergeHotStacks = (converted: readonly ConvertedObject[]): ConvertedObject[] =>
-    converted.flatMap((object) => {
-      const [stack] = hotStacksById([object.id]);
-      if (!stack) return [object];
-      return object.id === stack.clone ? stack.declarations : [];
-    });
   const objects = convertObjects(cib, agentActions);
+  const hotStacks = findHotStacks(cib, agentActions);
+  const takenIds = hotStacks.flatMap(({ ids }) => ids);
+  const coldStacks = findEveryNodeGroups(cib, agentActions, objects.Resources, takenIds);
+  const stacksById = indexBy([...hotStacks, ...coldStacks], ({ ids }) => ids);
+  const mergeStacks = (converted: readonly ConvertedObject[]): ConvertedObject[] =>
+    converted.flatMap((object) => {
+      const [stack] = stacksById([object.id]);
+      if (!stack) return [object];
+      return object.id === stack.anchor ? stack.declarations : [];
+    });
   const objectsBySection = {
     ...objects,
-    Resources: mergeHotStacks(objects.Resources),
-    Constraints: mergeHotStacks(objects.Constraints),
+    Resources: mergeStacks(objects.Resources),
+    Constraints: mergeStacks(objects.Constraints),
   };
   const program = {
     sections: Object.entries(objectsBySection).map(([title, converted]) => ({

@@ -23,11 +23,20 @@ export function toRequiresEntry({ id, inputs }: Declaration, name: string, stack
   const { monitorInterval = defaultMonitorInterval, timeouts, meta = {}, reportCrashes = false } = inputs;
   const ownMeta = differingFrom(stack.standby === "hot" ? hotStandbyMeta : {}, meta as Inputs);
   const defaults = {
+    everyNode: false,
     resourceId: name + requiredServiceSuffix(unit),
     monitorInterval: stack.monitorInterval ?? defaultMonitorInterval,
     reportCrashes: stack.healthCheck !== undefined,
   };
-  const settings = differingFrom(defaults, { resourceId: id, monitorInterval, timeouts, meta: ownMeta, reportCrashes });
+  const everyNode = inputs.standby === "hot" && stack.standby !== "hot";
+  const settings = differingFrom(defaults, {
+    everyNode,
+    resourceId: id,
+    monitorInterval,
+    timeouts,
+    meta: ownMeta,
+    reportCrashes,
+  });
   return settings ? { unit, ...settings } : unit;
 }
 

@@ -12,7 +12,9 @@ import type { Declaration, Undeclared } from "./declaration";
 export function selectableNames(object: Declaration | Undeclared): readonly string[] {
   if (!("kind" in object)) return object.owner === undefined ? [object.id] : [object.id, object.owner];
   if (object.kind === "nodeAttributes") return [object.id, String(object.inputs.node)];
-  if (object.inputs.standby !== "hot" || object.kind !== "resourceGroup") return [object.id];
+  if (object.kind !== "resourceGroup") return [object.id];
+  if (object.inputs.standby !== "hot")
+    return [object.id, ...((object.inputs.everyNode ?? []) as string[]).map(hotStandbyCloneId)];
   // A hot-standby group exists in the CIB as clones, so the id of each clone selects it too.
   const { members, requires = [] } = object.inputs as { members: string[]; requires?: string[] };
   return [object.id, ...[members.at(-1)!, ...requires].map(hotStandbyCloneId)];
@@ -45,12 +47,12 @@ export function selectObjects(
   { sections, undeclared }: AdoptedProgram,
   ids: readonly string[],
 ): AdoptedProgram {
-  const hotStacks = sections
+  const clonedStacks = sections
     .flatMap(({ declarations }) => declarations)
-    .filter(({ kind, inputs }) => kind === "resourceGroup" && inputs.standby)
+    .filter(({ kind, inputs }) => kind === "resourceGroup" && (inputs.standby ?? inputs.everyNode))
     .map((group) => [...selectableNames(group), ...(group.inputs.members as string[])]);
-  const hotStacksById = indexBy(hotStacks, (stackIds) => stackIds);
-  const relatedIds = (id: string): readonly string[] => hotStacksById([id])[0] ?? resourceTreeIds(cib, id);
+  const clonedStacksById = indexBy(clonedStacks, (stackIds) => stackIds);
+  const relatedIds = (id: string): readonly string[] => clonedStacksById([id])[0] ?? resourceTreeIds(cib, id);
   const requestedIds = ids.flatMap(relatedIds);
   const checkedStacks = [...cib.primitives.values()]
     .filter(isHealthCheck)

@@ -129,9 +129,16 @@ function toSmtpStackInputs(
 ): Inputs | undefined {
   const { ip, cidrNetmask, nic, monitorInterval: addressInterval, ...otherAddressInputs } = address.inputs;
   const { unit, followWrapper, monitorInterval, timeouts, ...otherServiceInputs } = service.inputs;
-  const { members, standby, listeningPorts, ...otherGroupInputs } = group.inputs as {
+  const {
+    members,
+    standby,
+    listeningPorts,
+    everyNode = [],
+    ...otherGroupInputs
+  } = group.inputs as {
     members: readonly string[];
     standby?: string;
+    everyNode?: readonly string[];
     listeningPorts?: readonly number[];
   };
   const common = { group: group.id };
@@ -145,6 +152,7 @@ function toSmtpStackInputs(
       ...(standby === undefined ? {} : { standby, meta: hotStandbyMeta, addresses: [ip] }),
     }) &&
     listeningPorts !== undefined &&
+    everyNode.every((id, index) => required[index]?.id === id) &&
     isDeepStrictEqual(otherGroupInputs, requiresInput(required));
   if (!isExpressible) return undefined;
   const extraMembers = [

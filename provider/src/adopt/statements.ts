@@ -96,7 +96,9 @@ function toStatements(declarations: readonly Declaration[]): Statement[] {
 
 function smtpStackStatement({ name, inputs, parts, address, service, group, required }: AdoptedSmtpStack): Statement {
   const requiredIds = required.map(({ id }) => id);
-  const cloneIds = inputs.standby === "hot" ? [...requiredIds, service.id].map(hotStandbyCloneId) : [];
+  const cloneIds = [...required, service]
+    .filter((part) => part.inputs.standby === "hot")
+    .map(({ id }) => hotStandbyCloneId(id));
   return {
     ...{ className: "SmtpStack", name, inputs, parts },
     objects: { [address.id]: ".floatingIp", [service.id]: ".service", [group.id]: ".group" },

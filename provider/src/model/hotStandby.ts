@@ -28,6 +28,14 @@ export function hotStandbyAddresses({ members, requires = [] }: StandbyMembers):
   return members.slice(0, -1).filter((id) => !requires.includes(id));
 }
 
+/** Returns the members of a cold standby that are in its group element: all but those that run on every node. */
+export function groupedMembers(group: {
+  readonly members: readonly string[];
+  readonly everyNode?: readonly string[] | undefined;
+}): string[] {
+  return group.members.filter((id) => !group.everyNode?.includes(id));
+}
+
 /** A desired colocation or order constraint between two resources of a hot standby service. */
 export interface StandbyConstraint {
   readonly name: "rsc_colocation" | "rsc_order";
@@ -52,7 +60,11 @@ export function desiredStandbyConstraints([first, ...others]: readonly string[],
  * required services start in the given order.
  */
 export function desiredRequirementConstraints(required: readonly string[], service: string): StandbyConstraint[] {
-  const dependent = hotStandbyCloneId(service);
+  return desiredCloneBindings(required, hotStandbyCloneId(service));
+}
+
+/** The same as `desiredRequirementConstraints`, for the id of any clone or group that depends on the services. */
+export function desiredCloneBindings(required: readonly string[], dependent: string): StandbyConstraint[] {
   return required
     .map(hotStandbyCloneId)
     .flatMap((clone, index, clones) => [
@@ -62,15 +74,21 @@ export function desiredRequirementConstraints(required: readonly string[], servi
     ]);
 }
 
-/** Returns the cloned primitives that a hot standby service is colocated with and starts after, in start order. */
+/** Returns the id of what is bound to the clones that a service requires: its group, or in hot standby its clone. */
+export function containerOfService(cib: Cib, service: string): string {
+  return cib.primitives.get(service)?.group ?? hotStandbyCloneId(service);
+}
+
+/** Returns the cloned primitives that a service's group or clone is colocated with and starts after, in start order. */
 export function findRequiredServices(cib: Cib, service: string): string[] {
+  const dependent = containerOfService(cib, service);
   const isInCib = (desired: StandbyConstraint): boolean =>
     constraintsReferencing(cib, [desired.attributes.rsc ?? desired.attributes.then!]).some((constraint) =>
       matchesStandbyConstraint(constraint, desired),
     );
-  const required = constraintsReferencing(cib, [hotStandbyCloneId(service)])
+  const required = constraintsReferencing(cib, [dependent])
     .flatMap(({ attributes }) => cib.clones.get(attributes["with-rsc"] ?? "")?.content ?? [])
-    .filter((id) => cib.primitives.has(id) && desiredRequirementConstraints([id], service).every(isInCib));
+    .filter((id) => cib.primitives.has(id) && desiredCloneBindings([id], dependent).every(isInCib));
   const visited = new Set<string>();
   const withPredecessors = (id: string): string[] => {
     if (visited.has(id)) return [];

@@ -12,7 +12,8 @@ import { findRestorableConstraints, restoreConstraintsCommands } from "../marks/
 import { hasStagedMark, releaseHeldStoppedCommands } from "../marks/staged";
 import type { Cib } from "../model/cib";
 import {
-  desiredRequirementConstraints,
+  containerOfService,
+  desiredCloneBindings,
   findRequiredServices,
   hotStandbyCloneId,
   isInHotStandbyClone,
@@ -35,24 +36,30 @@ interface Member {
   readonly resourceId: string;
   readonly group?: string;
   readonly requiredBy?: string;
+  readonly standby?: string | undefined;
 }
 
 interface PendingJoin {
   readonly service: string;
   readonly group: string;
-  /** The mode in the CIB. If the program changes it, the group converts all members afterwards. */
-  readonly isHot: boolean;
+  /** Whether the member joins as a clone. If the program changes the mode, the group converts all members afterwards. */
+  readonly isCloned: boolean;
 }
 
 /** Returns the service that requires the member, if it is set up in the CIB and does not depend on the member yet. */
-function findPendingJoin(cib: Cib, { resourceId, group, requiredBy: service }: Member): PendingJoin | undefined {
+function findPendingJoin(
+  cib: Cib,
+  { resourceId, group, standby, requiredBy: service }: Member,
+): PendingJoin | undefined {
   if (service === undefined || group === undefined) return undefined;
   const own = cib.primitives.get(resourceId);
   if (own?.group !== undefined) return undefined;
-  if (isInHotStandbyClone(cib, service))
-    return findRequiredServices(cib, service).includes(resourceId) ? undefined : { service, group, isHot: true };
+  if (findRequiredServices(cib, service).includes(resourceId)) return undefined;
+  if (isInHotStandbyClone(cib, service)) return { service, group, isCloned: true };
   const dependent = cib.primitives.get(service);
-  return dependent?.group === group && !dependent.parent && !own?.parent ? { service, group, isHot: false } : undefined;
+  if (dependent?.group !== group || dependent.parent) return undefined;
+  const isCloned = standby === "hot";
+  return isCloned || !own?.parent ? { service, group, isCloned } : undefined;
 }
 
 /** Returns the nodes on which the member starts before its group is updated: those of the service that requires it. */
@@ -64,7 +71,7 @@ export function earlyStartNodes(session: ClusterSession, { cib, status }: Observ
 
 /**
  * Returns the commands that start the member beside the service that requires it. They follow the commands that create
- * it. For a member of a hot standby that was replaced, they restore its clone and its constraints.
+ * it. For a cloned member that was replaced, they restore its clone and its constraints.
  */
 export function earlyStartCommands(session: ClusterSession, observation: Observation, member: Member): PcsCommand[] {
   const { cib } = observation;
@@ -74,10 +81,15 @@ export function earlyStartCommands(session: ClusterSession, observation: Observa
   const [node] = earlyStartNodes(session, observation, member);
   const existing = cib.primitives.get(id);
   const start = releaseHeldStoppedCommands(!existing || hasStagedMark(existing) ? [id] : []);
-  if (!join.isHot) return node === undefined ? [] : [...planHoldUntilJoined(cib, id, node), ...start];
+  if (!join.isCloned) return node === undefined ? [] : [...planHoldUntilJoined(cib, id, node), ...start];
   const clones = [hotStandbyCloneId(id)];
   if (node === undefined && findRestorableConstraints(session, cib, clones).length === 0) return [];
-  return [...planRequiredClone(cib, id), ...restoreConstraintsCommands(session, cib, clones, new Set()), ...start];
+  return [
+    ...releaseJoined(cib, [id]),
+    ...planRequiredClone(cib, id),
+    ...restoreConstraintsCommands(session, cib, clones, new Set()),
+    ...start,
+  ];
 }
 
 /**
@@ -91,16 +103,16 @@ export async function joinOnceStarted(session: ClusterSession, member: Member): 
   const { cib: before } = await observeRecent(session);
   const join = findPendingJoin(before, member);
   const primitive = before.primitives.get(id);
-  if (!join || !primitive || hasStagedMark(primitive) || join.isHot !== isInHotStandbyClone(before, id)) return;
-  const { service, group, isHot } = join;
-  const started = await (isHot
+  if (!join || !primitive || hasStagedMark(primitive) || join.isCloned !== isInHotStandbyClone(before, id)) return;
+  const { service, group, isCloned } = join;
+  const started = await (isCloned
     ? waitForHotStandby(session, id, { service: id, addresses: [] })
     : waitForStart(session, id, [id]));
   if (!started) return;
   await transact(session, `make ${service} depend on ${id}`, ({ cib }) => {
-    if (findPendingJoin(cib, member)?.isHot !== isHot) return [];
-    return isHot
-      ? planBindings(cib, desiredRequirementConstraints([id], service))
+    if (findPendingJoin(cib, member)?.isCloned !== isCloned) return [];
+    return isCloned
+      ? planBindings(cib, desiredCloneBindings([id], containerOfService(cib, service)))
       : [addToGroup(group, [id], { before: service }), ...releaseJoined(cib, [id])];
   });
 }
@@ -114,17 +126,17 @@ export async function prepareRemoval(session: ClusterSession, member: Member, is
   if (service === undefined || group === undefined) return;
   const observation = await observeRecent(session);
   const { cib } = observation;
-  const isBoundInHotStandby = findRequiredServices(cib, service).includes(id);
+  const isBoundClone = findRequiredServices(cib, service).includes(id);
   if (isReplaced) {
     // With the same id, holds stand in for the constraints. With another id, the update of the group starts the service.
-    if (isBoundInHotStandby && !session.journal.replacements.returnsWithSameId(id))
+    if (isBoundClone && !session.journal.replacements.returnsWithSameId(id))
       await stopResources(session, id, () => [id, service], group);
     return;
   }
-  const hasJoined = isBoundInHotStandby || cib.primitives.get(id)?.group === group;
+  const hasJoined = isBoundClone || cib.primitives.get(id)?.group === group;
   if (!hasJoined || !staysInProgram(session.program, service)) return;
   await assertNotUsedByPostfix(session, observation, [id], [service]);
-  if (isBoundInHotStandby)
+  if (isBoundClone)
     await transact(session, `take ${id} out of ${group}`, (current) => planUnbinding(current.cib, id, service));
   else await leaveGroup(session, group, [id]);
 }

@@ -18,6 +18,8 @@ export interface DeclaredGroup {
   readonly standby?: "hot";
   /** The members that the service requires. In hot standby they run on every node. */
   readonly requires?: readonly string[] | undefined;
+  /** The required members that run on every node in cold standby (see everyNode.ts). */
+  readonly everyNode?: readonly string[] | undefined;
   /** The ids of the objects, such as constraints, that must exist before the members start. */
   readonly awaits?: readonly string[];
   /** The id of the clone that the program declares for this group, if any. */
@@ -64,7 +66,7 @@ export function planGroup(
  * Returns the commands that start the members that are held stopped. If objects such as constraints are still missing,
  * those members stay stopped instead, and their `pulumi-staged` mark is set to the missing ids.
  */
-function planMemberStarts(cib: Cib, members: readonly string[], awaits: readonly string[] = []): PcsCommand[] {
+export function planMemberStarts(cib: Cib, members: readonly string[], awaits: readonly string[] = []): PcsCommand[] {
   if (awaits.length === 0) return finishMoveCommands(cib, members);
   const existing = members.flatMap((member) => cib.primitives.get(member) ?? []);
   const stagedMarkValue = formatWaitingMark(awaits);

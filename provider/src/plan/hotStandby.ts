@@ -1,7 +1,7 @@
 /**
  * Plans hot standby, in which the service runs on every node as a clone, and constraints keep the floating IP addresses
- * on a node where it is healthy. Switching between a group (cold standby) and hot standby is a single CIB change that
- * does not stop the active service.
+ * on a node where it is healthy. Switching between a group (cold standby) and hot standby does not stop the active
+ * service.
  */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Clone, Constraint, Group } from "../model/cib";
@@ -10,6 +10,7 @@ import {
   findStandbyConstraints,
   desiredStandbyConstraints,
   desiredRequirementConstraints,
+  groupedMembers,
   hotStandbyAddresses,
   hotStandbyCloneId,
   isInHotStandbyClone,
@@ -18,18 +19,26 @@ import {
   type StandbyMembers,
 } from "../model/hotStandby";
 import { finishMoveCommands, isDisabled, hotToColdMeta } from "../marks/staged";
-import { ungroupCommands, deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
+import { ungroupCommands, removeFromTagsCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
-import { sameValue } from "../model/values";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { cloneResource, createConstraint, deleteByXPath, setMeta, type PcsCommand } from "../pcs/commands";
-import { retargetConstraints } from "./clone";
-import { planGroup, type DeclaredGroup } from "./group";
+import { everyNodeBindings, planGroupWithClones } from "./everyNode";
+import type { DeclaredGroup } from "./group";
 import { diffAttributes } from "./primitive";
-import { findCounterparts, interleavedMeta, planBindings, planRequiredClone, releaseJoined } from "./requiredServices";
+import {
+  findCloneProblems,
+  findCounterparts,
+  interleavedMeta,
+  planBindings,
+  planRequiredClone,
+  planUncloning,
+  releaseJoined,
+  releaseSurplusBans,
+} from "./requiredServices";
 
 /** The previous declaration of a group. It determines which members and meta attributes an update may remove. */
-export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby" | "requires">;
+export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby" | "requires" | "everyNode">;
 
 /**
  * Returns the commands that arrange the members as declared: as a group, or in hot standby. This includes switching
@@ -45,23 +54,52 @@ export function planGroupOrHotStandby(
   isDeclaredConstraint?: (constraint: string) => boolean,
 ): PcsCommand[] {
   if (declared.standby === "hot") return planHotStandby(cib, declared, previous);
-  if (previous?.standby !== "hot") return planGroup(cib, declared, previous);
-  // Switch from hot to cold. Find the service in the previous member list, because the new list may have members after
-  // it. A required service that this run has added is already cloned too.
-  const requires = declared.members.filter((id) => [previous, declared].some((group) => group.requires?.includes(id)));
-  const hot = { members: previous.members.filter((id) => !previous.requires?.includes(id)), requires };
-  const cloned = [...requires, hotStandbyParts(hot, cib).service].filter((id) => isInHotStandbyClone(cib, id));
-  for (const id of cloned) assertNotDisabled(declared, cib.clones.get(hotStandbyCloneId(id)));
-  const teardown = planHotStandbyTeardown(cib, hot, isDeclaredConstraint);
+  const cloned = findServicesToUnclone(cib, declared, previous);
+  const hot = previous?.standby === "hot" ? hotStandbyParts(previous, cib) : undefined;
+  for (const id of cloned) {
+    const change = hot ? undefined : `stop running ${id} on every node`;
+    assertNotDisabled(declared, cib.clones.get(hotStandbyCloneId(id)), change);
+  }
+  const addressBindings = hot ? findStandbyConstraints(cib, hot.addresses, hotStandbyCloneId(hot.service)) : [];
+  const uncloned = planUncloning(cib, cloned, addressBindings, isDeclaredConstraint);
   return [
-    ...teardown.commands,
-    ...planGroup(teardown.cib, declared, { members: [], meta: {} }),
-    // Have Pacemaker stop only the extra instances, so that the services keep running on the node that has the
-    // addresses.
+    ...(hot ? releaseAddresses(cib, hot.addresses, hot.service) : []),
+    ...uncloned.commands,
+    ...planGroupWithClones(
+      uncloned.cib,
+      declared,
+      hot ? { members: [], meta: {} } : previous,
+      formerBindings(declared.id, previous),
+    ),
+    // If a service still runs on another node, have Pacemaker stop only that instance.
     ...cloned
       .filter((id) => declared.members.includes(id))
-      .map((id) => setMarks(teardown.cib, teardown.cib.primitives.get(id)!, hotToColdMeta(declared.id))),
+      .map((id) => setMarks(uncloned.cib, uncloned.cib.primitives.get(id)!, hotToColdMeta(declared.id))),
   ];
+}
+
+/** Returns the services that run on every node now, and whose clones the new declaration of their group deletes. */
+export function findServicesToUnclone(
+  cib: Cib,
+  declared: DeclaredGroup,
+  previous: PreviousGroup | undefined,
+): string[] {
+  if (declared.standby === "hot" || !previous) return [];
+  // A required service that this run has added may be cloned too.
+  const required = groupedMembers(declared).filter((id) =>
+    [previous, declared].some((group) => group.requires?.includes(id)),
+  );
+  // Find the service in the previous member list, because the new list may have members after it.
+  const service =
+    previous.standby === "hot" ? previous.members.filter((id) => !previous.requires?.includes(id)).slice(-1) : [];
+  return [...required, ...service].filter((id) => isInHotStandbyClone(cib, id));
+}
+
+/** Returns the constraints that the previous declaration of a group had for its required services. */
+function formerBindings(id: string, previous: PreviousGroup | undefined): StandbyConstraint[] {
+  return previous?.standby === "hot"
+    ? requirementBindings(previous)
+    : everyNodeBindings({ id, everyNode: previous?.everyNode });
 }
 
 interface HotStandbyParts {
@@ -150,7 +188,8 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
     ...missing.map(({ name, id, attributes }) => createConstraint(name, { id, ...attributes })),
     ...releaseJoined(cib, required),
     ...required.flatMap((id) => planRequiredClone(cib, id)),
-    ...planBindings(cib, requirementBindings(declared), previousHot && requirementBindings(previousHot)),
+    ...planBindings(cib, requirementBindings(declared), formerBindings(declared.id, previous)),
+    ...releaseSurplusBans(cib, [service]),
     ...releaseAddresses(cib, addresses, service),
     ...finishMoveCommands(cib, declared.members),
   ];
@@ -194,45 +233,23 @@ export function planHotStandbyTeardown(
   isDeclaredConstraint: (constraint: string) => boolean = () => false,
 ): { readonly commands: PcsCommand[]; readonly cib: Cib } {
   const { service, addresses, required } = hotStandbyParts(group, cib);
-  const bindings = findAllBindings(cib, group);
-  const dissolved = [...required, service]
-    .filter((id) => isInHotStandbyClone(cib, id))
-    .map((id) => cib.clones.get(hotStandbyCloneId(id))!);
-  const primitives = new Map(cib.primitives);
-  const clones = new Map(cib.clones);
-  for (const { id, content } of dissolved) {
-    clones.delete(id);
-    const primitive = primitives.get(content);
-    if (!primitive) continue;
-    const uncloned = { ...primitive, isAlone: true };
-    delete uncloned.parent;
-    primitives.set(content, uncloned);
-  }
-  const constraints = cib.constraints.filter((constraint) => !bindings.includes(constraint));
-  return {
-    commands: [
-      ...bindings.map(({ id }) => deleteByXPath(`//constraints/*[@id="${id}"]`)),
-      ...releaseAddresses(cib, addresses, service),
-      ...removeFromTagsCommands(cib, ...dissolved.map(({ id }) => id)),
-      ...dissolved.flatMap((clone) => [
-        ...retargetConstraints({ ...cib, constraints }, isDeclaredConstraint, clone.id, clone.content),
-        ...deleteReferencesCommands(clone.id),
-        ...uncloneCommands(cib, clone),
-      ]),
-    ],
-    cib: { ...cib, primitives, clones, constraints },
-  };
+  const uncloned = planUncloning(cib, [...required, service], findAllBindings(cib, group), isDeclaredConstraint);
+  return { ...uncloned, commands: [...releaseAddresses(cib, addresses, service), ...uncloned.commands] };
 }
 
 /**
  * Throws if an operator has disabled the group or clone. Switching the standby mode deletes that object, so its
  * `target-role=Stopped` would be lost.
  */
-function assertNotDisabled({ id }: DeclaredGroup, resource: Group | Clone | undefined): void {
+function assertNotDisabled(
+  { id }: DeclaredGroup,
+  resource: Group | Clone | undefined,
+  change = "change its standby mode",
+): void {
   if (resource && isDisabled(resource))
     throw new PacemakerError(
       "conflict",
-      `${id} cannot change its standby mode: ${resource.id} was disabled by an operator (target-role=Stopped), and the change would ` +
+      `${id} cannot ${change}: ${resource.id} was disabled by an operator (target-role=Stopped), and the change would ` +
         `remove that setting. Run "pcs resource enable ${resource.id}" to enable it, then run this again. Nothing was changed.`,
     );
 }
@@ -307,22 +324,6 @@ function assertHotStandbyPossible(
       "conflict",
       `${id} cannot run in hot standby:\n${problems.map((line) => `- ${line}`).join("\n")}\nNothing was changed.`,
     );
-}
-
-/** Returns the reasons why a service cannot run in the clone that hot standby gives it. */
-function findCloneProblems(cib: Cib, service: string): string[] {
-  const id = hotStandbyCloneId(service);
-  const clone = cib.clones.get(id);
-  if (!clone)
-    return cib.ids.has(id) ? [`the cluster's configuration already uses the id ${id} for a <${cib.ids.get(id)}>`] : [];
-  return [
-    ...(clone.content === service
-      ? []
-      : [`the clone ${id} contains ${clone.content}, but the program declares ${service}`]),
-    ...(sameValue("promotable", clone.meta.promotable ?? "false", "false")
-      ? []
-      : [`the clone ${id} is promotable, so the service would be "Unpromoted"`]),
-  ];
 }
 
 const floatingIpAgent = "ocf:heartbeat:IPaddr2";

@@ -12,6 +12,9 @@ const unitOf = ({ agent }: Primitive): string | undefined => /^(?:systemd|servic
 
 const instanceOf = (primitive: Primitive): string | undefined => postfixInstanceOfUnit(unitOf(primitive) ?? "");
 
+const isService = (one: Primitive): boolean =>
+  unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
+
 const isCommonServer = (primitive: Primitive): boolean =>
   Object.values(unitsByRole).some((pattern) => pattern.test(shortUnitName(unitOf(primitive) ?? "")));
 
@@ -53,14 +56,14 @@ export function findDrainServices(
 
   const members = cib.groups.get(postfix.group ?? "")?.members;
   const spool = queueDirectory === undefined ? undefined : findSpool(cib, queueDirectory);
-  const earlier = (members?.slice(0, members.indexOf(postfix.id)) ?? findRequiredServices(cib, postfix.id))
+  // A group may also be bound to clones that are no services, such as a check of the network.
+  const cloned = findRequiredServices(cib, postfix.id).filter((id) => !members || isService(cib.primitives.get(id)!));
+  const earlier = [...cloned, ...(members?.slice(0, members.indexOf(postfix.id)) ?? [])]
     .flatMap((id) => cib.primitives.get(id) ?? [])
     .filter((one) => managedIpAddress(one) === undefined && instanceOf(one) === undefined)
     .filter((one) => one !== spool || mountDirectoryOf(one) !== queueDirectory);
-  const isService = (one: Primitive): boolean =>
-    unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
   const services = earlier.filter(isService);
-  const unfamiliar = members && !allowsAll ? services.filter((one) => !isCommonServer(one)) : [];
+  const unfamiliar = allowsAll ? [] : services.filter((one) => !cloned.includes(one.id) && !isCommonServer(one));
   if (unfamiliar.length === services.length) return [];
   // Such a member may be the storage of the services after it, which must not run without it.
   const other = earlier.find((one) => !isService(one));

@@ -17,6 +17,11 @@ export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs,
    */
   requires?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
+   * The first entries of `requires`, if they run on every node in cold standby too. Each has `standby: "hot"`, and is
+   * the clone `ID-clone`. The other members run only where all of them run, and start after them. Default: none.
+   */
+  everyNode?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
    * "cold": the cluster has a group, and all members run on one node. "hot": the last member, a service, runs on
    * every node as the clone `ID-clone`; the addresses before it are on a node where the service is healthy. The
    * service must have the same `standby`. The cluster has no group then, but a colocation and an order constraint for

@@ -18,7 +18,8 @@ export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs
   followWrapper?: pulumi.Input<boolean | undefined>;
   /**
    * "cold": the service runs on one node, where its group is. "hot": the service runs on every node, as the clone
-   * `ID-clone`, and only the addresses move. The group must have the same `standby`. Default "cold".
+   * `ID-clone`, and only the addresses move. The group must have the same `standby`, or name this service in
+   * `everyNode`. Default "cold".
    */
   standby?: pulumi.Input<StandbyKind | undefined>;
   /**

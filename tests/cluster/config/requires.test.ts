@@ -56,6 +56,64 @@ onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) =>
     assert.equal(await configuration(lab()), empty);
   });
 
+  test("on every node in cold standby", async (t) => {
+    const project = await makeProject(t, lab(), { program: "" });
+    const [dovecot, opendkim, amavis] = ["dovecot", "opendkim", "amavis"].map((unit) => ({ unit, everyNode: true }));
+    const cold = (...requires: unknown[]) => ({ requires });
+    const members = () => membersOf(lab(), "smtp-stack");
+    assert.deepEqual(await up(project, cold(dovecot, "opendkim")), [
+      "start dovecot",
+      "start ip",
+      "start opendkim",
+      "start service",
+    ]);
+    assert.deepEqual(await members(), ["smtp_ip", "smtp_opendkim", "smtp_service"]);
+    await assertUpToDate(project);
+
+    // The group is only where the service runs, and does not notice what the service does on another node.
+    await shell(lab(), "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
+    const first = await whereAre(lab(), ["smtp_ip"]);
+    const ban = () => shell(lab(), `crm_resource --ban --resource smtp_dovecot-clone --node ${first}`);
+    assert.deepEqual(await tasksOf(ban), ["stop service", "stop opendkim", "stop ip", "stop dovecot"]);
+    assert.deepEqual(await tasksOf(() => shell(lab(), "crm_resource --clear --resource smtp_dovecot-clone")), []);
+
+    // One update turns it on for one service, turns it off for another, and adds a third.
+    assert.deepEqual(await up(project, cold(opendkim, amavis, "dovecot")), ["start amavis"]);
+    assert.deepEqual(await members(), ["smtp_ip", "smtp_dovecot", "smtp_service"]);
+
+    const colocation = "colocation-smtp-stack-smtp_amavis-clone-INFINITY";
+    await shell(lab(), `cibadmin --delete --xpath '//*[@id="${colocation}"]'`);
+    assert.ok(succeeded(await project.refresh()).output.includes(`the constraint ${colocation} is missing`));
+    assert.deepEqual(await up(project, cold(amavis, "dovecot")), ["stop opendkim"]);
+    assert.ok(await byId(lab(), colocation));
+
+    assert.deepEqual(await up(project, { ...cold(amavis, "dovecot"), standby: "hot" }), []);
+    assert.deepEqual(await up(project, cold(amavis)), ["stop dovecot"]);
+    assert.ok(await byId(lab(), colocation));
+
+    // Postfix does not run while the service is replaced. The group returns to the first node, so it is put there.
+    await shell(
+      lab(),
+      `crm_resource --move --resource smtp-stack --node ${first}; crm_resource --clear --resource smtp-stack`,
+    );
+    await shell(lab(), `cibadmin --delete --xpath '//rsc_defaults//nvpair[@name="resource-stickiness"]'`);
+    const forced = await up(project, cold(amavis), ["--target-replace", urnOf("smtp_amavis")]);
+    assert.deepEqual(withoutAddress(forced), ["stop service", "stop amavis", "start amavis", "start service"]);
+    const filter = { ...amavis, resourceId: "filter" };
+    const renamed = await up(project, cold(filter));
+    assert.deepEqual(withoutAddress(renamed), ["stop service", "stop amavis", "start filter", "start service"]);
+    await up(project, { ...cold(filter), ids: { group: "mail" } });
+    assert.ok(await byId(lab(), "colocation-mail-filter-clone-INFINITY"));
+    await assertUpToDate(project);
+
+    assert.deepEqual(await tasksOf(async () => succeeded(await project.destroy())), [
+      "stop service",
+      "stop ip",
+      "stop filter",
+    ]);
+    assert.doesNotMatch(await configuration(lab()), /<(primitive|clone|group|rsc_(order|colocation|location)) /);
+  });
+
   test("in hot standby", async (t) => {
     const empty = await configuration(lab());
     const project = await makeProject(t, lab(), { program: "" });

@@ -55,6 +55,22 @@ onFileCluster(oneSuite("bookworm"), "the services that Postfix uses", (lab) => {
     assert.deepEqual(reported(await previewOf(project, stack())), ["nginx"]);
   });
 
+  test("lint, adopt and explain know everyNode", async (t) => {
+    const requires = [{ unit: "opendkim", everyNode: true }, "dovecot"];
+    const project = await makeProject(t, lab(), { program: stackProgram({ requires, listeningPorts: [] }) });
+    succeeded(await project.up());
+    const failed = await withFailedMilter(
+      lab(),
+      lab().nodes.map(({ name }) => name),
+    );
+    assert.deepEqual(await lint(lab()), []);
+    const { program } = await takenOverWhole(t, lab());
+    assert.match(program, /requires: \[\{ unit: "opendkim", everyNode: true \}, "dovecot"\]/);
+    assert.doesNotMatch(program, /SystemdResource|Clone|Constraint/);
+    for (const { id, causes } of explainAsJson(failed, ["smtp_service", "smtp_ip"]).answers)
+      assert.match(causes[0]!.why, /^smtp_opendkim failed to start on /, id);
+  });
+
   for (const standby of ["cold", "hot"])
     test(`lint, adopt and explain know requires in ${standby} standby`, async (t) => {
       const requires = ["opendkim", { unit: "dovecot", monitorInterval: "10s" }];

@@ -5,7 +5,7 @@ import { emptyMailboxes } from "../../../soak/mail/census";
 import { startSender } from "../../../soak/mail/sender";
 import { deploy } from "../config/helpers";
 import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot } from "../harness";
-import { addressNode, everywhere, masters, program } from "./stack";
+import { addressNode, everywhere, masters, program, sh } from "./stack";
 
 const suite = oneSuite("bookworm");
 
@@ -96,5 +96,55 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     await deploy(project, program({ requires: ["opendkim"] }));
     assert.deepEqual(await milters(), { ...everywhere(lab, ""), [active]: before[active] });
     await assertUndisturbed();
+  });
+
+  const onEvery = program({ requires: [{ unit: "opendkim", everyNode: true, reportCrashes: true }] });
+  const passive = lab.nodes.map(({ name }) => name).filter((name) => name !== active);
+
+  await t.test("an aborted transition during a change to cold restarts nothing", async (subtest) => {
+    await deploy(project, program({ standby: "hot", requires: ["opendkim"] }));
+    // Each stop of Postfix changes a node attribute, as the health check does.
+    const dropIn = `/run/systemd/system/${suite === "bookworm" ? "postfix@-" : "postfix"}.service.d/abort.conf`;
+    subtest.after(() => onEveryNode(lab, `rm ${dropIn}; systemctl daemon-reload; attrd_updater --name abort --delete`));
+    await onEveryNode(
+      lab,
+      `mkdir -p $(dirname ${dropIn})
+      printf '%s\\n' '[Service]' 'ExecStopPost=+/usr/sbin/attrd_updater --name abort --update 1' >${dropIn}
+      systemctl daemon-reload`,
+    );
+    const before = await milters();
+    await withoutRefusedMail(() => deploy(project, program({ requires: ["opendkim"] })));
+    assert.match(await sh(lab, passive[0]!, "attrd_updater --name abort --query"), /value="1"/);
+    assert.deepEqual(await milters(), { ...everywhere(lab, ""), [active]: before[active] });
+  });
+
+  await t.test("everyNode starts the milter on the other nodes, and Postfix stays on one", async () => {
+    const before = await milters();
+    await withoutRefusedMail(() => deploy(project, onEvery));
+    assert.equal((await nodesWithMilter()).length, lab.nodes.length);
+    assert.equal((await milters())[active], before[active]);
+    assert.ok(!(await masters(lab))[passive[0]!]);
+  });
+
+  /** Kills the milter, and asserts that it runs again once the cluster is idle, without the expiry of a failure. */
+  async function crashMilter(node: string): Promise<void> {
+    await sh(lab, node, "systemctl kill --signal=KILL opendkim");
+    const failCount = () => sh(lab, node, "crm_failcount --query --resource smtp_opendkim --quiet");
+    await eventually("the report of the crash", async () => Number(await failCount()) > 0 || undefined);
+    await sh(lab, node, "crm_resource --wait --timeout=60s");
+    assert.ok((await nodesWithMilter()).includes(node));
+  }
+
+  await t.test("its crash on a passive node leaves Postfix alone", () =>
+    withoutRefusedMail(() => crashMilter(passive[0]!)),
+  );
+
+  await t.test("after a crash on the last node it is restarted there", async () => {
+    await withoutRefusedMail(() =>
+      sh(lab, active, `pcs node standby ${passive.join(" ")} && crm_resource --wait --timeout=60s`),
+    );
+    await crashMilter(active);
+    assert.equal(await addressNode(lab), active);
+    assert.ok((await masters(lab))[active]);
   });
 });

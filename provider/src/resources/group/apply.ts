@@ -1,19 +1,29 @@
 /** Checks, creates and updates a ResourceGroup. */
 import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
 import { reclaimContainer } from "../../marks/operations/abandonedGroup";
-import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
+import { cleanUpFailedInstances, cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { restoreContainerCommands } from "../../marks/operations/restore";
 import { leaveGroup } from "../../operations/leaveGroup";
 import { assertStoppable, stopResources } from "../../operations/stop";
 import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
+import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
+import { findActiveNode } from "../../cluster/await/activeNode";
+import type { Plan } from "../../cluster/transaction/changes";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
+import { groupedMembers } from "../../model/hotStandby";
 import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
 import { isDisabled, hasStagedMark, stagedMark } from "../../marks/staged";
 import { groupPreviewCommands } from "../../preview/resourcePreview";
-import { incomingMembersByGroup, departingMembers, planGroup, type DeclaredGroup } from "../../plan/group";
-import { hotStandbyParts } from "../../plan/hotStandby";
+import { incomingMembersByGroup, departingMembers, type DeclaredGroup } from "../../plan/group";
+import { everyNodeBindings } from "../../plan/everyNode";
+import {
+  findServicesToUnclone,
+  hotStandbyParts,
+  planGroupOrHotStandby,
+  type PreviousGroup,
+} from "../../plan/hotStandby";
 import { applyHotStandby } from "./hotStandby";
 import { assertHotToColdStrandsNoMail } from "../primitives/mailQueues";
 import { replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
@@ -24,6 +34,7 @@ import { recordStartBlockers } from "../../marks/operations/startBlockers";
 import { isDeclared } from "../../manifest/queries";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup } from "./declaration";
 import { checkDepartingSpools } from "./departingSpools";
+import { warnAboutUncloning, withoutCloneBindings } from "./everyNode";
 import { startMembersThatLeft } from "./formerMembers";
 import type { GroupState, Inputs, State } from "./schema";
 
@@ -66,10 +77,11 @@ export async function applyGroup({
     return { ...result, outputs: recordForeignMembers(session, inputs, previous) };
   }
   // Plan once and discard the result, so that a conflict throws before any member is stopped.
-  withWaitingMembersInError(cib, inputs, () => planGroup(cib, wanted, baseline));
+  withWaitingMembersInError(cib, inputs, () => planGroupOrHotStandby(cib, wanted, baseline));
   const leaving = departingMembers(cib, wanted, baseline?.members ?? []);
   const moving = [...incomingMembersByGroup(cib, wanted)].flatMap(([, ids]) => ids);
-  assertStoppable(observation, resourceId, [...moving, ...leaving]);
+  const uncloned = findServicesToUnclone(cib, wanted, baseline);
+  assertStoppable(observation, resourceId, [...moving, ...leaving, ...uncloned]);
   await cleanUpFailures(session, status, members);
   for (const [group, arriving] of incomingMembersByGroup(cib, wanted))
     await leaveGroup(session, group, arriving, resourceId);
@@ -80,21 +92,17 @@ export async function applyGroup({
     await leaveGroup(session, resourceId, departing, undefined, wanted.clone);
   };
   await leave(leaving.slice(1));
-  warnAboutRestarts(session, cib, wanted);
-  const { cib: before } = await transact(
-    session,
-    resourceId,
-    (current, createdInBatch) => [
-      ...planGroup(
-        current.cib,
-        { ...wanted, awaits: recordStartBlockers(session, current.cib, [resourceId, ...members], createdInBatch) },
-        baseline,
-      ),
-      ...restoreContainerCommands(session, current.cib, resourceId, replacedId(session, inputs), createdInBatch),
-      ...removeHolds(holdsWaitingForGroup(current.cib, resourceId)),
-    ],
-    { makes: resourceId },
+  // A service that leaves its clone runs already, so it restarts nothing.
+  warnAboutRestarts(session, cib, {
+    ...wanted,
+    members: groupedMembers(wanted).filter((id) => !uncloned.includes(id)),
+  });
+  warnAboutUncloning(session, withoutCloneBindings(cib, resourceId, previous?.everyNode), uncloned);
+  const activeNode = findActiveNode(status, cib.groups.get(resourceId)?.members ?? []);
+  const { cib: before } = await withSurplusInstancesStopped(session, uncloned, activeNode, () =>
+    transact(session, resourceId, planColdGroup(session, inputs, wanted, baseline), { makes: resourceId }),
   );
+  await cleanUpFailedInstances(session, status, wanted.everyNode ?? []);
   await reclaimContainer(session, before.groups.get(resourceId));
   session.journal.groups.recordComplete(resourceId, members);
   await cleanUpBlocked(session, status, members);
@@ -123,8 +131,35 @@ export async function applyGroup({
     existed: before.groups.has(resourceId),
     isStaged: members.some((member) => {
       const primitive = finalCib.primitives.get(member);
-      return primitive?.group === resourceId && hasStagedMark(primitive);
+      return (
+        primitive !== undefined &&
+        hasStagedMark(primitive) &&
+        (primitive.group === resourceId || wanted.everyNode?.includes(member) === true)
+      );
     }),
+  };
+}
+
+/** Plans the transaction that gives a group in cold standby its declared members, and starts them. */
+function planColdGroup(
+  session: ClusterSession,
+  inputs: Inputs,
+  wanted: DeclaredGroup,
+  baseline: PreviousGroup | undefined,
+): Plan {
+  const { resourceId: id, members } = inputs;
+  const ownConstraints = [wanted, baseline].flatMap((group) => everyNodeBindings({ id, everyNode: group?.everyNode }));
+  return ({ cib }, createdInBatch) => {
+    const awaits = recordStartBlockers(session, cib, [id, ...members], createdInBatch);
+    // The plan writes these constraints itself, also if they were lost with the group's last member.
+    session.journal.removed.forgetConstraints(ownConstraints.map((constraint) => constraint.id));
+    return [
+      ...planGroupOrHotStandby(cib, { ...wanted, awaits }, baseline, (constraint) =>
+        isDeclared(session.program, constraint),
+      ),
+      ...restoreContainerCommands(session, cib, id, replacedId(session, inputs), createdInBatch),
+      ...removeHolds(holdsWaitingForGroup(cib, id)),
+    ];
   };
 }
 

@@ -7,7 +7,10 @@ import { finishHotToCold, awaitGroupInHotStandby } from "./hotStandby";
 import { verifyStarted } from "../primitives/verify";
 import type { Request } from "../../lifecycle/resourceType";
 import { ownClone } from "../../manifest/queries";
+import { groupedMembers } from "../../model/hotStandby";
 import { addressOf } from "./addresses";
+import { toDeclaredGroup } from "./declaration";
+import { awaitEveryNode } from "./everyNode";
 import type { GroupState, Inputs } from "./schema";
 
 export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Promise<Partial<GroupState>> {
@@ -18,12 +21,13 @@ export async function awaitGroupReady({ session, inputs }: Request<Inputs>): Pro
     await waitForClone(session, clone);
     return {};
   }
+  if (!(await awaitEveryNode(session, toDeclaredGroup(inputs)))) return {};
   const started =
     standby === "hot"
       ? await awaitGroupInHotStandby(session, resourceId, inputs)
       : // In a program in another language, a Clone may take the group over during the wait. The Clone then waits for the instances itself.
         await waitForStart(session, resourceId, (currentCib) =>
-          ownClone(session.program, currentCib.groups.get(resourceId)) === undefined ? members : [],
+          ownClone(session.program, currentCib.groups.get(resourceId)) === undefined ? groupedMembers(inputs) : [],
         );
   if (!started) return {};
   const { node: activeNode, cib, status } = started;

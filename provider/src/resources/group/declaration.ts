@@ -14,6 +14,7 @@ export function toDeclaredGroup(inputs: Inputs): DeclaredGroup {
     members: inputs.members,
     meta: asStrings(inputs.meta),
     ...(inputs.requires ? { requires: inputs.requires } : {}),
+    ...(inputs.everyNode && inputs.standby !== "hot" ? { everyNode: inputs.everyNode } : {}),
     ...(inputs.standby === "hot" ? { standby: inputs.standby } : {}),
   };
 }

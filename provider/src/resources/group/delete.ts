@@ -26,6 +26,8 @@ import {
 } from "../../marks/staged";
 import { planConstraintDeletion } from "../../plan/constraint";
 import { hotStandbyParts } from "../../plan/hotStandby";
+import { toDeclaredGroup } from "./declaration";
+import { dissolveEveryNode, withoutCloneBindings } from "./everyNode";
 import { deleteHotStandby } from "./hotStandby";
 import { findSurvivors } from "./survivors";
 import { assertGroupStopStrandsNoMail } from "../primitives/mailQueues";
@@ -51,7 +53,7 @@ export async function deleteGroup({ session, state, isRollback }: DeleteRequest<
     const primitive = cib.primitives.get(member);
     return (
       primitive !== undefined &&
-      primitive.group === configuredGroup?.id &&
+      (primitive.group === configuredGroup?.id || state.everyNode?.includes(member) === true) &&
       !(movingMark in primitive.meta) &&
       !mustBeStartedByGroup(session, state, member)
     );
@@ -107,15 +109,17 @@ async function dissolveGroup(
   configuredGroup: Group,
   wasDisabled: boolean,
 ): Promise<void> {
+  const { everyNode = [] } = state;
   if (declaredMembersIn(state, cib).length === configuredGroup.members.length)
-    warnAboutLostReferences(session, cib, state.resourceId);
-  await withStoppedResourcesInError(session, declaredMembersIn(state, cib), async () => {
+    warnAboutLostReferences(session, withoutCloneBindings(cib, state.resourceId, everyNode), state.resourceId);
+  await withStoppedResourcesInError(session, [...everyNode, ...declaredMembersIn(state, cib)], async () => {
     await stopResources(session, state.resourceId, (current) => {
       assertNotInCloneOrBundle(current.groups.get(state.resourceId));
       return declaredMembersIn(state, current);
     });
+    await dissolveEveryNode(session, toDeclaredGroup(state));
     const { cib: stopped } = await transact(session, `delete ${state.resourceId}`, planGroupDeletion(session, state));
-    await startStandalone(session, declaredMembersIn(state, stopped));
+    await startStandalone(session, [...everyNode, ...declaredMembersIn(state, stopped)]);
     if (!isBeingReplaced(session, state))
       await startFormerMembers(
         session,

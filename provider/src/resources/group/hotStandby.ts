@@ -6,6 +6,8 @@
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { warnAboutLostReferences } from "../../operations/references";
 import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../operations/stop";
+import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
+import { findActiveNode } from "../../cluster/await/activeNode";
 import { nodesRunningService, waitForHotStandby } from "../../cluster/await/hotStandby";
 import { findCommonStartedNode, type StartedResources } from "../../cluster/await/start";
 import { cleanUpResource } from "../../cluster/cleanUp";
@@ -16,7 +18,6 @@ import {
   desiredStandbyConstraints,
   hotStandbyAddresses,
   hotStandbyCloneId,
-  matchesStandbyConstraint,
   type StandbyMembers,
 } from "../../model/hotStandby";
 import {
@@ -33,17 +34,20 @@ import type { PcsCommand } from "../../pcs/commands";
 import { restoreContainerCommands, restoreConstraintsCommands } from "../../marks/operations/restore";
 import {
   findAllBindings,
+  findServicesToUnclone,
   hotStandbyParts,
   planGroupOrHotStandby,
   planHotStandbyTeardown,
   requirementBindings,
   type PreviousGroup,
 } from "../../plan/hotStandby";
+import { describeBindingDrift, describeSurplusBans } from "../../plan/requiredServices";
 import type { ClusterSession } from "../../session/clusterSession";
 import { isOwnOn } from "../../manifest/queries";
+import { withoutCloneBindings } from "./everyNode";
 
 /**
- * Creates or updates a hot standby, or converts between hot standby and an ordinary group, in one transaction.
+ * Creates or updates a hot standby, or converts between hot standby and an ordinary group.
  *
  * @param replacedGroupId the id of the group that this group replaces. If an operator had disabled that group, this
  *   group is disabled too.
@@ -60,7 +64,7 @@ export async function applyHotStandby(
   planGroupOrHotStandby(cib, wanted, previous);
   // When changing to cold standby, find the service in the old member list: the new list may have members after it.
   const hotDeclaration = wanted.standby === "hot" ? wanted : (previous ?? wanted);
-  const { service, required, clone } = hotStandbyParts(hotDeclaration, cib);
+  const { service, addresses, required, clone } = hotStandbyParts(hotDeclaration, cib);
   // A change to cold standby must stop the service on all nodes but one, so Pacemaker must be managing the service.
   if (clone && wanted.standby !== "hot") assertStoppable(observation, wanted.id, [...required, service]);
   await cleanUpFailures(session, status, wanted.members);
@@ -68,18 +72,32 @@ export async function applyHotStandby(
   // service.
   if (wanted.standby !== "hot") {
     const requires = [...new Set([...required, ...(wanted.requires ?? [])])];
-    warnAboutDissolvedClones(session, cib, { members: hotDeclaration.members, requires });
-  } else if (cib.groups.has(wanted.id)) warnAboutLostReferences(session, cib, wanted.id);
+    warnAboutDissolvedClones(session, cib, { members: hotDeclaration.members, requires }, wanted.everyNode);
+  } else if (cib.groups.has(wanted.id))
+    warnAboutLostReferences(
+      session,
+      withoutCloneBindings(cib, wanted.id, [...required, ...(previous?.everyNode ?? [])]),
+      wanted.id,
+    );
   const containerId = wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
-  const { cib: before } = await transact(session, wanted.id, (current) => [
-    ...planGroupOrHotStandby(current.cib, wanted, previous, isOwnOn(session.program, service)),
-    ...restoreContainerCommands(session, current.cib, containerId, replacedGroupId),
-  ]);
+  const commit = (): ReturnType<typeof transact> =>
+    transact(session, wanted.id, (current) => [
+      ...planGroupOrHotStandby(current.cib, wanted, previous, isOwnOn(session.program, service)),
+      ...restoreContainerCommands(session, current.cib, containerId, replacedGroupId),
+    ]);
+  const uncloned = findServicesToUnclone(cib, wanted, previous);
+  const { cib: before } = await withSurplusInstancesStopped(
+    session,
+    uncloned,
+    findActiveNode(status, addresses),
+    commit,
+  );
   await cleanUpBlocked(session, status, wanted.members);
   // In hot standby, the service must also start on the nodes on which it had failed. Clean up only after the change,
   // because the service could otherwise have moved to such a node.
   const failed = [...required, service].filter((id) => status.failures.some(({ resource }) => resource === id));
-  if (wanted.standby === "hot") for (const id of failed) await cleanUpResource(session, id);
+  for (const id of failed)
+    if (wanted.standby === "hot" || wanted.everyNode?.includes(id)) await cleanUpResource(session, id);
   return { existed: before.groups.has(wanted.id) || hotStandbyParts(hotDeclaration, before).clone !== undefined };
 }
 
@@ -121,11 +139,16 @@ export function restoreHotStandbyCommands(
   ];
 }
 
-/** Warns of the references that are lost when the clones of a hot standby are deleted. */
-function warnAboutDissolvedClones(session: ClusterSession, cib: Cib, group: StandbyMembers): void {
+/** Warns of the references that are lost when the clones of a hot standby are deleted, except those of `kept`. */
+function warnAboutDissolvedClones(
+  session: ClusterSession,
+  cib: Cib,
+  group: StandbyMembers,
+  kept: readonly string[] = [],
+): void {
   const { service, required } = hotStandbyParts(group, cib);
   const withoutStandby = withoutStandbyConstraints(cib, group);
-  for (const id of [...required, service])
+  for (const id of [...required, service].filter((member) => !kept.includes(member)))
     warnAboutLostReferences(session, withoutOwnConstraints(session, withoutStandby, id), hotStandbyCloneId(id));
 }
 
@@ -181,18 +204,14 @@ export function detectStandbyMode(cib: Cib, id: string, members: readonly string
 /** Returns one line of text for each difference between the hot standby in the CIB and its declaration. */
 export function describeStandbyDrift(cib: Cib, declared: DeclaredGroup): string[] {
   const { service, addresses, clone } = hotStandbyParts(declared, cib);
-  const configured = findAllBindings(cib, declared);
-  const missing = [
+  const bindings = [
     ...desiredStandbyConstraints(addresses, hotStandbyCloneId(service)),
     ...requirementBindings(declared),
-  ].filter((desired) => !configured.some((constraint) => matchesStandbyConstraint(constraint, desired)));
+  ];
   const meta = { interleave: "true", ...declared.meta };
   return [
-    ...missing.map(({ id }) =>
-      configured.some((constraint) => constraint.id === id)
-        ? `the constraint ${id} was changed`
-        : `the constraint ${id} is missing`,
-    ),
+    ...describeBindingDrift(cib, bindings),
+    ...describeSurplusBans(cib, declared.members),
     ...Object.entries(meta)
       .filter(([name, value]) => !sameValue(name, clone?.meta[name], value))
       .map(

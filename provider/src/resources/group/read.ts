@@ -1,5 +1,5 @@
 /** Refreshes the state of a ResourceGroup. */
-import { hotStandbyAddresses } from "../../model/hotStandby";
+import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
 import { observeShared } from "../../cluster/cibReader";
 import { recheckEndpoints } from "../../cluster/await/serviceCheck";
 import { findActiveNode } from "../../cluster/await/activeNode";
@@ -12,6 +12,7 @@ import { readAttributes } from "../../plan/primitive";
 import type { StateRequest } from "../../lifecycle/resourceType";
 import { addressOf } from "./addresses";
 import { toDeclaredGroup } from "./declaration";
+import { reportEveryNodeDrift, withEveryNodeMembers } from "./everyNode";
 import { findStoppedFormerMembers } from "./formerMembers";
 import type { State } from "./schema";
 
@@ -22,7 +23,7 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
   if (standby === undefined) return undefined;
   const isHot = standby === "hot";
   const group = cib.groups.get(state.resourceId);
-  const node = isHot ? hotStandbyActiveNode(observation, state) : findCommonStartedNode(status, state.members);
+  const node = isHot ? hotStandbyActiveNode(observation, state) : findCommonStartedNode(status, groupedMembers(state));
   const isHealthy =
     node === undefined ||
     (await recheckEndpoints(session, {
@@ -36,7 +37,7 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
   const leaving = group ? findStoppedFormerMembers(session, state, cib) : [];
   const needsUpdate =
     leaving.length > 0 ||
-    (isHot && reportStandbyDrift(session, cib, toDeclaredGroup(state))) ||
+    (isHot ? reportStandbyDrift : reportEveryNodeDrift)(session, cib, toDeclaredGroup(state)) ||
     isHotToColdUnfinished(cib, state.members) ||
     // A member is still held stopped. The object that it waits for may no longer be declared, so the group needs an
     // update.
@@ -49,7 +50,7 @@ export async function readGroup({ session, state }: StateRequest<State>): Promis
     standby: isHot ? standby : undefined,
     // A member that was added outside Pulumi is not drift. A member that still waits for the group to start it is
     // drift, and is left out of the list.
-    members: (group?.members ?? state.members)
+    members: (group ? withEveryNodeMembers(group.members, toDeclaredGroup(state)) : state.members)
       .filter(
         (id) =>
           state.members.includes(id) &&

@@ -1,5 +1,5 @@
 /** The ResourceGroup resource type: members that run on the same node and start in order. */
-import { hotStandbyAddresses } from "../../model/hotStandby";
+import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
 import { define } from "../../lifecycle/define";
 import { previewGroupChange } from "../../preview/resourcePreview";
 import { detectStandbyMode } from "./hotStandby";
@@ -44,7 +44,7 @@ export const resourceGroup = define<GroupState>()({
 
   awaitReady: awaitGroupReady,
 
-  placedResources: (inputs) => (inputs.standby === "hot" ? hotStandbyAddresses(inputs) : inputs.members),
+  placedResources: (inputs) => (inputs.standby === "hot" ? hotStandbyAddresses(inputs) : groupedMembers(inputs)),
 
   read: readGroup,
 

@@ -19,6 +19,7 @@ export const schema = inputsOf<ResourceGroupArgs>()({
           });
     }),
   requires: z.array(id).optional(),
+  everyNode: z.array(id).optional(),
   standby,
   listeningPorts: z.array(port).optional(),
   strandedMail: strandedMail.optional(),
@@ -27,12 +28,18 @@ export const schema = inputsOf<ResourceGroupArgs>()({
   ...resourceSchema,
 })
   .superRefine(checkOwnId)
-  .superRefine(({ members, requires = [] }, context) => {
+  .superRefine(({ members, requires = [], everyNode = [] }, context) => {
     if (requires.join() !== members.filter((member) => requires.includes(member)).join())
       context.addIssue({
         code: "custom",
         path: ["requires"],
         message: `must list members of the group, each once and in the order of members`,
+      });
+    if (everyNode.some((member, index) => member !== requires[index] || member === members.at(-1)))
+      context.addIssue({
+        code: "custom",
+        path: ["everyNode"],
+        message: `must list the first entries of requires, in the same order, and cannot name the last member`,
       });
   });
 

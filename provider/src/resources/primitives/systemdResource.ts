@@ -88,6 +88,7 @@ import {
   type DeclaredPrimitive,
 } from "../../plan/primitive";
 import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
+import { releaseSurplusBans } from "../../plan/requiredServices";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, Properties } from "../../lifecycle/resourceType";
 import { withStartBlockers } from "../../marks/operations/startBlockers";
@@ -419,6 +420,8 @@ async function registerUnit(
       ...planPrimitive(cib, withStartBlockers(session, cib, inputs, wanted, createdInBatch), baseline),
       ...restorePrimitiveCommands(session, cib, inputs, createdInBatch, replacedId(session, inputs)),
       ...restoreHotStandbyCommands(session, cib, inputs, createdInBatch),
+      // The program may have taken back a change to cold standby that was interrupted. Its group then has no update.
+      ...(inputs.standby === "hot" ? releaseSurplusBans(cib, [resourceId]) : []),
       ...earlyStartCommands(session, current, inputs),
     ];
   };

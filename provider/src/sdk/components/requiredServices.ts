@@ -10,6 +10,12 @@ import { withoutStackTrace } from "./errorWithoutStack";
 export interface RequiredServiceArgs {
   /** The systemd service, such as "opendkim". It must exist on every node, and cannot be an Output. */
   unit: string;
+  /**
+   * Whether the service runs on every node in cold standby too, so that a failover does not wait for it. It then starts
+   * before the address and all other members: such entries come first, and cannot be combined with `spool`. Changing
+   * this does not restart Postfix. It cannot be an Output. Default false.
+   */
+  everyNode?: boolean | undefined;
   /** The id in the cluster. Default `NAME_UNIT`. A change replaces the service, and Postfix stops meanwhile. */
   resourceId?: pulumi.Input<string> | undefined;
   /** How often Pacemaker checks the service. Default: the stack's `monitorInterval`. */
@@ -26,6 +32,7 @@ export interface RequiredServiceArgs {
 
 const fields: readonly string[] = [
   "unit",
+  "everyNode",
   "resourceId",
   "monitorInterval",
   "timeouts",
@@ -39,11 +46,11 @@ const fields: readonly string[] = [
  *
  * @throws RunError that names the invalid entry.
  */
-export function parseRequires(name: string, given: unknown = []): RequiredServiceArgs[] {
+export function parseRequires(name: string, given: unknown = [], hasSpool = false): RequiredServiceArgs[] {
   const invalid = (problem: string): Error => withoutStackTrace(new pulumi.RunError(`${name}: requires${problem}.`));
   if (!Array.isArray(given)) throw invalid(` must be a plain list, such as ["opendkim"], or be left out`);
   const suffixes: string[] = [];
-  return given.map((item: unknown, index) => {
+  const entries = given.map((item: unknown, index) => {
     const entry = (typeof item === "string" ? { unit: item } : (item ?? {})) as RequiredServiceArgs;
     if (typeof entry.unit !== "string" || entry.unit === "")
       throw invalid(`[${index}] must be the name of a unit, or an object with "unit". The name cannot be an Output`);
@@ -55,6 +62,23 @@ export function parseRequires(name: string, given: unknown = []): RequiredServic
     suffixes.push(suffix);
     return entry;
   });
+  for (const [index, { unit, everyNode }] of entries.entries()) {
+    if (typeof (everyNode ?? false) !== "boolean")
+      throw invalid(`[${index}].everyNode must be true or false, and cannot be an Output`);
+    if (!everyNode) continue;
+    const earlier = entries[index - 1];
+    if (earlier && !earlier.everyNode)
+      throw invalid(
+        `[${index}], "${unit}", runs on every node, so it cannot start after "${earlier.unit}", which does not. ` +
+          `Put the entries with everyNode first, or set everyNode for "${earlier.unit}" too`,
+      );
+    if (hasSpool)
+      throw invalid(
+        `[${index}], "${unit}", cannot have everyNode in a stack with a spool: it would start before the spool is ` +
+          `mounted, and the mount would hide any socket that it has in the queue directory. Leave everyNode out`,
+      );
+  }
+  return entries;
 }
 
 /** What the required services take from their SmtpStack. */
@@ -74,14 +98,16 @@ export function declareRequiredServices(
   parent: pulumi.Resource,
 ): SystemdResource[] {
   const services: SystemdResource[] = [];
-  for (const entry of entries) {
+  for (const { everyNode, ...entry } of entries) {
     const suffix = requiredServiceSuffix(entry.unit);
     const args: SystemdResourceArgs = {
       ...defaults,
       ...entry,
+      standby: everyNode ? "hot" : defaults.standby,
       resourceId: entry.resourceId ?? prefixedId(suffix),
       monitorInterval: entry.monitorInterval ?? defaults.monitorInterval,
       reportCrashes: entry.reportCrashes ?? defaults.reportCrashes,
+      // In cold standby there is no migration threshold, so Pacemaker restarts a failed service at once, on any node.
       meta: pulumi
         .all([defaults.standby, pulumi.output(entry.meta)])
         .apply(([standby, meta]) => (standby === "hot" ? { ...hotStandbyMeta, ...meta } : meta)),

@@ -48,8 +48,8 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   healthCheck?: HealthCheckArgs | undefined;
   /**
    * The systemd services that Postfix needs, such as a milter, a content filter or Dovecot. They start before Postfix,
-   * in this order, and stop after it. In hot standby they run on every node, and the address is only where all of them
-   * run. Adding or removing one does not restart Postfix. Default: none.
+   * in this order, and stop after it. In hot standby or with `everyNode` they run on every node, and the address is
+   * only where all of them run. Adding or removing one does not restart Postfix. Default: none.
    *
    * @example
    * requires: ["opendkim", { unit: "amavis", monitorInterval: "10s" }]
@@ -218,7 +218,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       );
     if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
     if (args.spool !== undefined) validateSpool(name, args.spool, args.standby);
-    const requiredEntries = parseRequires(name, args.requires);
+    const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
@@ -272,6 +272,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     );
     const requiredIds = required.map(({ resourceId }) => resourceId);
     const requires = required.length > 0 ? { requires: requiredIds } : {};
+    const everyNode = requiredIds.filter((_id, index) => requiredEntries[index]!.everyNode);
     this.configuration =
       args.postfix &&
       new PostfixConfiguration(
@@ -329,6 +330,7 @@ export class SmtpStack extends pulumi.ComponentResource {
           args.standby,
         ),
         ...requires,
+        ...(everyNode.length > 0 ? { everyNode } : {}),
         standby: args.standby,
         listeningPorts,
         adopt: args.adopt,

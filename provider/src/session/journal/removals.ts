@@ -58,6 +58,11 @@ export class Removals {
     return [...this.lostById].map(([id, element]) => ({ id, element }));
   }
 
+  /** Records that these constraints are not to be restored, because their owner decides about them. */
+  forgetConstraints(ids: readonly string[]): void {
+    for (const id of ids) this.lostById.delete(id);
+  }
+
   wasLostWithTag(constraint: string): boolean {
     return this.lostWithTag.has(constraint);
   }
