@@ -48,16 +48,10 @@ const killOverPlanned = (standby: "cold" | "hot"): Derived =>
     outageFigure(`${standby} with healthCheck`, "standby"),
   );
 
-const { cold, hot, bySystemctl, byPacemaker } = requiresFigures;
+const { cold, hot, byPacemaker } = requiresFigures;
 
 /** Each of these should be zero. The limit allows for the variation between two measurements of the same failover. */
 const requiresGoals: readonly Goal[] = [
-  excess(
-    "`requires`, cold: seconds added beyond the stops and starts by systemctl",
-    cold.with,
-    cold.without,
-    bySystemctl,
-  ),
   excess(
     "`requires`, cold: seconds added beyond the stops and starts by Pacemaker",
     cold.with,
@@ -133,6 +127,10 @@ export const goals: readonly Goal[] = [
       outageFigure("hot with the shortest healthCheck", "hang"),
     ),
     atMost: 5,
+  },
+  {
+    ...ratio("cold failover with `requires` on every node, over one without `requires`", cold.everyNode, cold.without),
+    atMost: 1.2,
   },
   ...requiresGoals,
   { ...ratios.formation, atMost: 0.6 },

@@ -82,15 +82,15 @@ function shortTimeoutsTable(all: FiguresBySuite): string {
 }
 
 function requiresTable(figures: Figures): string {
-  const { cold, hot, bySystemctl, byPacemaker } = requiresFigures;
+  const { cold, hot, byPacemaker } = requiresFigures;
   return mediansTable(
     figures,
     ["seconds", "cold", "hot"],
     [
       ["outage without `requires`", cold.without, hot.without],
       ["outage with `requires`", cold.with, hot.with],
-      ["their stops and starts by systemctl", bySystemctl, undefined],
       ["their stops and starts by Pacemaker", byPacemaker, undefined],
+      ["outage with `everyNode`", cold.everyNode, undefined],
     ],
   );
 }

@@ -1,6 +1,6 @@
-/** What `requires` adds to a planned failover, beside the time that the required services need to stop and start. */
+/** What `requires` adds to a planned failover, if the services move with Postfix and if they run on every node. */
 import type { Lab } from "../lab";
-import { cib, onNode, whereAre } from "../tests/cluster/harness";
+import { cib, onNode } from "../tests/cluster/harness";
 import { all } from "../tests/cluster/harness/xml";
 import { drill, LabStack } from "./failover";
 import { runInterleaved, type Figures } from "./measure";
@@ -10,13 +10,21 @@ import { requiresFigures } from "./requiresFigures";
 /** The services of examples/mail-gateway. They run as Debian installs them, so that only `requires` differs. */
 const units = ["amavis", "dovecot", "opendkim"];
 
-/** One `pulumi up` leads from each to the next. */
-const setups = [
-  ["cold", "without"],
-  ["cold", "with"],
-  ["hot", "with"],
-  ["hot", "without"],
-] as const;
+interface Setup {
+  /** The name of the figure. */
+  readonly name: string;
+  readonly standby: "cold" | "hot";
+  readonly requires?: readonly (string | object)[];
+}
+
+/** One `pulumi up` leads from each to the next. The two sides of the goal's ratio are measured one after the other. */
+const setups: readonly Setup[] = [
+  { name: requiresFigures.cold.with, standby: "cold", requires: units },
+  { name: requiresFigures.cold.everyNode, standby: "cold", requires: units.map((unit) => ({ unit, everyNode: true })) },
+  { name: requiresFigures.cold.without, standby: "cold" },
+  { name: requiresFigures.hot.without, standby: "hot" },
+  { name: requiresFigures.hot.with, standby: "hot", requires: units },
+];
 
 interface RequiresRun {
   readonly lab: Lab;
@@ -30,17 +38,14 @@ interface RequiresRun {
 export async function measureRequires({ lab, rounds, figures, cleanUp, say }: RequiresRun): Promise<string[]> {
   const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
   const failures: string[] = [];
-  for (const [standby, variant] of setups) {
-    const name: string = requiresFigures[standby][variant];
+  for (const { name, standby, requires } of setups) {
     const run = (): Promise<Record<string, number>> =>
-      stack.with({ standby, requires: variant === "with" ? units : undefined }, async () => {
+      stack.with({ standby, requires }, async () => {
         await preventMoveBack(lab);
+        await waitUntilIdle(lab);
         const { outageMs } = await drill(lab, "standby", []);
         const measured = { [name]: outageMs / 1000 };
-        if (name === requiresFigures.cold.with) {
-          measured[requiresFigures.byPacemaker] = await secondsByPacemaker(lab);
-          measured[requiresFigures.bySystemctl] = await secondsBySystemctl(lab);
-        }
+        if (name === requiresFigures.cold.with) measured[requiresFigures.byPacemaker] = await secondsByPacemaker(lab);
         return measured;
       });
     failures.push(...(await runInterleaved([{ name, run }], rounds, figures, say)));
@@ -52,6 +57,11 @@ export async function measureRequires({ lab, rounds, figures, cleanUp, say }: Re
 async function preventMoveBack(lab: Lab): Promise<void> {
   const setting = ["--type=rsc_defaults", "--name=resource-stickiness", "--update=100"];
   await onNode(lab, lab.nodes[0]!.name, "crm_attribute", ...setting);
+}
+
+/** After a drill, the services start again on the node that was in standby. The next drill must not wait for that. */
+async function waitUntilIdle(lab: Lab): Promise<void> {
+  await onNode(lab, lab.nodes[0]!.name, "crm_resource", "--wait", "--timeout=60s");
 }
 
 /** Adds up the latest stop and start of each service in Pacemaker's history. These times include Pacemaker's wait. */
@@ -66,20 +76,4 @@ async function secondsByPacemaker(lab: Lab): Promise<number> {
     milliseconds += Number(latest["exec-time"]);
   }
   return milliseconds / 1000;
-}
-
-/** Prints how many nanoseconds it takes to start the units, and to stop them once amavis has loaded and listens. */
-const startAndStop = `
-timed() { began=$(date +%s%N); for unit in ${units.join(" ")}; do systemctl "$1" "$unit"; done; echo $(($(date +%s%N) - began)); }
-timed start
-timeout 30 sh -c 'until ss -Hltn sport = :10024 | grep -q .; do sleep 0.1; done'
-timed stop
-`;
-
-/** Starts and stops the services on a passive node, where Pacemaker does not monitor them. */
-async function secondsBySystemctl(lab: Lab): Promise<number> {
-  const active = await whereAre(lab, ["smtp_ip"]);
-  const passive = lab.nodes.find(({ name }) => name !== active)!;
-  const [start, stop] = (await onNode(lab, passive.name, "/bin/sh", "-ec", startAndStop)).split("\n");
-  return (Number(start) + Number(stop)) / 1e9;
 }

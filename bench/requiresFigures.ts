@@ -1,7 +1,10 @@
 /** The names of the figures of the part "requires". */
 export const requiresFigures = {
-  cold: { without: "requires: cold outage without", with: "requires: cold outage with" },
+  cold: {
+    without: "requires: cold outage without",
+    with: "requires: cold outage with",
+    everyNode: "requires: cold outage with everyNode",
+  },
   hot: { without: "requires: hot outage without", with: "requires: hot outage with" },
-  bySystemctl: "requires: stops and starts by systemctl",
   byPacemaker: "requires: stops and starts by Pacemaker",
 } as const;

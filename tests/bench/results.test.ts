@@ -126,16 +126,20 @@ describe("the outages", () => {
   });
 });
 
-test("what `requires` adds is compared with the services' times, without and with Pacemaker's waits", () => {
-  const { cold, hot, bySystemctl, byPacemaker } = requiresFigures;
+test("what `requires` adds is compared with a failover without it, and with the services' own times", () => {
+  const { cold, hot, byPacemaker } = requiresFigures;
   const figures = measure(new Figures(), "requires", {
-    ...{ [cold.without]: [3], [cold.with]: [15], [bySystemctl]: [2], [byPacemaker]: [12] },
-    ...{ [hot.without]: [0.25], [hot.with]: [0.75] },
+    [cold.without]: [3],
+    [cold.with]: [15],
+    [cold.everyNode]: [4.5],
+    [byPacemaker]: [12],
+    [hot.without]: [0.25],
+    [hot.with]: [0.75],
   });
   const { goals } = JSON.parse(formatResults(figures)) as { goals: { measured: number }[] };
   assert.deepEqual(
     goals.map(({ measured }) => measured),
-    [10, 0, 0.5],
+    [1.5, 0, 0.5],
   );
 });
 
