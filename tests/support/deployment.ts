@@ -4,6 +4,7 @@ import type { Connection } from "../../provider/src/common/connection";
 import type { MessageSink } from "../../provider/src/common/reporter";
 import { createHandlers, type Handlers } from "../../provider/src/lifecycle/handlers";
 import { resourceTypes } from "../../provider/src/resources/registry";
+import { ChangedResources } from "../../provider/src/session/changedResources";
 import type { ClusterSession } from "../../provider/src/session/clusterSession";
 import { Deployment } from "../../provider/src/session/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
@@ -38,7 +39,11 @@ export function setUrn(properties: object, urn: string): void {
 /** Returns the handlers of a resource type. Each call goes to the run that is current at that time. */
 export function handlersOf(name: string): Handlers {
   const type = resourceTypes.get(name)!;
-  const bound = (properties: object) => createHandlers(current.deployment, type, urns.get(properties));
+  const bound = (properties: object) => {
+    // Tests set a cluster up in the same run that they examine, so a refusal is not to name the earlier calls.
+    Object.assign(current.deployment, { changedResources: new ChangedResources() });
+    return createHandlers(current.deployment, type, urns.get(properties));
+  };
   return {
     check: (olds, news) => bound(news).check(olds, news),
     diff: (id, olds, news) => bound(news).diff(id, olds, news),

@@ -11,6 +11,7 @@ import { changedInputs, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, sessionIfKnown, type HandlerContext } from "./context";
 import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
+import { withEarlierChanges } from "./lateRefusal";
 import { runPreflight, runReview } from "./preflight";
 import { markChecked } from "./renames";
 import { recordReplaceOnChanges } from "./replacements";
@@ -34,7 +35,8 @@ export async function check(
   const previous = withoutHiddenInputs(olds);
   delete previous.__kept;
   const result = (failures: CheckFailure[]) => ({ inputs: { ...inputs, ...pickKeptField(news) }, failures });
-  const refused = (error: PacemakerError) => result([{ property: "", reason: messageOf(error) }]);
+  const refused = (error: PacemakerError) =>
+    result([{ property: "", reason: messageOf(withEarlierChanges(error, deployment.changedResources.list())) }]);
 
   // Stored inputs have passed the schema of their release, and stay valid as long as they do not change.
   const isUnchanged = isDeepStrictEqual(inputs, previous);

@@ -25,10 +25,12 @@ export async function create(context: HandlerContext, news: Properties): Promise
   // An adopted resource may stay stopped if it was stopped before, unless it is adopted in order to change it.
   const stoppedBefore =
     inputs.adopt === "update" || type.outsideCib ? [] : findStoppedMembers(await observeShared(session), id);
-  const applied = await applyChange(session, type, inputs, undefined, urn).catch((error: unknown) => {
-    // If the object was created, it must get into the state, or no destroy would remove it.
-    throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;
-  });
+  const apply = (): ReturnType<typeof applyChange> =>
+    applyChange(session, type, inputs, undefined, urn).catch((error: unknown) => {
+      // If the object was created, it must get into the state, or no destroy would remove it.
+      throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;
+    });
+  const applied = await deployment.changedResources.track(id, "created", apply, isPartialError);
   confirmOwner(context, inputs);
 
   const rollBack = async (): Promise<string> => {

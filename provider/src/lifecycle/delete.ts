@@ -1,7 +1,7 @@
 /** Pulumi's `delete`, which is also the first half of a replacement. */
 import { withdrawNodeSetup } from "../operations/nodeSetup";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
-import { withoutHiddenInputs } from "./boundary";
+import { isPartialError, withoutHiddenInputs } from "./boundary";
 import { asInputs, setupKey, type HandlerContext } from "./context";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
 import { isRenamed } from "./renames";
@@ -26,7 +26,12 @@ export async function deleteResource(context: HandlerContext, properties: Proper
     );
     if (next) holdDependentsOnReplace(session, state, next);
     session.journal.created.forget(id);
-    await session.pulumi.keepAliveDuring(() => type.delete({ session, state, urn, isRollback: false }));
+    await deployment.changedResources.track(
+      id,
+      "deleted",
+      () => session.pulumi.keepAliveDuring(() => type.delete({ session, state, urn, isRollback: false })),
+      isPartialError,
+    );
     if (type.traits.setsUpNodes && next?.resourceId !== id) await withdrawNodeSetup(session, setupKey(type, state));
   });
 }

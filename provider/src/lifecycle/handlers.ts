@@ -1,4 +1,5 @@
 /** Adapts a resource type to the six functions that Pulumi calls. Each verb has its own file in this folder. */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { resourceInfoOf } from "../manifest/codec";
 import { recordCheck, recordDiff } from "../preview/programPreview";
 import type { Deployment } from "../session/deployment";
@@ -8,6 +9,7 @@ import type { HandlerContext } from "./context";
 import { create } from "./create";
 import { deleteResource } from "./delete";
 import { diff } from "./diff";
+import { withEarlierChanges } from "./lateRefusal";
 import { read } from "./read";
 import type { Properties, ResourceType } from "./resourceType";
 import type { CheckFailure } from "./schema";
@@ -40,6 +42,10 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
     if (urn !== undefined && typeof resourceId === "string") deployment.log.registerUrn(resourceId, urn);
     try {
       return await verb({ deployment, type, urn });
+    } catch (error) {
+      // Changes that have passed the same check of `maxDisruption` begin in this turn, and must be named too.
+      await nextTurn();
+      throw withEarlierChanges(error, deployment.changedResources.list());
     } finally {
       await deployment.log.flush();
     }

@@ -33,11 +33,13 @@ export async function update(
 
   await enforceMaxDisruption(session, type, { inputs, previous });
   const { pushCount } = session.cibCache;
-  const applied = await applyChange(session, type, inputs, previous, urn).catch((error: unknown) => {
-    const isPartlyDone = session.cibCache.pushCount !== pushCount || error instanceof HalfAppliedError;
-    // The old state is marked incomplete, so that the next update finishes the change or reverts it.
-    throw isPartlyDone && !isPartialError(error) ? partialError(type, previous, messageOf(error)) : error;
-  });
+  const apply = (): ReturnType<typeof applyChange> =>
+    applyChange(session, type, inputs, previous, urn).catch((error: unknown) => {
+      const isPartlyDone = session.cibCache.pushCount !== pushCount || error instanceof HalfAppliedError;
+      // The old state is marked incomplete, so that the next update finishes the change or reverts it.
+      throw isPartlyDone && !isPartialError(error) ? partialError(type, previous, messageOf(error)) : error;
+    });
+  const applied = await deployment.changedResources.track(inputs.resourceId, "updated", apply, isPartialError);
   session.journal.updates.markClean(referenceNames(type, inputs));
 
   const rollBack = async (): Promise<string> => {

@@ -10,6 +10,7 @@ import { ManifestDecoder } from "../manifest/codec";
 import type { Engine } from "../pulumi/engine";
 import { PulumiHost } from "../pulumi/host";
 import type { Pool } from "../ssh/pool";
+import { ChangedResources } from "./changedResources";
 import { CheckedResources } from "./checkedResources";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
 import { ObjectOwners } from "./objectOwners";
@@ -39,6 +40,7 @@ export class Deployment {
 
   readonly owners = new ObjectOwners();
   readonly checkedResources = new CheckedResources();
+  readonly changedResources = new ChangedResources();
 
   /**
    * The helper process that runs pcs on a node (cluster/transaction/runner.py). The lock is keyed by host, because two

@@ -1,7 +1,16 @@
 /** Checks what stops and starts when the services that an SmtpStack requires change. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { configuration, makeProject, oneSuite, onFileCluster, succeeded, whereAre, type Project } from "../harness";
+import {
+  configuration,
+  failedWith,
+  makeProject,
+  oneSuite,
+  onFileCluster,
+  succeeded,
+  whereAre,
+  type Project,
+} from "../harness";
 import { byId, membersOf } from "../life/observe";
 import { Operations } from "../life/operations";
 import { program } from "../postfix/stack";
@@ -145,6 +154,12 @@ onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) =>
     const postfix = await up(project, hot("opendkim", filter), ["--target-replace", urnOf("smtp_service")]);
     assert.deepEqual(withoutAddress(postfix), ["stop service", "start service"]);
     await assertUpToDate(project);
+
+    // Without a preview, the limit refuses the group only after its members were updated.
+    project.writeProgram(program({ listeningPorts: [], requires: ["opendkim", filter], maxDisruption: "none" }));
+    const refused = await project.up();
+    failedWith(refused, /disruption limit[^]*updated: [^\n]*smtp_service/);
+    assert.doesNotMatch(refused.output, /Nothing was changed/);
 
     // The mode changes together with the list.
     assert.deepEqual(await up(project, { requires: ["opendkim", "dovecot"] }), ["start dovecot", "stop filter"]);

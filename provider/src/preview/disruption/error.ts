@@ -35,6 +35,20 @@ export interface DisruptionViolation {
  * allow the change.
  */
 export function disruptionError(violations: readonly DisruptionViolation[]): PacemakerError {
+  return new DisruptionError(violations, "Nothing was changed");
+}
+
+/** A refusal by `maxDisruption`. It keeps its violations, so that it can be reported with another outcome. */
+export class DisruptionError extends PacemakerError {
+  constructor(
+    readonly violations: readonly DisruptionViolation[],
+    outcome: string,
+  ) {
+    super("conflict", describeViolations(violations, outcome));
+  }
+}
+
+function describeViolations(violations: readonly DisruptionViolation[], outcome: string): string {
   const rank = (effect: Effect) => disruptions.indexOf(disruptionOf(effect));
   const worstRank = Math.max(...violations.flatMap(({ effects }) => effects.map(rank)));
   const plans = violations.map(({ ids, limit, effects }) => {
@@ -45,9 +59,8 @@ export function disruptionError(violations: readonly DisruptionViolation[]): Pac
       );
     return `${ids.join(", ")} (maxDisruption "${limit}"):\n${lines.join("\n")}`;
   });
-  return new PacemakerError(
-    "conflict",
-    `this change would exceed the disruption limit of ${plans.join("\nand of ")}\nNothing was changed. To allow it once, run ` +
-      `it with ${overrideVariable}=${disruptions[worstRank]} in the environment; to allow it permanently, set maxDisruption to "${disruptions[worstRank]}".`,
+  return (
+    `this change would exceed the disruption limit of ${plans.join("\nand of ")}\n${outcome}. To allow it once, run ` +
+    `it with ${overrideVariable}=${disruptions[worstRank]} in the environment; to allow it permanently, set maxDisruption to "${disruptions[worstRank]}".`
   );
 }
