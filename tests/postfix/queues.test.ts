@@ -196,6 +196,19 @@ describe("the services of a drain", () => {
     ]);
   });
 
+  test("begin with those that run on every node, which may run twice", () => {
+    const fake = new FakeCluster();
+    for (const unit of ["redis", "rspamd", "postfix"]) fake.edit(`resource create ${unit} systemd:${unit}`);
+    fake.edit("resource group add mail rspamd postfix");
+    fake.edit("resource clone redis redis-clone");
+    fake.constraints = `<rsc_colocation id="with" rsc="mail" with-rsc="redis-clone" score="INFINITY"/>
+      <rsc_order id="after" first="redis-clone" then="mail"/>`;
+    assert.deepEqual(findDrainServices(parseCib(fake.cib()), "node-02", "-", "/etc/postfix"), [
+      "redis.service",
+      "rspamd.service",
+    ]);
+  });
+
   test("are those before Postfix in its group, without other instances of Postfix", () => {
     const units = ["opendkim", "postfix@out", "amavis", "postfix@-", "nginx"].map((unit) => `systemd:${unit}`);
     assert.deepEqual(servicesOf("ocf:heartbeat:IPaddr2 ip=192.0.2.25", ...units), [

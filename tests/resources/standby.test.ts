@@ -5,7 +5,7 @@ import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
-import { sessionFor } from "../support/deployment";
+import { sessionFor, startRun } from "../support/deployment";
 
 const stderr = captureStderr();
 
@@ -197,6 +197,34 @@ describe("a hot standby group", () => {
     assert.equal(cluster.commits.length, before + 3);
     assert.equal(cluster.group("web"), undefined);
     assert.ok(cluster.primitive("s")?.clone);
+  });
+
+  test("stays hot, without a ban, if its other instances do not stop for a change to cold", async () => {
+    const { cluster, group, inputs, cold } = await made();
+    await floatingIp.create({ ...inputs.ip, resourceId: "later", ip: "192.0.2.32" });
+    const { constraints } = cluster;
+    // The in-memory cluster ignores bans.
+    const update = resourceGroup.update("web", group.outs, { ...inputs.group, ...cold, members: ["ip", "s", "later"] });
+    assert.match(await messageOf(update), /waited for s to stop on all nodes but node-01/);
+    assert.match(cluster.commits.at(-2)!.join("\n"), /pulumi-waiting-\w+-s-clone/);
+    assert.equal(cluster.constraints, constraints);
+    assert.ok(cluster.primitive("s")?.clone);
+  });
+
+  test("loses the ban of an interrupted change to cold with the update of its group or its service", async () => {
+    const { cluster, group, service, inputs } = await made();
+    const { constraints } = cluster;
+    const updates = [
+      () => resourceGroup.update("web", { ...group.outs, incomplete: true }, inputs.group),
+      () => systemdResource.update("s", { ...service.outs, standby: undefined }, inputs.service),
+    ];
+    for (const update of updates) {
+      cluster.constraints += `<rsc_location id="pulumi-waiting-01234567-s-clone" rsc="s-clone" node="node-02" score="-INFINITY"/>`;
+      startRun();
+      assert.equal((await resourceGroup.read("web", group.outs)).props?.incomplete, true);
+      await update();
+      assert.equal(cluster.constraints, constraints);
+    }
   });
 
   test("is removed after all its members have stopped", async () => {

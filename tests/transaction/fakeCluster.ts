@@ -457,7 +457,7 @@ export class FakeCluster {
       const [, ids = ""] = /^\/\/primitive\[([^\]]*)\]/.exec(xpath) ?? [];
       for (const id of quoted(ids, "id")) for (const name of quoted(xpath, "name")) delete primitive(id).meta[name];
       for (const id of /^\/\/constraints\/\*\[@id=/.test(xpath) ? quoted(xpath, "id") : [])
-        this.constraints = this.constraints.replace(new RegExp(`<[^<]* id="${id}"[^<]*/>`), "");
+        this.constraints = this.constraints.replace(new RegExp(`<(\\w+)[^<]* id="${id}"(?:[^<]*/>|[^]*?</\\1>)`), "");
       // The id of a mark is its name.
       for (const id of xpath.startsWith("//crm_config/") ? quoted(xpath, "id") : [])
         for (const values of this.propertySets.values()) delete values[id];

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { emptyMailboxes } from "../../../soak/mail/census";
 import { startSender } from "../../../soak/mail/sender";
 import { deploy } from "../config/helpers";
-import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot } from "../harness";
+import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot, succeeded } from "../harness";
 import { addressNode, everywhere, masters, program, sh } from "./stack";
 
 const suite = oneSuite("bookworm");
@@ -98,7 +98,10 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     await assertUndisturbed();
   });
 
-  const onEvery = program({ requires: [{ unit: "opendkim", everyNode: true, reportCrashes: true }] });
+  const onEvery = program({
+    requires: [{ unit: "opendkim", everyNode: true, reportCrashes: true }],
+    strandedMail: "leave",
+  });
   const passive = lab.nodes.map(({ name }) => name).filter((name) => name !== active);
 
   await t.test("an aborted transition during a change to cold restarts nothing", async (subtest) => {
@@ -146,5 +149,10 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     await crashMilter(active);
     assert.equal(await addressNode(lab), active);
     assert.ok((await masters(lab))[active]);
+  });
+
+  await t.test("a destroy stops the milter", async () => {
+    succeeded(await project.destroy());
+    assert.deepEqual(await nodesWithMilter(), []);
   });
 });

@@ -86,12 +86,9 @@ export async function applyHotStandby(
       ...restoreContainerCommands(session, current.cib, containerId, replacedGroupId),
     ]);
   const uncloned = findServicesToUnclone(cib, wanted, previous);
-  const { cib: before } = await withSurplusInstancesStopped(
-    session,
-    uncloned,
-    findActiveNode(status, addresses),
-    commit,
-  );
+  // The recovery of a member restarts only the members after it. The last member alone therefore needs no ban.
+  const banned = uncloned.some((id) => id !== wanted.members.at(-1)) ? uncloned : [];
+  const { cib: before } = await withSurplusInstancesStopped(session, banned, findActiveNode(status, addresses), commit);
   await cleanUpBlocked(session, status, wanted.members);
   // In hot standby, the service must also start on the nodes on which it had failed. Clean up only after the change,
   // because the service could otherwise have moved to such a node.
