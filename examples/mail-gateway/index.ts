@@ -78,7 +78,7 @@ const smtp = new pacemaker.SmtpStack(
     ],
     postfix,
     listeningPorts: [25, 587],
-    healthCheck: {},
+    healthCheck: { acceptsMail: true },
   },
   { dependsOn: files },
 );

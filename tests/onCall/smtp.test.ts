@@ -83,7 +83,7 @@ test("reports each health check result other than passed", () => {
 
 test("explain suggests lifting a health check ban by deleting the node attribute, not the constraint", () => {
   const ban = {
-    why: "the health check check has banned mail_ip from node-01, because Postfix did not answer there",
+    why: "the health check check has banned mail_ip from node-01, because that node did not take mail",
     commands: ["attrd_updater --name check --delete --node node-01"],
   };
   const found = explainAsJson(withVerdicts("banned"), ["mail"]);

@@ -105,7 +105,7 @@ async function previewResource(
 
   if (!isShown || holdsUnknown(previous)) return;
   const storedSession = deployment.session(previous.connection);
-  // An update without changes must not contact the cluster.
+  // An update without changes makes no optional queries.
   const mayQueryNodes = hasWork || pulumi.isPreviewCommand();
   await type.previewWarnings?.({ session: storedSession, state: previous, mayQueryNodes });
   if (mayQueryNodes) await reportLintFindings(storedSession, previous.resourceId);

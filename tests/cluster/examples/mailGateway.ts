@@ -1,4 +1,4 @@
-/** examples/mail-gateway in hot standby. `npm run soak -- mail` runs it through failovers, also in cold standby. */
+/** examples/mail-gateway in hot standby. `npm run soak -- gateway` runs it through failovers, also in cold standby. */
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";

@@ -5,7 +5,17 @@ import type { Answers } from "../../../provider/src/commands/explain/answer";
 import { emptyMailboxes } from "../../../soak/mail/census";
 import { startSender } from "../../../soak/mail/sender";
 import { declare, deploy, previewOf } from "../config/helpers";
-import { eventually, failedWith, freshLab, makeProject, oneSuite, onEveryNode, servesHot, succeeded, whereAre } from "../harness";
+import {
+  eventually,
+  failedWith,
+  freshLab,
+  makeProject,
+  oneSuite,
+  onEveryNode,
+  servesHot,
+  succeeded,
+  whereAre,
+} from "../harness";
 import { ours } from "./command";
 import { addressNode, everywhere, masters, program, sh } from "./stack";
 
@@ -179,6 +189,14 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
     assert.deepEqual(await milters(), { ...everywhere(lab, ""), [active]: before[active] });
   });
 
+  await t.test("explain notes a milter that was started by hand on a passive node", async () => {
+    await sh(lab, passive[0]!, "systemctl start opendkim");
+    const { remarks } = JSON.parse((await ours(lab, ["explain", "--json"])).stdout) as Answers;
+    const remark = remarks.find(({ why }) => why.startsWith(`opendkim.service runs on ${passive[0]}, but Pacemaker`));
+    await sh(lab, passive[0]!, remark!.commands[0]!);
+    assert.deepEqual(await nodesWithMilter(), [active]);
+  });
+
   await t.test("everyNode starts the milter on the other nodes, and Postfix stays on one", async () => {
     const before = await milters();
     await withoutRefusedMail(() => deploy(project, onEvery));
@@ -210,7 +228,10 @@ test(`a required milter in a running stack (${suite})`, async (t) => {
   });
 
   const reporting = (inputs: object = {}) =>
-    program({ requires: [{ unit: "opendkim", reportCrashes: true, timeouts: { stop: "10s" }, ...inputs }], strandedMail: "leave" });
+    program({
+      requires: [{ unit: "opendkim", reportCrashes: true, timeouts: { stop: "10s" }, ...inputs }],
+      strandedMail: "leave",
+    });
 
   await t.test("in cold standby, a milter that reports its crash runs again with the old file", async () => {
     await sh(lab, active, "crm_resource --cleanup");

@@ -44,7 +44,8 @@ export async function awaitIntake(
 /**
  * Warns if a changed resource is part of a Postfix stack that does not take mail.
  *
- * @throws PacemakerError (cluster) instead, if the stack's health check has `acceptsMail`.
+ * @throws PacemakerError (cluster) instead, if the stack's health check has `acceptsMail`. A change of only an address
+ *   never fails, because it comes before those of the configuration, which may be the repair.
  */
 export async function checkIntake(
   session: ClusterSession,
@@ -52,8 +53,9 @@ export async function checkIntake(
   { resourceId, members = [] }: { readonly resourceId: string; readonly members?: readonly string[] },
 ): Promise<void> {
   if (session.isShadow) return;
-  for (const fault of await awaitIntake(session, view, [resourceId, ...members])) {
-    if (checksIntake(healthCheckOf(view.cib, fault.subject)))
+  const ids = [resourceId, ...members];
+  for (const fault of await awaitIntake(session, view, ids)) {
+    if (ids.includes(fault.subject) && checksIntake(healthCheckOf(view.cib, fault.subject)))
       throw new PacemakerError("cluster", `${resourceId}: ${formatDiagnostic(fault)}.`);
     session.reporter.warnOnce(fault.subject, `${formatDiagnostic(fault)}.`);
   }

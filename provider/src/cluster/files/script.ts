@@ -4,7 +4,7 @@
  */
 import { PacemakerError } from "../../common/errors";
 import type { FileBuild, ObservedFile, DesiredFile } from "../../model/files";
-import { findPython, pythonCommand } from "../../common/python";
+import { findPythonForSudo, pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import type { Host } from "../../ssh";
 import { assertSupportedPacemaker } from "../nodes/version";
@@ -117,15 +117,6 @@ export interface CommitRequest extends ActivateRequest {
 
 /** The timeout of each activation command, in seconds. */
 const activateSeconds = 120;
-
-/**
- * A shell script that prints the path of the Python interpreter to run with sudo. Existing sudoers rules name
- * /usr/bin/python3, so that path is preferred.
- */
-const findPythonForSudo = `PATH=/usr/sbin:/usr/bin:/sbin:/bin
-command -v /usr/bin/python3 && exit
-${findPython}
-`;
 
 /**
  * Returns node.py with the request embedded at the top. The text is sent on standard input, so that file contents never

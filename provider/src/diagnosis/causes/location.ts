@@ -259,7 +259,7 @@ export function healthBanDiagnostic(address: string, check: string, node: string
     subject: address,
     nodes: [node],
     details: [check],
-    text: `the health check ${check} has banned ${address} from ${node}, because Postfix did not answer there`,
+    text: `the health check ${check} has banned ${address} from ${node}, because that node did not take mail`,
     remedy: commandRemedy(`attrd_updater --name ${check} --delete --node ${node}`),
   };
 }

@@ -16,7 +16,7 @@ export const healthCheckRules = {
       .map(({ service }) => ({
         object: service.id,
         why: "Pacemaker does not notice when Postfix hangs, and notices a crash only at the next monitor: no mail is accepted in the meantime.",
-        otherwise: `Declare "healthCheck: {}" on its SmtpStack.`,
+        otherwise: `Declare "healthCheck: { acceptsMail: true }" on its SmtpStack.`,
       })),
 } satisfies Record<string, LintRule>;
 

@@ -67,6 +67,7 @@ import {
   withoutColdStandby,
 } from "../../lifecycle/schema";
 import { importedMemberInputs } from "./importedInputs";
+import { warnIfServedNowhere } from "../../cluster/await/intake";
 import { verifyStarted } from "./verify";
 import {
   postfixInstanceOfResource,
@@ -208,6 +209,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
   },
 
   async previewWarnings({ session, state, mayQueryNodes }) {
+    if (postfixInstanceOfResource(state) !== undefined) await warnIfServedNowhere(session, state.resourceId);
     await previewStrandedMail(session, state, mayQueryNodes);
     if (mayQueryNodes) await warnIfNodesDiffer(session, state);
   },
@@ -239,7 +241,10 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     if (!primitive?.agent.startsWith("systemd:")) return undefined;
     const registeredUnit = unitOfAgent(primitive.agent);
     const queues = await readResourceQueues(session, state, status);
-    if (queues) warnOfStrandedMail(session, state.resourceId, queues);
+    if (queues) {
+      warnOfStrandedMail(session, state.resourceId, queues);
+      await warnIfServedNowhere(session, state.resourceId);
+    }
     await warnIfNodesDiffer(session, state);
     return {
       ...state,

@@ -6,6 +6,7 @@ import {
   type MailService,
   type Verification,
 } from "../../postfix/remote/outsideCheck";
+import { checkIntake } from "../../cluster/await/intake";
 import type { StartedResources } from "../../cluster/await/start";
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
@@ -70,15 +71,18 @@ interface Inputs {
   readonly verify?: Verify;
 }
 
-/** Runs the `verify` checks after the resource has started, and throws if they fail. */
+/** Runs the `verify` checks and the intake test after the resource has started, and throws if they fail. */
 export async function verifyStarted(
   session: ClusterSession,
   inputs: Inputs,
   started: StartedResources | undefined,
 ): Promise<void> {
-  if (!inputs.verify || !started) return;
-  const service = serviceToVerify(started.cib, inputs, started.node);
-  await checkFromOutside(session, started.status, service, toVerification(inputs.verify));
+  if (!started) return;
+  if (inputs.verify) {
+    const service = serviceToVerify(started.cib, inputs, started.node);
+    await checkFromOutside(session, started.status, service, toVerification(inputs.verify));
+  }
+  await checkIntake(session, started, inputs);
 }
 
 /**
