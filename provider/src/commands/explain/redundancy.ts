@@ -39,13 +39,14 @@ export async function findWeaknesses(
     const stopped = loss.ids.filter(
       (id) => !outcome.get(id)?.some(({ nodes }) => nodes.some((node) => !without.includes(node))),
     );
-    return stopped.length > 0 ? [describeLoss(inspection, loss, stopped)] : [];
+    return stopped.length > 0 ? [{ node: loss.node, text: describeLoss(inspection, loss, stopped) }] : [];
   });
   const [votes, ...losses] = await Promise.all([readVotes(member), ...simulations]);
   const voters =
     status.quorumPolicy === "ignore" || !votes ? [] : status.nodes.filter((one) => one.online && !one.isRemote);
   return [
-    ...losses.flat(),
+    // One finding for each node is enough: what else would stop there usually has the same reason.
+    ...status.nodes.flatMap(({ name }) => losses.flat().find(({ node }) => node === name)?.text ?? []),
     ...voters.flatMap(({ name }) => explainQuorumLoss(votes, [name]) ?? []).map((why) => `if a node fails, ${why}`),
     ...explanation.remarks
       .filter(

@@ -15,8 +15,6 @@ from visit import Request
 
 # How much longer than usual another node may take to publish its next result.
 SLOW_NODE_SECONDS = 20
-# How long one monitor waits for Pacemaker to stop a resource that has failed.
-STOP_SECONDS = 20
 POLL_SECONDS = 0.2
 # The OCF_CHECK_LEVEL of the monitor with acceptsMail.
 INTAKE_LEVEL = "10"
@@ -129,8 +127,6 @@ class HealthCheck:
         syslog.syslog(syslog.LOG_ERR, f"{self.service} stays on this node: no other node is better")
         self.publish("failed")
         recovery.restart_hung(self.hung(problem), self.node, self.memory)
-        self.refresh_at(time.monotonic())
-        self.retry_if_last()
 
     def leave_node(self, problem: Problem) -> None:
         """Has Pacemaker take the address from this node. In cold standby, that stops the whole group here."""
@@ -163,16 +159,12 @@ class HealthCheck:
     def retry_if_last(self) -> None:
         """A crashed resource waits for its failure-timeout so that the address moves. That needs another node."""
         crashed = recovery.awaiting_retry(self.status, self.service, self.node)
-        unfit = {node for node, result in self.status.results.items() if result == "failed"}
-        if not crashed or cluster.would_serve(self.address, self.service, unfit):
+        # A cleanup before the stop would find a hung service active, and leave it so. The next monitor tries again.
+        if not crashed or any(self.status.on_node(one, self.node) for one in crashed):
             return
-        # A cleanup before the stop would find a hung service active, and leave it so.
-        deadline = time.monotonic() + STOP_SECONDS
-        while any(self.status.on_node(one, self.node) for one in crashed):
-            if time.monotonic() > deadline:
-                return
-            self.refresh_at(time.monotonic() + POLL_SECONDS)
-        recovery.retry_now(crashed, self.node, self.memory)
+        unfit = {node for node, result in self.status.results.items() if result == "failed"}
+        if not cluster.would_serve(self.address, self.service, unfit):
+            recovery.retry_now(crashed, self.node, self.memory)
 
     def is_cold_standby(self) -> bool:
         """Whether this node is tested without Postfix, which runs on another one."""
