@@ -22,9 +22,11 @@ export interface Condition {
 /** A script that is not stopped ends by itself after this time. */
 const longestSeconds = "600";
 
-const runInBackground = (type: string, script: string, ...args: string[]): string =>
-  `systemd-run --quiet --collect --unit soak --service-type ${type} ${quoteArgv(["python3", "-c", readScript(script), ...args, longestSeconds])}`;
-const stopBackground = "systemctl stop soak";
+/** The script forks once it has taken effect, and prints the pid of its child. */
+const runInBackground = (script: string, ...args: string[]): string =>
+  `setsid --wait ${quoteArgv(["python3", "-c", readScript(script), ...args, longestSeconds])} </dev/null >/run/soak.pid 2>&1 ||
+  { cat /run/soak.pid >&2; exit 1; }`;
+const stopBackground = `kill "$(cat /run/soak.pid)"`;
 
 const signal = (name: string, unit: string): string => `systemctl kill --signal=${name} '${unit}'`;
 
@@ -59,7 +61,7 @@ export const fullQueue: Condition = {
 export const readOnlyQueue: Condition = {
   name: "read-only queue",
   kind: "queue",
-  apply: `mount --bind -o ro ${queue}/incoming /mnt; mount --bind /mnt ${queue}/incoming; umount --lazy /mnt`,
+  apply: `mount --bind -o ro ${queue}/incoming ${queue}/incoming`,
   undo: `umount --lazy ${queue}/incoming`,
   cause: /the queue \S+ is read-only/,
 };
@@ -87,7 +89,7 @@ export const conditions: readonly Condition[] = [
   {
     name: "frozen queue",
     kind: "queue",
-    apply: runInBackground("forking", "freeze.py", `${queue}/incoming`),
+    apply: runInBackground("freeze.py", `${queue}/incoming`),
     undo: stopBackground,
     cause: /the queue \S+ does not respond/,
   },
@@ -96,7 +98,9 @@ export const conditions: readonly Condition[] = [
   {
     name: "needrestart",
     kind: "upgrade",
-    apply: `systemctl try-restart ${Object.keys(ports).join(" ")} || :`,
+    // The report stands for a monitor that falls into the restart, which would otherwise be a matter of chance.
+    apply: `systemctl try-restart ${Object.keys(ports).join(" ")} || :
+    ! systemctl is-active --quiet postgrey || crm_resource --fail --resource smtp_postgrey --node "$(crm_node --name)"`,
     undo: ":",
   },
   { name: "bad file", kind: "rollout", apply: ":", undo: ":" },
@@ -119,7 +123,7 @@ export const conditions: readonly Condition[] = [
   ),
   reconfigured(
     "busy server",
-    `postconf -F smtp/inet/process_limit=2; ${runInBackground("exec", "crowd.py")}`,
+    `postconf -F smtp/inet/process_limit=2; ${runInBackground("crowd.py")}`,
     stopBackground,
   ),
   {

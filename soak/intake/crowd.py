@@ -1,6 +1,7 @@
 """Three slow clients, each of which keeps a local smtpd busy again and again. The argument is for how many seconds."""
 
 import contextlib
+import os
 import socket
 import sys
 import threading
@@ -19,5 +20,9 @@ def occupy(end: float) -> None:
             time.sleep(SESSION_SECONDS)
 
 
-for _ in range(3):
-    threading.Thread(target=occupy, args=(time.monotonic() + int(sys.argv[1]),)).start()
+child = os.fork()
+if child:
+    print(child)
+else:
+    for _ in range(3):
+        threading.Thread(target=occupy, args=(time.monotonic() + int(sys.argv[1]),)).start()

@@ -20,6 +20,8 @@ group = libc.fanotify_init(FAN_CLASS_CONTENT, os.O_RDONLY)
 events = ctypes.c_uint64(FAN_OPEN_PERM | FAN_EVENT_ON_CHILD | FAN_ONDIR)
 if group < 0 or libc.fanotify_mark(group, FAN_MARK_ADD, events, AT_FDCWD, os.fsencode(sys.argv[1])) < 0:
     sys.exit(os.strerror(ctypes.get_errno()))
-# The parent's exit tells systemd that the folder is frozen.
-if os.fork() == 0:
+child = os.fork()
+if child:
+    print(child)
+else:
     time.sleep(int(sys.argv[2]))

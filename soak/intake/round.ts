@@ -63,6 +63,7 @@ export class PlayedRound {
 
   private async playUpgrade(): Promise<void> {
     await onEveryNode(this.lab, this.round.condition.apply);
+    await awaitIdle(this.lab);
     await this.awaitRecovery([0, 1]);
   }
 

@@ -183,6 +183,8 @@ for (const recording of recordings.map(readRecording).filter(({ configurationBef
       for (const { id, type, handlers, inputs, outputs } of recorded()) {
         if (/:(SynchronizedFiles|PostfixConfiguration)$/.test(type)) continue;
         const found = await handlers.read(id, outputs);
+        // A refresh returns no hidden input. The next check adds it again.
+        delete inputs.__kept;
         assert.deepEqual([id, found.inputs], [id, own(inputs)]);
         assert.deepEqual(found.props?.before, outputs.before, id);
       }
