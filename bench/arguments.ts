@@ -7,6 +7,7 @@ export const parts = [
   "failover",
   "drill",
   "requires",
+  "intake",
   "smtp",
   "scale",
   "clusters",
@@ -26,7 +27,7 @@ export interface BenchOptions {
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
-  /** The same for the part "drill", whose rounds are long. */
+  /** The same for the parts "drill" and "intake", whose rounds are long. */
   drillRounds: number;
   only: Part[];
   /** How many primitives, in groups of five. */
@@ -50,6 +51,7 @@ results.svg and the tables of docs/measurements.md.
                      failover         a planned failover with timeouts of 5 s
                      drill            every kind of fault, cold and hot, with and without healthCheck (slow)
                      requires         a planned failover with and without required services, cold and hot
+                     intake           a full queue and a hung policy server, beside a hung Postfix (slow)
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
@@ -59,7 +61,7 @@ results.svg and the tables of docs/measurements.md.
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
-  --rounds N       how often each is measured (5; "drill": 3)
+  --rounds N       how often each is measured (5; "drill" and "intake": 3)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)

@@ -1,5 +1,6 @@
 /** The ratios and the goals. Both sides of a ratio were measured in the same run. */
 import { formationFigures } from "./formationFigures";
+import { intakeFigure } from "./intakeFigures";
 import type { Figures } from "./measure";
 import { outageFigure, recoveryFigure } from "./outages";
 import { requiresFigures } from "./requiresFigures";
@@ -60,6 +61,16 @@ const requiresGoals: readonly Goal[] = [
   ),
   excess("`requires`, hot: seconds added", hot.with, hot.without),
 ].map((added) => ({ ...added, atMost: 0.1 }));
+
+export const intakeRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap((standby) =>
+  (["full queue", "hung policy server"] as const).map((fault) =>
+    ratio(
+      `${fault} over hung Postfix, ${standby} standby`,
+      intakeFigure(standby, fault),
+      intakeFigure(standby, "hung Postfix"),
+    ),
+  ),
+);
 
 export const ratios = {
   formation: ratio(
@@ -133,6 +144,7 @@ export const goals: readonly Goal[] = [
     atMost: 1.2,
   },
   ...requiresGoals,
+  ...intakeRatios.map((outage) => ({ ...outage, atMost: 1.2 })),
   { ...ratios.formation, atMost: 0.6 },
   { ...ratios.rawPatch, atMost: 2 },
   { ...ratios.manyRawPatch, atMost: 2 },

@@ -7,6 +7,7 @@ import { endRunning } from "../tests/cluster/harness/pulumi";
 import { measureClusters } from "./clusters";
 import { measureOutages, shortTimeoutsBenchmark } from "./failover";
 import { formationBenchmarks } from "./formation";
+import { measureIntake } from "./intake";
 import { describeMachine, thisMachine } from "./machine";
 import { runInterleaved, load, type Figures } from "./measure";
 import { placementBenchmarks } from "./placement";
@@ -68,6 +69,7 @@ const work: Record<Exclude<Part, "clusters" | "formation" | "size">, (bench: Ben
   drill: ({ options, ...bench }) =>
     measureOutages({ ...bench, rounds: options.drillRounds, chartFile: join(options.out, "failover.svg"), say }),
   requires: ({ options, ...bench }) => measureRequires({ ...bench, rounds: options.rounds, say }),
+  intake: ({ options, ...bench }) => measureIntake({ ...bench, rounds: options.drillRounds, say }),
   writers: ({ options, lab, figures }) => measureWriters(lab, options.writerRounds, figures, say),
 };
 
@@ -119,7 +121,7 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
 
 function roundsOf(part: Part, options: BenchOptions): number {
   if (part === "writers") return options.writerRounds;
-  return part === "drill" ? options.drillRounds : options.rounds;
+  return part === "drill" || part === "intake" ? options.drillRounds : options.rounds;
 }
 
 function needsLab({ only }: BenchOptions): boolean {

@@ -4,7 +4,8 @@ import { format, resolveConfig } from "prettier";
 import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
 import { formationFigures } from "./formationFigures";
-import { goals, ratios, sizeRatios, type Derived } from "./goals";
+import { goals, intakeRatios, ratios, sizeRatios, type Derived } from "./goals";
+import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
@@ -47,6 +48,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
       [["token and consensus timeouts together", tokenFigure]],
     ),
     requires: requiresTable(figures),
+    intake: intakeTables(figures),
     smtp: smtpTables(figures),
     formation: formationTables(all),
     scale: scaleTables(figures),
@@ -93,6 +95,14 @@ function requiresTable(figures: Figures): string {
       ["outage with `everyNode`", cold.everyNode, undefined],
     ],
   );
+}
+
+function intakeTables(figures: Figures): string {
+  const rows = intakeFaults.map((fault): Row => [fault, intakeFigure("cold", fault), intakeFigure("hot", fault)]);
+  return [
+    mediansTable(figures, ["seconds until a message is accepted", "cold", "hot"], rows),
+    ratiosTable(figures, intakeRatios),
+  ].join("\n\n");
 }
 
 function smtpTables(figures: Figures): string {

@@ -1,0 +1,77 @@
+/** What a full queue and a hung policy server cost a client that sends whole messages, beside a hung Postfix. */
+import { randomUUID } from "node:crypto";
+import { labReset, type Lab } from "../lab";
+import type { Standby } from "../soak/arguments";
+import { isAccepted, sendMessage } from "../soak/intake/client";
+import { fullQueue, hungPostfix, hungServer, type Condition } from "../soak/intake/conditions";
+import { installPostgrey, mountSmallQueue, unmountSmallQueue } from "../soak/intake/nodes";
+import { greylisting, makeSticky, restore } from "../soak/intake/stack";
+import { onEveryNode } from "../tests/cluster/harness";
+import { addressNode, sh } from "../tests/cluster/postfix/stack";
+import { LabStack } from "./failover";
+import { intakeFaults, intakeFigure, type IntakeFault } from "./intakeFigures";
+import { runInterleaved, type Figures } from "./measure";
+import { BenchProject } from "./project";
+
+interface IntakeRun {
+  readonly lab: Lab;
+  readonly rounds: number;
+  readonly figures: Figures;
+  readonly cleanUp: (() => void)[];
+  readonly say: (line: string) => void;
+}
+
+const conditions: Readonly<Record<IntakeFault, Condition>> = {
+  "hung Postfix": hungPostfix,
+  "full queue": fullQueue,
+  "hung policy server": hungServer("postgrey"),
+};
+
+/** Each fault comes right after a check, so that all wait equally long for the next one. */
+const awaitEndOfCheck = `timeout 60 sh -c 'until pidwait -f "[s]mtp_check monitor"; do sleep 0.05; done'`;
+
+/** Returns what could not be measured, and why. */
+export async function measureIntake({ lab, rounds, figures, cleanUp, say }: IntakeRun): Promise<string[]> {
+  await labReset(lab);
+  await installPostgrey(lab);
+  // The delay of greylisting would count as outage.
+  await onEveryNode(lab, "echo client.lab.example >/etc/postgrey/whitelist_clients.local");
+  await mountSmallQueue(lab);
+  const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
+  const failures: string[] = [];
+  for (const standby of ["cold", "hot"] as const) {
+    const inputs = {
+      standby,
+      healthCheck: { acceptsMail: true },
+      requires: ["postgrey"],
+      postfix: { main: { ...greylisting, smtpd_tls_security_level: "may" } },
+      strandedMail: "leave",
+    };
+    const benchmarks = intakeFaults.map((fault) => ({
+      name: `${standby}, ${fault}`,
+      run: async () => ({
+        [intakeFigure(standby, fault)]: await stack.with(inputs, () => outageSeconds(lab, standby, conditions[fault])),
+      }),
+    }));
+    failures.push(...(await runInterleaved(benchmarks, rounds, figures, say)));
+  }
+  await stack.destroy();
+  await unmountSmallQueue(lab);
+  return failures;
+}
+
+async function outageSeconds(lab: Lab, standby: Standby, { name, apply, undo }: Condition): Promise<number> {
+  await makeSticky(lab);
+  await restore(lab, standby);
+  const node = await addressNode(lab);
+  await sh(lab, node, `${awaitEndOfCheck}; ${apply}`);
+  const began = performance.now();
+  try {
+    const message = await sendMessage(lab, randomUUID(), { seconds: 180, replySeconds: 1, pauseMs: 100 });
+    if (!isAccepted(message)) throw new Error(`no message was accepted within 180 s of the ${name}`);
+    if (message.attempts.length === 1) throw new Error(`the ${name} has refused no message`);
+    return (performance.now() - began) / 1000;
+  } finally {
+    await sh(lab, node, undo);
+  }
+}
