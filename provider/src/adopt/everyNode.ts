@@ -1,4 +1,4 @@
-/** Recognizes the services that a Postfix in cold standby requires on every node: clones to which its group is bound. */
+/** Recognizes the services that a Postfix in cold standby requires on every node: the clones that its group needs. */
 import type { Cib } from "../model/cib";
 import {
   desiredCloneBindings,

@@ -1,5 +1,5 @@
 /**
- * Pulumi shows a provider one resource at a time. Without a preview, or if the cluster has changed since, a resource can
+ * Pulumi shows a provider one resource at a time. Without a preview, or if the cluster has changed since, a step can
  * therefore be refused after others were changed. Such a refusal names those changes.
  */
 import { PacemakerError } from "../common/errors";

@@ -42,7 +42,7 @@ interface Member {
 interface PendingJoin {
   readonly service: string;
   readonly group: string;
-  /** Whether the member joins as a clone. If the program changes the mode, the group converts all members afterwards. */
+  /** Whether the member joins as a clone. If the program changes the mode, the group converts all members later. */
   readonly isCloned: boolean;
 }
 
