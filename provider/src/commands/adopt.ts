@@ -18,7 +18,7 @@ import type { MessageSink } from "../common/reporter";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
 import { parseCib, type Cib } from "../model/cib";
-import { hotStandbyAddresses } from "../model/hotStandby";
+import { groupedMembers, hotStandbyAddresses } from "../model/hotStandby";
 import { isDisabled } from "../marks/staged";
 import { shortAgentName } from "../model/unit";
 import { dryRun, type Operation, type DryRunResult } from "../preview/dryRun";
@@ -174,7 +174,9 @@ async function withoutClosedPorts(
     const ports = (inputs.listeningPorts ?? []) as number[];
     const members = (inputs.members ?? []) as string[];
     const requires = inputs.requires as string[] | undefined;
-    const onOneNode = inputs.standby === "hot" ? hotStandbyAddresses({ members, requires }) : members;
+    const everyNode = inputs.everyNode as string[] | undefined;
+    const onOneNode =
+      inputs.standby === "hot" ? hotStandbyAddresses({ members, requires }) : groupedMembers({ members, everyNode });
     const node = findCommonStartedNode(status, onOneNode);
     if (ports.length === 0 || node === undefined) continue;
     const addresses = members.flatMap((member) => {
