@@ -43,7 +43,7 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * active.
    *
    * @example
-   * healthCheck: {}
+   * healthCheck: { acceptsMail: true }
    */
   healthCheck?: HealthCheckArgs | undefined;
   /**
