@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lab } from "../../lab";
 import type { AttemptOutcome, SentMessage } from "../mail/ledger";
-import { startClient } from "../mail/sender";
+import { startClient, type Login } from "../mail/sender";
 
 export interface Patience {
   /** For how long further attempts are begun, as a mail server makes them after greylisting. */
@@ -14,8 +14,8 @@ export interface Patience {
 export const isAccepted = ({ attempts }: SentMessage): boolean => attempts.includes("accepted");
 
 /** @param tag makes the recipient a new one, so that the message is greylisted */
-export async function sendMessage(lab: Lab, tag: string, patience: Patience): Promise<SentMessage> {
-  const client = startClient(lab, undefined, `operator+${tag}@localhost`, patience.replySeconds);
+export async function sendMessage(lab: Lab, tag: string, patience: Patience, login?: Login): Promise<SentMessage> {
+  const client = startClient(lab, login, `operator+${tag}@localhost`, patience.replySeconds);
   const message = { messageId: `<${tag}@soak.lab.example>`, attempts: [] as AttemptOutcome[] };
   const end = Date.now() + patience.seconds * 1000;
   try {

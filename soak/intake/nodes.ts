@@ -57,9 +57,13 @@ export async function installRspamd(lab: Lab): Promise<void> {
   await install(lab, "rspamd", disableModules);
 }
 
+/** Debian's Dovecot checks the passwords of the system's users. */
+export const login = { user: "operator", password: "only-in-the-lab", port: 25 };
+
 export async function configureDovecot(lab: Lab): Promise<void> {
   const listener = ["service auth {", "inet_listener postfix {", `port = ${ports.dovecot}`, "}", "}"];
   await onEveryNode(lab, write("/etc/dovecot/conf.d/99-postfix.conf", ...listener));
+  await onEveryNode(lab, `echo ${login.user}:${login.password} | chpasswd`);
 }
 
 /** Installs the unit "table". */

@@ -9,6 +9,7 @@ import { addressNode, checkGivesUp, otherNodes, results, sh } from "../../tests/
 import type { Standby } from "../arguments";
 import type { SentMessage } from "../mail/ledger";
 import { isAccepted, sendMessage } from "./client";
+import { login } from "./nodes";
 import { disagreement, type Round } from "./plan";
 import { awaitIdle, onCluster, restore, soakProgram } from "./stack";
 
@@ -116,7 +117,9 @@ export class PlayedRound {
   }
 
   private async send(seconds: number, replySeconds: number): Promise<boolean> {
-    const message = await sendMessage(this.lab, randomUUID(), { seconds, replySeconds, pauseMs: 1000 });
+    // An smtpd that has spoken to Dovecot before goes on serving the clients that do not log in.
+    const user = this.round.condition.unit === "dovecot" ? login : undefined;
+    const message = await sendMessage(this.lab, randomUUID(), { seconds, replySeconds, pauseMs: 1000 }, user);
     if (isAccepted(message)) this.accepted.push(message);
     return isAccepted(message);
   }

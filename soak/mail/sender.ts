@@ -23,6 +23,8 @@ export interface Login {
   /** The user's name is also the address in the From header. */
   readonly user: string;
   readonly password: string;
+  /** Default 587. */
+  readonly port?: number;
 }
 
 /** How long a message that nobody takes is sent again once no further ones are begun, in milliseconds. */
@@ -30,7 +32,7 @@ const timeoutMs = 120_000;
 
 /**
  * @param run stands in each Message-ID
- * @param login if it is given, messages are submitted on port 587 instead of port 25
+ * @param login if it is given, messages are submitted on its port instead of port 25
  * @param pause between two attempts of a session, in milliseconds
  */
 export function startSender(lab: Lab, run: string, login?: Login, pause = 100): Sender {
@@ -71,7 +73,7 @@ export function startClient(lab: Lab, login: Login | undefined, to = recipient, 
   const script = readFileSync(join(__dirname, "submit.py"), "utf8");
   const [program = "", ...argv] = inNamespace(lab.namespace, [
     ...["chroot", basePath(lab.suite), "/usr/bin/python3", "-IBc", script, String(replySeconds), lab.floatingAddress],
-    ...(login ? ["587", login.user, to, login.user, login.password] : ["25", recipient, to]),
+    ...(login ? [String(login.port ?? 587), login.user, to, login.user, login.password] : ["25", recipient, to]),
   ]);
   const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
   const outcomes = createInterface(child.stdout)[Symbol.asyncIterator]();
