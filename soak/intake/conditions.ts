@@ -121,11 +121,7 @@ export const conditions: readonly Condition[] = [
     "refused recipient",
     "postconf -e 'smtpd_sender_restrictions=check_recipient_access inline:{postmaster@=DEFER}'",
   ),
-  reconfigured(
-    "busy server",
-    `postconf -F smtp/inet/process_limit=2; ${runInBackground("crowd.py")}`,
-    stopBackground,
-  ),
+  reconfigured("busy server", `postconf -F smtp/inet/process_limit=2; ${runInBackground("crowd.py")}`, stopBackground),
   {
     name: "unit started by hand",
     kind: "harmless",
