@@ -120,8 +120,10 @@ test("reports an invalid command line without contacting any host", async () => 
       "the plan from /dev/null cannot be read: Unexpected end of JSON input",
     ],
   ];
-  for (const [argv, text] of table)
-    assert.deepEqual(await command(...argv), { code: 2, stdout: "", stderr: `pulumi-pacemaker: ${text}${see}` });
+  for (const [argv, text] of table) {
+    const stdout = argv.includes("--json") ? `${JSON.stringify({ errors: [text] }, undefined, 2)}\n` : "";
+    assert.deepEqual(await command(...argv), { code: 2, stdout, stderr: `pulumi-pacemaker: ${text}${see}` });
+  }
   for (const port of ["", "ssh", "22.5", "1e9"])
     assert.equal((await command("host-keys", "--port", port, "a")).code, 2);
   const { code, stderr } = await command("host-keys", "--user", "x", "a");
