@@ -44,6 +44,8 @@ const smtp = new pacemaker.SmtpStack("smtp", {
     maps: { transport: { content: ${pick("example.org discard:one\n", "example.org discard:two\n")} } },
   },
 });
+// Without this, Pacemaker may rebalance the nodes after another change, and stop Postfix during its reload.
+new pacemaker.LocationConstraint("smtp-stays", { connection, resource: smtp.group, node: "node-01", score: 100 });
 
 new pacemaker.SynchronizedFiles("files", {
   connection, files: { "${synchronizedFile}": { content: ${pick("one\n", "two\n")}, mode: ${pick("0644", "0600")} } },
