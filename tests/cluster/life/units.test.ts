@@ -303,7 +303,9 @@ onLab(suite, "systemd units", (lab) => {
 
   test("no unit is stopped if no node can stage the change, and another node stages it if one disk is full", async (t) => {
     const filler = "/tmp/pacemaker-filler";
-    t.after(() => onEveryNode(lab(), `rm -f ${filler}`));
+    // /tmp has a tenth of the host's memory, which a busy host needs more than a minute to fill.
+    t.after(() => onEveryNode(lab(), `rm -f ${filler}; mount -o remount,size=10% /tmp`));
+    await onEveryNode(lab(), "mount -o remount,size=64M /tmp");
     const before = await states(lab(), "postfix", "postfix@-");
     const config = await configuration(lab());
     const project = await makeProject(t, lab(), { program: smtpStack.program });
