@@ -9,7 +9,12 @@ const login = new pulumi.Config("pacemaker").requireSecretObject<pacemaker.Conne
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
   packages: ["postfix", "drbd-utils"],
-  quorumDevice: { connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey } },
+  quorumDevice: {
+    connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey },
+    // The watchdog's timeout follows these, and is 8 s instead of 35 s.
+    timeout: 3000,
+    sync_timeout: 6000,
+  },
   watchdog: {},
 });
 

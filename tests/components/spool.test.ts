@@ -79,3 +79,13 @@ test("a replicated spool mounts DRBD's device where it is promoted, on its two n
     "-INFINITY",
   ]);
 });
+
+test("timeouts reach the mount and the address, but never shorten theirs", async () => {
+  await declare("slow", { spool, timeouts: { start: "5min", stop: "30s", monitor: "10s" } });
+  assert.deepEqual(registered.get("slow_ip")!.timeouts, { start: "5min", stop: "30s" });
+  assert.deepEqual(registered.get("slow_spool")!.operations, {
+    start: { timeout: "5min" },
+    stop: { timeout: "60s" },
+    monitor: { interval: "20s", timeout: "40s" },
+  });
+});

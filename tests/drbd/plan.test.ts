@@ -1,20 +1,26 @@
 /** What a ReplicatedDisk does with each pair of disks. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { renderDrbdConfig } from "../../provider/src/model/drbd/config";
+import { renderDrbdConfig, type DiskRecord } from "../../provider/src/model/drbd/config";
 import { diskMark, parseReplicaFacts } from "../../provider/src/model/drbd/facts";
-import { choosePair, planReplicatedDisk, type DiskRecord } from "../../provider/src/plan/replicatedDisk";
-import { disks, inspected, running, spec, superblock } from "./support";
+import { choosePair, planReplicatedDisk } from "../../provider/src/plan/replicatedDisk/plan";
+import { disks, generations, inspected, replicaThatIs, running, spec, superblock } from "./support";
 
 const replica = (node: string) => ({ node, hostName: node, address: `192.0.2.1${node.at(-1)}`, bytes: 268435456 });
 const record: DiskRecord = { ...spec, replicas: [replica("n1"), replica("n2")] };
 const alone = running("cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated");
 
-function plan(online: Record<string, string>, before?: DiskRecord, pair = ["n1", "n2"], change = {}) {
+function plan(
+  online: Record<string, string>,
+  before?: DiskRecord,
+  pair = ["n1", "n2"],
+  change = {},
+  soleWriter?: string,
+) {
   const facts = Object.entries(online).map(
     ([node, lines]) => [node, parseReplicaFacts(inspected(node, lines))] as const,
   );
-  const made = planReplicatedDisk({ ...spec, ...change }, pair, new Map(facts), before, "handler");
+  const made = planReplicatedDisk({ ...spec, ...change }, pair, new Map(facts), before, "handler", soleWriter);
   const written = made.work.filter(({ needsMetadata }) => needsMetadata).map(({ node }) => node);
   return { ...made, summary: { isNew: made.isNew, written, pending: made.pendingNodes } };
 }
@@ -38,7 +44,14 @@ describe("which disks are written", () => {
       [],
     ],
     ["replicas that a destroy has left are used", { n1: disks.replica, n2: disks.replica }, undefined, false, [], []],
-    ["a blank disk beside a replica gets a copy", { n1: disks.blank, n2: disks.replica }, undefined, false, ["n1"], []],
+    [
+      "a blank disk beside a current replica gets a copy",
+      { n1: disks.blank, n2: replicaThatIs("ahead") },
+      undefined,
+      false,
+      ["n1"],
+      [],
+    ],
     ["so does one that was not marked yet", { n1: disks.replica, n2: disks.unfinished }, undefined, false, ["n2"], []],
     ["a replaced disk gets a copy", { n1: alone, n2: disks.blank }, record, false, ["n2"], []],
     ["a node that is offline is left for later", { n1: alone }, record, false, [], ["n2"]],
@@ -48,7 +61,7 @@ describe("which disks are written", () => {
     test(title, () => assert.deepEqual(plan(online, before).summary, { isNew, written, pending }));
 
   test("a replica that a crash has left is one", () => {
-    const crashed = `superblock ${superblock(diskMark("data", "replica"), "8374026c")}`;
+    const crashed = `superblock ${superblock(diskMark("data", "replica"), "8374026c", generations.ahead)}`;
     assert.deepEqual(plan({ n1: crashed, n2: disks.blank }).summary.written, ["n2"]);
   });
 
@@ -69,6 +82,71 @@ describe("which disks are written", () => {
   });
 });
 
+describe("only a current replica is copied to a blank disk", () => {
+  const waiting = (disk: string) => `cs:WFConnection ro:Secondary/Unknown ds:${disk}/DUnknown`;
+  const beside = (n2: string, soleWriter?: string) => plan({ n1: disks.blank, n2 }, record, undefined, {}, soleWriter);
+  const refused: [string, string, string | undefined, RegExp][] = [
+    [
+      "one that was in standby",
+      running(waiting("Outdated"), "outdated"),
+      undefined,
+      /is out of date: everything that n1 has written.*run "drbdadm primary --force data && drbdadm secondary data" on n2/,
+    ],
+    ["one that is still in standby", replicaThatIs("outdated"), undefined, /is out of date.*set-gi/],
+    [
+      "one that is banned",
+      running(waiting("UpToDate")),
+      "n1",
+      /is out of date.*run "pcs constraint delete drbd-fence-by-handler-data/,
+    ],
+    ["one that was off", running(waiting("Consistent")), undefined, /may be out of date/],
+    ["an incomplete copy", running(waiting("Inconsistent"), "incomplete"), undefined, /is an incomplete copy/],
+  ];
+  for (const [title, n2, soleWriter, expected] of refused)
+    test(`not ${title}`, () => assert.throws(() => beside(n2, soleWriter), expected));
+
+  test("one that has gone on alone, has banned the other, or was accepted", () => {
+    for (const made of [
+      beside(running(waiting("Consistent"), "ahead")),
+      beside(disks.replica, "n2"),
+      beside(replicaThatIs("accepted")),
+    ])
+      assert.deepEqual(made.summary.written, ["n1"]);
+  });
+
+  test("two blank disks are formatted again only after the configuration was removed", () => {
+    assert.throws(
+      () => beside("config eA=="),
+      /blank on both nodes.*"rm \/etc\/drbd.d\/pulumi-pacemaker-data.res" on n2/,
+    );
+    assert.equal(beside(disks.blank).isNew, true);
+  });
+
+  test("no refusal advises wiping what may be the last copy", () => {
+    for (const n2 of ["data yes\nsignature ext4", `superblock ${superblock("0123456789abcdef")}`])
+      assert.throws(
+        () => beside(n2),
+        ({ message }: Error) => message.includes("last copy") && !message.includes("wipefs"),
+      );
+    assert.throws(() => plan({ n1: alone, n2: "signature ext4" }, record), /wipefs/);
+  });
+});
+
+test("a replica that has given up its connection is connected again, unless there is a split brain", () => {
+  const n1 = running("cs:StandAlone ro:Primary/Unknown ds:UpToDate/Outdated", "ahead");
+  const other = "cs:WFConnection ro:Secondary/Unknown ds:UpToDate/DUnknown";
+  assert.deepEqual(
+    plan({ n1, n2: running(other) }, record).work.map(({ isDetached }) => isDetached),
+    [true, false],
+  );
+  assert.throws(() => plan({ n1, n2: running(other, "alsoAhead") }, record), /n1 and n2 have a split brain/);
+});
+
+test("a replica on a disk that has grown keeps its data", () => {
+  const { work } = plan({ n1: alone, n2: `former-bytes 134217728\n${disks.replica}` }, record);
+  assert.deepEqual([work[1]!.hasGrown, work[1]!.needsMetadata], [true, false]);
+});
+
 describe("a refusal for one node", () => {
   const cases: [string, string, RegExp][] = [
     [
@@ -76,6 +154,8 @@ describe("a refusal for one node", () => {
       `${disks.blank}\nsignature ext4`,
       /neither blank nor a replica of data: it has the signature ext4/,
     ],
+    ["data without a signature", "data yes", /data in its first MiB\..*"wipefs --all \/dev\/vdb && dd if=\/dev\/zero /],
+    ["a disk that cannot be read", "unreadable yes", /cannot be read/],
     ["a partition table", `${disks.blank}\nsignature gpt\nsignature PMBR`, /the signature gpt, PMBR/],
     ["somebody else's DRBD", `superblock ${superblock("0123456789abcdef")}`, /the signature drbd/],
     ["the replica of another resource", `superblock ${superblock(diskMark("other", "replica"))}`, /neither blank/],
@@ -116,7 +196,10 @@ describe("a change that would leave the data behind is refused", () => {
 
   test("the node that stays is behind, or may be", () => {
     for (const n1 of [behind, cutOff, disks.replica])
-      assert.throws(() => plan({ n1, n3: disks.blank }, record, ["n1", "n3"]), noCopy);
+      assert.throws(
+        () => plan({ n1, n3: disks.blank }, record, ["n1", "n3"]),
+        n1 === disks.replica ? noCopy : /out of date/,
+      );
   });
 
   test("the node that leaves is the active one", () =>

@@ -15,9 +15,9 @@ function sandbox(t: TestContext, script: string, stubs: Record<string, string>) 
   for (const [name, text] of Object.entries(stubs)) writeFileSync(path(name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const source = readFileSync(join(__dirname, "../../provider/src/cluster/drbd", script), "utf8")
     .replace(/\/proc\/drbd/g, path("proc"))
-    .replace(/\/etc\/drbd\.d|\/etc\/corosync|\/run(?=\/)/g, folder)
+    .replace(/\/etc\/drbd\.d|\/etc\/corosync|\/var\/lib\/drbd|\/run(?=\/)/g, folder)
     .replace("[ -b ", "[ -f ")
-    .replace(" iflag=direct", "");
+    .replaceAll(" iflag=direct", "");
   const env = { PATH: `${folder}:${process.env.PATH}`, DRBD_RESOURCE: "data", DRBD_MINOR: "7788" };
   return {
     path,
@@ -52,7 +52,7 @@ describe("replica.sh", () => {
   }
 
   test("tells a blank disk from a file system, and from our replica", (t) => {
-    const { disk, facts, format } = node(t);
+    const { act, disk, facts, format } = node(t);
     assert.equal(contentOf("data", facts().disk!), "blank");
     format();
     assert.equal(contentOf("data", facts().disk!), "foreign");
@@ -60,12 +60,24 @@ describe("replica.sh", () => {
     image.write(superblock(diskMark("data", "replica")), size - 4096, "hex");
     writeFileSync(disk, image);
     assert.equal(contentOf("data", facts().disk!), "replica");
+    truncateSync(disk, 2 * size);
+    const grown = parseReplicaFacts(act("inspect", [String(size)]).stdout).disk!;
+    assert.deepEqual([contentOf("data", grown), grown.formerBytes], ["replica", size]);
   });
 
-  test("fails if the disk cannot be searched or read", (t) => {
+  test("a single byte in the first MiB is not blank", (t) => {
+    const { disk, facts } = node(t);
+    writeFileSync(disk, Buffer.alloc(size).fill(1, 2 ** 20 - 1, 2 ** 20));
+    assert.equal(contentOf("data", facts().disk!), "foreign");
+  });
+
+  test("reports a disk that cannot be searched or read, and does not write to it", (t) => {
     for (const tool of ["wipefs", "dd"]) {
-      const { act, read } = node(t, { [tool]: "exit 1" });
-      assert.deepEqual([act("inspect").status, act("claim", ["", "mark"]).status, read("written")], [1, 1, undefined]);
+      const { act, facts, read } = node(t, { [tool]: "exit 1" });
+      assert.deepEqual(
+        [facts().isUnreadable, act("claim", ["", "mark"]).status, read("written")],
+        [true, 1, undefined],
+      );
     }
   });
 
@@ -75,6 +87,7 @@ describe("replica.sh", () => {
     assert.equal(act("claim", [blank, "mark"]).status, 0);
     const written = read("written");
     assert.match(written!, /create-md\n.* write-dev-uuid mark\n$/);
+    assert.doesNotMatch(written!, /--force/);
     format();
     assert.match(act("claim", [blank, "mark"]).stderr, /has changed since it was inspected/);
     assert.equal(read("written"), written);
@@ -120,6 +133,8 @@ describe("fence.sh", () => {
   function node(t: TestContext, state: string, status: string, stubs: Record<string, string> = {}) {
     const here = sandbox(t, "fence.sh", {
       ...{ crm_mon: "cat status", crmadmin: "", logger: "", sleep: 'kill "$PPID"' },
+      setsid: "",
+      drbdadm: 'echo "$*" >>called',
       cibadmin: `case "$*" in
         *drbd_resource*) echo '<clone id="data-clone"/>' ;;
         --create*) echo "$5" >ban ;;
@@ -170,6 +185,22 @@ describe("fence.sh", () => {
     writeFileSync(banned.path("ban"), 'value="n2"');
     assert.deepEqual([banned.act(), banned.read("ban")], [[1, "ban"], 'value="n2"']);
     assert.deepEqual(node(t, lost.replace("UpToDate", "Consistent"), off).act(), [5, "no ban"]);
+  });
+
+  test("writes that are still held back after the handler has ended go on, once the ban is placed", (t) => {
+    const { act, path, read } = node(t, lost, off, { sleep: "" });
+    assert.deepEqual([act("resume"), read("called")], [[0, "no ban"], undefined]);
+    writeFileSync(path("proc"), procLines(lost).replace("C r", "C s"));
+    assert.deepEqual([act("resume"), read("called")], [[0, "ban"], "resume-io data\n"]);
+  });
+
+  test("a node whose disk has failed disconnects, but not while it is the active one", (t) => {
+    const calls = ["Secondary/Primary", "Primary/Secondary"].map((roles) => {
+      const { act, read } = node(t, `cs:Connected ro:${roles} ds:Diskless/UpToDate`, off);
+      act("leave");
+      return read("called");
+    });
+    assert.deepEqual(calls, ["disconnect --force data\n", undefined]);
   });
 
   test("the ban is lifted only when both replicas are up to date", (t) => {

@@ -2,13 +2,46 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describeReplicas, diagnoseReplicas } from "../../provider/src/diagnosis/replicas";
-import { parseReplicaState } from "../../provider/src/model/drbd/state";
-import { procLines } from "./support";
+import { parseCib } from "../../provider/src/model/cib";
+import type { ClusterStatus } from "../../provider/src/model/status";
+import { toReplication } from "../../provider/src/postfix/remote/replicas";
+import { generationLine, generations, procLines } from "./support";
 
-const replicasOf = (...states: string[]) =>
-  Object.fromEntries(states.map((state, index) => [`n${index + 1}`, parseReplicaState(procLines(state, 512))!]));
+const cib = parseCib(`<cib epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources>
+  <clone id="both"><primitive id="drbd" class="ocf" provider="linbit" type="drbd"><instance_attributes id="a">
+    <nvpair id="b" name="drbd_resource" value="data"/></instance_attributes></primitive></clone></resources>
+  <constraints><rsc_colocation id="c" rsc="spool" with-rsc="both" score="INFINITY"/></constraints></configuration></cib>`);
+
+const replicationOf = (states: string[], failures: object[] = []) =>
+  toReplication(
+    { cib, status: { failures } as unknown as ClusterStatus },
+    { id: "spool" },
+    new Map(states.map((state, index) => [`n${index + 1}`, procLines(state, 512)])),
+  );
+const replicasOf = (...states: string[]) => replicationOf(states).replicas;
 const remarksOn = (...states: string[]) =>
-  diagnoseReplicas(new Map([["spool", replicasOf(...states)]])).map(({ text }) => text);
+  diagnoseReplicas(new Map([["spool", replicationOf(states)]])).map(({ text }) => text);
+const waiting = (generation: number[]) =>
+  `cs:WFConnection ro:Secondary/Unknown ds:Consistent/DUnknown\n${generationLine(generation)}\n`;
+
+test("the only current replica is not called behind while it waits", () => {
+  assert.match(remarksOn(waiting(generations.ahead)).join(), /on n1 has all mail, and waits/);
+  assert.match(remarksOn(waiting(generations.inStep)).join(), /may be behind/);
+});
+
+test("a split brain is named, with its remedy", () =>
+  assert.match(
+    remarksOn(waiting(generations.ahead), waiting(generations.alsoAhead)).join(),
+    /split brain.*--discard-my-data data"/,
+  ));
+
+test("a replica that did not start has DRBD's reason", () => {
+  const replication = replicationOf([], [{ resource: "drbd", node: "n2", exitReason: "failed to attach" }]);
+  assert.match(
+    diagnoseReplicas(new Map([["spool", replication]]))[0]!.text,
+    /on n2 did not start \(failed to attach\)/,
+  );
+});
 
 test("replicas in step get no remark", () => {
   const states = ["Primary/Secondary", "Secondary/Primary"].map(

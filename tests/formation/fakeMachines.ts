@@ -38,6 +38,8 @@ class FakeMachine {
   watchdog = "exists yes\nidentity i6300ESB timer\nstate inactive\nnowayout 0\n";
   /** The arguments with which sbd was enabled. */
   sbd: readonly string[] | undefined;
+  /** The seconds with which the wait after a crash was installed. */
+  rejoinWait: string | undefined;
 
   constructor(
     public hostName: string,
@@ -52,6 +54,7 @@ class FakeMachine {
       ...(this.sbd
         ? ["enabled sbd", `sbd SBD_WATCHDOG_DEV=${this.sbd[0]}`, `sbd SBD_WATCHDOG_TIMEOUT=${this.sbd[1]}`]
         : []),
+      ...(this.rejoinWait ? ["enabled pulumi-pacemaker-rejoin"] : []),
       ...packages.map((name) => `installed ${name}`),
       ...[...this.active].map((unit) => `active ${unit}`),
     ];
@@ -106,6 +109,10 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
       }
       if (script === scriptOf("watchdog.sh")) {
         if (words[0] === "inspect") return printed(machine.watchdog);
+        if (words[0] === "rejoin") {
+          machine.rejoinWait = words[1];
+          return printed("");
+        }
         record(`sbd ${words.join(" ")}`);
         machine.sbd = words[0] === "enable" ? words.slice(1) : undefined;
         return printed("");

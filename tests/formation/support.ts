@@ -37,6 +37,7 @@ export const factsOf = (number: number, facts: Partial<MachineFacts> = {}): Mach
   enabledUnits: new Set(),
   hasDeviceVote: false,
   sbd: { device: "/dev/watchdog", timeoutSeconds: 5, softdog: false, hasDisks: false },
+  isSoftdogLoaded: false,
   watchdogProperty: undefined,
   ...facts,
 });

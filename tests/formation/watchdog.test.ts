@@ -3,13 +3,13 @@ import { formedCluster } from "./fakeMachines";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { observe } from "../../provider/src/cluster/cibReader";
-import { parseSbdSettings } from "../../provider/src/model/watchdog";
+import { defaultWatchdogSeconds, parseSbdSettings } from "../../provider/src/model/watchdog";
 import { convergeCluster, type UnfinishedClusterError } from "../../provider/src/operations/formation/converge";
 import { destroyCluster } from "../../provider/src/operations/formation/destroy";
 import { findDrift } from "../../provider/src/operations/formation/drift";
 import { prepareChange } from "../../provider/src/operations/formation/prepare";
 import { surveyCluster, type ClusterRequest } from "../../provider/src/operations/formation/survey";
-import { warnOfMissingFencing } from "../../provider/src/operations/formation/watchdog";
+import { warnOfMissingFencing, withRejoinDrift } from "../../provider/src/operations/formation/watchdog";
 import { planSteps, type StepsRequest } from "../../provider/src/plan/formation/steps";
 import { clusterSchema } from "../../provider/src/resources/cluster/schema";
 import { confOf, nodeOf } from "./support";
@@ -103,6 +103,21 @@ describe("a change of the watchdog", () => {
   });
 });
 
+test("a node without the wait after a crash is drift, and gets it without a restart", async () => {
+  const formed = withWatchdog();
+  const request = formed.declaring({ watchdog: {} });
+  assert.match(withRejoinDrift(await surveyCluster(request), {})["node-02"]!.join(), /be reset again/);
+  await convergeCluster(request);
+  assert.deepEqual([formed.machines[1]!.rejoinWait, orderOf(formed)], ["30", []]);
+  assert.deepEqual(withRejoinDrift(await surveyCluster(request), {}), {});
+});
+
+test("the default timeout follows the quorum device", () =>
+  assert.deepEqual(
+    [undefined, {}, { sync_timeout: 6000 }, { sync_timeout: 2500 }].map(defaultWatchdogSeconds),
+    [15, 35, 8, 5],
+  ));
+
 test("a new node gets sbd before its daemons start", async () => {
   const formed = withWatchdog();
   await convergeCluster(formed.declaring({ watchdog: {}, connection: formed.on(1, 2, 3, 4) }));
@@ -129,6 +144,7 @@ describe("the preview of a new cluster", () => {
     ["container yes\nexists yes", /192.0.2.12: it has no usable watchdog: it is a container/],
     ["has-softdog yes", /is not a watchdog device.*softdog to true/],
     ["exists yes\nidentity Software Watchdog", /only the kernel's software watchdog/],
+    ["kernel 6.1.0-37-cloud-amd64", /Install linux-image-amd64/],
     ["exists yes\nvirtual yes", /only the kernel's software watchdog/],
     ["exists yes\nnowayout 1", /cannot be stopped/],
     ["exists yes\nstate active", /another process uses/],
@@ -148,6 +164,13 @@ describe("the preview of a new cluster", () => {
     const of = (inputs: object) => preview(declaring({ connection: on(1, 2), watchdog: {}, ...inputs }));
     await assert.rejects(of({}), /needs three nodes, or two and a quorumDevice/);
     await of({ quorumDevice });
+    const short = { ...quorumDevice, timeout: 3000, sync_timeout: 6000 };
+    await of({ quorumDevice: short });
+    await assert.rejects(of({ quorumDevice: short, watchdog: { timeout: "6s" } }), /sync_timeout, which is 6 s/);
+    await assert.rejects(
+      of({ quorumDevice: { ...quorumDevice, sync_timeout: 6000 } }),
+      /at least twice its timeout of 10000 ms/,
+    );
     await assert.rejects(of({ quorumDevice, watchdog: { timeout: "30s" } }), /sync_timeout, which is 30 s.*"35s"/);
     await assert.rejects(of({ connection: on(1, 2, 3), totem: { token: 14_500 } }), /for 3 nodes, which is 15.15 s/);
   });
@@ -157,14 +180,46 @@ describe("the order of the steps", () => {
   const device = { address: "10.0.0.9", algorithm: "ffsplit" };
   const of = (timeoutSeconds: number) => ({ device: "/dev/watchdog", timeoutSeconds, softdog: false });
   const to = (seconds?: number) => ({ watchdog: seconds === undefined ? undefined : of(seconds), restarts: true });
-  const plan = (after: number[], more: Partial<StepsRequest>) =>
+  const stepsTo = (after: number[], more: Partial<StepsRequest>) =>
     planSteps({
       ...{ clusterName: "mail", conf: confOf(1, 2, 3), online: new Set(["n1", "n2", "n3"]), watchdog: of(15) },
       ...{ isDeviceVoting: true, isRestartPending: false, device: undefined, options: new Map(), formerOptions: [] },
       nodes: after.map(nodeOf),
       joining: new Set(after.filter((number) => number > 3).map((number) => `n${number}`)),
       ...more,
-    }).map(({ kind }) => kind);
+    });
+  const plan = (after: number[], more: Partial<StepsRequest>) => stepsTo(after, more).map(({ kind }) => kind);
+  const short = new Map([
+    ["quorumDevice.timeout", "3000"],
+    ["quorumDevice.sync_timeout", "6000"],
+  ]);
+  const pair = { conf: confOf(1, 2).withDevice(device), device, online: new Set(["n1", "n2"]) };
+  const quick = { ...pair, conf: pair.conf.withOptions(short), watchdog: of(8) };
+
+  test("the watchdog's timeout is above the device's at every step, and values set by hand stay", () => {
+    assert.deepEqual(plan([1, 2], { ...pair, options: short, watchdog: of(35), watchdogChange: to(8) }), [
+      "restart",
+      "watchdog",
+    ]);
+    assert.deepEqual(plan([1, 2], { ...quick, formerOptions: [...short.keys()], watchdogChange: to(35) }), [
+      "watchdog",
+      "restart",
+    ]);
+    assert.deepEqual(plan([1, 2], quick), []);
+  });
+
+  test("no step has two_node while the watchdog stays", () => {
+    const replaced = stepsTo([1, 2], { ...quick, options: short, device: { ...device, address: "10.0.0.8" } });
+    assert.deepEqual(
+      replaced.map(({ kind, conf }) => [kind, conf.isTwoNode, conf.deviceSetting("sync_timeout")]),
+      [
+        ["remove device", false, undefined],
+        ["add device", false, "6000"],
+      ],
+    );
+    assert.equal(stepsTo([1, 2, 4], { online: pair.online })[0]!.conf.isTwoNode, false);
+    assert.equal(stepsTo([1, 2], { online: pair.online, watchdogChange: to() }).at(-1)!.conf.isTwoNode, true);
+  });
 
   test("the timeout grows before a device is added, and shrinks after it is removed", () => {
     assert.deepEqual(plan([1, 2], { device, watchdogChange: to(35) }), ["watchdog", "remove", "add device"]);

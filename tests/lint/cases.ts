@@ -117,6 +117,10 @@ export const cases: Readonly<Record<string, Case>> = {
       { count: 2 },
     ],
   },
+  "no-device-vote": {
+    has: [["cluster", undefined, { count: 2, quorumFlags: ["Quorate"], nodesWithoutDeviceVote: ["node-01"] }]],
+    hasNot: [{ count: 2, quorumFlags: ["Quorate", "Qdevice"], nodesWithoutDeviceVote: [] }],
+  },
   "no-wait-for-all": {
     has: [["cluster", undefined, { count: 2, quorumFlags: ["2Node", "Quorate"] }]],
     hasNot: [{ count: 2, quorumFlags: ["2Node", "Quorate", "WaitForAll"] }],

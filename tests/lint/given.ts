@@ -23,6 +23,7 @@ export interface Given {
   readonly active?: Readonly<Record<string, readonly string[]>>;
   readonly nodes?: Readonly<Record<string, Partial<NodeSnapshot>>>;
   readonly quorumFlags?: readonly string[];
+  readonly nodesWithoutDeviceVote?: readonly string[];
   readonly longestOutage?: number;
   /** How many nodes. Default: 3. */
   readonly count?: number;
@@ -66,7 +67,7 @@ export const device = (options: Record<string, string> = {}): string =>
   primitive("power", "stonith:fence_lab", { options });
 
 export function evidence(given: Given): LintEvidence {
-  const { active = {}, nodes = {}, count = 3, quorumFlags } = given;
+  const { active = {}, nodes = {}, count = 3, quorumFlags, nodesWithoutDeviceVote } = given;
   const names = ["node-01", "node-02", "node-03"].slice(0, count);
   const properties = { "stonith-enabled": "true", ...given.properties };
   const text = cibWith(given.resources ?? device(), { constraints: given.constraints ?? "", tags: given.more ?? "" })
@@ -101,6 +102,7 @@ export function evidence(given: Given): LintEvidence {
   return createLintEvidence(text, statusOf(active), {
     now: Date.parse("2026-06-01T00:00:00Z"),
     nodes: new Map(Object.entries(nodes).map(([name, look]) => [name, { ...silent, ...look }])),
+    ...(nodesWithoutDeviceVote && { nodesWithoutDeviceVote }),
     ...(quorumFlags && { quorumFlags }),
     longestOutage: given.longestOutage,
   });

@@ -14,9 +14,19 @@ const marks = { [diskMark("data", "unfinished")]: " as unfinished", [diskMark("d
 function setting(first = disks.blank, second = disks.blank) {
   const { cluster, connection } = newCluster(["n1", "n2"]);
   const nodes = cluster.nodes.map((node, index) => {
-    const one = { disk: index === 0 ? first : second, files: "", connection: "Connected", actions: [] as string[] };
+    const one = {
+      disk: index === 0 ? first : second,
+      files: "",
+      connection: "Connected",
+      actions: [] as string[],
+      firewall: {} as Record<string, string>,
+    };
     node.answer = (argv, options) => {
       const [, , , , action = "", name] = argv;
+      if (argv[2]?.includes("firewall-cmd")) {
+        if (["open", "close"].includes(action)) one.actions.push(argv.slice(4).join(" "));
+        return { code: 0, stdout: one.firewall[action] ?? "", stderr: "" };
+      }
       if (name !== "data") return undefined;
       if (action === "configure") one.files = options.stdin!.replace(/(.*)\n(.*)/, "config $1\nhandler $2");
       if (action !== "inspect") one.actions.push(action + (marks[argv.at(-1)!] ?? ""));
@@ -57,6 +67,23 @@ test("the disks count as replicas only after the file system exists and DRBD is 
   const start = ["configure", "claim as unfinished", "connect"];
   assert.deepEqual(nodes[0]!.actions, [...start, "format", "down", "mark as replica"]);
   assert.deepEqual(nodes[1]!.actions, [...start, "down", "mark as replica"]);
+});
+
+test("with openFirewall, the port is opened first, and the delete closes only that one", async () => {
+  const { nodes, inputs } = setting();
+  nodes[0]!.firewall = {
+    opener: "mail\n",
+    inspect: "active ufw\n",
+    recorded: "2224/tcp ufw - mail\n7788/tcp ufw - mail\n",
+  };
+  nodes[1]!.firewall = { inspect: "active ufw\n" };
+  await handlers.delete("data", (await handlers.create(inputs)).outs);
+  const { actions } = nodes[0]!;
+  assert.deepEqual(
+    [actions[0], ...actions.slice(-2)],
+    ["open 7788/tcp ufw - mail", "remove", "close 7788/tcp ufw - mail"],
+  );
+  assert.equal(nodes[1]!.actions[0], "configure");
 });
 
 test("nodes that do not connect name the port, and are left unfinished and down", async () => {

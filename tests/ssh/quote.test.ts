@@ -1,4 +1,5 @@
 import test from "node:test";
+import { formatArgvForMessage } from "../../provider/src/ssh/command";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import fc from "fast-check";
@@ -59,3 +60,9 @@ test("the first argument is never taken as an assignment or an option of the she
     }),
   );
 });
+
+test("a message names the arguments of a script, and not its text", () =>
+  assert.equal(
+    formatArgvForMessage(["/bin/sh", "-c", "set -e\nstart", "sh", "start", "corosync"]),
+    "/bin/sh -c SCRIPT sh start corosync",
+  ));

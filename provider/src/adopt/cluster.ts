@@ -26,7 +26,7 @@ export async function adoptCluster(
       `${host.label}: it runs Debian's default cluster, or one without a name, which cannot be adopted. Run "adopt" without --cluster.`,
       host.address,
     );
-  const options = toOptionInputs(findUndeclaredOptions(new Map(), conf));
+  const { quorumDevice: deviceTimeouts, ...options } = toOptionInputs(findUndeclaredOptions(new Map(), conf));
   const startOnBoot = facts.enabledUnits.has("pacemaker");
   const watchdog = declareWatchdog(facts);
   const spec: ClusterSpec = {
@@ -37,7 +37,11 @@ export async function adoptCluster(
   const [failure] = survey.failures.values();
   if (failure) throw failure;
   const nodes = await planNodes(survey);
-  const quorumDevice = device && { connection: { hosts: [device.address] }, algorithm: device.algorithm };
+  const quorumDevice = device && {
+    connection: { hosts: [device.address] },
+    algorithm: device.algorithm,
+    ...deviceTimeouts,
+  };
   const drift = findDrift({ ...survey, spec: { ...spec, quorumDevice } }, conf, nodes);
   const notes = device
     ? [`Complete the connection of the quorum device ${device.address} with its user, key and host key.`]
@@ -65,7 +69,16 @@ export async function adoptCluster(
 }
 
 /** Any other use of sbd stays undeclared, and so is left alone. */
-function declareWatchdog({ sbd, activeUnits, watchdogProperty }: MachineFacts): DeclaredWatchdog | undefined {
+function declareWatchdog({
+  sbd,
+  activeUnits,
+  watchdogProperty,
+  isSoftdogLoaded,
+}: MachineFacts): DeclaredWatchdog | undefined {
   if (!activeUnits.has("sbd") || sbd.hasDisks || !waitsForWatchdog(watchdogProperty, sbd)) return undefined;
-  return { device: sbd.device, timeout: `${sbd.timeoutSeconds}s`, ...(sbd.softdog && { softdog: true }) };
+  return {
+    device: sbd.device,
+    timeout: `${sbd.timeoutSeconds}s`,
+    ...((sbd.softdog || isSoftdogLoaded) && { softdog: true }),
+  };
 }

@@ -6,6 +6,8 @@ export interface Message {
   readonly text: string;
   /** The URN under which Pulumi shows the message, if it is known. */
   readonly urn?: string | undefined;
+  /** Whether Pulumi shows the message only when it arrives, and does not repeat it at the end of the run. */
+  readonly isEphemeral?: boolean;
 }
 
 /** Delivers a message to Pulumi's engine. It rejects if the engine does not take it. */
@@ -34,12 +36,13 @@ export class MessageLog {
     return this.urns.get(id);
   }
 
-  send({ isWarning, text, urn }: Message): void {
+  send(message: Message): void {
+    const { isWarning, text } = message;
     const write = (): void => {
       process.stderr.write(`${isWarning ? "warning: " : ""}${text}\n`);
     };
     if (!this.sink) return write();
-    const delivery = this.sink({ isWarning, text, urn })
+    const delivery = this.sink(message)
       .catch(write)
       .finally(() => this.pending.delete(delivery));
     this.pending.add(delivery);
@@ -99,10 +102,8 @@ export class Reporter {
 
   /** Reports that a long wait continues, with the current state of what is awaited. */
   progress(awaited: string, elapsedSeconds: number, timeoutSeconds: number, state: string): void {
-    if (!this.log) return;
-    process.stderr.write(
-      `still waiting for ${awaited} (${Math.round(elapsedSeconds)} s of at most ${timeoutSeconds} s): ${state}\n`,
-    );
+    const text = `still waiting for ${awaited} (${Math.round(elapsedSeconds)} s of at most ${timeoutSeconds} s): ${state}`;
+    this.log?.send({ isWarning: false, isEphemeral: true, text });
   }
 
   /** @param resources one CIB id, or several separated by ", ". The message is shown under the first. */

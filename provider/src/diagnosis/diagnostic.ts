@@ -11,6 +11,8 @@ export type DiagnosticCode =
   // The whole cluster.
   | "cluster-maintenance"
   | "no-quorum"
+  | "no-device-vote"
+  | "link-down"
   | "no-fencing-device"
   | "stop-all-resources"
   // Nodes. The plural codes list all affected nodes in one diagnostic.

@@ -22,6 +22,8 @@ export interface LintEvidence {
   readonly nodes: ReadonlyMap<string, NodeSnapshot>;
   /** The votequorum flags that `corosync-quorumtool -s` prints, such as "2Node" and "WaitForAll". */
   readonly quorumFlags?: readonly string[];
+  /** The nodes to which the quorum device gives no vote. */
+  readonly nodesWithoutDeviceVote?: readonly string[];
   /** The longest outage that has been promised to the users of the services, in milliseconds. */
   readonly longestOutage?: number | undefined;
   /** The values that the stack declares with `perNode`, by the configuration directory of the Postfix instance. */

@@ -40,6 +40,7 @@ export interface MachineFacts {
   /** Whether a quorum device gives its vote to this node. */
   readonly hasDeviceVote: boolean;
   readonly sbd: SbdSettings;
+  readonly isSoftdogLoaded: boolean;
   /** The value of `stonith-watchdog-timeout` in its copy of the CIB. */
   readonly watchdogProperty: string | undefined;
 }
@@ -85,6 +86,7 @@ export function parseMachineFacts(output: string, startedAt: number, endedAt: nu
     enabledUnits: new Set(all("enabled")),
     hasDeviceVote: one("device-vote") === "yes",
     sbd: parseSbdSettings(all("sbd"), one("softdog") === "yes"),
+    isSoftdogLoaded: one("softdog-loaded") === "yes",
     watchdogProperty: one("watchdog-property"),
   };
 }

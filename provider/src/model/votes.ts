@@ -30,6 +30,17 @@ export function parseQuorumFlags(text: string): string[] | undefined {
   return flags?.split(/\s+/).filter((flag) => flag !== "");
 }
 
+/** Returns the nodes to which a configured quorum device gives no vote, from the output of `corosync-quorumtool -s`. */
+export function findNodesWithoutDeviceVote(text: string): string[] {
+  // After a device has been removed, corosync still lists it, without any votes to give.
+  if (/Qdevice \(votes 0\)/.test(text)) return [];
+  // The states are "not registered", or "alive", "votes" and "master wins", each with an N if it does not hold.
+  const rows = [...text.matchAll(/^\s+\d+\s+\d+\s+(NR|N?A,N?V,N?MW)\s+(\S+)/gm)];
+  return rows.filter(([, state]) => !state!.startsWith("A,V,")).map(([, , name]) => name!);
+}
+
+export const missingVoteRemedy = `Start corosync-qnetd on its host and corosync-qdevice on the nodes, and see "pcs quorum device status"`;
+
 /**
  * Explains why the remaining nodes would have no quorum if the given nodes were lost at the same time. Returns
  * undefined if they would keep quorum.

@@ -1,4 +1,5 @@
 /** Fencing by sbd without a shared disk: a node that loses quorum is reset by its watchdog, and the others wait for that. */
+import { defaultDeviceTimeouts, type DeviceTimeouts } from "./corosync/options";
 import { parseDuration } from "./duration";
 
 /** The settings of sbd on a node. */
@@ -14,8 +15,12 @@ export const defaultWatchdogDevice = "/dev/watchdog";
 /** sbd's own default. */
 const sbdTimeoutSeconds = 5;
 
-/** With a quorum device, the timeout has to exceed its `sync_timeout`, which is 30 s by default. */
-export const defaultWatchdogSeconds = (hasQuorumDevice: boolean): number => (hasQuorumDevice ? 35 : 15);
+/** With a quorum device, the timeout has to exceed its `sync_timeout`. It does so by a sixth, and by 2 s at least. */
+export function defaultWatchdogSeconds(device: DeviceTimeouts | undefined): number {
+  if (!device) return 15;
+  const seconds = (device.sync_timeout ?? defaultDeviceTimeouts.sync_timeout) / 1000;
+  return Math.ceil(seconds + Math.max(2, seconds / 6));
+}
 
 /** How long the other nodes wait before they take a lost node for reset. Pacemaker derives the same from a negative value. */
 export const fencingWaitSeconds = ({ timeoutSeconds }: Watchdog): number => 2 * timeoutSeconds;
@@ -49,6 +54,7 @@ export function parseSbdSettings(lines: readonly string[], softdog: boolean): Sb
 export interface WatchdogDevice {
   readonly isInContainer: boolean;
   readonly hasSoftdogModule: boolean;
+  readonly hasCloudKernel: boolean;
   readonly exists: boolean;
   readonly isSoftware: boolean;
   /** Whether a process has it open. */
@@ -64,6 +70,7 @@ export function parseWatchdogDevice(output: string): WatchdogDevice {
   return {
     isInContainer: valueOf("container") === "yes",
     hasSoftdogModule: valueOf("has-softdog") === "yes",
+    hasCloudKernel: valueOf("kernel")?.endsWith("-cloud-amd64") === true,
     exists: valueOf("exists") === "yes",
     isSoftware: identity === undefined ? valueOf("virtual") === "yes" : identity === "Software Watchdog",
     isActive: valueOf("state") === "active",

@@ -2,22 +2,28 @@
 import { observeRecent } from "../cluster/cibReader";
 import { cleanUpResource } from "../cluster/cleanUp";
 import { fenceHandlerText, inspectReplica, runReplicaAction } from "../cluster/drbd/replica";
+import { openRule } from "../cluster/machines/firewall";
 import { allFinished, toBase64 } from "../cluster/machines/scripts";
 import { findNodeByName, type ClusterNode } from "../cluster/nodes/nodeSet";
 import { onEachNode } from "../cluster/nodes/onEach";
 import { PacemakerError } from "../common/errors";
 import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
-import type { DiskSpec } from "../model/drbd/config";
+import type { DiskRecord, DiskSpec } from "../model/drbd/config";
 import { diskMark, type ReplicaFacts } from "../model/drbd/facts";
 import { drbdAgent } from "../model/drbd/names";
-import { parseReplicaState } from "../model/drbd/state";
-import { choosePair, planReplicatedDisk, type DiskPlan, type DiskRecord } from "../plan/replicatedDisk";
+import { findSoleWriter } from "../model/drbd/standing";
+import { isConnected, parseReplicaState } from "../model/drbd/state";
+import type { RecordedRule } from "../model/firewall";
+import { choosePair, planReplicatedDisk, type DiskPlan } from "../plan/replicatedDisk/plan";
 import type { ClusterSession } from "../session/clusterSession";
+import { closeReplicationPort, findMissingRules } from "./replicationPort";
 
 /** A plan, with the nodes for which it was made. */
 export interface DiskSurvey extends DiskPlan {
   readonly members: ReadonlyMap<string, ClusterNode>;
   readonly factsByNode: ReadonlyMap<string, ReplicaFacts>;
+  /** By node: the firewall rules to add. */
+  readonly missingRules: ReadonlyMap<string, readonly RecordedRule[]>;
 }
 
 /** DRBD tries to connect every 10 s. */
@@ -33,7 +39,8 @@ export async function surveyDisk(
   spec: DiskSpec,
   record: DiskRecord | undefined,
 ): Promise<DiskSurvey> {
-  const nodes = (await observeRecent(session)).status.nodes.filter(({ isRemote }) => !isRemote);
+  const { cib, status } = await observeRecent(session);
+  const nodes = status.nodes.filter(({ isRemote }) => !isRemote);
   const pair = choosePair(
     spec,
     nodes.map(({ name }) => name),
@@ -44,7 +51,8 @@ export async function surveyDisk(
       .filter(({ name, online }) => online && involved.includes(name))
       .map(async ({ name: node }) => {
         const member = await findNodeByName(session, node);
-        if (member) return { node, member, facts: await inspectReplica(member, spec) };
+        const formerBytes = record?.replicas.find((one) => one.node === node)?.bytes;
+        if (member) return { node, member, facts: await inspectReplica(member, spec, formerBytes) };
         throw new PacemakerError(
           "connect",
           `${spec.name}: ${node} is online, but is not among the hosts of the connection that answer. Nothing was changed.`,
@@ -52,8 +60,20 @@ export async function surveyDisk(
       }),
   );
   const factsByNode = new Map(inspected.map(({ node, facts }) => [node, facts]));
+  const plan = planReplicatedDisk(spec, pair, factsByNode, record, fenceHandlerText(), findSoleWriter(cib, spec.name));
+  // A connection that works may pass a narrower rule of an operator, and needs no other.
+  const unconnected = inspected.filter(
+    ({ node, facts: { state } }) => pair.includes(node) && !(state && isConnected(state)),
+  );
+  const rules = await Promise.all(
+    unconnected.map(async ({ node, member }) => {
+      const peer = plan.replicas.find((one) => one.node !== node)!;
+      return [node, await findMissingRules(member.host, spec, peer.address)] as const;
+    }),
+  );
   return {
-    ...planReplicatedDisk(spec, pair, factsByNode, record, fenceHandlerText()),
+    ...plan,
+    missingRules: new Map(rules.filter(([, missing]) => missing.length > 0)),
     members: new Map(inspected.map(({ node, member }) => [node, member])),
     factsByNode,
   };
@@ -63,6 +83,10 @@ export async function surveyDisk(
 export async function setUpDisk(session: ClusterSession, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
   const { work, members, factsByNode, isNew } = survey;
   const handler = toBase64(fenceHandlerText());
+  for (const [node, rules] of survey.missingRules)
+    for (const rule of rules) await openRule(members.get(node)!.host, rule, rule.clusterName);
+  for (const { node } of work.filter(({ hasGrown }) => hasGrown))
+    await runReplicaAction(members.get(node)!, spec, ["grow", String(factsByNode.get(node)!.disk!.formerBytes)]);
   await allFinished(
     work.map(async ({ node, config, needsMetadata }) => {
       const member = members.get(node)!;
@@ -75,26 +99,36 @@ export async function setUpDisk(session: ClusterSession, spec: DiskSpec, survey:
   );
   if (isNew) await createFileSystem(session, spec, survey);
   if (work.length > 0) await retryFailedInstances(session, spec);
+  const runsOnBoth = survey.replicas.every(({ node }) => factsByNode.get(node)?.state);
+  if (runsOnBoth && work.some(({ isDetached }) => isDetached)) await connectReplicas(session, spec, survey, "wait");
 }
 
-/** Connects the two new replicas, formats them, and takes them down again. Only then are they marked as replicas. */
-async function createFileSystem(
+/** @param action "connect" also brings DRBD up, which is otherwise left to Pacemaker */
+async function connectReplicas(
   { connection }: ClusterSession,
   spec: DiskSpec,
   { replicas, members }: DiskSurvey,
+  action: "connect" | "wait",
 ): Promise<void> {
-  const pair = replicas.map(({ node }) => members.get(node)!);
+  const seconds = Math.ceil(scaleLimit(connection, connectTimeoutSeconds));
+  const outputs = await allFinished(
+    replicas.map(({ node }) => runReplicaAction(members.get(node)!, spec, [action, String(seconds)])),
+  );
+  if (outputs.map(parseReplicaState).every((state) => state && isConnected(state))) return;
+  throw new PacemakerError(
+    "cluster",
+    `${spec.name}: DRBD did not connect ${replicas.map(({ address }) => address).join(" and ")} within ${seconds} s. Allow ` +
+      `TCP port ${spec.port} between them, check that nothing else uses it, and run this again. ${timeoutAdvice}`,
+  );
+}
+
+/** Connects the two new replicas, formats them, and takes them down again. Only then are they marked as replicas. */
+async function createFileSystem(session: ClusterSession, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
+  const pair = survey.replicas.map(({ node }) => survey.members.get(node)!);
   const onBoth = (...action: [string, ...string[]]): Promise<string[]> =>
     allFinished(pair.map((member) => runReplicaAction(member, spec, action)));
-  const seconds = Math.ceil(scaleLimit(connection, connectTimeoutSeconds));
   try {
-    const states = await onBoth("connect", String(seconds));
-    if (!states.every((state) => parseReplicaState(state)?.connection === "Connected"))
-      throw new PacemakerError(
-        "cluster",
-        `${spec.name}: DRBD did not connect ${replicas.map(({ address }) => address).join(" and ")} within ${seconds} s. Allow ` +
-          `TCP port ${spec.port} between them, check that nothing else uses it, and run this again. ${timeoutAdvice}`,
-      );
+    await connectReplicas(session, spec, survey, "connect");
     await runReplicaAction(pair[0]!, spec, ["format"]);
   } catch (error) {
     // If this fails too, the next run takes them down.
@@ -125,6 +159,7 @@ export async function removeDiskConfiguration(
 ): Promise<void> {
   const reached = await onEachNode(session, async (member) => {
     await runReplicaAction(member, spec, ["remove"]);
+    await closeReplicationPort(member.host, spec);
     return [member.node];
   });
   const missed = (record?.replicas ?? []).map(({ node }) => node).filter((node) => !reached.includes(node));

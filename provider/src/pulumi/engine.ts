@@ -41,6 +41,7 @@ interface PulumiModules {
       setSeverity(severity: number): void;
       setMessage(text: string): void;
       setUrn(urn: string): void;
+      setEphemeral(isEphemeral: boolean): void;
     };
     LogSeverity: { INFO: number; WARNING: number };
   };
@@ -123,13 +124,14 @@ function captureUrns({ requests }: PulumiModules): WeakMap<object, string> {
 function engineLog({ engine, services, grpc }: PulumiModules, address: string): MessageSink {
   const credentials = grpc.credentials.createInsecure();
   const client = new services.EngineClient(address, credentials);
-  return ({ isWarning, text, urn }) =>
+  return ({ isWarning, text, urn, isEphemeral = false }) =>
     new Promise((resolve, reject) => {
       const request = new engine.LogRequest();
       const { WARNING, INFO } = engine.LogSeverity;
       request.setSeverity(isWarning ? WARNING : INFO);
       request.setMessage(text);
       request.setUrn(urn ?? "");
+      request.setEphemeral(isEphemeral);
       const options = { deadline: Date.now() + logTimeoutMs };
       client.log(request, options, (error) => (error ? reject(error) : resolve()));
     });

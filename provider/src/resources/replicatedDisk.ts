@@ -6,10 +6,11 @@ import { define, inputsOf } from "../lifecycle/define";
 import { IncompleteChangeError } from "../lifecycle/resourceType";
 import { connection, id, port, text, wrong } from "../lifecycle/schema";
 import { filesTraits } from "../manifest/traits";
-import type { DiskSpec, Replica } from "../model/drbd/config";
-import { defaultReplicationPort } from "../model/drbd/names";
-import { removeDiskConfiguration, setUpDisk, surveyDisk } from "../operations/replicatedDisk";
-import type { DiskPlan, DiskRecord, NodeWork } from "../plan/replicatedDisk";
+import type { DiskRecord, DiskSpec, Replica } from "../model/drbd/config";
+import { defaultReplicationPort, replicatedDevice } from "../model/drbd/names";
+import { describeRules } from "../model/firewall";
+import { removeDiskConfiguration, setUpDisk, surveyDisk, type DiskSurvey } from "../operations/replicatedDisk";
+import type { DiskPlan, NodeWork } from "../plan/replicatedDisk/plan";
 import type { ReplicatedDiskArgs, ReplicatedDiskOutputs } from "../sdk/replicatedDisk";
 import type { ClusterSession } from "../session/clusterSession";
 
@@ -89,7 +90,7 @@ export const replicatedDisk = define<DiskState>()({
         // With a state, a destroy removes the files that were written.
         throw new IncompleteChangeError(error, {});
       });
-      warnOfMissingCopies(session, inputs, plan, record !== undefined);
+      warnOfWhatIsLeft(session, inputs, plan, record !== undefined);
       const { replicas, pendingNodes } = plan;
       return { existed: !plan.isNew, outputs: { replicas, ...(pendingNodes.length > 0 && { pendingNodes }) } };
     }),
@@ -115,12 +116,22 @@ export const replicatedDisk = define<DiskState>()({
 });
 
 /** Returns, by node, the end of a sentence that starts with "this change will". */
-function describeWork({ disk }: Inputs, { isNew, work }: DiskPlan): Record<string, string> {
-  const describe = ({ node, needsMetadata }: NodeWork): string => {
-    if (isNew) return `format ${disk} on ${node}.`;
-    return needsMetadata ? `copy the other replica to ${disk} on ${node}.` : `write DRBD's configuration on ${node}.`;
+function describeWork({ disk }: Inputs, { isNew, work, replicas, missingRules }: DiskSurvey): Record<string, string> {
+  const describe = ({ needsMetadata, hasGrown, isDetached }: NodeWork): string => {
+    if (isNew) return `format ${disk}`;
+    if (needsMetadata) return `copy the other replica to ${disk}`;
+    if (hasGrown) return `move DRBD's metadata to the new end of ${disk}`;
+    return isDetached ? "connect the replica again" : "write DRBD's configuration";
   };
-  return Object.fromEntries(work.map((one) => [one.node, describe(one)]));
+  const entries = replicas.flatMap(({ node }): [string, string][] => {
+    const rules = missingRules.get(node);
+    const actions = [
+      ...(rules ? [`open ${describeRules(rules)}`] : []),
+      ...work.filter((one) => one.node === node).map(describe),
+    ];
+    return actions.length > 0 ? [[node, `${actions.join(", and ")} on ${node}.`]] : [];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** A refusal counts as drift, so that a refresh succeeds and the next update reports it. */
@@ -139,9 +150,9 @@ async function findDrift(
   }
 }
 
-function warnOfMissingCopies(
+function warnOfWhatIsLeft(
   { reporter }: ClusterSession,
-  { resourceId }: Inputs,
+  { resourceId, port }: Inputs,
   { isNew, work, pendingNodes }: DiskPlan,
   hasExisted: boolean,
 ): void {
@@ -150,6 +161,11 @@ function warnOfMissingCopies(
     reporter.warn(
       resourceId,
       `${node} cannot take over until DRBD has copied the data to it. "npx pulumi-pacemaker status" shows how much is left.`,
+    );
+  if (work.some(({ hasGrown }) => hasGrown))
+    reporter.warn(
+      resourceId,
+      `its file system keeps its size. Once both disks have grown, run "resize2fs ${replicatedDevice(port)}" on the active node.`,
     );
   if (pendingNodes.length > 0)
     reporter.warn(

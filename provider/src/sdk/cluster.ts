@@ -45,6 +45,16 @@ export interface QuorumDeviceArgs {
   address?: pulumi.Input<string | undefined>;
   /** "ffsplit" gives one vote to the larger half of the nodes. "lms" keeps even the last node running. Default "ffsplit". */
   algorithm?: pulumi.Input<"ffsplit" | "lms" | undefined>;
+  /**
+   * How long a node and the device may be out of touch, in milliseconds, before the node loses the device's vote. A
+   * change restarts corosync in maintenance mode. Default 10000.
+   */
+  timeout?: pulumi.Input<number | undefined>;
+  /**
+   * How long the nodes wait for the device's vote after they have lost a node, in milliseconds. It must be at least
+   * twice `timeout`. The default of `watchdog.timeout` follows it, and so does the time of a takeover. Default 30000.
+   */
+  sync_timeout?: pulumi.Input<number | undefined>;
   /** Identifies the machine, as for a node. Default: none. */
   machineId?: pulumi.Input<string | undefined>;
 }
@@ -55,7 +65,8 @@ export interface WatchdogArgs {
   device?: pulumi.Input<string | undefined>;
   /**
    * How long a node may be unhealthy before it is reset, in whole seconds. The other nodes take over after twice this
-   * time. It must be longer than corosync's token timeout. Default "15s", and "35s" with a quorum device.
+   * time. It must be longer than corosync's token timeout. Default "15s". With a quorum device it is a sixth longer
+   * than that device's `sync_timeout`, and at least 2 s longer: "35s" unless that is set.
    */
   timeout?: pulumi.Input<string | undefined>;
   /**

@@ -170,8 +170,10 @@ export function wasStoppedByTimeout(
   return TIMEOUT_EXIT_CODES[sudoMode].includes(code) && elapsedMs >= effectiveSeconds * 1000 - 100;
 }
 
-/** Formats a command for messages, truncated to 300 characters. */
+/** Formats a command for messages, truncated to 300 characters. The text of a script is left out. */
 export function formatArgvForMessage(argv: readonly string[]): string {
-  const text = quoteArgv(argv);
+  const text = quoteArgv(
+    argv.map((word, index) => (argv[index - 1] === "-c" && word.includes("\n") ? "SCRIPT" : word)),
+  );
   return text.length > 300 ? `${text.slice(0, 300)}...` : text;
 }

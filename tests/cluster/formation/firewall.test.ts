@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
 import { closeRule, inspectFirewall, openRule, shareRule } from "../../../provider/src/cluster/machines/firewall";
 import { isListed, rulesFor } from "../../../provider/src/model/firewall";
+import { findMissingRules } from "../../../provider/src/operations/replicationPort";
 import type { Host } from "../../../provider/src/ssh";
 import { freshMachines, onEveryNode, oneSuite, succeeded } from "../harness";
 import { installFirewall } from "./firewallPackages";
@@ -64,6 +65,15 @@ test(`a Cluster on machines with firewalld and ufw (${suite})`, async (t) => {
     });
   });
 
+  // A container cannot run DRBD, and a virtual machine has no packet filter.
+  await t.test("a ReplicatedDisk gets its port, which the Cluster keeps until its destroy", async () => {
+    const host = hostOf(lab, "node-02");
+    const missing = () => findMissingRules(host, { name: "data", disk: "/dev/vdb", port: 7788 }, "192.0.2.11");
+    for (const rule of await missing()) await openRule(host, rule, rule.clusterName);
+    assert.match((await rulesOf(lab)).node!, /7788\/tcp/);
+    assert.deepEqual(await missing(), []);
+  });
+
   await t.test("a new port replaces the old one, and the port of a removed device is closed", async () => {
     project.writeProgram(
       clusterProgram(hostsOf(1, 2), "openFirewall: true, transport: { links: [{ mcastport: 6000 }] }"),
@@ -74,7 +84,7 @@ test(`a Cluster on machines with firewalld and ufw (${suite})`, async (t) => {
       runtime: "2224/tcp 6000/udp 8080/tcp",
       permanent: "2224/tcp 6000/udp",
       otherZone: "",
-      node: "22/tcp 2224/tcp 6000/udp",
+      node: "22/tcp 2224/tcp 6000/udp 7788/tcp",
       device: "22/tcp",
     });
   });

@@ -63,6 +63,7 @@ async function runExample(t: TestContext, lab: Lab): Promise<void> {
   };
   const { output } = succeeded(await project.up([], { ...long, onOutput }));
   assert.deepEqual([...awaited.keys()], []);
+  assert.doesNotMatch(output, /^Diagnostics:[^]*still waiting/m);
   assert.match(output, /no resource will start yet/);
   assert.match(await banner(lab), /^220 node-0\d/);
   await assertNodes(lab, namesOf(1, 2));

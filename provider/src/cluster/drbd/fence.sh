@@ -1,7 +1,8 @@
 #!/bin/sh
-# fence.sh fence|unfence NODE PEER: DRBD's handler that keeps Pacemaker from promoting a replica that is out of date.
-#   fence    DRBD has lost its peer, and holds back all writes until this has banned every other node from the promotion.
-#   unfence  removes that ban if both replicas are up to date.
+# fence.sh ACTION NODE PEER: DRBD's handler that keeps Pacemaker from promoting a replica that is out of date.
+#   fence        DRBD has lost its peer, and holds back all writes until this has banned every other node from the promotion.
+#   unfence      removes that ban if both replicas are up to date.
+#   disk-failed  DRBD has detached this node's disk.
 # See docs/decisions/0019-a-fence-handler-for-drbd.md.
 set -u
 export PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" LC_ALL=C
@@ -54,24 +55,59 @@ lift_ban() {
   fi
 }
 
+# Fails if the ban is no longer needed, or is for a promotion, which does not wait.
+wait_and_ban() {
+  # The peer is checked again after the ban, because the network may have split in between.
+  until peer_is_accounted_for && place_ban && peer_is_accounted_for; do
+    if ! has_state 'ro:Primary/Unknown'; then
+      lift_ban
+      return 1
+    fi
+    sleep 2
+  done
+  logger -t "$id" "Only $node can be promoted until the replica on $peer is up to date again."
+  lift_ban
+  return 0
+}
+
+is_frozen() {
+  has_state 'ro:Primary/Unknown ds:UpToDate/DUnknown . s'
+}
+
+in_background() {
+  setsid /bin/sh "$0" "$1" "$node" "$peer" </dev/null >/dev/null 2>&1 9>&- &
+}
+
 exec 9>"/run/$id.lock"
-if [ "$action" = unfence ]; then
+case $action in
+fence)
+  flock 9
+  has_state 'ds:UpToDate/' || exit $not_up_to_date
+  in_background resume
+  wait_and_ban || exit $failed
+  exit $peer_is_outdated
+  ;;
+# drbdadm gives a handler up after 600 s, and DRBD would then hold back the writes for ever. This takes its place.
+resume)
+  flock 9
+  # DRBD needs a moment to act on the exit code of a handler that has ended in time.
+  if is_frozen; then sleep 2; fi
+  if is_frozen && wait_and_ban && is_frozen; then drbdadm resume-io "$DRBD_RESOURCE"; fi
+  ;;
+unfence)
   # A fence handler that holds the lock lifts its own ban if the peer has returned.
   if flock --nonblock 9; then lift_ban; fi
-  exit 0
-fi
-
-flock 9
-has_state 'ds:UpToDate/' || exit $not_up_to_date
-# The peer is checked again after the ban, because the network may have split in between.
-until peer_is_accounted_for && place_ban && peer_is_accounted_for; do
-  # Only the writes of a promoted replica wait. A promotion fails, and a peer that has returned needs no ban.
-  if ! has_state 'ro:Primary/Unknown'; then
-    lift_ban
-    exit $failed
-  fi
-  sleep 2
-done
-logger -t "$id" "Only $node can be promoted until the replica on $peer is up to date again."
-lift_ban
-exit $peer_is_outdated
+  ;;
+disk-failed)
+  in_background leave
+  ;;
+# The peer records that it has the only current replica when it loses the connection, and not when this disk fails.
+# Without that record it would wait for this replica after its next boot. An active node first has to hand over.
+leave)
+  while has_state 'cs:Connected .*ds:\(Failed\|Diskless\)/'; do
+    if has_state 'ro:Secondary/Primary ds:Diskless/UpToDate'; then drbdadm disconnect --force "$DRBD_RESOURCE"; fi
+    sleep 2
+  done
+  ;;
+esac
+exit 0

@@ -7,6 +7,8 @@ action=$1 name=$2 minor=$3 disk=$4
 shift 4
 config=/etc/drbd.d/pulumi-pacemaker-$name.res
 handler=/etc/drbd.d/pulumi-pacemaker-$name.sh
+# In this file, DRBD's tools note the size at whose end the metadata is.
+last_size=/var/lib/drbd/drbd-minor-$minor.lkbd
 
 fail() {
   echo "$1" >&2
@@ -29,14 +31,33 @@ secret() {
   } | sha256sum | cut -c1-48
 }
 
-# Prints what the disk contains. A disk that cannot be read ends the script, so that it never counts as blank.
+# superblock BYTES: prints the start of DRBD's superblock, which is the last whole block of 4 KiB of a disk of that size.
+superblock() {
+  block=$(dd if="$disk" bs=4096 skip=$(($1 / 4096 - 1)) count=1 iflag=direct status=none | od -An -v -tx1 | tr -d ' \n')
+  [ ${#block} -eq 8192 ] && printf '%.128s' "$block"
+}
+
+has_magic_number() {
+  case $1 in *8374026[bc]) ;; *) return 1 ;; esac
+}
+
+# contents [FORMER_BYTES]: prints what the disk contains. It fails if the disk cannot be read, which is not blank.
 contents() {
-  bytes=$(blockdev --getsize64 "$disk")
-  signatures=$(wipefs --no-act --noheadings --output TYPE "$disk")
-  # DRBD's superblock is the last whole block of 4 KiB.
-  superblock=$(dd if="$disk" bs=4096 skip=$((bytes / 4096 - 1)) count=1 iflag=direct status=none | od -An -v -tx1 | tr -d ' \n')
-  [ ${#superblock} -eq 8192 ] || fail "The end of $disk cannot be read."
-  printf 'bytes %s\nsuperblock %.128s\n' "$bytes" "$superblock"
+  bytes=$(blockdev --getsize64 "$disk") || return
+  signatures=$(wipefs --no-act --noheadings --output TYPE "$disk") || return
+  start=$(dd if="$disk" bs=1M count=1 iflag=direct status=none | cksum)
+  [ "${start#* }" = 1048576 ] || return
+  end=$(superblock "$bytes") || return
+  echo "bytes $bytes"
+  if [ "$start" != "$(head -c 1048576 /dev/zero | cksum)" ]; then
+    echo "data yes"
+    for former in $(sed -n '1s/[^0-9].*//p' "$last_size" 2>/dev/null) "$@"; do
+      if has_magic_number "$end" || [ "$former" -ge "$bytes" ]; then continue; fi
+      end=$(superblock "$former") || return
+      if has_magic_number "$end"; then echo "former-bytes $former"; fi
+    done
+  fi
+  if has_magic_number "$end"; then echo "superblock $end"; fi
   for signature in $signatures; do echo "signature $signature"; done
   for holder in "/sys/class/block/$(basename "$(readlink -f "$disk")")"/holders/*; do
     if [ -e "$holder" ]; then echo "holder ${holder##*/}"; fi
@@ -44,7 +65,7 @@ contents() {
 }
 
 metadata() {
-  drbdmeta --force "$minor" v08 "$disk" internal "$@"
+  drbdmeta "$minor" v08 "$disk" internal "$@" </dev/null
 }
 
 # Writes a file from a line of base64 on stdin.
@@ -58,7 +79,7 @@ install_file() {
 }
 
 case $action in
-# Prints facts, which model/drbd/facts.ts parses.
+# inspect [FORMER_BYTES]: prints facts, which model/drbd/facts.ts parses.
 inspect)
   echo "host-name $(uname -n)"
   corosync-cfgtool -s 2>/dev/null | sed -n 's/^[[:space:]]*\(addr\|id\)[[:space:]]*= */address /p'
@@ -73,7 +94,9 @@ inspect)
       if [ "$other" = "$name" ] || drbdadm sh-minor "$other" 2>/dev/null | grep -qx "$minor"; then echo "rival $other"; fi
     done
   fi
-  if [ -b "$disk" ]; then contents; fi
+  if [ -b "$disk" ]; then
+    if found=$(contents "$@"); then echo "$found"; else echo "unreadable yes"; fi
+  fi
   ;;
 # Writes the configuration and the fence handler from stdin, unless drbdadm rejects them.
 configure)
@@ -92,25 +115,47 @@ configure)
   ;;
 # claim CONTENTS MARK: writes new metadata, if the disk still has the contents that the plan was made for.
 claim)
-  now=$(contents)
+  former=$(echo "$1" | sed -n 's/^former-bytes //p')
+  now=$(contents ${former:+"$former"}) || fail "$disk cannot be read."
   [ "$now" = "$1" ] || fail "$disk has changed since it was inspected, and was left as it is."
   trap '' HUP PIPE
   # An interrupted set-up has left the disk attached.
   if echo "$now" | grep -qx "holder drbd$minor"; then drbdsetup down "$name"; fi
-  metadata create-md
+  mkdir -p "${last_size%/*}"
+  rm -f "$last_size"
+  # Only our own metadata is overwritten by force. On any other disk, DRBD's check for data has the last word.
+  if echo "$now" | grep -q '^superblock '; then metadata --force create-md; else metadata create-md; fi
   metadata write-dev-uuid "$2"
   ;;
 mark)
   metadata write-dev-uuid "$1"
+  ;;
+# grow FORMER_BYTES: moves the metadata to the end of a disk that has grown.
+grow)
+  mkdir -p "${last_size%/*}"
+  trap '' HUP PIPE
+  # A resize on the other node moves the metadata here too.
+  if has_magic_number "$(superblock "$(blockdev --getsize64 "$disk")")"; then exit 0; fi
+  if is_up && ! state | grep -q ds:Diskless; then
+    drbdadm resize "$name"
+  else
+    printf '%s\t%s\n' "$1" "$disk" >"$last_size"
+    metadata apply-al
+    # drbdmeta shifts the bitmap of changed blocks when that grows, so the next copy has to be a full one.
+    metadata --force set-gi ::::::::1
+  fi
   ;;
 # Applies the configuration to a resource that is up.
 adjust)
   if is_up; then drbdadm adjust "$name"; fi
   ;;
 # connect SECONDS: brings the resource up, and prints its state once it is connected or the time has passed.
-connect)
-  modprobe drbd
-  drbdadm adjust "$name"
+# wait SECONDS: the same for a resource that is up.
+connect | wait)
+  if [ "$action" = connect ]; then
+    modprobe drbd
+    drbdadm adjust "$name"
+  fi
   drbdsetup wait-connect "$minor" --wfc-timeout="$1" --degr-wfc-timeout="$1" --outdated-wfc-timeout="$1" >&2 || true
   state
   ;;

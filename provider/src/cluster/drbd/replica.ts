@@ -26,7 +26,12 @@ export async function runReplicaAction(
   return outputOf(host, `${action} ${name}`, result);
 }
 
-export async function inspectReplica(member: ClusterNode, spec: DiskSpec): Promise<ReplicaFacts> {
-  const output = await runReplicaAction(member, spec, ["inspect"]);
+/** @param formerBytes the size that the state has for the disk */
+export async function inspectReplica(
+  member: ClusterNode,
+  spec: DiskSpec,
+  formerBytes: number | undefined,
+): Promise<ReplicaFacts> {
+  const output = await runReplicaAction(member, spec, ["inspect", ...(formerBytes ? [String(formerBytes)] : [])]);
   return parseToolOutput(member, "the check of the disk", output, parseReplicaFacts);
 }

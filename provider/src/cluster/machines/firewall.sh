@@ -7,6 +7,8 @@ export LC_ALL=C
 # Each line is a rule that was added here, and the name of a cluster that uses it. The file is outside the folder
 # "cluster", which the action "destroy" of node.sh removes.
 record=/var/lib/pulumi-pacemaker/firewall
+# The name of the node's Cluster if that has openFirewall, or an empty line if it no longer has.
+opener=/var/lib/pulumi-pacemaker/cluster/open-firewall
 comment=pulumi-pacemaker
 # An exit code of firewall-cmd.
 invalid_zone=112
@@ -106,6 +108,14 @@ shift
 case $action in
 recorded)
   read_record
+  ;;
+set-opener)
+  mkdir -p "${opener%/*}"
+  echo "$1" >$opener
+  ;;
+# A Cluster of the first release has left only its rules, among which are those for corosync.
+opener)
+  if [ -f $opener ]; then cat $opener; else read_record | awk '$1 ~ /udp$/ { print $4 }'; fi
   ;;
 # inspect ADDRESS...: prints the active firewalls, and the routes to the addresses. model/firewall.ts parses that.
 inspect)

@@ -28,12 +28,22 @@ export async function inspectFirewall(host: Host, addresses: readonly string[]):
   return parseFirewallFacts(await run(host, "inspect the firewall", ["inspect", ...new Set(addresses)], true));
 }
 
-/** Returns the rules that were added for this cluster. It does not ask the firewalls. */
-export async function readRecordedRules(host: Host, clusterName: string): Promise<RecordedRule[]> {
+/** Returns the rules that were added for this cluster, or for any. It does not ask the firewalls. */
+export async function readRecordedRules(host: Host, clusterName?: string): Promise<RecordedRule[]> {
   const output = await run(host, "read the list of opened ports", ["recorded"], true);
   return linesOf(output)
     .map(parseRecordedRule)
-    .filter((rule) => rule.clusterName === clusterName);
+    .filter((rule) => clusterName === undefined || rule.clusterName === clusterName);
+}
+
+/** Notes on a node whether its Cluster has `openFirewall`, for the resources that need a port of their own. */
+export async function noteOpenFirewall(host: Host, clusterName: string, isSet: boolean): Promise<void> {
+  await run(host, "note openFirewall", ["set-opener", isSet ? clusterName : ""], false);
+}
+
+/** Returns the name of the node's Cluster if that has `openFirewall`. */
+export async function findOpeningCluster(host: Host): Promise<string | undefined> {
+  return linesOf(await run(host, "read whether ports are opened", ["opener"], true))[0];
 }
 
 /** Returns the UDP ports that a process has bound, such as "5405/udp". */

@@ -63,7 +63,7 @@ if [ -f "$key" ]; then
 fi
 if [ -f $state/pending ]; then echo "pending $(cat $state/pending)"; fi
 
-for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote; do
+for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote pulumi-pacemaker-rejoin; do
   if systemctl is-active --quiet $unit; then echo "active $unit"; fi
   for link in /etc/systemd/system/*.wants/"$unit.service" /etc/systemd/system/*.requires/"$unit.service"; do
     if [ -L "$link" ]; then echo "enabled $unit"; fi
@@ -71,6 +71,7 @@ for unit in corosync pacemaker corosync-qdevice sbd pacemaker_remote; do
 done
 sed -n 's/^[[:space:]]*SBD_/sbd SBD_/p' /etc/default/sbd /etc/sysconfig/sbd 2>/dev/null || true
 if [ -f /etc/systemd/system/sbd.service.d/pulumi-softdog.conf ]; then echo "softdog yes"; fi
+if [ -d /sys/module/softdog ]; then echo "softdog-loaded yes"; fi
 if systemctl is-active --quiet corosync-qdevice && corosync-quorumtool -s | grep -q ' A,V,.*(local)'; then
   echo "device-vote yes"
 fi

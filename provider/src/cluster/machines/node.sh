@@ -48,6 +48,11 @@ put() {
 start() {
   systemctl start "$@" && return
   for unit in "$@"; do journalctl --no-pager --output cat --lines 8 --unit "$unit" >&2; done
+  # corosync requires sbd, and its own log does not say why that has failed.
+  if systemctl is-enabled --quiet sbd 2>/dev/null && ! systemctl is-active --quiet sbd; then
+    echo "sbd does not run. Its log ends with:" >&2
+    journalctl --no-pager --output cat --lines 12 --unit sbd >&2
+  fi
   return 1
 }
 
@@ -214,6 +219,7 @@ destroy)
   if command -v pcs >/dev/null; then pcs cluster destroy >&2; fi
   systemctl disable corosync-qdevice 2>/dev/null || true
   rm -rf $state $conf.pulumi-old /etc/systemd/system/sbd.service.d/pulumi-softdog.conf
+  rm -f /etc/systemd/system/pulumi-pacemaker-rejoin.service /etc/systemd/system/sbd.service.wants/pulumi-pacemaker-rejoin.service
   rmdir /var/lib/pulumi-pacemaker 2>/dev/null || true
   ;;
 *)

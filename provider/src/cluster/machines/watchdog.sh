@@ -5,6 +5,8 @@ set -eu
 PATH=$PATH:/usr/sbin:/sbin
 export SYSTEMCTL_SKIP_SYSV=1
 drop_in=/etc/systemd/system/sbd.service.d/pulumi-softdog.conf
+state=/var/lib/pulumi-pacemaker/cluster
+rejoin=pulumi-pacemaker-rejoin.service
 preset=/run/systemd/system-preset/00-pulumi-pacemaker.preset
 settings=/etc/sysconfig/sbd
 if command -v apt-get >/dev/null; then settings=/etc/default/sbd; fi
@@ -15,6 +17,7 @@ case $action in
 # inspect DEVICE: prints facts about the watchdog. model/watchdog.ts parses them.
 inspect)
   if systemd-detect-virt --quiet --container; then echo "container yes"; fi
+  echo "kernel $(uname -r)"
   if modinfo softdog >/dev/null 2>&1; then echo "has-softdog yes"; fi
   [ -c "$1" ] || exit 0
   name=$(basename "$(readlink -f "$1")")
@@ -55,7 +58,38 @@ enable)
   systemctl enable sbd
   sync
   ;;
+# rejoin SECONDS FIND_PYTHON: installs rejoin.py from stdin. Its unit starts before corosync and sbd, and stops after them.
+rejoin)
+  mkdir -p $state
+  cat >$state/rejoin.py.new
+  mv $state/rejoin.py.new $state/rejoin.py
+  python=$(/bin/sh -c "$2")
+  unit="[Unit]
+Description=Wait until the other nodes have fenced this one, if it has crashed
+Wants=network-online.target
+After=network-online.target
+Before=corosync.service sbd.service
+PartOf=corosync.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=-$python -I $state/rejoin.py $state/started /etc/corosync/corosync.conf /var/lib/pacemaker/cib/cib.xml $1
+ExecStop=/bin/rm -f $state/started
+[Install]
+WantedBy=sbd.service"
+  if ! echo "$unit" | cmp -s - /etc/systemd/system/$rejoin || ! systemctl is-enabled --quiet $rejoin; then
+    echo "$unit" >/etc/systemd/system/$rejoin
+    systemctl enable $rejoin
+  fi
+  if systemctl is-active --quiet corosync && ! systemctl is-active --quiet $rejoin; then
+    rm -f $state/started
+    systemctl start $rejoin
+  fi
+  sync --file-system $state /etc/systemd/system
+  ;;
 disable)
+  if [ -f /etc/systemd/system/$rejoin ]; then systemctl disable --now $rejoin; fi
+  rm -f /etc/systemd/system/$rejoin $state/rejoin.py $state/started
   rm -f $drop_in $preset
   systemctl disable sbd
   sync

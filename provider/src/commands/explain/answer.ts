@@ -125,7 +125,7 @@ export function explainResources(
   requested: readonly string[] = [],
   smtp: readonly SmtpProbe[] = [],
   unmanaged: readonly UnmanagedService[] = [],
-  spoolRemarks: readonly Diagnostic[] = [],
+  nodeRemarks: readonly Diagnostic[] = [],
   standbys: readonly SmtpProbe[] = [],
 ): Explanation {
   const answers = resolveRequestedIds(inspection, requested).map((id) =>
@@ -145,7 +145,7 @@ export function explainResources(
     ...smtp.flatMap(collectSmtpRemarks),
     ...standbys.flatMap(diagnoseUnfitStandby),
     ...unmanaged.map(diagnoseUnmanagedService),
-    ...spoolRemarks,
+    ...nodeRemarks,
     ...(requested.length > 0
       ? []
       : [...idleNodeRemarks(inspection), ...orphanRemarks(inspection), ...leftoverBanRemarks(inspection, answers)]),

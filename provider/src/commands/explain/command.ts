@@ -3,6 +3,7 @@ import { probeSmtp, probeStandbys, findSmtpTargets } from "../../postfix/remote/
 import { readSpoolReplicas } from "../../postfix/remote/replicas";
 import { findUnmanagedServices, readServiceQueues } from "../../postfix/remote/unmanaged";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
+import { inspectMembership } from "../../diagnosis/membership";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -100,17 +101,19 @@ async function collectExplanation(
   const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, standbys, queues] = await Promise.all([
+  const [smtp, standbys, queues, membership] = await Promise.all([
     probeSmtp(session, inspection, targets),
     probeStandbys(session, inspection, targets),
     readServiceQueues(session, inspection, (id) => requested.has(id)),
+    inspectMembership(session, inspection.from),
   ]);
   const unmanaged = await findUnmanagedServices(session, inspection, queues);
-  const spoolRemarks = [
+  const nodeRemarks = [
+    ...membership,
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),
   ];
-  const explanation = explainResources(inspection, ids, smtp, unmanaged, spoolRemarks, standbys);
+  const explanation = explainResources(inspection, ids, smtp, unmanaged, nodeRemarks, standbys);
   if (ids.length > 0 && explanation.answers.length === 0)
     throw new UsageError(`${ids.join(", ")} does not contain any resources: there is nothing to explain`);
   return explanation;

@@ -51,7 +51,8 @@ export async function findWeaknesses(
     ...explanation.remarks
       .filter(
         ({ code, details }) =>
-          ["no-fencing-device", "cluster-maintenance", "unmanaged"].includes(code) || details?.[0] === "replica",
+          ["no-fencing-device", "cluster-maintenance", "unmanaged", "no-device-vote", "link-down"].includes(code) ||
+          details?.[0] === "replica",
       )
       .map((remark) => formatSummary(remark)),
   ];

@@ -12,6 +12,7 @@ import { buildStatusReport, type StatusReport } from "./status";
 import { formatStatusReport } from "./text";
 import { toQueueCounts } from "../../postfix/queues";
 import { locateSpool } from "../../postfix/spool/locate";
+import { inspectMembership } from "../../diagnosis/membership";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
@@ -127,8 +128,11 @@ export function createStatusReader(
     }
     const [first] = queues.byService.values();
     const spool = first && locateSpool(inspection.cib, first);
-    const replicasBySpool = await readSpoolReplicas(session, inspection, queues.byService);
-    const replicas = spool && replicasBySpool.get(spool.id);
+    const [replicasBySpool, membership] = await Promise.all([
+      readSpoolReplicas(session, inspection, queues.byService),
+      inspectMembership(session, inspection.from),
+    ]);
+    const replicas = spool && replicasBySpool.get(spool.id)?.replicas;
     return buildStatusReport(
       inspection,
       {
@@ -140,7 +144,7 @@ export function createStatusReader(
         standbys: await probes.standbys,
       },
       queues.unmanaged,
-      [...diagnoseReplicas(replicasBySpool), ...diagnoseSpools(inspection.cib, queues.byService)],
+      [...membership, ...diagnoseReplicas(replicasBySpool), ...diagnoseSpools(inspection.cib, queues.byService)],
     );
   };
 }

@@ -70,11 +70,11 @@ export function buildStatusReport(
     ...extras
   }: Partial<Pick<StatusReport, "queues" | "spool" | "replicas" | "drift" | "smtp" | "standbys">> = {},
   unmanaged: readonly UnmanagedService[] = [],
-  spoolRemarks: readonly Diagnostic[] = [],
+  nodeRemarks: readonly Diagnostic[] = [],
 ): StatusReport & { toJSON(): object } {
   const { evidence, status, from } = inspection;
   const { simulated, now } = evidence;
-  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, spoolRemarks, standbys);
+  const { answers, remarks, healthChecks } = explainResources(inspection, [], smtp, unmanaged, nodeRemarks, standbys);
   const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {

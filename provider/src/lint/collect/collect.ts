@@ -8,7 +8,7 @@ import {
   type PostfixSnapshot,
 } from "../evidence";
 import type { ClusterStatus } from "../../model/status";
-import { parseQuorumFlags } from "../../model/votes";
+import { findNodesWithoutDeviceVote, parseQuorumFlags } from "../../model/votes";
 import { pythonCommand } from "../../common/python";
 import {
   asPacemakerError,
@@ -47,9 +47,9 @@ export async function collectLintEvidence(
   session: ClusterSession,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
   const { member, status, fullXml: whole } = await observe(session);
-  const quorumFlags = await readQuorumFlags(member);
+  const quorum = await readQuorum(member);
   const clusterEvidence = parseToolOutput(member, "cibadmin", whole, (text) =>
-    createLintEvidence(text, status, quorumFlags ? { quorumFlags } : {}),
+    createLintEvidence(text, status, quorum),
   );
   const targets = findInspectionTargets(clusterEvidence);
   const nodes = new Map<string, NodeSnapshot>();
@@ -81,10 +81,13 @@ function withoutChangedResources(before: ClusterStatus, after: ClusterStatus): C
   return { ...before, resources: new Map(resources) };
 }
 
-/** Returns the quorum flags that corosync-quorumtool prints, or undefined if the login user may not run it. */
-async function readQuorumFlags({ host }: ClusterNode): Promise<string[] | undefined> {
+/** Returns what corosync-quorumtool prints, which is nothing if the login user may not run it. */
+async function readQuorum({
+  host,
+}: ClusterNode): Promise<Pick<LintEvidence, "quorumFlags" | "nodesWithoutDeviceVote">> {
   const { stdout } = await host.exec(["/usr/sbin/corosync-quorumtool", "-s"], { rights: "cluster", reads: true });
-  return parseQuorumFlags(stdout);
+  const quorumFlags = parseQuorumFlags(stdout);
+  return quorumFlags ? { quorumFlags, nodesWithoutDeviceVote: findNodesWithoutDeviceVote(stdout) } : {};
 }
 
 /** Inspects only one Postfix instance on a node. Returns undefined if its configuration cannot be read. */

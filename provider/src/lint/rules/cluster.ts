@@ -4,6 +4,7 @@ import { parseDuration } from "../../model/duration";
 import { describeMetaSource, resolveMeta, commandToRemoveMeta } from "../../model/inherited";
 import { isFalse, isTrue } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
+import { missingVoteRemedy } from "../../model/votes";
 import { votingNodeNames, type LintEvidence, type LintProblem, type LintRule } from "../evidence";
 
 export const clusterRules = {
@@ -71,7 +72,7 @@ export const clusterRules = {
   "two-node-quorum": (evidence) => {
     const { quorumFlags: flags } = evidence;
     const flagsThatKeepQuorum = ["2Node", "Qdevice", "AutoTieBreaker"];
-    if (!flags || votingNodeNames(evidence).length !== 2) return [];
+    if (!flags || votingNodeNames(evidence).length !== 2 || evidence.nodesWithoutDeviceVote?.length) return [];
     return flags.some((flag) => flagsThatKeepQuorum.includes(flag))
       ? []
       : [
@@ -84,6 +85,17 @@ export const clusterRules = {
           },
         ];
   },
+
+  "no-device-vote": ({ nodesWithoutDeviceVote: nodes = [] }) =>
+    nodes.length > 0
+      ? [
+          {
+            object: "cluster",
+            why: `The quorum device gives no vote to ${nodes.join(", ")}: the next failure of a node may cost the others their quorum.`,
+            otherwise: `${missingVoteRemedy}.`,
+          },
+        ]
+      : [],
 
   "no-wait-for-all": ({ quorumFlags: flags }) =>
     flags?.includes("2Node") && !flags.includes("WaitForAll")

@@ -145,16 +145,24 @@ export class CorosyncConf {
     });
   }
 
-  /** @param values by path. Undefined removes an option. */
+  /** @param values by path. Undefined removes an option. Those of a device are left out if there is none. */
   withOptions(values: ReadonlyMap<string, string | undefined>): CorosyncConf {
     return this.edited((root) => {
       for (const option of allOptions.filter(({ path }) => values.has(path))) {
         const value = values.get(option.path);
         const sections = sectionsOf(root, option);
-        if (sections.length === 0 && value !== undefined) sections.push(addSectionFor(root, option));
+        if (sections.length === 0 && value !== undefined && option.section !== "device")
+          sections.push(addSectionFor(root, option));
         for (const section of sections) setValue(section, option.key, value);
       }
     });
+  }
+
+  /** Returns the file in which two nodes have quorum only together. */
+  withoutTwoNode(): CorosyncConf {
+    return this.isTwoNode
+      ? this.edited((root) => setValue(ensureSection(root, "quorum"), "two_node", undefined))
+      : this;
   }
 
   /**
@@ -191,6 +199,7 @@ export function linkPort(options: ReadonlyMap<string, string>, link: number): nu
 const nameOf = (node: Section): string => valueIn([node], "name") ?? valueIn([node], "ring0_addr") ?? "";
 
 function sectionsOf(root: Section, { section, link }: Option): Section[] {
+  if (section === "device") return sectionsAt(root, "quorum", "device");
   if (section !== "interface") return sectionsAt(root, section);
   return sectionsAt(root, "totem", "interface").filter(
     (candidate) => Number(valueIn([candidate], "linknumber") ?? 0) === link,

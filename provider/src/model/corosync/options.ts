@@ -2,10 +2,20 @@
 
 export type OptionValues = Record<string, string | number | boolean>;
 
+/** In milliseconds. */
+export interface DeviceTimeouts {
+  timeout?: number | undefined;
+  sync_timeout?: number | undefined;
+}
+
+/** corosync-qdevice's own defaults. */
+export const defaultDeviceTimeouts = { timeout: 10_000, sync_timeout: 30_000 } as const;
+
 /** The inputs of a Cluster that hold options. */
 export interface OptionInputs {
   totem?: OptionValues | undefined;
   quorum?: OptionValues | undefined;
+  quorumDevice?: DeviceTimeouts | undefined;
   transport?:
     | {
         options?: OptionValues | undefined;
@@ -26,7 +36,7 @@ export interface OptionRule {
 }
 
 interface OptionGroup {
-  readonly section: "totem" | "quorum" | "interface";
+  readonly section: "totem" | "quorum" | "device" | "interface";
   /** What corosync.conf has in front of the name that pcs uses. */
   readonly prefix: string;
   readonly rules: Readonly<Record<string, OptionRule>>;
@@ -65,6 +75,7 @@ export const optionGroups = {
       wait_for_all: fixed(["1", "0"]),
     },
   },
+  quorumDevice: { section: "device", prefix: "", rules: { timeout: fixed("number"), sync_timeout: fixed("number") } },
   options: {
     section: "totem",
     prefix: "",
@@ -103,6 +114,10 @@ export const optionGroups = {
 
 export type OptionGroupName = keyof typeof optionGroups;
 
+/** Whether the group is an input of its own, and not a part of `transport`. */
+const isTopLevel = (group: OptionGroupName): group is "totem" | "quorum" | "quorumDevice" =>
+  ["totem", "quorum", "quorumDevice"].includes(group);
+
 /** One option of one cluster. An option of a link exists once for each link. */
 export interface Option extends OptionRule {
   /** Its path in the inputs, such as "totem.token" or "transport.links[0].mcastport". */
@@ -119,7 +134,7 @@ export const maxLinks = 8;
 
 export const allOptions: readonly Option[] = (Object.entries(optionGroups) as [OptionGroupName, OptionGroup][]).flatMap(
   ([group, { section, prefix, rules }]) => {
-    const input = ["totem", "quorum"].includes(group) ? group : `transport.${group}`;
+    const input = isTopLevel(group) ? group : `transport.${group}`;
     const links = group === "links" ? [...Array(maxLinks).keys()] : [undefined];
     return links.flatMap((link) =>
       Object.entries(rules).map(([name, rule]) => ({
@@ -144,8 +159,8 @@ export function spellValue({ values }: OptionRule, value: OptionValues[string]):
 /** Returns the declared options, by path. */
 export function declaredOptions(inputs: OptionInputs): Map<string, string> {
   const valuesOf = ({ group, link }: Option): OptionValues | undefined =>
-    group === "totem" || group === "quorum"
-      ? inputs[group]
+    isTopLevel(group)
+      ? (inputs[group] as OptionValues | undefined)
       : group === "links"
         ? inputs.transport?.links?.[link!]
         : inputs.transport?.[group];
@@ -173,11 +188,16 @@ export function selectOptions<Value>(
   return new Map([...values].filter(([path]) => path.startsWith("quorum.") === (which === "quorum")));
 }
 
+/** Returns the options of the quorum device, which exist only together with it. */
+export function deviceOptions<Value>(values: ReadonlyMap<string, Value>): Map<string, Value> {
+  return new Map([...values].filter(([path]) => path.startsWith("quorumDevice.")));
+}
+
 /** The reverse of `declaredOptions`. Whole numbers become numbers. */
 export function toOptionInputs(values: ReadonlyMap<string, string>): OptionInputs {
   const inputs: OptionInputs = {};
   const valuesOf = ({ group, link }: Option): OptionValues => {
-    if (group === "totem" || group === "quorum") return (inputs[group] ??= {});
+    if (isTopLevel(group)) return (inputs[group] ??= {}) as OptionValues;
     const transport = (inputs.transport ??= {});
     if (group !== "links") return (transport[group] ??= {});
     const links = (transport.links ??= []);

@@ -23,6 +23,13 @@ export interface Replica {
   readonly bytes: number;
 }
 
+/** What the last successful change has stored. */
+export interface DiskRecord {
+  readonly disk: string;
+  readonly port: number;
+  readonly replicas: readonly Replica[];
+}
+
 /** Returns the configuration for one node. The node puts the shared secret in the place of `@SECRET@`. */
 export function renderDrbdConfig({ name, disk, port }: DiskSpec, own: Replica, peer: Replica): string {
   const handler = (action: string): string =>
@@ -40,15 +47,19 @@ resource "${name}" {
     protocol C;
     cram-hmac-alg sha256;
     shared-secret "@SECRET@";
+    after-sb-0pri disconnect;
+    after-sb-1pri disconnect;
+    after-sb-2pri disconnect;
   }
   disk {
     fencing resource-and-stonith;
-    on-io-error detach;
+    on-io-error call-local-io-error;
     c-fill-target 1M;
     c-min-rate 4M;
   }
   handlers {
     fence-peer ${handler("fence")};
+    local-io-error ${handler("disk-failed")};
     unfence-peer ${handler("unfence")};
     after-resync-target ${handler("unfence")};
   }

@@ -1,7 +1,17 @@
 /** What a node reports about its replica of a ReplicatedDisk, and what its disk therefore holds. */
 import { createHash } from "node:crypto";
 import { isIP } from "node:net";
+import { toGeneration, type Generation } from "./generation";
 import { parseReplicaState, type ReplicaState } from "./state";
+
+/** What the superblock of DRBD 8 says. */
+export interface Metadata {
+  /** The device UUID. */
+  readonly mark: string;
+  readonly generation: Generation;
+  /** The size of the replicated device, which leaves out the metadata. */
+  readonly deviceBytes: number;
+}
 
 export interface DiskFacts {
   readonly bytes: number;
@@ -9,8 +19,11 @@ export interface DiskFacts {
   readonly signatures: readonly string[];
   /** The devices that the kernel has built on the disk, such as "dm-0". */
   readonly holders: readonly string[];
-  /** The device UUID, if the disk ends with the metadata of DRBD 8. */
-  readonly mark: string | undefined;
+  /** Whether its first MiB has anything but zeros. */
+  readonly hasData: boolean;
+  readonly metadata: Metadata | undefined;
+  /** Set if the disk has grown: the metadata is then at the end of this former size. */
+  readonly formerBytes: number | undefined;
   /** The same facts as the node has printed them. It refuses to write metadata if they have changed. */
   readonly text: string;
 }
@@ -27,7 +40,8 @@ export interface ReplicaFacts {
   readonly handler: string | undefined;
   /** The DRBD resources of others that have the same name or minor number. */
   readonly rivals: readonly string[];
-  /** Undefined if the path is no block device. */
+  readonly isUnreadable: boolean;
+  /** Undefined if the path is no block device, or cannot be read. */
   readonly disk: DiskFacts | undefined;
 }
 
@@ -53,6 +67,7 @@ export function parseReplicaFacts(output: string): ReplicaFacts {
     config: decoded("config"),
     handler: decoded("handler"),
     rivals: all("rival"),
+    isUnreadable: all("unreadable").length > 0,
     disk:
       bytes === undefined
         ? undefined
@@ -60,16 +75,24 @@ export function parseReplicaFacts(output: string): ReplicaFacts {
             bytes: Number(bytes),
             signatures: [...new Set(all("signature"))],
             holders: all("holder"),
-            mark: parseDeviceUuid(all("superblock")[0] ?? ""),
+            hasData: all("data").length > 0,
+            metadata: parseSuperblock(all("superblock")[0] ?? ""),
+            formerBytes: all("former-bytes").map(Number)[0],
             text: output.slice(output.search(/^bytes /m)).trimEnd(),
           },
   };
 }
 
-/** Reads the device UUID from the start of DRBD's superblock, which is given in hexadecimal digits. */
-function parseDeviceUuid(digits: string): string | undefined {
+/** Reads the start of DRBD's superblock, which is given in hexadecimal digits. */
+function parseSuperblock(digits: string): Metadata | undefined {
   const field = (offset: number, length: number): string => digits.slice(2 * offset, 2 * (offset + length));
-  return magicNumbers.includes(field(60, 4)) ? field(40, 8) : undefined;
+  if (!magicNumbers.includes(field(60, 4))) return undefined;
+  const identifiers = [8, 16, 24, 32].map((offset) => field(offset, 8));
+  return {
+    mark: field(40, 8),
+    generation: toGeneration(identifiers, parseInt(field(56, 4), 16)),
+    deviceBytes: 512 * parseInt(field(0, 8), 16),
+  };
 }
 
 /**
@@ -84,9 +107,9 @@ export function diskMark(name: string, content: "unfinished" | "replica"): strin
   return createHash("sha256").update(`pulumi-pacemaker ${content} ${name}`).digest("hex").slice(0, 16);
 }
 
-export function contentOf(name: string, { signatures, mark }: DiskFacts): DiskContent {
-  if (mark === undefined) return signatures.length === 0 ? "blank" : "foreign";
+export function contentOf(name: string, { signatures, hasData, metadata }: DiskFacts): DiskContent {
+  if (!metadata) return signatures.length === 0 && !hasData ? "blank" : "foreign";
   // The metadata is at the end of the disk, where it outlasts whatever somebody has since made at its start.
   if (signatures.some((type) => type !== "drbd" && type !== "ext4")) return "foreign";
-  return (["unfinished", "replica"] as const).find((content) => diskMark(name, content) === mark) ?? "foreign";
+  return (["unfinished", "replica"] as const).find((content) => diskMark(name, content) === metadata.mark) ?? "foreign";
 }

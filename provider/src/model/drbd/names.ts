@@ -8,3 +8,9 @@ export const defaultReplicationPort = 7788;
 export const replicatedDevice = (port: number): string => `/dev/drbd${port}`;
 
 export const isDrbdDevice = (device: unknown): boolean => typeof device === "string" && device.startsWith("/dev/drbd");
+
+/** The id of the constraint that cluster/drbd/fence.sh places. */
+export const fenceConstraintId = (name: string): string => `drbd-fence-by-handler-${name}`;
+
+/** The path of the resource's configuration on a node. */
+export const drbdConfigPath = (name: string): string => `/etc/drbd.d/pulumi-pacemaker-${name}.res`;

@@ -20,3 +20,7 @@ export function parseReplicaState(text: string): ReplicaState | undefined {
   if (!connection || !role || !disk || !peerDisk) return undefined;
   return { connection, role, disk, peerDisk, outOfSyncKiB: Number(/ oos:(\d+)/.exec(text)?.[1] ?? 0) };
 }
+
+/** Whether the two nodes talk to each other, which includes every stage of a copy or a verification. */
+export const isConnected = ({ connection }: ReplicaState): boolean =>
+  /^(Connected|Ahead|Behind)$|Sync|BitMap|Verify/.test(connection);

@@ -101,7 +101,10 @@ async function closeOn(request: ClusterRequest, host: Host, used: readonly Port[
     session.reporter.warn(clusterName, `${host.address} keeps ${describeRules(rules)} open, because ${reason}`);
   const recorded = await readRecordedRules(host, clusterName);
 
-  const needed = recorded.filter(({ port }) => used.includes(port));
+  // Any further TCP port of a node is that of a ReplicatedDisk, whose delete closes it.
+  const needed = recorded.filter(
+    ({ port }) => used.includes(port) || (isNode && port.endsWith("/tcp") && port !== devicePort),
+  );
   if (needed.length > 0 && formerSpec?.openFirewall && !spec.openFirewall)
     keep(
       needed,

@@ -6,7 +6,7 @@ import type { Step } from "../../plan/formation/steps";
 import { closeUnusedPorts } from "./closePorts";
 import { authenticatePcs, reloadConf, runningMachines, type LiveCluster } from "./daemons";
 import { releaseFormerDevice } from "./deviceClaim";
-import { openPorts } from "./firewall";
+import { openPorts, shareFirewallChoice } from "./firewall";
 import { forgetNode } from "./forget";
 import { formCluster, randomCredentials, randomPassword } from "./form";
 import { resolveInstalls, runInstalls } from "./installs";
@@ -25,7 +25,7 @@ import {
   type ClusterRequest,
   type Survey,
 } from "./survey";
-import { changeWatchdog, runningWatchdog } from "./watchdog";
+import { changeWatchdog, ensureRejoinWait, runningWatchdog } from "./watchdog";
 
 /** Thrown once a machine may have changed. The record lists the former and the new nodes, with their keys. */
 export class UnfinishedClusterError extends Error {
@@ -62,6 +62,8 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
       ? await changeCluster(toLiveCluster(survey, survey.conf), preparation, isCreated())
       : await createCluster(survey, preparation);
     await setBootBehavior(cluster);
+    await ensureRejoinWait(cluster);
+    await shareFirewallChoice(survey, cluster.members.values());
     await closeUnusedPorts(survey, cluster.conf, preparation.nodes);
     const record = await recordCluster(cluster, preparation);
     return { ...record, isCreated: isCreated(), credentials };

@@ -1,5 +1,5 @@
 /** Opens the ports of a Cluster that has `openFirewall`. closePorts.ts closes them. */
-import { inspectFirewall, openRule, shareRule } from "../../cluster/machines/firewall";
+import { inspectFirewall, noteOpenFirewall, openRule, shareRule } from "../../cluster/machines/firewall";
 import { checkPorts, pcsdPort, type ClosedPort, type PortCheck } from "../../cluster/machines/ports";
 import { allFinished, type Machine } from "../../cluster/machines/scripts";
 import { linkPort, qnetdPort } from "../../model/corosync/conf";
@@ -152,6 +152,14 @@ export async function openPorts({ spec }: Survey, { openings, check }: FirewallP
     }),
   );
   if (closedPorts(openings).length > 0) await checkPorts(check);
+}
+
+/** Lets a ReplicatedDisk on these nodes follow `openFirewall`. */
+export async function shareFirewallChoice({ spec, formerSpec }: Survey, machines: Iterable<Machine>): Promise<void> {
+  if (!spec.openFirewall && !formerSpec?.openFirewall) return;
+  await allFinished(
+    [...machines].map(({ host }) => noteOpenFirewall(host, spec.clusterName, spec.openFirewall === true)),
+  );
 }
 
 /** Returns the ends of sentences that start with "this change will". */

@@ -44,7 +44,7 @@ export async function formCluster(
     runAction(first, ["render", spec.clusterName, ...nodeArguments]),
     runAction(first, ["empty-cib"]),
   ]);
-  const conf = new CorosyncConf(text).withOptions(declaredOptions(spec)).withDevice(declaredDevice(spec));
+  const conf = new CorosyncConf(text).withDevice(declaredDevice(spec)).withOptions(declaredOptions(spec));
   await runAction(first, ["check", "new"], [conf.text]);
 
   // These hosts were in an interrupted formation, and are no longer declared.

@@ -45,7 +45,9 @@ export async function joinNode(
       ["configure", "join", owner === undefined ? "" : toBase64(owner)],
       [credentials.corosyncKey, credentials.pacemakerKey, "", toBase64(conf.text)],
     );
-    if (cluster.watchdog) await configureSbd(machine, cluster.watchdog);
+    // The other nodes of an adopted cluster may load softdog in a way that the new one lacks.
+    const softdog = survey.spec.watchdog?.softdog === true;
+    if (cluster.watchdog) await configureSbd(machine, { ...cluster.watchdog, ...(softdog && { softdog }) });
     if (conf.device) await copyDeviceCertificate(cluster, reference, [machine]);
     await transact(session, `add ${node.name}`, ({ cib }) => banUntilSetUp(cib, node.name));
     const previous = cluster.conf;

@@ -5,6 +5,7 @@ import { PacemakerError } from "../../common/errors";
 import { CorosyncConf } from "../../model/corosync/conf";
 import { declaredOptions } from "../../model/corosync/options";
 import { checkClocks, checkNodes, checkOwnEntry, checkStartable, checkVersions } from "../../plan/formation/checks";
+import { checkDeviceTimeouts } from "../../plan/formation/deviceTimeouts";
 import type { PlannedNode } from "../../plan/formation/spec";
 import { planSteps, restartsCorosync, type Step } from "../../plan/formation/steps";
 import { checkWatchdogTimeout, checkWatchdogVotes, declaredWatchdog } from "../../plan/formation/watchdog";
@@ -59,8 +60,9 @@ export async function prepareChange(survey: Survey): Promise<Preparation> {
 function planNew({ spec }: Survey, nodes: readonly PlannedNode[]): CorosyncConf {
   const sketch = nodes
     .reduce((conf, { name, addresses }) => conf.withNode(name, addresses), new CorosyncConf(""))
-    .withOptions(declaredOptions(spec))
-    .withDevice(declaredDevice(spec));
+    .withDevice(declaredDevice(spec))
+    .withOptions(declaredOptions(spec));
+  checkDeviceTimeouts(spec.clusterName, sketch);
   const watchdog = declaredWatchdog(spec);
   if (watchdog) {
     checkWatchdogVotes(spec.clusterName, sketch);

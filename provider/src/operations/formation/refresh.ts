@@ -8,6 +8,7 @@ import { recordNodes } from "./record";
 import { findDrift, findUndeclaredOptions, formatDrift } from "./drift";
 import { withFirewallDrift } from "./firewall";
 import { findLostCluster, memberMachines, sessionOn, surveyCluster, type ClusterRequest, type Survey } from "./survey";
+import { withRejoinDrift } from "./watchdog";
 
 export interface Refreshed {
   readonly record: ClusterRecord;
@@ -29,7 +30,11 @@ export async function refreshCluster(request: ClusterRequest): Promise<Refreshed
   if (failure) throw failure;
   if (!conf) return leftovers.size === 0 ? undefined : { record, drift: undefined, undeclaredOptions: undefined };
 
-  const drift = await withFirewallDrift(survey, record.nodes, findDrift(survey, conf, record.nodes));
+  const drift = await withFirewallDrift(
+    survey,
+    record.nodes,
+    withRejoinDrift(survey, findDrift(survey, conf, record.nodes)),
+  );
   const undeclared = findUndeclaredOptions(declaredOptions(spec), conf);
   const hasDrift = Object.keys(drift).length > 0;
   if (hasDrift)

@@ -1,7 +1,7 @@
 /** Turns fencing by watchdog on and off, in an order in which no node is reset and no lost node is wrongly taken for reset. */
 import type { Observation } from "../../cluster/cibReader";
 import { allFinished } from "../../cluster/machines/scripts";
-import { configureSbd, inspectWatchdog } from "../../cluster/machines/watchdog";
+import { configureSbd, inspectWatchdog, installRejoinWait } from "../../cluster/machines/watchdog";
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { isFencingDevice } from "../../model/cib";
 import { propertyNames } from "../../model/propertyNames";
@@ -114,6 +114,23 @@ export async function changeWatchdog(cluster: LiveCluster, { watchdog, restarts 
     },
     undo: () => restartWith(previous),
   });
+}
+
+/** Keeps a node that boots after a crash from being reset a second time. It restarts nothing. */
+export async function ensureRejoinWait({ survey, members }: LiveCluster): Promise<void> {
+  const watchdog = declaredWatchdog(survey.spec);
+  if (watchdog) await allFinished([...members.values()].map((machine) => installRejoinWait(machine, watchdog)));
+}
+
+/** Returns the drift with the nodes that lack that wait. An adoption does not count this as a difference. */
+export function withRejoinDrift(survey: Survey, drift: Record<string, string[]>): Record<string, string[]> {
+  const lacking = [...memberMachines(survey)]
+    .filter(([, { facts }]) => survey.spec.watchdog && !facts.enabledUnits.has("pulumi-pacemaker-rejoin"))
+    .map(([node]): [string, string[]] => [
+      node,
+      [...(drift[node] ?? []), "after a crash it would rejoin while it is being fenced, and be reset again"],
+    ]);
+  return { ...drift, ...Object.fromEntries(lacking) };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** What a Cluster declares, and what its state records. */
 import type { Connection } from "../../common/connection";
-import type { OptionInputs } from "../../model/corosync/options";
+import type { DeviceTimeouts, OptionInputs } from "../../model/corosync/options";
 import type { Versions } from "../../model/machine";
 
 export interface DeclaredNode {
@@ -10,7 +10,7 @@ export interface DeclaredNode {
   machineId?: string | undefined;
 }
 
-export interface DeclaredDevice {
+export interface DeclaredDevice extends DeviceTimeouts {
   connection: Connection;
   address?: string | undefined;
   algorithm: string;

@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf, CorosyncDevice } from "../../model/corosync/conf";
-import { allOptions, selectOptions, wantedOptions } from "../../model/corosync/options";
+import { allOptions, deviceOptions, selectOptions, wantedOptions } from "../../model/corosync/options";
 import { findStartRefusal, tracksExpectedVotes, waitsForAll } from "../../model/corosync/votequorum";
 import { fencingWaitSeconds, type Watchdog } from "../../model/watchdog";
 import { checkStartable } from "./checks";
+import { checkDeviceTimeouts } from "./deviceTimeouts";
 import type { PlannedNode } from "./spec";
 import { checkWatchdogTimeout, checkWatchdogVotes, describeWatchdog } from "./watchdog";
 
@@ -109,7 +110,7 @@ function planInOrder(request: StepsRequest, timing: QuorumTiming): Step[] {
   for (const node of nodes) if (joining.has(node.name) && !rejoining.includes(node)) planner.join(node);
   for (const node of leaving) if (!leavingFirst.includes(node)) planner.remove(node.name);
   if (timing === "last") planner.reconfigure(options);
-  if (hasOtherDevice && device) planner.setDevice(device);
+  if (hasOtherDevice && device) planner.setDevice(device, deviceOptions(options));
   if (watchdogChange && !isRelaxed) planner.setWatchdog(watchdogChange);
   if (planner.watchdog && planner.steps.length > 0) checkWatchdogVotes(request.clusterName, planner.conf);
   return planner.steps;
@@ -154,12 +155,15 @@ class Planner {
     this.online.add(name);
   }
 
-  setDevice(device: CorosyncDevice | undefined): void {
+  setDevice(device: CorosyncDevice | undefined, options: ReadonlyMap<string, string | undefined> = new Map()): void {
     const action = `${device ? "adding" : "removing"} the quorum device`;
     this.assertAllOnline(action);
     this.isDeviceVoting = false;
     this.assertQuorum(action);
-    this.add({ kind: device ? "add device" : "remove device", conf: this.conf.withDevice(device) });
+    this.add({
+      kind: device ? "add device" : "remove device",
+      conf: this.conf.withDevice(device).withOptions(options),
+    });
     this.assertQuorum(action);
   }
 
@@ -177,7 +181,8 @@ class Planner {
   reconfigure(wanted: ReadonlyMap<string, string | undefined>): void {
     const { nodes } = this.request;
     const current = this.conf.options;
-    const changed = allOptions.filter(({ path }) => wanted.has(path) && wanted.get(path) !== current.get(path));
+    const next = this.conf.withOptions(wanted).options;
+    const changed = allOptions.filter(({ path }) => next.get(path) !== current.get(path));
     const moved = nodes.filter(({ name, addresses }) => {
       const listed = this.conf.node(name);
       return listed && !isDeepStrictEqual(listed.addresses, addresses);
@@ -203,7 +208,12 @@ class Planner {
     this.assertQuorumAfterStart();
   }
 
-  private add(step: Step): void {
+  private add(given: Step): void {
+    // With two_node each half of a split has quorum, and would take the other one for reset.
+    const keepsWatchdog = this.watchdog && (this.request.watchdogChange ?? this.request).watchdog;
+    const step = keepsWatchdog ? { ...given, conf: given.conf.withoutTwoNode() } : given;
+    if (!isDeepStrictEqual(deviceOptions(step.conf.options), deviceOptions(this.conf.options)))
+      checkDeviceTimeouts(this.request.clusterName, step.conf);
     this.assertExpectedVotesFollow(step.conf);
     if (this.watchdog) checkWatchdogTimeout(this.request.clusterName, step.conf, this.watchdog);
     this.steps.push(step);

@@ -11,13 +11,13 @@ import {
   type Watchdog,
   type WatchdogDevice,
 } from "../../model/watchdog";
+import { deviceTimeoutMs } from "./deviceTimeouts";
 import type { ClusterSpec } from "./spec";
 
 export function declaredWatchdog({ watchdog, quorumDevice }: ClusterSpec): Watchdog | undefined {
   if (!watchdog) return undefined;
   const { device = defaultWatchdogDevice, timeout, softdog = false } = watchdog;
-  const timeoutSeconds =
-    timeout === undefined ? defaultWatchdogSeconds(quorumDevice !== undefined) : parseDuration(timeout)! / 1000;
+  const timeoutSeconds = timeout === undefined ? defaultWatchdogSeconds(quorumDevice) : parseDuration(timeout)! / 1000;
   return { device, timeoutSeconds, softdog };
 }
 
@@ -32,7 +32,9 @@ export function describeSbdDifference(facts: MachineFacts, wanted: Watchdog): st
   const present = watchdogOn(facts);
   if (!facts.enabledUnits.has("sbd")) return "sbd is not enabled";
   if (facts.activeUnits.has("corosync") && !facts.activeUnits.has("sbd")) return "sbd does not run";
-  if (isDeepStrictEqual(present, wanted)) return undefined;
+  // In an adopted cluster, the operator has seen to it that softdog is loaded.
+  const softdog = present!.softdog || (wanted.softdog && facts.isSoftdogLoaded && facts.owner === undefined);
+  if (isDeepStrictEqual({ ...present, softdog }, wanted)) return undefined;
   return `sbd has ${describeWatchdog(present!)} instead of ${describeWatchdog(wanted)}`;
 }
 
@@ -64,7 +66,7 @@ export function checkWatchdogTimeout(clusterName: string, conf: CorosyncConf, { 
   const numberAt = (path: string, fallback: number): number => Number(conf.options.get(path) ?? fallback);
   const tokenMs =
     numberAt("totem.token", 3000) + Math.max(0, conf.nodes.length - 2) * numberAt("totem.token_coefficient", 650);
-  const syncMs = conf.device ? Number(conf.deviceSetting("sync_timeout") ?? 30_000) : 0;
+  const syncMs = conf.device ? deviceTimeoutMs(conf, "sync_timeout") : 0;
   const longestMs = Math.max(tokenMs, syncMs);
   if (timeoutSeconds * 1000 > longestMs) return;
   const limit =
@@ -91,6 +93,11 @@ function findDeviceProblem(
   if (facts.sbd.hasDisks)
     return `sbd is set up with a shared disk there, which a Cluster does not manage. Remove "watchdog" to keep that.`;
   const softdogRemedy = `Give the machine a hardware or virtual watchdog, or set watchdog.softdog to true.`;
+  if (!found.exists && !softdog && found.hasCloudKernel)
+    return (
+      `${device} is not a watchdog device, and Debian's cloud kernel lacks the drivers i6300esb and iTCO_wdt. ` +
+      `Install linux-image-amd64 and boot it, or set watchdog.softdog to true.`
+    );
   if (!found.exists && !softdog) return `${device} is not a watchdog device. ${softdogRemedy}`;
   if (!found.exists && !found.hasSoftdogModule)
     return `${device} is not a watchdog device, and the kernel lacks the module softdog. Install the kernel's extra modules.`;

@@ -5,6 +5,7 @@ import { findOnlineNodes } from "../../cluster/nodes/online";
 import { PacemakerError } from "../../common/errors";
 import { ignoreWarning, indent } from "../../common/reporter";
 import type { Cib } from "../../model/cib";
+import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterSession } from "../../session/clusterSession";
 import { countQueuedMessages, describeQueue } from "../queues";
 import { findSpoolObstacle, inspectSpoolCommand, parseSpoolFacts, type SpoolFacts } from "../spool/inspect";
@@ -41,6 +42,25 @@ export async function assertNodesCanShareSpool(
       `could not check the ids of Postfix's user and groups on ${unchecked.map(({ name }) => name).join(", ")}: offline, or not among ` +
         `connection.hosts. Compare "id postfix" and "getent group postdrop" there with the other nodes.`,
     );
+}
+
+/**
+ * Makes the same check before a node that has just joined may run a Postfix whose queue is on a spool.
+ *
+ * @throws PacemakerError (conflict). The node then keeps its ban.
+ */
+export async function assertNewNodesCanShareSpool(
+  session: ClusterSession,
+  observation: Observation,
+  resource: string,
+  instance: string,
+): Promise<void> {
+  const { cib } = observation;
+  if (joiningBans(cib).length === 0 || ![...cib.primitives.values()].some(mountDirectoryOf)) return;
+  const { queueDirectory } = await readSpoolFacts(observation.member, resource, instance);
+  const spool = findSpool(cib, queueDirectory);
+  if (spool && mountDirectoryOf(spool) === queueDirectory)
+    await assertNodesCanShareSpool(session, observation, resource, instance, queueDirectory);
 }
 
 async function readSpoolFacts(member: ClusterNode, resource: string, instance: string): Promise<SpoolFacts> {

@@ -79,6 +79,9 @@ watch)
 folders)
   enter
   copy_folders
+  # Debian tells rsyslog to bind a socket here, and the Filesystem agent would end rsyslog in order to unmount the
+  # spool. A folder cannot be bound. Postfix's daemons connect to the system's log before they enter the chroot.
+  if [ -d dev ] && [ ! -L dev ] && [ ! -d dev/log ]; then rm -f dev/log && mkdir dev/log; fi
   ;;
 mail)
   enter

@@ -40,6 +40,12 @@ const watchdogTimeout = text(`whole seconds from 5 to 600, such as "15s"`, (valu
   return Number.isInteger(seconds) && seconds >= 5 && seconds <= 600;
 });
 
+/** The device's heartbeat is 0.8 times a timeout, and corosync-qnetd accepts one from 1 s to 2 minutes. */
+const deviceTimeout = z.custom<number>(
+  (value) => typeof value === "number" && Number.isInteger(value) && value >= 1250 && value <= 150_000,
+  { error: (issue) => wrong(issue.input, "whole milliseconds from 1250 to 150000") },
+);
+
 function findOptionProblem(group: OptionGroupName, option: string, value: OptionValues[string]): string | undefined {
   const rules: Readonly<Record<string, OptionRule>> = optionGroups[group].rules;
   if (!Object.hasOwn(rules, option))
@@ -93,6 +99,8 @@ const shape = inputsOf<ClusterArgs & { resourceId?: string }>()({
       connection,
       address: address.optional(),
       algorithm: z.enum(["ffsplit", "lms"], { error: `must be "ffsplit" or "lms"` }).default("ffsplit"),
+      timeout: deviceTimeout.optional(),
+      sync_timeout: deviceTimeout.optional(),
       machineId,
     })
     .optional(),

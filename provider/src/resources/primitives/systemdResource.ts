@@ -27,6 +27,7 @@ import { transact } from "../../cluster/transaction/transact";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
 import { assertPostfixSupportsHotStandby, assertPostfixInstanceExists } from "../../postfix/remote/instance";
 import { warnOfPostfixDifferences } from "../../postfix/remote/configDifferences";
+import { assertNewNodesCanShareSpool } from "../../postfix/remote/spool";
 import { findUnit, type UnitOnNodes } from "../../cluster/systemd/findUnit";
 import {
   assertNoMailStranded,
@@ -190,6 +191,9 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
   },
 
   async apply({ session, inputs, previous }) {
+    const instance = postfixInstanceOfResource(inputs);
+    if (instance !== undefined && previous && session.connection.membershipId !== undefined)
+      await assertNewNodesCanShareSpool(session, await observeRecent(session), inputs.resourceId, instance);
     const batchSlot = reserveBatchSlot(session);
     try {
       return await registerUnit(session, inputs, previous, batchSlot);

@@ -14,6 +14,7 @@ import type { StandbyKind, TimeoutsArgs } from "../args";
 import { declareHealthCheck, validateHealthCheck, type HealthCheckArgs } from "./healthCheck";
 import { declareRequiredServices, parseRequires, type RequiredServiceArgs } from "./requiredServices";
 import { orderMembers } from "./members";
+import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
 import { declareSpool, validateSpool, type SpoolArgs } from "./spool";
 import { withoutStackTrace } from "./errorWithoutStack";
 
@@ -115,7 +116,8 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /**
    * How long Postfix may take, such as { start: "10s", stop: "10s" }. Before Pacemaker 3.0.1, shorter timeouts make a
    * cold failover shorter. But a stop that takes longer than its timeout has failed, and Pacemaker then fences the
-   * node. Default: the agent's own, 100 s.
+   * node. With `spool`, a timeout also applies to the mount and to the address, where it is longer than their own.
+   * Default: the agent's own, 100 s.
    */
   timeouts?: pulumi.Input<TimeoutsArgs | undefined>;
   /** How often Pacemaker checks the address and the service. Default "30s". */
@@ -258,6 +260,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         ip: args.ip,
         cidrNetmask: args.cidrNetmask,
         nic: args.nic,
+        ...(spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
       },
       afterSpool,
     );

@@ -7,6 +7,7 @@ import type { ConnectionArgs } from "../connection";
 import { Primitive } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
 import { withoutStackTrace } from "./errorWithoutStack";
+import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
 import { declareReplication, replicatedMount } from "./replicatedSpool";
 import type { SmtpStackArgs } from "./smtpStack";
 
@@ -157,7 +158,10 @@ export function declareSpool(
       group: ids.group,
       agent: filesystemAgent,
       options,
-      operations: { start: { timeout: "60s" }, stop: { timeout: "60s" }, monitor: { interval: "20s", timeout: "40s" } },
+      operations: longerTimeouts(args.timeouts, mountTimeouts).apply((longer) => {
+        const { start, stop, monitor } = { ...mountTimeouts, ...longer };
+        return { start: { timeout: start }, stop: { timeout: stop }, monitor: { interval: "20s", timeout: monitor } };
+      }),
       spoolOf: unit,
     },
     { parent },

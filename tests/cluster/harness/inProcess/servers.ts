@@ -65,12 +65,13 @@ export function connectLog(address: string): { send: MessageSink; close: () => v
   const { EngineClient } = load("./proto/engine_grpc_pb");
   const { LogRequest, LogSeverity } = load("./proto/engine_pb");
   const client = new EngineClient(address, grpc.credentials.createInsecure());
-  const send: MessageSink = ({ isWarning, text, urn = "" }) =>
+  const send: MessageSink = ({ isWarning, text, urn = "", isEphemeral = false }) =>
     new Promise((resolve, reject) => {
       const request = new LogRequest()
         .setSeverity(isWarning ? LogSeverity.WARNING : LogSeverity.INFO)
         .setMessage(text)
         .setUrn(urn);
+      request.setEphemeral(isEphemeral);
       client.log(request, (error: Error | null) => (error ? reject(error) : resolve()));
     });
   return { send, close: () => client.close() };
