@@ -12,6 +12,7 @@ export const parts = [
   "scale",
   "clusters",
   "formation",
+  "replication",
   "placement",
   "writers",
   "preview",
@@ -27,7 +28,7 @@ export interface BenchOptions {
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
-  /** The same for the parts "drill" and "intake", whose rounds are long. */
+  /** The same for the parts "drill", "intake" and "replication", whose rounds are long. */
   drillRounds: number;
   only: Part[];
   /** How many primitives, in groups of five. */
@@ -56,12 +57,13 @@ results.svg and the tables of docs/measurements.md.
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
                      formation        from machines without a cluster to a greeting, beside pcs; a power cut (slow)
+                     replication      a dead node of a replicated spool, with default and with short timeouts (slow)
                      placement        whether Postfix ever runs without its address
                      writers          whether concurrent writers lose changes (slow)
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
-  --rounds N       how often each is measured (5; "drill" and "intake": 3)
+  --rounds N       how often each is measured (5; "drill", "intake" and "replication": 3)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)

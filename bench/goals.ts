@@ -3,6 +3,7 @@ import { formationFigures } from "./formationFigures";
 import { intakeFigure } from "./intakeFigures";
 import type { Figures } from "./measure";
 import { outageFigure, recoveryFigure } from "./outages";
+import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
@@ -61,6 +62,14 @@ const requiresGoals: readonly Goal[] = [
   ),
   excess("`requires`, hot: seconds added", hot.with, hot.without),
 ].map((added) => ({ ...added, atMost: 0.1 }));
+
+export const replicationRatios: readonly Derived[] = deadNodes.map((node) =>
+  ratio(
+    `dead ${node} node, the example's timeouts over the defaults`,
+    replicationFigure("example", node),
+    replicationFigure("default", node),
+  ),
+);
 
 export const intakeRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap((standby) =>
   (["full queue", "hung policy server"] as const).map((fault) =>
@@ -145,6 +154,7 @@ export const goals: readonly Goal[] = [
   },
   ...requiresGoals,
   ...intakeRatios.map((outage) => ({ ...outage, atMost: 1.2 })),
+  ...replicationRatios.map((outage) => ({ ...outage, atMost: 0.5 })),
   { ...ratios.formation, atMost: 0.6 },
   { ...ratios.rawPatch, atMost: 2 },
   { ...ratios.manyRawPatch, atMost: 2 },

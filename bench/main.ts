@@ -13,6 +13,7 @@ import { runInterleaved, load, type Figures } from "./measure";
 import { placementBenchmarks } from "./placement";
 import { changeBenchmarks, previewBenchmarks } from "./preview";
 import { publish } from "./publish";
+import { measureReplication } from "./replication";
 import { tables } from "./report";
 import { measureRequires } from "./requires";
 import { readResults } from "./results";
@@ -38,7 +39,10 @@ interface Bench {
 }
 
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
-const work: Record<Exclude<Part, "clusters" | "formation" | "size">, (bench: Bench) => Promise<string[]>> = {
+const work: Record<
+  Exclude<Part, "clusters" | "formation" | "replication" | "size">,
+  (bench: Bench) => Promise<string[]>
+> = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
     runInterleaved(await smtpBenchmarks(lab, cleanUp, say), options.rounds, figures, say),
   placement: async ({ options, lab, figures, cleanUp }) =>
@@ -106,7 +110,7 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
   try {
     machine = thisMachine(suite, lab.versions);
     for (const wanted of options.only)
-      if (wanted !== "clusters" && wanted !== "formation" && wanted !== "size")
+      if (wanted !== "clusters" && wanted !== "formation" && wanted !== "replication" && wanted !== "size")
         await part(wanted, (save) => work[wanted]({ options, lab, figures, cleanUp, save }), roundsOf(wanted, options));
   } finally {
     if (!options.keep) await labDown(name);
@@ -116,6 +120,8 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
     await part("clusters", () => measureClusters(...([suite, clusters, rounds, figures, cleanUp, say] as const)));
   if (options.only.includes("formation"))
     await part("formation", () => runInterleaved(formationBenchmarks(suite, cleanUp), rounds, figures, say));
+  if (options.only.includes("replication"))
+    await part("replication", () => measureReplication(options, figures, say), options.drillRounds);
   print(figures);
 }
 
@@ -147,7 +153,7 @@ function takeDownOnSignals(options: BenchOptions, cleanUp: readonly (() => void)
     process.once(signal, () => {
       endRunning();
       say(`${signal}: taking down what is up`);
-      const ours = labNames().filter((name) => /^bench-(bookworm|trixie|machines|c\d+)$/.test(name));
+      const ours = labNames().filter((name) => /^bench-(bookworm|trixie|machines|virtual|c\d+)$/.test(name));
       for (const name of options.keep ? [] : ours) labDownAtOnce(name, signal);
       for (const clean of cleanUp) clean();
       process.exit(130);

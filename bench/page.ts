@@ -4,11 +4,12 @@ import { format, resolveConfig } from "prettier";
 import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
 import { formationFigures } from "./formationFigures";
-import { goals, intakeRatios, ratios, sizeRatios, type Derived } from "./goals";
+import { goals, intakeRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./goals";
 import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
+import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
 
@@ -49,6 +50,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
     ),
     requires: requiresTable(figures),
     intake: intakeTables(figures),
+    replication: replicationTables(figures),
     smtp: smtpTables(figures),
     formation: formationTables(all),
     scale: scaleTables(figures),
@@ -102,6 +104,18 @@ function intakeTables(figures: Figures): string {
   return [
     mediansTable(figures, ["seconds until a message is accepted", "cold", "hot"], rows),
     ratiosTable(figures, intakeRatios),
+  ].join("\n\n");
+}
+
+function replicationTables(figures: Figures): string {
+  const rows = deadNodes.map((node): Row => [
+    `the ${node} node dies`,
+    replicationFigure("default", node),
+    replicationFigure("example", node),
+  ]);
+  return [
+    mediansTable(figures, ["seconds until a message is accepted", "defaults", "the example"], rows),
+    ratiosTable(figures, replicationRatios),
   ].join("\n\n");
 }
 

@@ -12,11 +12,13 @@ import type { Suite } from "./plan";
 import { withProgress } from "./progress";
 import { clusterRecipe, hookOption, type Recipe } from "./recipes";
 
+type Release = Suite | "testing";
+
 /** Half an hour is enough for a slow mirror; what takes longer is stuck. */
 const buildMs = 30 * 60_000;
 
 /** Changes whenever the base would come out differently (newer packages aside). */
-export function recipeHash(suite: Suite, recipe = clusterRecipe): string {
+export function recipeHash(suite: Release, recipe = clusterRecipe): string {
   const { packages, hooks } = recipe;
   const hash = createHash("sha256").update(JSON.stringify([suite, packages]));
   for (const { script, args = [] } of hooks) hash.update(readFileSync(script)).update(args.join(" "));
@@ -24,17 +26,17 @@ export function recipeHash(suite: Suite, recipe = clusterRecipe): string {
 }
 
 /** The name of a base without its hash. */
-const baseName = (suite: Suite, { prefix }: Recipe): string => `${prefix}${suite}`;
+const baseName = (suite: Release, { prefix }: Recipe): string => `${prefix}${suite}`;
 
 /** Where the base of a suite stands, once it is built. */
-export function basePath(suite: Suite, recipe = clusterRecipe): string {
+export function basePath(suite: Release, recipe = clusterRecipe): string {
   const name = `${baseName(suite, recipe)}-${recipeHash(suite, recipe)}`;
   return join(basesDir(), name);
 }
 
 /** Returns the base of a suite, from the cache or freshly built. */
 export async function ensureBase(
-  suite: Suite,
+  suite: Release,
   log: (line: string) => void,
   signal?: AbortSignal,
   recipe = clusterRecipe,
@@ -54,7 +56,7 @@ export async function ensureBase(
 }
 
 /** Builds beside the cache's entries and renames at the end: an entry is whole or not there. */
-async function build(suite: Suite, recipe: Recipe, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
+async function build(suite: Release, recipe: Recipe, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
   mkdirSync(basesDir(), { recursive: true, mode: 0o755 });
   const name = baseName(suite, recipe);
   const dir = mkdtempSync(join(basesDir(), unfinished(name)));
@@ -63,9 +65,11 @@ async function build(suite: Suite, recipe: Recipe, log: (line: string) => void, 
       // Mounts and processes of its own: an interrupted build leaves only files behind.
       ...["unshare", "--mount", "--propagation", "private"],
       ...["--pid", "--fork", "--kill-child", "--mount-proc"],
-      ...["mmdebstrap", "--mode=root", "--variant=important"],
+      ...["mmdebstrap", "--mode=root", `--variant=${recipe.variant ?? "important"}`],
       "--format=directory",
       `--include=${recipe.packages.join(",")}`,
+      // The signed index of testing expires after a week, and a caching mirror may keep it for longer.
+      ...(suite === "testing" ? [`--aptopt=Acquire::Min-ValidTime "${365 * 24 * 3600}"`] : []),
       ...recipe.hooks.map(hookOption),
       ...proxyOptions((await capture(["apt-config", "dump"])).stdout),
       suite,

@@ -24,7 +24,7 @@ const tools = {
 } as const;
 
 /** What a lab with virtual machines runs as well. */
-export const virtualTools = { "qemu-system-x86_64": "qemu-system-x86", mke2fs: "e2fsprogs" } as const;
+export const virtualTools = { mke2fs: "e2fsprogs" } as const;
 
 type Tools = Readonly<Record<string, string>>;
 

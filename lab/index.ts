@@ -3,7 +3,8 @@
 export { basePath } from "./base";
 export { labUp, prepareLabs, type Log } from "./up";
 export { sshArgv } from "./ssh";
-export { resetsOf, type Reset } from "./virtual/resets";
+export { resetsOf } from "./virtual/resets";
+export { growSecondDisk, replaceSecondDisk, secondDiskDevice } from "./virtual/disks";
 export { labDown, labDownAtOnce } from "./down";
 export { rebuildMachine, waitBooted } from "./machines";
 export { labReset } from "./reset";

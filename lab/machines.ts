@@ -1,22 +1,23 @@
 /** The nodes of a lab that comes up without a cluster: machines as a provider delivers them. */
 
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { basePath } from "./base";
 import { run } from "./command";
-import { boot, mountRoot, powerOff } from "./containers";
+import { mountRoot, powerOff } from "./containers";
 import { findSilentNode } from "./health";
 import type { Lab } from "./lab";
-import { resetAddresses } from "./network";
 import { authorise, makeHostKeys, putMail, readHostKeys } from "./node-files";
 import { resolvConf } from "./node-texts";
+import { startNode } from "./nodes";
 import { nodePaths } from "./paths";
 import { clientAddress, clientName, containersAmong, virtualAmong, type LabPlan, type NodePlan } from "./plan";
 import { bareRecipe, packageSource, recipeOf } from "./recipes";
 import { waitMachineBooted } from "./virtual/boot";
+import { makeDisks } from "./virtual/disks";
 import { waitUntil } from "./wait";
 
 /** Writes what a machine needs before its first boot. */
@@ -72,17 +73,19 @@ export async function waitBooted(
 export async function rebuildMachine(lab: Lab, name: string): Promise<string> {
   const node = lab.nodes.find((candidate) => candidate.name === name);
   if (!node) throw new Error(`Lab ${lab.name} has no ${name}.`);
-  if (node.isVirtual) throw new Error(`${name} is a virtual machine, and only a container can be rebuilt.`);
   await powerOff(lab.name, name);
   const paths = nodePaths(lab.name, name);
   await run(["umount", "--recursive", paths.root]);
   rmSync(paths.dir, { recursive: true });
-  const base = basePath(lab.suite, recipeOf(lab));
+  const base = basePath(lab.suite, recipeOf(lab, node));
   const root = await mountRoot(lab.name, name, base);
   const publicKey = await readFile(`${lab.privateKeyPath}.pub`, "utf8");
   await writeMachineFiles(root, lab, node, publicKey);
-  await resetAddresses(node);
-  await boot(lab.name, node);
+  if (node.isVirtual) await makeDisks(lab.name, node);
+  await startNode(lab, name);
   await waitBooted(lab, [node]);
-  return readHostKeys(root)[0] ?? "";
+  const [key = ""] = readHostKeys(root);
+  // The lab itself reaches a virtual machine by ssh.
+  if (node.isVirtual) appendFileSync(lab.knownHostsPath, `${node.address} ${key}\n`);
+  return key;
 }

@@ -10,6 +10,7 @@ import { capture, run } from "./command";
 import {
   clientAddress,
   containersAmong,
+  kernelUser,
   namespaceOf,
   networkPrefix,
   nodeInterface,
@@ -34,7 +35,7 @@ export async function makeNetwork(plan: LabPlan): Promise<void> {
     `address add ${clientAddress}/${networkPrefix} dev ${bridge}`,
     ...plan.nodes.flatMap((node) => [
       node.isVirtual
-        ? `tuntap add dev ${node.name} mode tap`
+        ? `tuntap add dev ${node.name} mode tap user ${kernelUser}`
         : `link add ${node.name} type veth peer name ${nodeInterface} netns ${node.namespace}`,
       `link set ${node.name} master ${bridge} up`,
     ]),

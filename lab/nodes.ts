@@ -8,7 +8,7 @@ import type { Lab } from "./lab";
 import { resetAddresses, setLink } from "./network";
 import type { NodePlan } from "./plan";
 import { captureOverSsh } from "./ssh";
-import { isPoweredOn, powerOn } from "./virtual/qemu";
+import { isPoweredOn, powerOn } from "./virtual/power";
 import { waitUntil } from "./wait";
 
 function planOf(lab: Lab, node: string): NodePlan {

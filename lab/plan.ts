@@ -17,6 +17,9 @@ export const clientAddress = "192.0.2.1";
 export const floatingAddress = "192.0.2.25";
 export const nodeInterface = "eth0";
 
+/** The id of the user and the group nobody, as which the kernel of a virtual machine runs. */
+export const kernelUser = 65534;
+
 export interface NodePlan {
   name: string;
   address: string;
@@ -78,8 +81,8 @@ export function planLab(options: LabOptions = {}): LabPlan {
   if (!Number.isInteger(virtual) || virtual < 0 || virtual > count) {
     throw new Error(`A lab of ${count} nodes has 0 to ${count} virtual machines, not ${virtual}.`);
   }
-  if (virtual > 0 && (suite !== "bookworm" || stage === "cluster")) {
-    throw new Error('A lab with virtual machines needs the suite bookworm, and the stage "bare" or "installed".');
+  if (virtual > 0 && stage === "cluster") {
+    throw new Error('A lab with virtual machines needs the stage "bare" or "installed".');
   }
   const nodes = Array.from({ length: count }, (_, index): NodePlan => {
     const node = `node-${String(index + 1).padStart(2, "0")}`;

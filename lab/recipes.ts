@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { LabPlan, NodePlan } from "./plan";
 
 interface Hook {
-  readonly phase: "essential" | "customize";
+  readonly phase: "extract" | "essential" | "customize";
   readonly script: string;
   /** Plain words that follow the path of the new root. */
   readonly args?: readonly string[];
@@ -14,6 +14,8 @@ interface Hook {
 export interface Recipe {
   /** The start of the base's folder name. */
   readonly prefix: string;
+  /** mmdebstrap's variant. Default "important". */
+  readonly variant?: "extract";
   readonly packages: readonly string[];
   readonly hooks: readonly Hook[];
 }
@@ -56,22 +58,38 @@ export const bareRecipe: Recipe = {
   ],
 };
 
-/** A virtual machine with the cluster packages and a kernel. sbd is only offered, so it never runs on the host's kernel. */
+/** A virtual machine with the cluster packages. sbd is only offered, so it never runs on the host's kernel. */
 export const virtualRecipe: Recipe = {
   prefix: "virtual-",
   packages: [
     ...systemPackages,
     ...clusterPackages,
-    ...["corosync-qdevice", "drbd-utils", "nftables", "psmisc"],
-    ...["linux-image-amd64", "initramfs-tools", "udev", "zstd"],
+    "corosync-qdevice",
+    "drbd-utils",
+    "psmisc",
+    "udev",
+    "kmod",
+    "e2fsprogs",
+    "dmsetup",
   ],
   hooks: [
     { phase: "essential", script: script("essential.sh") },
-    { phase: "essential", script: script("kernel.sh") },
-    { phase: "customize", script: script("offer.sh"), args: [packageSource, "sbd"] },
+    {
+      phase: "customize",
+      script: script("offer.sh"),
+      args: [packageSource, "sbd", "rsyslog", "nfs-kernel-server", "postgrey"],
+    },
     { phase: "customize", script: script("customize.sh") },
     { phase: "customize", script: script("virtual.sh") },
   ],
+};
+
+/** The kernel of the virtual machines, and the C library that it is linked with. */
+export const kernelRecipe: Recipe = {
+  prefix: "kernel-",
+  variant: "extract",
+  packages: ["user-mode-linux"],
+  hooks: [{ phase: "extract", script: script("uml.sh") }],
 };
 
 export function recipeOf({ stage }: Pick<LabPlan, "stage">, node?: NodePlan): Recipe {

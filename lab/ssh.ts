@@ -23,11 +23,7 @@ export function shellWords(argv: readonly string[]): string {
 
 /** The command line that runs a program on a node. It ends with code 255 if the node stops answering. */
 export function overSsh(lab: Lab, node: string, argv: readonly string[]): string[] {
-  const options = [
-    ...["BatchMode=yes", "ConnectTimeout=60", "ServerAliveInterval=20"],
-    // The default key exchange takes seconds on an emulated processor.
-    "KexAlgorithms=curve25519-sha256",
-  ];
+  const options = ["BatchMode=yes", "ConnectTimeout=30", "ServerAliveInterval=10"];
   return [...sshArgv(lab, node), ...options.flatMap((option) => ["-o", option]), shellWords(argv)];
 }
 

@@ -31,7 +31,8 @@ import {
 import { bareRecipe, recipeOf } from "./recipes";
 import { overSsh } from "./ssh";
 import { makeDisks } from "./virtual/disks";
-import { powerOn } from "./virtual/qemu";
+import { ensureKernel } from "./virtual/kernel";
+import { powerOn } from "./virtual/power";
 import { allDone } from "./wait";
 
 export type Log = (line: string) => void;
@@ -112,6 +113,7 @@ export function mismatch(
 }
 
 async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab> {
+  if (virtualAmong(plan.nodes).length > 0) await ensureKernel(log, signal);
   for (const recipe of new Set(plan.nodes.map((node) => recipeOf(plan, node))))
     await ensureBase(plan.suite, log, signal, recipe);
   if (plan.stage === "installed") await ensureBase(plan.suite, log, signal, bareRecipe);

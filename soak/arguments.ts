@@ -2,7 +2,6 @@
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
-import { defaultLastStep, selectSteps, stepNames, type StepName } from "./machines/plan";
 
 export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
@@ -22,8 +21,6 @@ export interface SoakOptions {
   readonly rounds: number;
   /** The faults of "chaos"; undefined: all. */
   readonly kinds?: FaultKind[];
-  /** The steps of "machines". */
-  readonly steps: readonly StepName[];
   readonly isQuick: boolean;
   readonly lab?: string;
   readonly keep: boolean;
@@ -31,8 +28,7 @@ export interface SoakOptions {
   readonly path?: string;
 }
 
-export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|gateway|corosync [OPTIONS]
-       npm run soak -- machines [--keep] [--from STEP] [--to STEP]
+export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|gateway|corosync|machines [OPTIONS]
        npm run soak -- scenarios [--suite NAME] [PART_OF_A_PATH...]
 
 chaos        changes two stacks by the Pulumi CLI on a lab, under faults, and looks after each round whether all is well
@@ -47,22 +43,20 @@ gateway      submits mail to examples/mail-gateway, cold and then hot, through e
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
              service must not have stopped, and corosync must start from the file of every node
-machines     deploys a Cluster with a watchdog and a replicated spool on two virtual machines, and cuts the power and the network
-             of the active one. No accepted message may be lost. Its steps are ${stepNames.join(", ")}
+machines     draws faults of two virtual machines with a watchdog and a replicated spool, singly and in pairs. No message may be
+             lost unasked, two nodes may never be primary, and no node that has kept quorum may be reset
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
   --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
-  --rounds N     how many (100; mail, corosync: 20)
+  --rounds N     how many (100; mail, corosync, machines: 20)
   --from K       the first round: with --rounds 1, that one alone is played again (1)
-  --from STEP    machines: the first step. After "boot", it continues on kept machines, and keeps them (boot)
-  --to STEP      machines: the last step (${defaultLastStep}; after that step, the last of all)
-  --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway: both)
+  --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway, machines: both)
   --standby KIND mail, gateway: only cold or only hot (both)
   --messages N   gateway: how many at least are sent through each fault (200)
   --path PATH    properties: only what fast-check printed with a failure
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
-  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync and machines)
+  --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync)
   --keep         leave the lab up
   --log FILE     chaos, preview, corosync: where everything that was printed goes, a line of JSON for each round
                  (soak-PART-SEED.log in the system's folder for temporary files)`;
@@ -76,7 +70,6 @@ export function parseArguments(words: readonly string[]): SoakOptions {
       seed: { type: "string" },
       rounds: { type: "string" },
       from: { type: "string" },
-      to: { type: "string" },
       suite: { type: "string" },
       standby: { type: "string" },
       messages: { type: "string", default: "200" },
@@ -90,14 +83,12 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   });
   const part = parts.find((name) => name === positionals[0]);
   if (!values.help && (!part || positionals.length > 1)) throw new Error(`Say one of ${parts.join(", ")}.`);
-  const isOnMachines = part === "machines";
-  if ((part === "corosync" || isOnMachines) && values.lab !== undefined)
+  if (part === "corosync" && values.lab !== undefined)
     throw new Error(`The ${part} soak needs new machines, so it cannot use --lab.`);
-  if (!isOnMachines && values.to !== undefined) throw new Error("Only the machines soak takes --to.");
-  const steps = isOnMachines ? selectSteps(values.from, values.to) : [];
   const suite = suites.find((name) => name === values.suite);
   if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is no suite.`);
-  if (isOnMachines && suite === "trixie") throw new Error("The virtual machines have only the suite bookworm.");
+  if (part === "machines" && values.lab !== undefined && !suite)
+    throw new Error("With --lab, the machines soak needs the --suite of that lab.");
   const standby = standbys.find((name) => name === values.standby);
   if (values.standby !== undefined && !standby)
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
@@ -109,17 +100,23 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   return {
     help: values.help,
     part: part ?? "chaos",
-    suites: suite ? [suite] : part === "mail" || part === "gateway" || part === "preview" ? suites : ["bookworm"],
+    suites: suite
+      ? [suite]
+      : part === "mail" || part === "gateway" || part === "preview" || part === "machines"
+        ? suites
+        : ["bookworm"],
     standbys: standby ? [standby] : standbys,
     messages: whole("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole("--seed", values.seed, 0),
-    from: isOnMachines ? 1 : whole("--from", values.from ?? "1"),
-    steps,
-    rounds: whole("--rounds", values.rounds ?? (part === "corosync" || part === "mail" ? "20" : "100")),
+    from: whole("--from", values.from ?? "1"),
+    rounds: whole(
+      "--rounds",
+      values.rounds ?? (part === "corosync" || part === "mail" || part === "machines" ? "20" : "100"),
+    ),
     ...(kinds === undefined ? {} : { kinds }),
     isQuick: values.quick,
     ...(values.lab === undefined ? {} : { lab: values.lab }),
-    keep: values.keep || (isOnMachines && !steps.includes("boot")),
+    keep: values.keep,
     ...(values.path === undefined ? {} : { path: values.path }),
     ...(values.log === undefined ? {} : { log: values.log }),
   };

@@ -19,7 +19,7 @@ import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";
 import { intakeRounds } from "./intake/run";
-import { machineSteps } from "./machines/run";
+import { machineRounds } from "./machines/run";
 import { columns, mailThroughFailovers, row } from "./mail/run";
 import { tally } from "./preview/verdict";
 import { holds, previews, type PreviewReport } from "./preview/run";
@@ -171,7 +171,7 @@ async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
   if (!options.keep && options.lab === undefined) takenDownOnInterrupt(own);
   try {
     if (options.part === "corosync") return await corosyncRounds(own, suite, options, say);
-    if (options.part === "machines") return await machineSteps(own, options, say);
+    if (options.part === "machines") return await machineRounds(options.lab ?? own, suite, options, say);
     const nodes = options.part === "mail" ? 2 : undefined;
     const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own, nodes }, say);
     return await work[options.part](lab, options);

@@ -5,7 +5,7 @@ root=$1
 
 # The machine belongs to no cluster yet, and has no replicated disk.
 chroot "$root" systemctl disable corosync.service pacemaker.service corosync-qdevice.service drbd.service
-chroot "$root" systemctl mask cron.service serial-getty@ttyS0.service systemd-pstore.service
+chroot "$root" systemctl mask cron.service systemd-pstore.service
 
-# Compiling a module at each import takes seconds on an emulated processor.
+# Otherwise each new machine would compile these modules again.
 chroot "$root" sh -c 'python3 -m compileall -q /usr/lib/python3.* /usr/lib/python3/dist-packages'

@@ -7,7 +7,7 @@ import { inNamespace } from "../network";
 import { namespaceOf, type NodePlan } from "../plan";
 import { waitUntil } from "../wait";
 import { virtualPaths } from "./paths";
-import { isPoweredOn } from "./qemu";
+import { isPoweredOn } from "./power";
 
 /** Returns what the machine lacks, in words, or undefined if its sshd answers. */
 export async function findSilentMachine(lab: string, node: NodePlan): Promise<string | undefined> {
@@ -17,13 +17,13 @@ export async function findSilentMachine(lab: string, node: NodePlan): Promise<st
   return stdout.includes("ssh-ed25519") ? undefined : `sshd does not answer on ${node.name}`;
 }
 
-/** @throws at once if QEMU has ended, with its last messages. */
+/** @throws at once if the kernel has ended, with its last messages. */
 export function waitMachineBooted(lab: string, node: NodePlan, signal?: AbortSignal): Promise<void> {
   const look = (): Promise<string | undefined> => {
     if (isPoweredOn(lab, node.name)) return findSilentMachine(lab, node);
     const { console } = virtualPaths(lab, node.name);
     const lastLines = readFileSync(console, "utf8").trim().split("\n").slice(-5);
-    throw new Error(`QEMU does not run for ${node.name}. Its console ends with:\n${lastLines.join("\n")}`);
+    throw new Error(`The kernel of ${node.name} does not run. Its console ends with:\n${lastLines.join("\n")}`);
   };
-  return waitUntil(`${node.name} to boot`, look, { timeoutMs: 600_000, intervalMs: 2_000, signal });
+  return waitUntil(`${node.name} to boot`, look, { timeoutMs: 300_000, intervalMs: 1_000, signal });
 }

@@ -1,27 +1,41 @@
 /** Makes the disks of a virtual machine from its prepared root folder. */
 
-import { truncateSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
 
 import { run } from "../command";
-import type { NodePlan } from "../plan";
+import { kernelUser, type NodePlan } from "../plan";
+import { installModules } from "./kernel";
 import { virtualPaths } from "./paths";
 import { writeUnits } from "./units";
 
-const blankBytes = 256 * 1024 * 1024;
+/** The path of the second disk on a machine. */
+export const secondDiskDevice = "/dev/ubdb";
+
+const blankBytes = 128 * 1024 * 1024;
 
 /** Both disks are sparse files. */
 export async function makeDisks(lab: string, node: NodePlan, signal?: AbortSignal): Promise<void> {
-  const { root, systemDisk } = virtualPaths(lab, node.name);
+  const { root, disks, systemDisk, secondDisk } = virtualPaths(lab, node.name);
   writeUnits(root, node);
-  // Otherwise the guest's kernel would initialise the inode tables in the background, on the emulated processor.
+  await installModules(root);
+  mkdirSync(disks);
+  // Otherwise the guest's kernel would initialise the inode tables in the background.
   const options = ["-q", "-t", "ext4", "-E", "lazy_itable_init=0"];
   await run(["mke2fs", ...options, "-d", root, systemDisk, "4G"], { signal, timeoutMs: 600_000 });
   replaceSecondDisk(lab, node.name);
+  for (const path of [disks, systemDisk, secondDisk]) chownSync(path, kernelUser, kernelUser);
 }
 
-/** Gives a machine that is off a blank /dev/vdb. */
+/** Gives a machine that is off a blank second disk of the same size. */
 export function replaceSecondDisk(lab: string, node: string): void {
-  const { blankDisk } = virtualPaths(lab, node);
-  writeFileSync(blankDisk, "");
-  truncateSync(blankDisk, blankBytes);
+  const { secondDisk } = virtualPaths(lab, node);
+  const bytes = statSync(secondDisk, { throwIfNoEntry: false })?.size ?? blankBytes;
+  writeFileSync(secondDisk, "");
+  truncateSync(secondDisk, bytes);
+}
+
+/** Enlarges the second disk of a machine that is off. */
+export function growSecondDisk(lab: string, node: string, moreBytes: number): void {
+  const { secondDisk } = virtualPaths(lab, node);
+  truncateSync(secondDisk, statSync(secondDisk).size + moreBytes);
 }

@@ -5,23 +5,24 @@ import { join } from "node:path";
 import { nodePaths, type NodePaths } from "../paths";
 
 export interface VirtualPaths extends NodePaths {
-  /** /dev/vda, with the root file system. It starts as a copy of `root`, which the machine never changes. */
+  /** The folder of the two disks. */
+  disks: string;
+  /** /dev/ubda, with the root file system. It starts as a copy of `root`, which the machine never changes. */
   systemDisk: string;
-  /** /dev/vdb. */
-  blankDisk: string;
-  /** The named pipe from which QEMU reads commands in the QEMU Machine Protocol (QMP). */
-  commands: string;
-  /** QEMU's QMP output, with one line of JSON for each event. It spans power cuts. */
-  events: string;
+  /** /dev/ubdb. */
+  secondDisk: string;
+  /** One line with the host's time for each reset. It spans power cuts. */
+  resets: string;
 }
 
 export function virtualPaths(lab: string, node: string): VirtualPaths {
   const paths = nodePaths(lab, node);
+  const disks = join(paths.dir, "disks");
   return {
     ...paths,
-    systemDisk: join(paths.dir, "vda.raw"),
-    blankDisk: join(paths.dir, "vdb.raw"),
-    commands: join(paths.dir, "qmp.in"),
-    events: join(paths.dir, "qmp.log"),
+    disks,
+    systemDisk: join(disks, "ubda.raw"),
+    secondDisk: join(disks, "ubdb.raw"),
+    resets: join(paths.dir, "resets.log"),
   };
 }

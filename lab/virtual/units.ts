@@ -1,15 +1,12 @@
 /** Adapts the systemd units in a virtual machine's root folder, before its disk is made. */
 
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { networkPrefix, nodeInterface, type NodePlan } from "../plan";
 
 /** The Cluster resource enables pcsd when it needs it, and nothing uses logd. */
 const notAtBoot: readonly string[] = ["pcsd.service", "pcsd-ruby.service", "logd.service"];
-
-/** On a busy host, Postfix and pcsd need more than the default of 90 s to start. */
-const managerSettings = "[Manager]\nDefaultTimeoutStartSec=600s\n";
 
 /** A container gets its address from outside, but a virtual machine has to set its own. */
 function addressUnit({ address }: NodePlan): string {
@@ -22,6 +19,7 @@ function addressUnit({ address }: NodePlan): string {
     "[Service]",
     "Type=oneshot",
     "RemainAfterExit=yes",
+    `ExecStart=/bin/ip link set vec0 name ${nodeInterface}`,
     `ExecStart=/bin/ip address replace ${address}/${networkPrefix} dev ${nodeInterface}`,
     `ExecStart=/bin/ip link set ${nodeInterface} up`,
     "",
@@ -34,8 +32,6 @@ export function writeUnits(root: string, node: NodePlan): void {
   writeFileSync(join(systemd, "system/lab-address.service"), addressUnit(node), { mode: 0o644 });
   symlinkSync("../lab-address.service", join(atBoot, "lab-address.service"));
   for (const unit of notAtBoot) rmSync(join(atBoot, unit), { force: true });
-  mkdirSync(join(systemd, "system.conf.d"), { recursive: true });
-  writeFileSync(join(systemd, "system.conf.d/lab.conf"), managerSettings, { mode: 0o644 });
   // Without this file, each login by ssh writes an error to the console.
   writeFileSync(join(root, "etc/default/locale"), "", { mode: 0o644 });
 }

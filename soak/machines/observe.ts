@@ -1,74 +1,51 @@
-/** Reads a virtual machine by ssh. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+/** Reads the virtual machines by ssh, without the package's own code. */
 import { execOnNode, type Lab } from "../../lab";
-import type { CommandOptions } from "../../lab/command";
-import { parseCrmMon } from "../../lab/health";
-import { all, parseXml } from "../../tests/cluster/harness/xml";
+import { waitUntil } from "../../lab/wait";
 
-export interface NodeState {
-  readonly sbdUnit: string;
-  readonly sbdProcesses: number;
-  readonly votes: number;
-  readonly online: readonly string[];
-  readonly properties: Readonly<Record<string, string>>;
-}
+export const clusterNodes: readonly string[] = ["node-01", "node-02"];
 
-/** One moment on both clocks, in milliseconds. */
-export interface ClockReading {
-  readonly host: number;
-  readonly uptime: number;
-}
+export const deviceNode = "node-03";
 
-/** @throws if the program fails, or does not end within five minutes. */
-export async function query(lab: Lab, node: string, argv: string[], options: CommandOptions = {}): Promise<string> {
-  const { code, stdout, stderr } = await execOnNode(lab, node, argv, { timeoutMs: 300_000, ...options });
-  if (code !== 0) throw new Error(`"${argv.join(" ")}" ended with code ${code} on ${node}: ${stderr.trim()}`);
+export const otherNode = (node: string): string => clusterNodes.find((name) => name !== node)!;
+
+/** @throws if the script fails, or does not end in time. */
+export async function query(lab: Lab, node: string, script: string, seconds = 300): Promise<string> {
+  const { code, stdout, stderr } = await execOnNode(lab, node, ["sh", "-ec", script], { timeoutMs: seconds * 1000 });
+  if (code !== 0) throw new Error(`"${script}" ended with code ${code} on ${node}: ${(stderr || stdout).trim()}`);
   return stdout;
 }
 
-/** Reads the output of observe.sh. */
-export function parseState(xml: string): NodeState {
-  const document = parseXml(xml);
-  const pairs = all(document, "nvpair").map(({ attributes: { name, value } }): [string, string] => [name!, value!]);
-  return {
-    sbdUnit: document.attributes["sbd-unit"]!,
-    sbdProcesses: Number(document.attributes["sbd-processes"]),
-    votes: Number(document.attributes["votes"]),
-    online: parseCrmMon(xml).online,
-    properties: Object.fromEntries(pairs),
-  };
+/** Waits until a script succeeds on a node, which may still be booting. It is repeated there, because a login is costly. */
+export function waitOn(lab: Lab, node: string, what: string, script: string): Promise<void> {
+  const look = (): Promise<string | undefined> =>
+    query(
+      lab,
+      node,
+      `for _ in $(seq 10); do if ${script}; then exit; fi 2>/dev/null; sleep 3; done; cat /proc/drbd; crm_mon -1r; false`,
+    ).then(
+      () => undefined,
+      (error: Error) => error.message,
+    );
+  return waitUntil(`${what} on ${node}`, look, { timeoutMs: 420_000, intervalMs: 3_000 });
 }
 
-export async function readState(lab: Lab, node: string): Promise<NodeState> {
-  const stdin = readFileSync(join(__dirname, "observe.sh"), "utf8");
-  return parseState(await query(lab, node, ["sh", "-s"], { stdin }));
-}
-
-/** The host's time is taken when the line arrives, so the seconds that the login takes do not count. */
-export async function readClock(lab: Lab, node: string): Promise<ClockReading> {
-  let host = 0;
-  const text = await query(lab, node, ["cat", "/proc/uptime"], { onLine: () => (host ||= Date.now()) });
-  return { host, uptime: parseFloat(text) * 1000 };
-}
-
-/** Reads the kernel's entries of `journalctl --output=json`, and returns the uptime of each in milliseconds. */
-export function parseUptimes(journal: string): number[] {
-  return journal
-    .split("\n")
-    .filter((line) => line !== "")
-    .map((line) => Number((JSON.parse(line) as Record<string, string>)["_SOURCE_MONOTONIC_TIMESTAMP"]) / 1000);
-}
-
-/** Returns the uptimes at which the kernel has begun or finished a mount of a DRBD device since the node's boot. */
-export async function readSpoolMounts(lab: Lab, node: string): Promise<number[]> {
-  const argv = [
-    "journalctl",
-    "--dmesg",
-    "--quiet",
-    "--output=json",
-    "--grep",
-    "^EXT4-fs \\(drbd\\d+\\): (recovery|mounted)",
+/** Waits until the nodes have all three votes, are online, and have nothing left to do. */
+export async function waitSettled(lab: Lab, nodes = clusterNodes): Promise<void> {
+  const script = [
+    "corosync-quorumtool -s | grep -q '^Total votes: *3'",
+    "status=$(crm_mon -1 --exclude=all --include=summary,nodes)",
+    "! echo \"$status\" | grep -qE 'OFFLINE|UNCLEAN|pending|NONE'",
+    `crmadmin --status "$(echo "$status" | sed -n 's/.*Current DC: \\([^ ]*\\).*/\\1/p')" | grep -q S_IDLE`,
   ];
-  return parseUptimes(await query(lab, node, argv));
+  await waitOn(lab, nodes[0]!, "a complete and idle cluster", script.join(" && "));
+}
+
+/** Waits until either node could take over from the other. Returns the active one. */
+export async function waitRedundant(lab: Lab, nodes = clusterNodes): Promise<string> {
+  const script =
+    "grep -q 'cs:Connected .*Primary.* ds:UpToDate/UpToDate' /proc/drbd && " +
+    "! cibadmin --query --scope constraints | grep -q drbd-fence-by-handler-";
+  await waitOn(lab, nodes[0]!, "two replicas in step", script);
+  await waitSettled(lab, nodes);
+  return nodes[(await query(lab, nodes[0]!, "cat /proc/drbd")).includes("ro:Primary/") ? 0 : 1]!;
 }

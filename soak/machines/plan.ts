@@ -1,29 +1,44 @@
-/** The machines and the steps of the soak on virtual machines. */
+/** Draws the faults of each round of the soak on virtual machines. */
+import { Random } from "../random";
 
-export const clusterNodes: readonly string[] = ["node-01", "node-02"];
-
-export const stepNames = [
-  ...(["boot", "form", "power", "return", "cut"] as const),
-  ...(["replace", "unspool", "disable", "enable"] as const),
+export const faultKinds = [
+  "power cut",
+  "quick reboot",
+  "cut network",
+  "cut replication",
+  "standby",
+  "blank disk",
+  "dead quorum device",
+  "up --refresh",
 ] as const;
-export type StepName = (typeof stepNames)[number];
+export type FaultKind = (typeof faultKinds)[number];
 
-/** The steps after this one run only if they are asked for. */
-export const defaultLastStep: StepName = "cut";
+/** The role that a node has when the round begins. */
+export type Role = "active" | "passive";
 
-function indexOf(option: string, word: string): number {
-  const index = stepNames.findIndex((name) => name === word);
-  if (index < 0) throw new Error(`${option} takes one of the steps ${stepNames.join(", ")}, not "${word}".`);
-  return index;
+export interface Fault {
+  readonly kind: FaultKind;
+  readonly on: Role;
+  /** How long after this fault the next one begins, or the repair if it is the last. */
+  readonly seconds: number;
 }
 
-/** Returns the steps from `from` to `to`, including both. Without `to`, a start after the default end runs the rest. */
-export function selectSteps(from = "boot", to?: string): StepName[] {
-  const first = indexOf("--from", from);
-  const usualLast = first > stepNames.indexOf(defaultLastStep) ? stepNames.at(-1)! : defaultLastStep;
-  const steps = stepNames.slice(first, indexOf("--to", to ?? usualLast) + 1);
-  if (steps.length === 0) throw new Error(`The step "${String(to)}" comes before "${from}".`);
-  return steps;
+export const cutsPower = ({ kind }: Fault): boolean => ["power cut", "quick reboot", "blank disk"].includes(kind);
+
+/** Every eight rounds begin with each kind once. In two of three rounds, another kind overlaps it. */
+export function planRound(seed: number, round: number): Fault[] {
+  const random = new Random("machines", seed, round);
+  const order = new Random("machines", seed, "order", Math.floor((round - 1) / faultKinds.length)).shuffle(faultKinds);
+  const first = order[(round - 1) % order.length]!;
+  const kinds = random.chance(2 / 3) ? [first, random.pick(faultKinds.filter((kind) => kind !== first))] : [first];
+  return kinds.map((kind, index) => ({
+    kind,
+    on: random.pick<Role>(["active", "passive"]),
+    seconds: index === kinds.length - 1 ? random.between(20, 40) : random.between(0, 30),
+  }));
 }
 
-export const otherNode = (node: string): string => clusterNodes.find((name) => name !== node)!;
+export function describeFault(fault: Fault): string {
+  const hasNode = cutsPower(fault) || ["cut network", "standby"].includes(fault.kind);
+  return `${fault.kind}${hasNode ? ` (${fault.on})` : ""}, ${fault.seconds} s`;
+}

@@ -1,28 +1,34 @@
-/** The programs of the soak on virtual machines, as JavaScript. */
-import { hostsOf, noFencing, smtpAfterFencing } from "../../tests/cluster/formation/support";
+/** The programs for virtual machines, as JavaScript. */
+import { secondDiskDevice } from "../../lab";
+import { hostsOf } from "../../tests/cluster/formation/support";
 
-/** With "watchdog", fencing stays enabled although there is no StonithDevice. */
-export type Fencing = "watchdog" | "none";
+/** The quorum device's timeouts in examples/replicated-mail. */
+export const shortTimeouts = { timeout: 3000, sync_timeout: 6000 } as const;
 
-export const spoolDisk = "/dev/vdb";
+export interface Variant {
+  /** The numbers of the machines that are nodes. Default: the first two. */
+  readonly nodes?: readonly number[];
+  /** Further inputs of the quorum device, which is the third machine. False leaves it out. Default: `shortTimeouts`. */
+  readonly device?: object | false;
+  /** Further inputs of the Cluster. */
+  readonly cluster?: object;
+  /** Further inputs of the SmtpStack. False leaves it out. */
+  readonly stack?: object | false;
+}
 
-/** The machines are emulated, and far slower than the limits of the provider, corosync and Pacemaker expect. */
-export const timeoutFactor = 10;
-const tokenMs = 10_000;
-const slowStack = `healthCheck: { interval: "30s", timeout: "30s" }, timeouts: { start: "300s", stop: "300s" }`;
-
-export function sourceOf(fencing: Fencing, hasSpool: boolean): string {
-  const inputs = `${slowStack}${hasSpool ? `, spool: { replicate: "${spoolDisk}" }` : ""}`;
-  const smtp = `new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask, ${inputs} });`;
+/** Without a variant, this is the example with softdog as its watchdog. */
+export function sourceOf({ nodes = [1, 2], device = shortTimeouts, cluster = {}, stack = {} }: Variant = {}): string {
+  const fields = (inputs: object): string => JSON.stringify(inputs).slice(1, -1);
+  const connection = (...numbers: number[]): string =>
+    `connection: { privateKey: connection.privateKey, hosts: ${JSON.stringify(hostsOf(...numbers))} }`;
+  const smtp = { healthCheck: { acceptsMail: true }, spool: { replicate: secondDiskDevice }, ...stack };
   return `
-const login = { privateKey: connection.privateKey, timeoutFactor: ${timeoutFactor} };
 const cluster = new pacemaker.Cluster("mail", {
-  connection: { ...login, hosts: ${JSON.stringify(hostsOf(1, 2))} },
-  trustOnFirstUse: true,
-  quorumDevice: { connection: { ...login, hosts: ${JSON.stringify(hostsOf(3))} } },
-  totem: { token: ${tokenMs} },
-  ${fencing === "watchdog" ? "watchdog: {}," : ""}
+  ${connection(...nodes)},
+  ${device ? `quorumDevice: { ${connection(3)}, ${fields(device)} },` : ""}
+  ${fields({ trustOnFirstUse: true, watchdog: { softdog: true }, ...cluster })}
 });
-${fencing === "watchdog" ? smtp : noFencing + smtpAfterFencing(inputs)}
+${stack ? `new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask, ${fields(smtp)} });` : ""}
+exports.credentials = cluster.credentials;
 `;
 }

@@ -1,19 +1,22 @@
 /** A Pulumi project in the lab's folder. It lasts as long as the machines, so a later run can continue with its state. */
 import { mkdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import type { Lab, Log } from "../../lab";
+import { labUp, prepareLabs, type Lab, type LabOptions, type Log } from "../../lab";
+import { virtualAmong } from "../../lab/plan";
 import { ensurePulumi, offlineEnv, pathWith } from "../../scripts/cli";
 import { snapshotModules } from "../../tests/cluster/harness/modules";
 import { labConnection, Project } from "../../tests/cluster/harness/project";
-import { succeeded } from "../../tests/cluster/harness/pulumi";
+import { succeeded, type Outcome } from "../../tests/cluster/harness/pulumi";
+import { useRelay } from "./mail";
+import { query } from "./observe";
 
 /** The stack on which `Project` operates. */
 const stack = "test";
 
-const upSeconds = 2700;
+const upSeconds = 1500;
 
 /** Creates the project or opens it again. Its program sees the provider as it is built now. */
-export async function openProject(lab: Lab, say: Log): Promise<Project> {
+async function openProject(lab: Lab, say: Log): Promise<Project> {
   const folder = (name: string): string => {
     const path = join(dirname(lab.path), "pulumi", name);
     mkdirSync(path, { recursive: true });
@@ -38,14 +41,37 @@ export async function openProject(lab: Lab, say: Log): Promise<Project> {
   return project;
 }
 
-/** Runs `pulumi up`, and shows its output as it comes, because it takes minutes. */
-export async function deploy(project: Project, source: string, args: readonly string[]): Promise<void> {
+/**
+ * Brings machines up, or finds them, and opens their project. By default there are two, and a container for the quorum
+ * device, which needs no kernel of its own.
+ */
+export async function openMachines(options: LabOptions, say: Log): Promise<Project> {
+  const lab = await labUp({ stage: "bare", nodes: 3, virtual: 2, ...options }, say);
+  // The client and the relay run in the base of a container.
+  await prepareLabs([lab.suite], say);
+  await Promise.all(virtualAmong(lab.nodes).map(({ name }) => useRelay(lab, name)));
+  return openProject(lab, say);
+}
+
+export const update = (project: Project, args: readonly string[] = []): Promise<Outcome> =>
+  project.up(args, { timeoutSeconds: upSeconds });
+
+/** @throws if `pulumi up` fails. */
+export async function deploy(project: Project, source: string): Promise<Project> {
   project.writeProgram(source);
-  let shown = 0;
-  const onOutput = (output: string): void => {
-    process.stdout.write(output.slice(shown));
-    shown = output.length;
-  };
-  const { code, stderr } = await project.up(args, { timeoutSeconds: upSeconds, onOutput });
-  if (code !== 0) throw new Error(`"pulumi up" ended with code ${code}. ${stderr.trim()}`);
+  succeeded(await update(project));
+  return project;
+}
+
+/** Does what a user does who accepts the loss that a refusal names, and so shows that its command works as printed. */
+export async function acceptLoss(lab: Lab, { output }: Outcome): Promise<void> {
+  const [, command, nodes] = /To accept the loss, run "([^"]+)" on ([^,]+),/.exec(output) ?? [];
+  if (!command || !nodes) throw new Error(`"pulumi up" has not asked to accept a loss:\n${output}`);
+  for (const node of nodes.split(" and ")) await query(lab, node, command);
+}
+
+/** Installs a package that the base of a virtual machine offers. */
+export async function install(lab: Lab, nodes: readonly string[], name: string): Promise<void> {
+  const script = `apt-get update; DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ${name}`;
+  await Promise.all(nodes.map((node) => query(lab, node, script, 900)));
 }

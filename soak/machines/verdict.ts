@@ -1,67 +1,59 @@
-/** Judges what was observed. Each function returns one sentence for each thing that is wrong. */
-import { countQueuedMessages } from "../../provider/src/postfix/queues";
-import type { ClockReading, NodeState } from "./observe";
-import { clusterNodes } from "./plan";
-import type { Fencing } from "./program";
-import type { SpoolStatus } from "./status";
+/** Judges a round of the soak on virtual machines. */
+import { cutsPower, type Fault, type Role } from "./plan";
 
-/** Each node and the quorum device have one vote. */
-const allVotes = clusterNodes.length + 1;
-
-/** How late a reading of a node's clock may have arrived at the host. */
-const clockErrorMs = 1_000;
-
-const isTrue = (value: string): boolean => /^(true|on|yes|y|1)$/i.test(value);
-
-/** Judges a node of the complete cluster. */
-export function judgeState(node: string, state: NodeState, fencing: Fencing): string[] {
-  const { sbdUnit, sbdProcesses, votes, online, properties } = state;
-  const { "stonith-enabled": enabled = "true", "have-watchdog": haveWatchdog = "false" } = properties;
-  const { "stonith-watchdog-timeout": timeout = "0" } = properties;
-  const wanted = fencing === "watchdog";
-  const wrong = clusterNodes.filter((name) => !online.includes(name)).map((name) => `${name} is not online`);
-  if (votes !== allVotes) wrong.push(`corosync has ${votes} of ${allVotes} votes`);
-  if ((sbdUnit === "active") !== wanted || sbdProcesses > 0 !== wanted)
-    wrong.push(`sbd is ${sbdUnit} with ${sbdProcesses} processes`);
-  if (isTrue(enabled) !== wanted) wrong.push(`stonith-enabled is ${enabled}`);
-  if (wanted && !isTrue(haveWatchdog)) wrong.push(`have-watchdog is ${haveWatchdog}`);
-  if (Math.abs(parseFloat(timeout)) > 0 !== wanted) wrong.push(`stonith-watchdog-timeout is ${timeout}`);
-  return wrong.map((text) => `On ${node}, ${text}.`);
+export interface RoleChange {
+  readonly at: number;
+  readonly node: string;
+  readonly isPrimary: boolean;
 }
 
-export interface Takeover {
-  /** The host's time of the isolated node's reset. It is undefined if there was none. */
-  readonly resetAt: number | undefined;
-  /** The clock of the other node before the cut, and after it has greeted. */
-  readonly before: ClockReading;
-  readonly after: ClockReading;
-  /** The uptimes of the other node at which it has mounted the spool. */
-  readonly mounts: readonly number[];
+export interface Observed {
+  readonly resets: Readonly<Record<Role, number>>;
+  readonly roleChanges: readonly RoleChange[];
+  /** The node that is primary at the end. */
+  readonly primary: string;
+  /** The accepted messages that have not reached the relay. */
+  readonly lost: readonly string[];
+  /** Whether `up` has refused to copy the replica that was left. */
+  readonly wasRefused: boolean;
 }
 
-/** Judges whether the reset came first. The mount counts at the earliest time that the clock readings allow. */
-export function judgeOrder({ resetAt, before, after, mounts }: Takeover): string[] {
-  if (resetAt === undefined) return ["The other node greets, but the isolated node has not reset itself."];
-  const mount = mounts.find((uptime) => uptime > before.uptime);
-  if (mount === undefined) return ["The journal of the other node has no mount of the spool after the cut."];
-  const bootedAt = Math.min(before.host - before.uptime, after.host - after.uptime) - clockErrorMs;
-  if (resetAt < bootedAt + mount) return [];
-  const [reset, mounted] = [resetAt, bootedAt + mount].map((time) => new Date(time).toISOString());
-  return [`The isolated node reset itself at ${reset}, but the other node may have mounted the spool at ${mounted}.`];
+/** A node keeps quorum as long as it reaches the other node or the quorum device. */
+function losesQuorum(faults: readonly Fault[], role: Role): boolean {
+  const isCutOff = ({ kind }: Fault): boolean => kind === "cut network";
+  return (
+    faults.some((fault) => fault.on === role && isCutOff(fault)) ||
+    (faults.some(({ kind }) => kind === "dead quorum device") &&
+      faults.some((fault) => fault.on !== role && (isCutOff(fault) || cutsPower(fault))))
+  );
 }
 
-/** Judges what `status` says while only one node is on, and the accepted messages wait. */
-export function judgeLoneReplica(
-  { queues, spool, replicas, remarks }: SpoolStatus,
-  node: string,
-  accepted: number,
+/** Whether a disk was erased while the other replica was away, and so may have had the only copy of a message. */
+function mayDestroyOnlyCopy(faults: readonly Fault[]): boolean {
+  const blank = faults.find(({ kind }) => kind === "blank disk");
+  const takesOtherAway = ({ kind, on }: Fault): boolean =>
+    kind === "cut replication" || kind === "dead quorum device" || (kind !== "up --refresh" && on !== blank?.on);
+  return blank !== undefined && faults.some(takesOtherAway);
+}
+
+/** Returns one sentence for each thing that is wrong. */
+export function judgeRound(
+  faults: readonly Fault[],
+  { resets, roleChanges, primary, lost, wasRefused }: Observed,
 ): string[] {
-  const queue = queues?.[node];
-  const waiting = queue ? countQueuedMessages(queue) : 0;
-  return [
-    ...(spool?.node === node ? [] : [`It does not find the spool on ${node}.`]),
-    ...(waiting >= accepted ? [] : [`It counts ${waiting} of ${accepted} messages.`]),
-    ...(replicas?.[node]?.peerDisk === "Outdated" ? [] : ["The other replica does not count as outdated."]),
-    ...(remarks.some(({ why }) => why.includes(" is behind")) ? [] : ["It shows no replica that is behind."]),
-  ];
+  const wrong: string[] = [];
+  for (const role of ["active", "passive"] as const) {
+    const allowed = losesQuorum(faults, role) ? 1 : 0;
+    if (resets[role] > allowed) wrong.push(`The ${role} node had ${resets[role]} resets, and may have ${allowed}.`);
+  }
+  const primaries = new Set<string>();
+  for (const { at, node, isPrimary } of roleChanges) {
+    if (isPrimary) primaries.add(node);
+    else primaries.delete(node);
+    if (primaries.size > 1) wrong.push(`Both nodes were primary at ${new Date(at).toISOString()}.`);
+  }
+  if (!primaries.has(primary)) wrong.push(`The console of ${primary} does not show its promotion.`);
+  if (wasRefused && !mayDestroyOnlyCopy(faults)) wrong.push(`"up" has refused although a current replica was left.`);
+  if (lost.length > 0 && !wasRefused) wrong.push(`${lost.length} accepted messages are lost, such as ${lost[0]}.`);
+  return wrong;
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
+import { shortTimeouts } from "../../soak/machines/program";
 import { runExample, type Example } from "./mocked";
 
 describe("examples/replicated-mail", () => {
@@ -20,6 +21,11 @@ describe("examples/replicated-mail", () => {
     assert.ok(inputs("mail").watchdog);
     assert.deepEqual(inputs("mail").packages, ["postfix", "drbd-utils"]);
     assert.equal(inputs("smtp_spool_disk").disk, "/dev/vdb");
+  });
+
+  test("its timeouts are those that the soak and the bench run", () => {
+    for (const [name, value] of Object.entries(shortTimeouts))
+      assert.match(JSON.stringify(inputs("mail").quorumDevice), new RegExp(`"${name}":${value}\\b`));
   });
 
   test("nothing is formatted before the spool's checks, and nothing else is touched before the disk's", () => {

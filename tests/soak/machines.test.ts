@@ -1,79 +1,48 @@
-/** The options and the verdicts of the soak on virtual machines. */
+/** The plan and the verdict of the soak on virtual machines. */
 import assert from "node:assert/strict";
-import { describe, test } from "node:test";
-import { parseArguments } from "../../soak/arguments";
-import { parseState, parseUptimes, type NodeState } from "../../soak/machines/observe";
-import { judgeOrder, judgeState, type Takeover } from "../../soak/machines/verdict";
+import { test } from "node:test";
+import { faultKinds, planRound, type Fault, type FaultKind, type Role } from "../../soak/machines/plan";
+import { judgeRound, type Observed } from "../../soak/machines/verdict";
 
-describe("the options of the machines soak", () => {
-  test("the steps up to the cut of the network run by default, on machines that are not kept", () => {
-    const { steps, keep } = parseArguments(["machines"]);
-    assert.deepEqual({ steps, keep }, { steps: ["boot", "form", "power", "return", "cut"], keep: false });
-  });
+const fault = (kind: FaultKind, on: Role = "active"): Fault => ({ kind, on, seconds: 1 });
+const change = (at: number, node: string, isPrimary: boolean) => ({ at, node, isPrimary });
+const quiet = {
+  resets: { active: 0, passive: 0 },
+  roleChanges: [change(0, "a", true)],
+  primary: "a",
+  lost: [],
+  wasRefused: false,
+};
+const judged = (faults: Fault[], observed: Partial<Observed>) =>
+  judgeRound(faults, { ...quiet, ...observed }).join(" ");
 
-  test("a run that continues on kept machines keeps them", () => {
-    const { steps, keep } = parseArguments(["machines", "--from", "power", "--to", "return"]);
-    assert.deepEqual({ steps, keep }, { steps: ["power", "return"], keep: true });
-    assert.deepEqual(parseArguments(["machines", "--from", "disable"]).steps, ["disable", "enable"]);
-  });
-
-  test("unknown or reversed steps, and other machines, are refused", () => {
-    assert.throws(() => parseArguments(["machines", "--from", "2"]), /--from takes one of the steps/);
-    assert.throws(() => parseArguments(["machines", "--from", "cut", "--to", "form"]), /comes before/);
-    assert.throws(() => parseArguments(["machines", "--lab", "mine"]), /cannot use --lab/);
-    assert.throws(() => parseArguments(["machines", "--suite", "trixie"]), /only the suite bookworm/);
-    assert.throws(() => parseArguments(["chaos", "--to", "3"]), /Only the machines soak/);
-  });
+test("a seed gives the same rounds, with every kind, singly and in pairs", () => {
+  const rounds = (seed: number) => Array.from({ length: 20 }, (_, index) => planRound(seed, index + 1));
+  assert.deepEqual(rounds(1), rounds(1));
+  assert.notDeepEqual(rounds(1), rounds(2));
+  assert.deepEqual(new Set(rounds(1).map(([first]) => first!.kind)), new Set(faultKinds));
+  assert.deepEqual(new Set(rounds(1).map(({ length }) => length)), new Set([1, 2]));
 });
 
-describe("the state of a node", () => {
-  const fenced = parseState(`<observation sbd-unit="active" sbd-processes="3" votes="3">
-    <pacemaker-result><nodes><node name="node-01" online="true"/><node name="node-02" online="true"/></nodes></pacemaker-result>
-    <crm_config><nvpair name="have-watchdog" value="true"/><nvpair name="stonith-watchdog-timeout" value="60s"/></crm_config>
-    </observation>`);
-  const unfenced = { ...fenced, sbdUnit: "inactive", sbdProcesses: 0, properties: { "stonith-enabled": "false" } };
-
-  test("holds only for the fencing that it has", () => {
-    assert.deepEqual(judgeState("node-01", fenced, "watchdog"), []);
-    assert.deepEqual(judgeState("node-01", unfenced, "none"), []);
-    assert.equal(judgeState("node-01", fenced, "none").length, 3);
-    assert.equal(judgeState("node-01", unfenced, "watchdog").length, 4);
-  });
-
-  test("names what is missing", () => {
-    const cases: [Partial<NodeState>, string][] = [
-      [{ online: ["node-01"] }, "node-02 is not online"],
-      [{ votes: 2 }, "corosync has 2 of 3 votes"],
-      [{ sbdProcesses: 0 }, "sbd is active with 0 processes"],
-      [{ properties: { "have-watchdog": "true" } }, "stonith-watchdog-timeout is 0"],
-    ];
-    for (const [change, text] of cases)
-      assert.deepEqual(judgeState("node-01", { ...fenced, ...change }, "watchdog"), [`On node-01, ${text}.`]);
-  });
+test("only a node that loses quorum may be reset, and only once", () => {
+  const once = { resets: { active: 1, passive: 0 } };
+  assert.equal(judged([fault("cut network")], once), "");
+  assert.equal(judged([fault("dead quorum device"), fault("power cut", "passive")], once), "");
+  for (const one of [fault("quick reboot"), fault("cut network", "passive"), fault("dead quorum device")])
+    assert.match(judged([one], once), /active node had 1 resets, and may have 0/);
+  assert.match(judged([fault("cut network")], { resets: { active: 2, passive: 0 } }), /may have 1/);
 });
 
-describe("the order of the reset and the takeover", () => {
-  // The other node booted at the host's time 1,000,000. It mounted the spool soon after that, and again at 1,160,000.
-  const takeover: Takeover = {
-    resetAt: 1_150_000,
-    before: { host: 1_100_000, uptime: 100_000 },
-    after: { host: 1_200_000, uptime: 200_000 },
-    mounts: parseUptimes('{"_SOURCE_MONOTONIC_TIMESTAMP":"40000000"}\n{"_SOURCE_MONOTONIC_TIMESTAMP":"160000000"}\n'),
-  };
-  const verdict = (change: Partial<Takeover>): string => judgeOrder({ ...takeover, ...change }).join();
+test("two primaries are found, and so is a promotion that was not seen", () => {
+  const [first, down, up] = [change(0, "a", true), change(1, "a", false), change(2, "b", true)];
+  assert.equal(judged([], { roleChanges: [first, down, up], primary: "b" }), "");
+  assert.match(judged([], { roleChanges: [first, up, down], primary: "b" }), /Both nodes were primary/);
+  assert.match(judged([], { primary: "b" }), /does not show its promotion/);
+});
 
-  test("holds if the reset comes before the first mount after the cut", () => {
-    assert.equal(verdict({}), "");
-    assert.match(verdict({ mounts: [140_000, 160_000] }), /may have mounted/);
-  });
-
-  test("does not hold if the clocks cannot tell", () => {
-    assert.match(verdict({ resetAt: 1_159_500 }), /may have mounted/);
-    assert.match(verdict({ after: { host: 1_200_000, uptime: 215_000 } }), /may have mounted/);
-  });
-
-  test("does not hold without a reset or without a mount", () => {
-    assert.match(verdict({ resetAt: undefined }), /has not reset/);
-    assert.match(verdict({ mounts: [40_000] }), /no mount of the spool/);
-  });
+test("a loss needs a refusal, and a refusal needs a reason", () => {
+  const onlyCopy = [fault("standby", "passive"), fault("blank disk")];
+  assert.equal(judged(onlyCopy, { lost: ["<1>"], wasRefused: true }), "");
+  assert.match(judged(onlyCopy, { lost: ["<1>"] }), /1 accepted messages are lost/);
+  assert.match(judged([fault("blank disk")], { wasRefused: true }), /although a current replica was left/);
 });

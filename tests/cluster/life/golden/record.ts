@@ -9,6 +9,9 @@
  * Machines without a cluster, as above, get the program with a Cluster (format 3). A lab that is a cluster of three nodes
  * gets the program with every other resource type (format 2), and is reset before and afterwards. With `requires`, it
  * gets a hot standby with required services instead (format 4). Add the name to `recordings` in recording.ts.
+ *
+ * A lab with `--stage bare --nodes 3 --virtual 2` gets a watchdog and a replicated spool (format 4). Its disks and
+ * certificates are not recorded: tests/cluster/formation/replicated.test.ts opens that state.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -20,6 +23,7 @@ import { format } from "prettier";
 import { withoutKeys } from ".";
 import { labReset, requireLab, type Lab } from "../../../../lab";
 import { REPO } from "../../../../scripts/cli/places";
+import { sourceOf } from "../../../../soak/machines/program";
 import { everyTypeProgram, prepareLab } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
 import { cib, copyModules, makeProject, nothingChanged, onEveryNode, onNode, succeeded } from "../../harness";
@@ -145,7 +149,9 @@ const lab = requireLab(labName);
 const checkout = resolve(givenCheckout);
 const commit = execFileSync("git", ["-C", checkout, "rev-parse", "HEAD"], { encoding: "utf8" }).trim();
 const isCluster = lab.stage === undefined;
-const program = !isCluster ? withCluster : variant ? withRequires : everyType;
+const isVirtual = lab.nodes[0]!.isVirtual;
+const replicated = sourceOf({ device: {}, stack: { healthCheck: {} } });
+const program = isVirtual ? replicated : !isCluster ? withCluster : variant ? withRequires : everyType;
 if (isCluster) after(() => labReset(lab));
 
 // The test runner is used for the clean-up that the harness registers.
@@ -159,15 +165,22 @@ test(`record ${name}`, async (t) => {
   await onEveryNode(lab, `touch ${stamp}`);
   t.after(() => onEveryNode(lab, `rm -f ${stamp}`));
 
-  const project = await makeProject(t, lab, { program, name: "golden", nodeModules: modulesOf(t, checkout) });
-  succeeded(await project.up());
+  const project = await makeProject(t, lab, {
+    program,
+    name: isVirtual ? "machines" : "golden",
+    nodeModules: modulesOf(t, checkout),
+  });
+  succeeded(await project.up([], { timeoutSeconds: 1500 }));
   await waitUntilIdle(lab);
   // A resource that waited for its constraints has its active node only after a refresh.
   nothingChanged(await project.up(["--refresh"]));
 
   const { credentials } = (await project.outputs()) as { credentials?: Credentials };
   const state = withoutKeys(lab, await project.exportText(true), credentials);
-  const cluster = JSON.stringify({ commit, ...(await describeCluster(lab, enabledBefore)) });
+  const cluster = JSON.stringify({
+    commit,
+    ...(isVirtual ? { suite: lab.suite, grantedTickets: [], nodes: {} } : await describeCluster(lab, enabledBefore)),
+  });
   const texts = {
     state: await formatJson(withoutSourcePositions(state)),
     program,

@@ -1,0 +1,73 @@
+/** Begins and ends the faults of the soak on virtual machines. */
+import { basePath, cutNode, healNode, inNamespace, replaceSecondDisk, startNode, stopNode, type Lab } from "../../lab";
+import { run } from "../../lab/command";
+import type { Project } from "../../tests/cluster/harness";
+import { clusterNodes, deviceNode, query, waitOn } from "./observe";
+import type { FaultKind } from "./plan";
+import { update } from "./project";
+
+export interface Scene {
+  readonly lab: Lab;
+  readonly project: Project;
+  readonly cutPower: (node: string) => Promise<void>;
+}
+
+type Undo = () => Promise<unknown>;
+
+/** Drops DRBD's packets on the lab's bridge, because the machines' kernel has no packet filter. Returns what ends that. */
+export async function cutReplication(lab: Lab): Promise<Undo> {
+  const nft = (rules: string): Promise<string> =>
+    run(inNamespace(lab.namespace, ["chroot", basePath(lab.suite), "nft", rules]));
+  await nft(
+    "table bridge cut { chain drbd { type filter hook forward priority 0; tcp dport 7788 drop; tcp sport 7788 drop; }; }",
+  );
+  return () => nft("delete table bridge cut");
+}
+
+/** An earlier fault may have taken one node away. */
+async function onReachableNodes(lab: Lab, script: string): Promise<void> {
+  const results = await Promise.allSettled(clusterNodes.map((node) => query(lab, node, script, 20)));
+  const reasons = results.flatMap((result) => (result.status === "rejected" ? String(result.reason) : []));
+  if (reasons.length === results.length) throw new Error(reasons.join("\n"));
+}
+
+const onBothNodes = (lab: Lab, what: string, script: string): Promise<unknown> =>
+  Promise.all(clusterNodes.map((node) => waitOn(lab, node, what, script)));
+
+/** Each begins a fault, and returns what ends it. */
+export const faults: Readonly<Record<FaultKind, (scene: Scene, node: string) => Promise<Undo>>> = {
+  async "power cut"({ lab, cutPower }, node) {
+    await cutPower(node);
+    return () => startNode(lab, node);
+  },
+  async "quick reboot"({ lab, cutPower }, node) {
+    await cutPower(node);
+    await startNode(lab, node);
+    return () => Promise.resolve();
+  },
+  async "blank disk"({ lab, cutPower }, node) {
+    await cutPower(node);
+    replaceSecondDisk(lab.name, node);
+    await startNode(lab, node);
+    return () => Promise.resolve();
+  },
+  async "cut network"({ lab }, node) {
+    await cutNode(lab, node);
+    return () => healNode(lab, node);
+  },
+  "cut replication": ({ lab }) => cutReplication(lab),
+  async standby({ lab }, node) {
+    const attribute = `crm_attribute --node ${node} --name standby`;
+    await onReachableNodes(lab, `${attribute} --update on`);
+    return () => onBothNodes(lab, "the end of the standby", `${attribute} --update off`);
+  },
+  async "dead quorum device"({ lab }) {
+    await stopNode(lab, deviceNode);
+    return () => startNode(lab, deviceNode);
+  },
+  // Beside another fault it may fail, but it must do no harm.
+  "up --refresh"({ project }) {
+    const running = update(project, ["--refresh"]);
+    return Promise.resolve(() => running);
+  },
+};
