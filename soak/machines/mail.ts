@@ -14,12 +14,13 @@ import { query, waitOn } from "./observe";
 
 const relayPort = 2525;
 
-/** Makes a node accept the client's mail for any domain, and pass it to the relay. */
+/** Makes a node accept the client's mail with STARTTLS and for any domain, and pass it to the relay. */
 export async function useRelay(lab: Lab, node: string): Promise<void> {
   await query(
     lab,
     node,
-    `postconf -e 'relayhost = [${clientAddress}]:${relayPort}' 'mynetworks = 127.0.0.0/8 ${clientAddress}'`,
+    `postconf -e 'relayhost = [${clientAddress}]:${relayPort}' 'mynetworks = 127.0.0.0/8 ${clientAddress}'
+    if postfix tls all-default-server; then postfix tls enable-server; fi`,
   );
 }
 

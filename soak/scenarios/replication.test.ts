@@ -71,6 +71,21 @@ describe(`a replicated spool (${suite})`, () => {
     succeeded(await repair());
   });
 
+  keepsMail("a replica that only the constraint shows to be old needs that acceptance too", async (active, passive) => {
+    const heal = await cutReplication(lab);
+    await waitForState(active, "ds:UpToDate/Outdated");
+    await sendMessages(lab, 3);
+    await stopNode(lab, active);
+    replaceSecondDisk(lab.name, active);
+    await Promise.all([heal(), startNode(lab, active)]);
+    await waitSettled(lab);
+    await acceptLoss(
+      lab,
+      failedWith(await repair(), `only the replica on ${passive} would be left, and it is out of date`),
+    );
+    succeeded(await repair());
+  });
+
   keepsMail("a disconnect is reported, and is drift that up repairs", async (active, _, send) => {
     await query(lab, active, "drbdadm disconnect smtp_spool_disk");
     await send();
@@ -184,6 +199,17 @@ describe(`a replicated spool (${suite})`, () => {
       assert.doesNotMatch(await query(lab, active, "cat /etc/corosync/corosync.conf.pulumi-old"), /two_node|device/);
     }
     assert.equal(await query(lab, active, "pidof master"), postfix);
+  });
+
+  test("the spool and the watchdog are removed, and come back on the same file system", async () => {
+    const active = await waitRedundant(lab);
+    const fileSystem = (node: string) => query(lab, node, "blkid --probe --match-tag UUID /dev/drbd7788");
+    const former = await fileSystem(active);
+    await deploy(project, sourceOf({ stack: false }));
+    await deploy(project, sourceOf({ stack: false, cluster: { watchdog: undefined } }));
+    await query(lab, active, "! systemctl is-active sbd");
+    await deploy(project, sourceOf());
+    assert.equal(await fileSystem(await waitRedundant(lab)), former);
   });
 
   keepsMail("a whole node is replaced, once its ids for postfix agree", async (active, passive, send) => {

@@ -25,8 +25,6 @@ key_file() {
 
 # A pending restart includes a reload, so a reload neither replaces nor finishes it.
 is_covered_by_restart() {
-  # Earlier failures may have used up the unit's limit of starts.
-  systemctl reset-failed "$@" 2>/dev/null || true
   [ "$1" = reload ] && grep -qsx restart $state/pending
 }
 
@@ -46,6 +44,8 @@ put() {
 }
 
 start() {
+  # Earlier failures may have used up the unit's limit of starts.
+  systemctl reset-failed "$@" 2>/dev/null || true
   systemctl start "$@" && return
   for unit in "$@"; do journalctl --no-pager --output cat --lines 8 --unit "$unit" >&2; done
   # corosync requires sbd, and its own log does not say why that has failed.
