@@ -5,7 +5,7 @@ import { labDown, type Lab, type Log, type Suite } from "../../lab";
 import { nodePaths } from "../../lab/paths";
 import type { Project } from "../../tests/cluster/harness";
 import type { SoakOptions } from "../arguments";
-import { clusterNodes } from "./observe";
+import { clusterNodes, query } from "./observe";
 import { describeFault, planRound } from "./plan";
 import { sourceOf } from "./program";
 import { deploy, openMachines } from "./project";
@@ -22,6 +22,14 @@ function showConsoles(lab: Lab): void {
   }
 }
 
+async function setUp(name: string, suite: Suite, say: Log): Promise<Project> {
+  const project = await deploy(await openMachines({ name, suite }, say), sourceOf());
+  // No round uses pcsd, which is the most costly part of a boot.
+  for (const node of clusterNodes)
+    await query(project.lab, node, "rm -f /etc/systemd/system/multi-user.target.wants/pcsd*; sync");
+  return project;
+}
+
 /**
  * Returns the exit code. After a round from which the cluster has not recovered, the next one gets new machines, or
  * the run ends if they are to be kept. The caller takes the lab down.
@@ -32,7 +40,7 @@ export async function machineRounds(name: string, suite: Suite, options: SoakOpt
   let project: Project | undefined;
   say(`${suite}, seed ${seed}`);
   for (let round = from; round < from + rounds; round += 1) {
-    project ??= await deploy(await openMachines({ name, suite }, say), sourceOf());
+    project ??= await setUp(name, suite, say);
     const planned = planRound(seed, round);
     say(`round ${round}: ${planned.map(describeFault).join("; ")}`);
     const observed = await playRound(project, planned).catch((error: Error) => error);

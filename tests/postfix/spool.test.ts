@@ -75,7 +75,7 @@ describe("the script on a node", () => {
       fs.writeFileSync(path, text, { mode });
     };
     for (const folder of [spool, own]) fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
-    for (const [tool, code] of Object.entries({ mount: 0, postkick: 0, systemctl: 3 }))
+    for (const [tool, code] of Object.entries({ flock: 0, mount: 0, postkick: 0, systemctl: 3 }))
       write(join(root, "bin", tool), `#!/bin/sh\nexit ${code}\n`, 0o755);
     const script = fs
       .readFileSync(join(__dirname, "../../provider/src/postfix/spool/spool.sh"), "utf8")
@@ -89,7 +89,7 @@ describe("the script on a node", () => {
         .readdirSync(folder)
         .map((name) => fs.readFileSync(join(folder, name), "utf8"))
         .sort();
-    return { spool, own, write, run, textsIn };
+    return { root, spool, own, write, run, textsIn };
   }
 
   test("gives an empty spool the folders for sockets and the chroot, and follows no link in it", (t) => {
@@ -101,6 +101,19 @@ describe("the script on a node", () => {
     run("folders");
     const modeOf = (folder: string): number => fs.statSync(join(spool, folder)).mode & 0o777;
     assert.deepEqual(["usr/lib/sasl2", "opendkim", "usr"].map(modeOf), [0o755, 0o750, 0o755]);
+  });
+
+  test("does no work at a takeover unless a folder differs or is missing", (t) => {
+    const { root, spool, own, write, run } = node(t);
+    for (const folder of ["private", "public", "maildrop", "hold"]) fs.mkdirSync(join(own, folder), { mode: 0o700 });
+    run("folders");
+    for (const tool of ["chown", "postfix"]) write(join(root, "bin", tool), "#!/bin/sh\nexit 42\n", 0o755);
+    run("folders");
+    run("prepare");
+    fs.chmodSync(join(spool, "public"), 0o750);
+    assert.throws(() => run("folders"), { status: 42 });
+    fs.rmdirSync(join(spool, "hold"));
+    assert.throws(() => run("prepare"), { status: 42 });
   });
 
   test("moves complete messages into the spool, and keeps those on hold on hold", (t) => {

@@ -20,11 +20,19 @@ enter() {
   [ "$(stat -c %d:%i .)" != "$(stat -c %d:%i "$own")" ] || exit 0
 }
 
+# describe LINES: prints the type, the mode and the owners of those of the paths that exist.
+describe() {
+  printf '%s\n' "$1" | xargs --delimiter='\n' stat --format='%f %u %g %n' 2>/dev/null || :
+}
+
 # Gives the spool the folders of the node's own queue, such as those for sockets, with their owners and modes. Only
 # folders that nobody but root can change are searched, so that no other user can redirect the chown.
 copy_folders() {
-  find "$own" -type d -printf './%P\n' \( ! -user "$(id -u)" -o -perm /022 -o -name '*
-*' \) -prune | while IFS= read -r folder; do
+  folders=$(find "$own" -type d -printf './%P\n' \( ! -user "$(id -u)" -o -perm /022 -o -name '*
+*' \) -prune)
+  # A takeover waits for this, and usually finds nothing to do.
+  if [ "$(describe "$folders")" = "$(cd "$own" && describe "$folders")" ]; then return; fi
+  printf '%s\n' "$folders" | while IFS= read -r folder; do
     if [ -L "$folder" ] || [ ! -d "$own/$folder" ]; then continue; fi
     [ -d "$folder" ] || mkdir "$folder"
     chown --reference="$own/$folder" "$folder"
@@ -66,8 +74,10 @@ move_mail() {
 case $action in
 prepare)
   beneath folders
-  # This creates the queue's own folders. Postfix's unit fills the chroot.
-  postfix -c "$config" check
+  # These folders are needed before Postfix starts. Its unit creates the others, and fills the chroot.
+  for folder in private public maildrop hold; do
+    [ -d "$queue/$folder" ] || exec postfix -c "$config" check
+  done
   ;;
 watch)
   # A sendmail that has started before the mount, such as that of a long cron job, still writes beneath it.
