@@ -62,8 +62,10 @@ export async function resetAddresses(node: NodePlan): Promise<void> {
 }
 
 /** Pulls a node's cable out, or puts it back. */
-export async function setLink(plan: Pick<LabPlan, "namespace">, node: string, state: "up" | "down"): Promise<void> {
-  await run(["ip", "-netns", plan.namespace, "link", "set", node, state]);
+export async function setLink(plan: Pick<LabPlan, "namespace">, node: NodePlan, state: "up" | "down"): Promise<void> {
+  // User-mode Linux gives a tap up for good when a write to it fails, so the tap stays up and leaves the bridge.
+  const ofTap = state === "up" ? ["master", bridge] : ["nomaster"];
+  await run(["ip", "-netns", plan.namespace, "link", "set", node.name, ...(node.isVirtual ? ofTap : [state])]);
 }
 
 /** The namespaces of a lab that exist, whatever became of the rest of it. */

@@ -75,10 +75,10 @@ export async function waitMissed(lab: Lab, node: string): Promise<void> {
 
 /** Pulls the node's cable out. */
 export async function cutNode(lab: Lab, node: string): Promise<void> {
-  await setLink(lab, planOf(lab, node).name, "down");
+  await setLink(lab, planOf(lab, node), "down");
 }
 
 /** Puts the node's cable back. */
 export async function healNode(lab: Lab, node: string): Promise<void> {
-  await setLink(lab, planOf(lab, node).name, "up");
+  await setLink(lab, planOf(lab, node), "up");
 }

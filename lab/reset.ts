@@ -32,7 +32,7 @@ async function resetLab(lab: Lab): Promise<void> {
 async function reviveNodes(lab: Lab): Promise<void> {
   await allDone(
     lab.nodes.map(async (node) => {
-      await setLink(lab, node.name, "up");
+      await setLink(lab, node, "up");
       if (leaderOf(lab.name, node.name) === undefined) {
         await boot(lab.name, node);
       } else if (!(await viewFrom(lab.name, node.name))) {

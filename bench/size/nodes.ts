@@ -55,6 +55,8 @@ function answersOf(cluster: GeneratedCluster, node: string): Answer {
         return argv[1] === "--show-metadata" ? "<resource-agent/>" : undefined;
       case "corosync-quorumtool":
         return "Flags: Quorate\n";
+      case "corosync-cfgtool":
+        return "LINK ID 0 udp\n";
       case "find":
         return argv[1] === "/etc/systemd/system" ? "" : undefined;
       case "systemctl":
