@@ -120,7 +120,8 @@ describe(`a replicated spool (${suite})`, () => {
       assert.match(await ask("explain"), /have a split brain/);
       const { output } = failedWith(await repair(), "have a split brain");
       const [, discard, connect] = /run "([^"]+)" there, and then "([^"]+)"/.exec(output)!;
-      await query(lab, passive, discard!);
+      // The disconnect fails on a node that has already dropped the connection, and a user's shell goes on.
+      await query(lab, passive, `set +e; ${discard}`);
       await query(lab, active, connect!);
     },
   );
@@ -187,7 +188,7 @@ describe(`a replicated spool (${suite})`, () => {
     await query(lab, active, "crm_standby --update on");
     await waitOn(lab, passive, "postgrey and Postfix", "systemctl is-active --quiet postgrey && pidof master");
     await send();
-    assert.equal(await query(lab, active, "logger after the move; crm_standby --delete; pidof rsyslogd"), syslog);
+    assert.equal(await query(lab, active, "logger after the move; crm_standby --delete >&2; pidof rsyslogd"), syslog);
     await waitOn(lab, active, "the line in the log", "grep -q 'after the move' /var/log/syslog");
     await deploy(project, sourceOf());
   });
