@@ -63,7 +63,7 @@ export async function resetAddresses(node: NodePlan): Promise<void> {
 
 /** Pulls a node's cable out, or puts it back. */
 export async function setLink(plan: Pick<LabPlan, "namespace">, node: NodePlan, state: "up" | "down"): Promise<void> {
-  // User-mode Linux gives a tap up for good when a write to it fails, so the tap stays up and leaves the bridge.
+  // User-mode Linux stops using a tap after a failed write, so a tap is taken off the bridge and is not set down.
   const ofTap = state === "up" ? ["master", bridge] : ["nomaster"];
   await run(["ip", "-netns", plan.namespace, "link", "set", node.name, ...(node.isVirtual ? ofTap : [state])]);
 }

@@ -18,6 +18,7 @@ mknod -m 666 "$kernel/dev/net/tun" c 10 200
 with_priority='echo -10 2>/dev/null >/proc/self/autogroup; exec "$@"'
 
 # On a reset, the kernel executes its argv[0] again, and then cannot open the tap. With a name that is no file, it ends.
+# The command chroot cannot set argv[0], so Perl changes the root and the user.
 # shellcheck disable=SC2016
 confined='my ($root, $id) = splice @ARGV, 0, 2;
   chroot $root and chdir "/" and $) = "$id $id" and POSIX::setgid($id) and POSIX::setuid($id) or die $!;

@@ -71,7 +71,7 @@ describe(`a replicated spool (${suite})`, () => {
     succeeded(await repair());
   });
 
-  keepsMail("a replica that only the constraint shows to be old needs that acceptance too", async (active, passive) => {
+  keepsMail("a banned replica is copied only after the user has accepted the loss", async (active, passive) => {
     const heal = await cutReplication(lab);
     await waitForState(active, "ds:UpToDate/Outdated");
     await sendMessages(lab, 3);

@@ -116,6 +116,14 @@ describe("the script on a node", () => {
     assert.throws(() => run("prepare"), { status: 42 });
   });
 
+  test("creates the folders that were found if another one could not be searched", (t) => {
+    const { root, spool, own, write, run } = node(t);
+    fs.mkdirSync(join(own, "opendkim"));
+    write(join(root, "bin/find"), '#!/bin/sh\n/usr/bin/find "$@"\nexit 1\n', 0o755);
+    run("folders");
+    assert.deepEqual(fs.readdirSync(spool), ["opendkim"]);
+  });
+
   test("moves complete messages into the spool, and keeps those on hold on hold", (t) => {
     const { spool, own, write, run, textsIn } = node(t);
     write(join(spool, "maildrop/A1"), "already there", 0o744);

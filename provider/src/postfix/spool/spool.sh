@@ -29,7 +29,7 @@ describe() {
 # folders that nobody but root can change are searched, so that no other user can redirect the chown.
 copy_folders() {
   folders=$(find "$own" -type d -printf './%P\n' \( ! -user "$(id -u)" -o -perm /022 -o -name '*
-*' \) -prune)
+*' \) -prune) || :
   # A takeover waits for this, and usually finds nothing to do.
   if [ "$(describe "$folders")" = "$(cd "$own" && describe "$folders")" ]; then return; fi
   printf '%s\n' "$folders" | while IFS= read -r folder; do
