@@ -30,11 +30,11 @@ describe(`three machines (${suite})`, () => {
     const nodes = lab.nodes.map(({ name, address }) => `${name} addr=${address}`).join(" ");
     await onEveryNode(
       lab,
-      `pcs cluster setup mail ${nodes} --no-cluster-uuid --corosync_conf /etc/corosync/corosync.conf
+      `pcs cluster setup mail ${nodes} --no-cluster-uuid --overwrite --corosync_conf /etc/corosync/corosync.conf
       seq 200 >/etc/corosync/authkey
       echo softdog >>/etc/modules; modprobe softdog
       echo SBD_WATCHDOG_TIMEOUT=15 >>/etc/default/sbd
-      systemctl enable corosync pacemaker sbd`,
+      SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync pacemaker sbd`,
     );
     await startEmptyCluster(lab);
     await query(lab, "node-01", "crm_attribute --name stonith-watchdog-timeout --update 30");

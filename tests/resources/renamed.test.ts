@@ -130,6 +130,8 @@ test("a delete uses a checked connection only if its hosts, proxy and port match
     { ...old, hosts: ["10.9.0.3", "10.9.0.4", "10.9.0.5"] },
     { ...old, proxy: { hosts: ["bastion.branch.example"] } },
     { ...old, port: 2202 },
+    // This is the input of a Cluster, without the host keys that it has recorded.
+    { ...old, membershipId: "pending" },
   ]) {
     deployment.recordCheckedSession(sessionFor(other));
     assert.deepEqual(await usedByDelete(), [old]);

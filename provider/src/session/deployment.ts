@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { TransactionQueue } from "../cluster/transaction/queue";
 import { clusterKey, NodeSet } from "../cluster/nodes/nodeSet";
-import { isSameCluster, userOf, type Connection } from "../common/connection";
+import { isSameCluster, pendingMembership, userOf, type Connection } from "../common/connection";
 import { KeyedMutex } from "../common/keyedMutex";
 import { MessageLog, Reporter, type MessageSink } from "../common/reporter";
 import type { ResourceTypes } from "../lifecycle/resourceType";
@@ -97,7 +97,11 @@ export class Deployment {
     const session = this.session(stored);
     if (this.checkedSessions.has(session)) return session;
     const current = [...this.checkedSessions].find(
-      ({ connection }) => userOf(connection) === userOf(stored) && isSameCluster(stored, connection),
+      ({ connection }) =>
+        // The input of a Cluster lacks the host keys that the Cluster has recorded.
+        connection.membershipId !== pendingMembership &&
+        userOf(connection) === userOf(stored) &&
+        isSameCluster(stored, connection),
     );
     return current ?? session;
   }
