@@ -8,6 +8,7 @@ import { convergeCluster, type UnfinishedClusterError } from "../../provider/src
 import { findDrift } from "../../provider/src/operations/formation/drift";
 import { prepareChange } from "../../provider/src/operations/formation/prepare";
 import { surveyCluster, type ClusterRequest } from "../../provider/src/operations/formation/survey";
+import { recordOf, toOutputs } from "../../provider/src/resources/cluster/state";
 
 const unstartable = { auto_tie_breaker: true, last_man_standing: true };
 const withUnstartable = (conf: CorosyncConf) =>
@@ -164,4 +165,30 @@ describe("a quorum device", () => {
     await adding("client 10.0.0.1\n", true);
     await assert.rejects(adding("client 10.0.0.1\nclient 10.0.0.1\n", true), /another cluster/);
   });
+});
+
+test("an option that a failed update has written is removed if the program no longer declares it", async () => {
+  const formed = formedCluster();
+  const [node] = formed.cluster.nodes;
+  const answer = node!.answer!;
+  node!.answer = (words, options) =>
+    words.includes("start-on-boot") ? { code: 1, stdout: "", stderr: "failed" } : answer(words, options);
+  const record = await convergeCluster(formed.declaring({ totem: { token: 5000 } })).then(
+    () => assert.fail("The change succeeded."),
+    (error: UnfinishedClusterError) => recordOf(toOutputs(formed.request.spec, error.record)),
+  );
+  assert.match(formed.machines[0]!.conf!, /token: 5000/);
+  node!.answer = answer;
+  assert.equal((await convergeCluster({ ...formed.request, record })).attemptedOptions, undefined);
+  assertRunsWith(formed, formed.conf);
+});
+
+test("the compression model none, which corosync refuses in its file, removes the option and is no drift", async () => {
+  const formed = formedCluster(3, (conf) => conf.withOptions(new Map([["transport.compression.model", "zlib"]])));
+  const request = formed.declaring({ transport: { compression: { model: "none" } } });
+  const { nodes } = await convergeCluster(request);
+  const survey = await surveyCluster(request);
+  assert.doesNotMatch(survey.conf!.text, /compression/);
+  assert.doesNotMatch(JSON.stringify(findDrift(survey, survey.conf!, nodes)), /compression/);
+  assert.deepEqual((await preview(request)).steps, []);
 });

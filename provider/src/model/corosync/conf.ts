@@ -149,7 +149,7 @@ export class CorosyncConf {
   withOptions(values: ReadonlyMap<string, string | undefined>): CorosyncConf {
     return this.edited((root) => {
       for (const option of allOptions.filter(({ path }) => values.has(path))) {
-        const value = values.get(option.path);
+        const value = values.get(option.path) === option.implicit ? undefined : values.get(option.path);
         const sections = sectionsOf(root, option);
         if (sections.length === 0 && value !== undefined && option.section !== "device")
           sections.push(addSectionFor(root, option));

@@ -33,6 +33,8 @@ export interface OptionRule {
   readonly isReloaded: boolean;
   /** The key in corosync.conf, if it is not the name with the group's prefix. */
   readonly key?: string;
+  /** The value that corosync has without the key, and refuses in its file. */
+  readonly implicit?: string;
 }
 
 interface OptionGroup {
@@ -99,7 +101,7 @@ export const optionGroups = {
     prefix: "knet_compression_",
     rules: {
       ...reloadedNumbers("level", "threshold"),
-      model: reloaded(["none", "zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"]),
+      model: { ...reloaded(["none", "zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"]), implicit: "none" },
     },
   },
   links: {

@@ -26,6 +26,7 @@ import {
   type Survey,
 } from "./survey";
 import { changeWatchdog, ensureRejoinWait, runningWatchdog } from "./watchdog";
+import { declaredOptions } from "../../model/corosync/options";
 
 /** Thrown once a machine may have changed. The record lists the former and the new nodes, with their keys. */
 export class UnfinishedClusterError extends Error {
@@ -74,8 +75,14 @@ export async function convergeCluster(request: ClusterRequest): Promise<ClusterR
       // The next run needs the key of a former quorum device to close its port.
       trustedKeys: { ...request.record?.trustedKeys, ...survey.trustedKeys },
       isCreated: isCreated(),
+      attemptedOptions: [...new Set([...(request.record?.attemptedOptions ?? []), ...changedOptions(survey)])],
     });
   }
+}
+
+/** Returns the paths of the declared options that corosync.conf did not have with these values. */
+function changedOptions({ spec, conf }: Survey): string[] {
+  return [...declaredOptions(spec)].filter(([path, value]) => conf?.options.get(path) !== value).map(([path]) => path);
 }
 
 /** @param earlier a survey of the same run, whose keys are enforced */

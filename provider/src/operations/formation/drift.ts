@@ -32,11 +32,12 @@ function findNodeDrift(
   if (!members.has(host)) return ["it is not a node of the cluster"];
   const conf = new CorosyncConf(machine.facts.conf!);
   const present = conf.options;
+  const wanted = conf.withOptions(declaredOptions(spec)).options;
   const listed = conf.node(name)?.addresses ?? [];
   const device = declaredDevice(spec);
   const differences = [
     ...[...declaredOptions(spec)]
-      .filter(([path, value]) => present.get(path) !== value)
+      .filter(([path]) => present.get(path) !== wanted.get(path))
       .map(([path, value]) => `${path} is ${present.get(path) ?? "not set"} instead of ${value}`),
     ...(isDeepStrictEqual(listed, addresses)
       ? []

@@ -15,7 +15,7 @@ import { planFirewalls, type FirewallPlan } from "./firewall";
 import { planInstalls, previewInstalls } from "./installs";
 import { checkLeavingNodes } from "./leave";
 import { assertRestartable } from "./restart";
-import { declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
+import { formerOptions, declaredDevice, memberMachines, planNodes, sessionOn, type Survey } from "./survey";
 import { checkWatchdogs, managesSbd, planWatchdog, runningWatchdog, warnOfMissingFencing } from "./watchdog";
 
 export interface Preparation {
@@ -124,7 +124,7 @@ async function planExisting(
   nodes: readonly PlannedNode[],
   joining: readonly PlannedNode[],
 ): Promise<Step[]> {
-  const { spec, formerSpec } = survey;
+  const { spec } = survey;
   const members = memberMachines(survey);
   assertIsDeclaredCluster(survey, conf, nodes);
   warnOfOtherCreator(survey);
@@ -138,7 +138,7 @@ async function planExisting(
     joining: new Set(joining.map(({ name }) => name)),
     device: declaredDevice(spec),
     options: declaredOptions(spec),
-    formerOptions: [...declaredOptions(formerSpec ?? {}).keys()],
+    formerOptions: formerOptions(survey),
     watchdog: runningWatchdog(survey),
     watchdogChange: planWatchdog(survey),
   });

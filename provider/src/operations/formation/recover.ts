@@ -8,7 +8,7 @@ import type { MachineFacts } from "../../model/machine";
 import { checkStartable } from "../../plan/formation/checks";
 import { isStepFailure, type LiveCluster } from "./daemons";
 import { isRestartFailure, restartDaemons, startCorosync, startPacemaker, writeForRestart } from "./restart";
-import { memberMachines, type Survey } from "./survey";
+import { formerOptions, memberMachines, type Survey } from "./survey";
 
 const memberFacts = (survey: Survey): MachineFacts[] => [...memberMachines(survey).values()].map(({ facts }) => facts);
 
@@ -39,11 +39,11 @@ export function needsRecovery(survey: Survey): boolean {
  * @throws PacemakerError (conflict) if votequorum would refuse all of them.
  */
 export async function planRecovery(survey: Survey, conf: CorosyncConf): Promise<CorosyncConf[]> {
-  const { spec, formerSpec } = survey;
+  const { spec } = survey;
   const restarting = [...memberMachines(survey).values()].filter(({ facts }) => facts.pending === "restart");
   const previous = await Promise.all(restarting.map((machine) => runAction(machine, ["previous"])));
   const votersOf = ({ nodes, device }: CorosyncConf): unknown => [nodes.map(({ name, id }) => [name, id]), device];
-  const options = wantedOptions(declaredOptions(spec), declaredOptions(formerSpec ?? {}).keys());
+  const options = wantedOptions(declaredOptions(spec), formerOptions(survey));
   const declared = conf.withOptions(selectOptions(options, "quorum"));
   const candidates = [...new Set([conf.text, ...previous, declared.text])]
     .flatMap(parseIfValid)

@@ -13,6 +13,7 @@ import { identifyCluster, type Identification } from "../../plan/formation/ident
 import type { ClusterRecord, ClusterSpec, DeclaredDevice, PlannedNode, TrustedKeys } from "../../plan/formation/spec";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Host } from "../../ssh";
+import { declaredOptions } from "../../model/corosync/options";
 
 /** The Cluster that a handler works on. */
 export interface ClusterRequest {
@@ -179,8 +180,8 @@ export function findLostCluster({ spec, record, failures }: Survey): PacemakerEr
     error &&
     new PacemakerError(
       error.kind,
-      `${spec.clusterName}: no node of the cluster answers. If its machines are gone for good, remove this resource and those that use it ` +
-        `from the state, with "pulumi state delete --target-dependents URN".\n${error.message}`,
+      `${spec.clusterName}: no node of the cluster answers. If its machines are gone for good, "pulumi refresh" prints the ` +
+        `command that removes it from the state.\n${error.message}`,
       error.host,
     )
   );
@@ -251,4 +252,9 @@ async function resolveOn(machine: Machine, address: string): Promise<string[]> {
 /** Returns the quorum device as corosync.conf has to have it. */
 export function declaredDevice({ quorumDevice: device }: ClusterSpec): CorosyncDevice | undefined {
   return device && { address: device.address ?? device.connection.hosts[0]!, algorithm: device.algorithm };
+}
+
+/** Returns the paths of the options that the program has declared before, also in an update that failed. */
+export function formerOptions({ formerSpec, record }: ClusterRequest): string[] {
+  return [...new Set([...declaredOptions(formerSpec ?? {}).keys(), ...(record?.attemptedOptions ?? [])])];
 }

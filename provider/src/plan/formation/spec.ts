@@ -68,6 +68,8 @@ export interface ClusterRecord {
   readonly credentials?: Credentials | undefined;
   /** Undefined until the cluster has been formed or adopted. */
   readonly membershipId?: string | undefined;
+  /** The paths of the options that a failed update may have written. The state keeps the declaration from before it. */
+  readonly attemptedOptions?: readonly string[] | undefined;
   /** The nodes that were down while corosync.conf changed. */
   readonly pendingNodes?: readonly string[] | undefined;
 }
