@@ -176,7 +176,11 @@ const isService = (name: string): boolean => name.endsWith(".service");
 const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean => wrappedInstances(wrapper).includes(name);
 
 /** Returns the wrappers that start the unit, followed by the unit itself. */
-async function findStarterUnits({ member, declaredUnit: first, unit }: NodeUnit): Promise<Unit[]> {
+export async function findStarterUnits({
+  member,
+  declaredUnit: first,
+  unit,
+}: Omit<NodeUnit, "instances">): Promise<Unit[]> {
   const candidates = await Promise.all(
     unit.startedBy.filter(isService).map((name) => (first.names.includes(name) ? first : inspectUnit(member, name))),
   );

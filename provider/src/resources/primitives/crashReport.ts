@@ -27,11 +27,11 @@ export interface CrashReportState {
    * been removed from every node.
    */
   crashReportUnits?: string[] | undefined;
-  /** By node and path: how the last refresh found a file to differ from its expected content or effect. */
+  /** By node, and by path or unit: how the last refresh found it to differ from the declaration. */
   drift?: Record<string, Record<string, string>> | undefined;
 }
 
-interface ServiceState extends CommonInputs, CrashReportState {
+export interface ServiceState extends CommonInputs, CrashReportState {
   readonly unit: string;
   readonly reportCrashes?: boolean | undefined;
   readonly maxDisruption?: unknown;

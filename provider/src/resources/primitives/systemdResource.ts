@@ -49,7 +49,6 @@ import {
   describeCrashReport,
   involvesCrashReport,
   planCrashReportRemoval,
-  readCrashReport,
   withCrashReport,
   type CrashReportState,
   type Registration,
@@ -96,6 +95,7 @@ import type { Applied, Properties } from "../../lifecycle/resourceType";
 import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
+import { readUnitDrift } from "./unitDrift";
 
 const schema = inputsOf<SystemdResourceArgs>()({
   unit,
@@ -253,7 +253,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     return {
       ...state,
       ...toOptionalQueuesOutput(queues),
-      ...(await readCrashReport(session, { ...state, registeredUnit })),
+      drift: await readUnitDrift(session, status, { ...state, registeredUnit }),
       unit: registeredUnit === state.registeredUnit ? state.unit : registeredUnit,
       registeredUnit,
       monitorInterval: readMonitorInterval(primitive, state.monitorInterval),

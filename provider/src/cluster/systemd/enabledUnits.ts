@@ -1,0 +1,22 @@
+/** Finds the nodes on which somebody has enabled a unit again that only Pacemaker may start. */
+import type { ClusterStatus } from "../../model/status";
+import { fullUnitName } from "../../model/unit";
+import type { ClusterSession } from "../../session/clusterSession";
+import { queryNodes } from "../nodes/onEach";
+import { findStarterUnits } from "./findUnit";
+import { inspectUnit } from "./inspect";
+
+/** Returns, by online node that has any, the enabled ones among the unit and its wrappers. */
+export async function findEnabledUnits(
+  session: ClusterSession,
+  { nodes }: ClusterStatus,
+  name: string,
+): Promise<Map<string, string[]>> {
+  const online = nodes.filter((node) => node.online).map((node) => node.name);
+  const byNode = await queryNodes(session, online, async (member) => {
+    const unit = await inspectUnit(member, name);
+    const starters = await findStarterUnits({ member, declaredUnit: unit, unit });
+    return starters.filter(({ isEnabled }) => isEnabled).map((starter) => fullUnitName(starter.name));
+  });
+  return new Map([...byNode].filter(([, units]) => units.length > 0));
+}
