@@ -66,8 +66,8 @@ onLab(oneSuite("bookworm"), "a hundred resources at once", (lab) => {
     const refresh = nothingChanged(await project.refresh(["--expect-no-changes", ...atOnce]));
     const asked = remoteCommands(refresh);
     t.diagnostic(`refresh: ${asked.join("; ")}`);
-    // Two looks at the cluster, and on each node a login, its name, and whether what was proved there still holds.
-    const looks = 2 + 3 * lab().nodes.length;
+    // Two looks at the cluster, and on each node a login, its name, its identity, and the checks of the services.
+    const looks = 2 + 4 * lab().nodes.length;
     assert.ok(asked.length > 0 && asked.length <= looks, asked.join("\n"));
     assert.equal(await epoch(lab()), version);
 

@@ -10,7 +10,7 @@ import { createStatusReader } from "../../provider/src/commands/status/command";
 import { parseClusterResources } from "../../provider/src/commands/stackState";
 import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
-import { sessionFor } from "../support/deployment";
+import { unreachableSession, sessionFor } from "../support/deployment";
 import { createCli } from "../support/cli";
 
 const connection = { hosts: ["192.0.2.11"], user: "pulumi" };
@@ -105,7 +105,9 @@ for (const type of ["pulumi-nodejs:dynamic/pacemaker:Tag", "pacemaker:index:Tag"
     stubPulumi(t, { "stack export": { deployment } });
     assert.deepEqual(await findConnection(createCli(), {}), connection);
     assert.deepEqual(
-      parseClusterResources(JSON.stringify({ deployment }), connection).map(({ kind, name }) => [kind, name]),
+      (await parseClusterResources(JSON.stringify({ deployment }), unreachableSession(connection))).map(
+        ({ kind, name }) => [kind, name],
+      ),
       [["tag", "a"]],
     );
   });
@@ -145,14 +147,15 @@ test("refuses to choose a connection if the stack has resources in two clusters"
   assert.deepEqual(await findConnection(createCli(), {}), connection);
 });
 
-test("treats the same private addresses behind another jump host as another cluster", () => {
+test("treats the same private addresses behind another jump host as another cluster", async () => {
   const behind = (...hosts: string[]) => ({ ...connection, proxy: { hosts } });
   const state = (found: object) =>
     JSON.stringify({ deployment: { resources: [resource("pacemaker:index:Tag", { connection: found })] } });
-  const count = (found: object, asked: Connection) => parseClusterResources(state(found), asked).length;
-  assert.equal(count(behind("a", "b"), behind("b")), 1);
-  assert.equal(count(behind("a"), behind("b")), 0);
-  assert.equal(count(connection, behind("b")), 1);
+  const count = async (found: object, asked: Connection) =>
+    (await parseClusterResources(state(found), unreachableSession(asked))).length;
+  assert.equal(await count(behind("a", "b"), behind("b")), 1);
+  assert.equal(await count(behind("a"), behind("b")), 0);
+  assert.equal(await count(connection, behind("b")), 1);
   const key = (one: Connection) => sessionFor(one).nodes.key;
   assert.notEqual(key(behind("a")), key(behind("b")));
   assert.equal(key(behind("a", "b")), key(behind("b", "a")));

@@ -71,7 +71,7 @@ describe("docs/pcs-commands.md", () => {
 
   test("covers every command builder in at least one row", () => {
     // These functions do not build commands that change the configuration.
-    const others = ["asResourceDeletion", "formatCommand", "withSecrets"];
+    const others = ["asResourceDeletion", "formatCommand", "summarizeCommand", "withSecrets"];
     // Only a Cluster uses this one. It has no recording of older versions, and the page says so.
     others.push("createPropertySet");
     const missing = builders.filter(

@@ -117,7 +117,7 @@ test("a log that is read during a rollout contains no secret from the new or the
   const target = { host: { address: "here", label: "here", exec: execHere }, user: "root", resource: "web" };
   const files = [{ path, content: "canary-new\n", owner, group, mode: "0600" }];
   const { words } = await runCensored(target, "here", { files, argv: ["echo", "canary-old and canary-new"] });
-  assert.equal(words, "[secret] and [secret]\n");
+  assert.equal(words, "[secret] and [secret]");
 });
 
 test("does not install files that would disrupt their service more than it allows", async (t) => {

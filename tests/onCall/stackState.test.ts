@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { parseClusterResources } from "../../provider/src/commands/stackState";
+import { unreachableSession } from "../support/deployment";
 
 const secret = (plain: unknown) => ({
   "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270",
   plaintext: JSON.stringify(plain),
 });
 
-test("parseClusterResources returns this cluster's resources from a stack state, with secret inputs unwrapped and listed", () => {
+test("parseClusterResources returns this cluster's resources from a stack state, with secret inputs unwrapped and listed", async () => {
   const resource = (name: string, hosts: string[]) => ({
     urn: `urn:pulumi:dev::shop::pulumi-nodejs:dynamic/pacemaker:Primitive::${name}`,
     type: "pulumi-nodejs:dynamic/pacemaker:Primitive",
@@ -28,7 +29,7 @@ test("parseClusterResources returns this cluster's resources from a stack state,
     },
   });
   const connection = { hosts: ["192.0.2.12"] };
-  assert.deepEqual(parseClusterResources(text, connection as never), [
+  assert.deepEqual(await parseClusterResources(text, unreachableSession(connection as never)), [
     {
       ...{ name: "ours", kind: "primitive" },
       state: {
@@ -39,5 +40,5 @@ test("parseClusterResources returns this cluster's resources from a stack state,
       secrets: ["connection", "options"],
     },
   ]);
-  assert.deepEqual(parseClusterResources("{}", connection as never), []);
+  assert.deepEqual(await parseClusterResources("{}", unreachableSession(connection as never)), []);
 });

@@ -10,6 +10,7 @@ import { encodeChangedInputs } from "../../provider/src/plugin/service";
 import { primitive } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
 import { provider } from "./provider";
+import { unreachableSession } from "../support/deployment";
 
 type Properties = Record<string, unknown>;
 
@@ -187,7 +188,7 @@ test("the dynamic provider sees no change in the plugin's monitors", async () =>
   assert.equal(cluster.cib(), cib);
 });
 
-test("the commands read the plugin's monitors from a preview and from a state", () => {
+test("the commands read the plugin's monitors from a preview and from a state", async () => {
   const { base } = setUp();
   const type = "pacemaker:index:Primitive";
   const stateOf = (list: unknown) => {
@@ -201,7 +202,7 @@ test("the commands read the plugin's monitors from a preview and from a state", 
 
   const secret = { ...wrapSecret(null), value: undefined, plaintext: JSON.stringify(monitors) };
   const deployment = { resources: [stateOf(secret)] };
-  const [found] = parseClusterResources(JSON.stringify({ deployment }), base.connection);
+  const [found] = await parseClusterResources(JSON.stringify({ deployment }), unreachableSession(base.connection));
   assert.deepEqual(formOf(found!.state), { operations: { monitor: monitors } });
   assert.deepEqual(found!.secrets, ["operations"]);
 });

@@ -104,7 +104,10 @@ suite("the preview report", () => {
         ["a"],
         {
           ...{ shadow: here, stopped: new Map() },
-          results: [result("web", "changed"), { ...theirs, operation: { ...theirs.operation, inputs } }],
+          results: [
+            result("web", "changed"),
+            { ...theirs, operation: { ...theirs.operation, inputs, cluster: "different" } },
+          ],
         },
         shadowEffects(here),
       ),

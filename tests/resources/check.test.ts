@@ -75,8 +75,8 @@ describe("FloatingIp refuses", () => {
       `options.iflabel contains a line break or another control character, which Pacemaker would corrupt`,
     ],
     [
-      { options: { iflabel: "é & e" } },
-      `options.iflabel contains "&", "<" or ">" together with a non-ASCII character, which Pacemaker 2.1 would corrupt`,
+      { options: { iflabel: "a\uFFFEb" } },
+      `options.iflabel contains a control character or an invalid code point, which the CIB cannot hold`,
     ],
     [{ options: { iflabel: null } }, `options.iflabel is null, but must be a string, a number or a boolean`],
     [{ options: [] }, `options is a list, but must be an object of names and values`],
@@ -448,7 +448,6 @@ describe("diff", () => {
     ["an interface left out", { nic: undefined }, true, []],
     ["another group", { group: "other" }, true, []],
     ["an option", { options: { arp_count: 4 } }, true, []],
-    ["another connection", { connection: { hosts: ["192.0.2.99"] } }, true, []],
     [
       "a connection's fields in another order",
       { connection: Object.fromEntries(Object.entries(pinned).reverse()) },

@@ -192,10 +192,10 @@ test("takes survives from the program, ignoring deleted resources and other clus
     group("create", undefined),
     group("create", "04da6b54-80e4-46f7-96ec-b56ff0331ba9"),
     group("delete", 2),
-    group("same", 2, ["elsewhere"]),
+    { ...group("same", 2, ["elsewhere"]), cluster: "different" as const },
   ];
-  assert.equal(maxDeclaredNodeLosses(connection, none), 0);
-  assert.equal(maxDeclaredNodeLosses(connection, [...none, group("same", 1)]), 1);
+  assert.equal(maxDeclaredNodeLosses(none), 0);
+  assert.equal(maxDeclaredNodeLosses([...none, group("same", 1)]), 1);
 });
 
 test("simulates a single change to a resource in one of the program's clones", async () => {

@@ -337,14 +337,14 @@ describe("a start that fails", () => {
 });
 
 describe("update", () => {
-  test("of the connection alone does not touch the cluster", async () => {
+  test("of the connection alone does not change the cluster", async () => {
     const setting = mailCluster();
     const { group } = await createAll(setting);
-    const before = setting.cluster.log.length;
-    const connection = { hosts: ["192.0.2.99"], user: "other" };
+    const before = setting.cluster.commits.length;
+    const connection = { hosts: ["192.0.2.12"], user: "other" };
     const { outs } = await resourceGroup.update("smtp-stack", group.outs, { ...inputsOf(setting).group, connection });
     assert.deepEqual(outs, { ...group.outs, connection });
-    assert.equal(setting.cluster.log.length, before);
+    assert.equal(setting.cluster.commits.length, before);
   });
 
   test("of nothing changes nothing", async () => {

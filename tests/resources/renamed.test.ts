@@ -123,7 +123,7 @@ test("a delete uses a checked connection only if its hosts, proxy and port match
   const usedByDelete = async () => {
     opened.clear();
     const state = { connection: old, resourceId: "gone", ip: "192.0.2.32" };
-    await assert.rejects(floatingIp.delete("gone", state), /refused/);
+    await assert.rejects(floatingIp.delete("gone", state), { kind: "auth" });
     return [...opened];
   };
   for (const other of [

@@ -8,6 +8,7 @@ import { ChangedResources } from "../../provider/src/session/changedResources";
 import type { ClusterSession } from "../../provider/src/session/clusterSession";
 import { Deployment } from "../../provider/src/session/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
+import { PacemakerError } from "../../provider/src/common/errors";
 
 export const pool = createPool();
 
@@ -52,4 +53,9 @@ export function handlersOf(name: string): Handlers {
     read: (id, state) => bound(state).read(id, state),
     delete: (id, state) => bound(state).delete(id, state),
   };
+}
+
+/** Returns a session of a run of its own, in which no host answers. */
+export function unreachableSession(connection: Connection): ClusterSession {
+  return create(() => Promise.reject(new PacemakerError("connect", "the test has no cluster"))).session(connection);
 }

@@ -5,6 +5,7 @@ import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type 
 import type { ClusterSession } from "../session/clusterSession";
 import type { Snapshot } from "./cibCache";
 import { scaleLimit } from "../common/timeoutFactor";
+import { withPrintableReasons } from "./nodes/cibSecrets";
 
 /** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
 export interface Observation {
@@ -102,7 +103,8 @@ async function readObservation(session: ClusterSession): Promise<Observation> {
     const text = await (earlyQuery && status.dc === expectedDc ? earlyQuery : query(status.dc));
     if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
     const cib = parseToolOutput(member, "cibadmin", text, parseCib);
-    return { member, status, cib, fullXml: text };
+    // The secrets of this CIB were not known when the status was read.
+    return { member, status: withPrintableReasons(member.host, status), cib, fullXml: text };
   });
 }
 

@@ -8,12 +8,14 @@ import type { ClusterRecord } from "../plan/formation/spec";
 import { quoteArgv } from "../ssh/quote";
 import { readTextAsync } from "./files";
 import { typeNameFromToken } from "./preview/steps";
-import { parseConfigObject, runPulumiCli, type StackChoice } from "./pulumiCli";
+import { parseConfigObject, runPulumiCli, type StackChoice } from "../pulumi/cli";
 import { buildSshConfigConnection } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { UsageError } from "./usage";
 import type { Cli } from "./command";
+import { compareIdentities } from "../model/identity";
+import type { ClusterRef } from "../cluster/nodes/identity";
 
 /** The connection options that most commands share, in the format of `parseArgs`. */
 export const connectionOptions = {
@@ -256,12 +258,18 @@ function withRecordedNodes(stored: unknown, resources: readonly ExportedResource
  * @throws UsageError if the resources are in several clusters, because a command must not guess which one is meant.
  */
 function findConnectionInState(resources: readonly ExportedResource[]): unknown {
-  const clusters: Connection[] = [];
-  for (const { inputs } of resources) {
+  const distinct: ClusterRef[] = [];
+  for (const { inputs, outputs } of resources) {
     if (inputs?.connection === undefined) continue;
     const connection = revealExportedSecrets(inputs.connection) as Connection;
-    if (!clusters.some((known) => haveCommonHost(connection, known))) clusters.push(connection);
+    const { __cluster } = (outputs ?? {}) as Partial<ClusterRef>;
+    const isKnown = distinct.some((known) => {
+      const sameness = compareIdentities(__cluster, known.__cluster);
+      return sameness === "unknown" ? haveCommonHost(connection, known.connection) : sameness === "same";
+    });
+    if (!isKnown) distinct.push({ connection, __cluster });
   }
+  const clusters = distinct.map(({ connection }) => connection);
   if (clusters.length > 1)
     throw new UsageError(
       `the stack has resources in ${clusters.length} clusters: ` +

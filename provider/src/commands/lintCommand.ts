@@ -7,7 +7,7 @@ import { runLintRules, runRecommendationRules, lintRules, type Finding } from ".
 import { defineCommand, type Output, type Cli } from "./command";
 import { connectionOptions, withConnection, type ConnectionValues } from "./connection";
 import { readPerNodeValues } from "./perNode";
-import { parseConfigObject, parseConfigString, runPulumiCli } from "./pulumiCli";
+import { parseConfigObject, parseConfigString, runPulumiCli } from "../pulumi/cli";
 import { UsageError } from "./usage";
 
 export const lintCommand = defineCommand({
@@ -34,7 +34,7 @@ docs/lint.md describes each rule. Recommendations do not affect the exit code.
     const [ignored, longestOutage] = await Promise.all([readIgnoredRules(values), readLongestOutageMs(values)]);
     const json = values.json === true;
     return withConnection(cli, values, async (connection) => {
-      const perNode = await readPerNodeValues(values, connection);
+      const perNode = await readPerNodeValues(values, cli.deployment.session(connection));
       const options = { json, ignored, longestOutage, perNode };
       return lint(cli, connection, options, output);
     });

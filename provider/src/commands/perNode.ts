@@ -1,5 +1,4 @@
 /** Finds the main.cf parameters for which the stack declares a different value on each node. */
-import type { Connection } from "../common/connection";
 import { postfixConfigFolder, postfixInstanceOfUnit, defaultPostfixInstance } from "../postfix/instance";
 import type { MainChanges } from "../postfix/mainCf";
 import type { PerNodeValues } from "../postfix/sync";
@@ -7,6 +6,7 @@ import { mainParametersForNode, type MainValue } from "../postfix/desiredFiles";
 import type { StackResource } from "./status/drift";
 import type { ConnectionValues } from "./connection";
 import { exportClusterResources } from "./stackState";
+import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Reads the declared `perNode` values of main.cf from the stack's state. The result is empty if the connection is not the
@@ -14,10 +14,10 @@ import { exportClusterResources } from "./stackState";
  */
 export async function readPerNodeValues(
   values: ConnectionValues,
-  connection: Connection,
+  session: ClusterSession,
 ): Promise<Map<string, PerNodeValues>> {
   if (values.host !== undefined || values.connection !== undefined) return new Map();
-  return collectPerNodeValues((await exportClusterResources(values, connection)).found);
+  return collectPerNodeValues((await exportClusterResources(values, session)).found);
 }
 
 /**

@@ -1,11 +1,15 @@
 /** Reads the resources in a stack's state with `pulumi stack export`. */
 import { z } from "zod";
-import { haveCommonHost, type Connection } from "../common/connection";
 import type { StackResource } from "./status/drift";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { containsExportedSecret, revealExportedSecrets } from "./connection";
 import { typeNameFromToken, resourceStateSchema, type ResourceState } from "./preview/steps";
-import { runPulumiCli, type StackChoice } from "./pulumiCli";
+import { runPulumiCli, type StackChoice } from "../pulumi/cli";
+import type { ClusterSession } from "../session/clusterSession";
+import { secretsOf } from "../lifecycle/inputSecrets";
+import { asInputs } from "../lifecycle/context";
+import { guessSameness } from "../cluster/nodes/identity";
+import { hostsOf } from "../preview/otherClusters";
 
 const stackExportSchema = z.object({
   deployment: z.object({ resources: z.array(resourceStateSchema).default([]) }).nullish(),
@@ -17,10 +21,10 @@ const stackExportSchema = z.object({
  */
 export async function exportClusterResources(
   choice: StackChoice,
-  connection: Connection,
+  session: ClusterSession,
 ): Promise<{ readonly found: StackResource[]; readonly problem?: string }> {
   const { text, problem } = await runPulumiCli(choice, [...["stack", "export", "--show-secrets"]]);
-  return problem === undefined ? { found: parseClusterResources(text, connection) } : { found: [], problem };
+  return problem === undefined ? { found: await parseClusterResources(text, session) } : { found: [], problem };
 }
 
 /**
@@ -29,23 +33,27 @@ export async function exportClusterResources(
  *
  * @param text the output of `pulumi stack export --show-secrets`
  */
-export function parseClusterResources(text: string, connection: Connection): StackResource[] {
+export async function parseClusterResources(text: string, session: ClusterSession): Promise<StackResource[]> {
   const { deployment } = stackExportSchema.parse(JSON.parse(text));
-  return (deployment?.resources ?? [])
-    .flatMap(({ urn, type, inputs, outputs }) => {
-      const kind = typeNameFromToken(type);
-      if (kind === undefined) return [];
-      return {
-        name: urn.split("::").at(-1)!,
-        kind,
-        state: withMonitorsInOperations(revealExportedSecrets({ ...inputs, ...outputs }) as StackResource["state"]),
-        secrets: Object.keys(inputs)
-          .filter((name) => containsExportedSecret(inputs[name]) || containsExportedSecret(outputs[name]))
-          .map((name) => (name === "monitors" ? "operations" : name)),
-      };
-    })
-    .filter(({ state }) => haveCommonHost((state.connection ?? {}) as Partial<Connection>, connection))
-    .map((resource) => ({ ...resource, state: { ...resource.state, connection } }));
+  const resources = (deployment?.resources ?? []).flatMap(({ urn, type, inputs, outputs }) => {
+    const kind = typeNameFromToken(type);
+    if (kind === undefined) return [];
+    return {
+      name: urn.split("::").at(-1)!,
+      kind,
+      state: withMonitorsInOperations(revealExportedSecrets({ ...inputs, ...outputs }) as StackResource["state"]),
+      secrets: Object.keys(inputs)
+        .filter((name) => containsExportedSecret(inputs[name]) || containsExportedSecret(outputs[name]))
+        .map((name) => (name === "monitors" ? "operations" : name)),
+    };
+  });
+  session.deployment.secrets.add(() => resources.flatMap(({ state }) => secretsOf(state)), "stack");
+  const isHere = await Promise.all(
+    resources.map(async ({ state }) => hostsOf(state) && (await guessSameness(session, asInputs(state))) === "same"),
+  );
+  return resources
+    .filter((_, index) => isHere[index])
+    .map((resource) => ({ ...resource, state: { ...resource.state, connection: session.connection } }));
 }
 
 /** Returns all resources in the stack, with each secret replaced by "[secret]", or the reason why the export failed. */

@@ -63,7 +63,8 @@ export function agentSocketOf(connection: Connection): string | undefined {
 
 /**
  * Whether two connections have a host in common. If both use jump hosts, they must also have a jump host in common,
- * because the same private address can be a different machine behind another jump host.
+ * because the same private address can be a different machine behind another jump host. This is only a guess for code
+ * that cannot ask the cluster (cluster/nodes/identity.ts), and must never decide a delete.
  */
 export function haveCommonHost({ hosts = [], proxy }: Partial<Connection>, other: Connection): boolean {
   return (
@@ -72,11 +73,18 @@ export function haveCommonHost({ hosts = [], proxy }: Partial<Connection>, other
 }
 
 /**
- * Whether two connections certainly lead to the same cluster. They must use the same port, and both must be direct or
- * share a jump host. More than half of the old hosts must remain, because a single node may have moved to another
- * cluster.
+ * Names the addresses, the port and the jump hosts of a connection, such as "10.0.0.1,10.0.0.2/2222@bastion". The same
+ * private addresses can be other machines behind another jump host.
  */
-export function isSameCluster(previous: Connection, current: Connection): boolean {
+export function routeName({ hosts, port = 22, proxy }: Connection): string {
+  return `${[...hosts].sort().join(",")}${port === 22 ? "" : `/${port}`}${proxy ? `@${routeName(proxy)}` : ""}`;
+}
+
+/**
+ * Whether a connection still has more than half of the former addresses, at the same port and jump host. Fewer prove
+ * nothing, because a node may have moved to another cluster. This counts only if the cluster cannot say who it is.
+ */
+export function keepsMostAddresses(previous: Connection, current: Connection): boolean {
   const remainingHosts = previous.hosts.filter((host) => current.hosts.includes(host));
   return (
     2 * remainingHosts.length > previous.hosts.length &&

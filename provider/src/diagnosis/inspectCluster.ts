@@ -17,6 +17,7 @@ import type { Evidence } from "./causes/evidence";
 import type { ClusterSession } from "../session/clusterSession";
 import { simulate } from "../cluster/simulate";
 import { onEachNode } from "../cluster/nodes/onEach";
+import { withPrintableReasons } from "../cluster/nodes/cibSecrets";
 
 /** The state of a cluster at one moment, with everything that is needed to diagnose it. */
 export interface ClusterInspection {
@@ -59,7 +60,7 @@ async function inspectFromNode(member: ClusterNode, status: ClusterStatus): Prom
   const cibXml = await runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]);
   const simulation = await simulate(member, cibXml, { showScores: true });
   return parseToolOutput(member, "cibadmin or crm_simulate", cibXml, () =>
-    parseInspection(member.node, status, cibXml, simulation),
+    parseInspection(member.node, withPrintableReasons(member.host, status), cibXml, simulation),
   );
 }
 

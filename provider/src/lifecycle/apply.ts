@@ -9,7 +9,7 @@ import { providerText } from "../sdk/providerText";
 import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, toJson } from "./boundary";
 import { incomplete } from "./changedInputs";
-import { setupKey, type HandlerContext } from "./context";
+import { changeKey, setupKey, type HandlerContext } from "./context";
 import { waitsField } from "../marks/operations/droppedConstraints";
 import { reapplyDependents } from "../marks/operations/reapplyDependents";
 import {
@@ -20,6 +20,8 @@ import {
   type Request,
   type ResourceType,
 } from "./resourceType";
+import { assertTextsSurvive } from "./cibText";
+import { identityField } from "../cluster/nodes/identity";
 
 /** Applies the change. If the resource is left stopped for a dependent that Pulumi will not update, it applies that too. */
 export function applyChange(
@@ -30,6 +32,8 @@ export function applyChange(
   urn: string | undefined,
 ): Promise<Applied<Properties>> {
   return session.pulumi.keepAliveDuring(async () => {
+    // The preflight check is skipped while the cluster does not answer.
+    await assertTextsSurvive(session, type, inputs);
     const applied = await type.apply({ session, inputs, previous, urn }).catch((error: unknown) => {
       if (!(error instanceof IncompleteChangeError)) throw error;
       const state = { ...(previous ?? inputs), ...error.outputs };
@@ -62,15 +66,16 @@ export async function finishChange(
   const session = deployment.session(inputs.connection);
   const waits = waitsField(session, type, inputs);
   const state = { ...inputs, ...applied.outputs, ...waits };
+  const records = recordedFields(context, session, inputs);
   try {
     const outputs = applied.isStaged
       ? stagedOutputs(session, inputs, urn)
       : await awaitReady(type, { session, inputs, applied });
-    return toJson({ ...state, ...outputs });
+    return toJson({ ...state, ...outputs, ...(await records) });
   } catch (error) {
-    if (await acceptAsStopped(session, inputs, stoppedBefore, error)) return toJson(state);
+    if (await acceptAsStopped(session, inputs, stoppedBefore, error)) return toJson({ ...state, ...(await records) });
     // `awaitReady` may have corrected the outputs, so they are read again.
-    const failed = { ...inputs, ...applied.outputs };
+    const failed = { ...inputs, ...applied.outputs, ...(await records) };
     if (inputs.rollback !== true || !rollBack) throw partialError(type, failed, messageOf(error));
     const outcome = await session.pulumi.keepAliveDuring(rollBack).catch((second: unknown) => {
       throw partialError(type, failed, `${messageOf(error)}\nUndoing the change failed as well: ${messageOf(second)}`);
@@ -79,6 +84,16 @@ export async function finishChange(
       `${messageOf(error)}\nrollback: ${inputs.resourceId} is ${outcome}; nothing else was undone.`,
     );
   }
+}
+
+/** Returns the hidden fields of the state that a later run without the program needs: its cluster, and its secret inputs. */
+export async function recordedFields(
+  { deployment, type }: HandlerContext,
+  session: ClusterSession,
+  inputs: Inputs,
+): Promise<Properties> {
+  const identity = type.ownsConnection ? {} : await identityField(session);
+  return { ...identity, __secrets: deployment.secretPaths.get(changeKey(type, inputs)) };
 }
 
 /**

@@ -18,6 +18,9 @@ import { recordReplaceOnChanges } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
 import { schemaFailures, holdsUnknown, unknownValue, type CheckFailure } from "./schema";
 import { findProgramConflict, warnOfUndeclaredGroup, warnOfUnlistedMembers } from "./validate";
+import { maskSecrets } from "../common/secretSet";
+import { declaredSecrets } from "./inputSecrets";
+import { xmlFailures } from "./cibText";
 
 export async function check(
   context: HandlerContext,
@@ -34,13 +37,19 @@ export async function check(
   const inputs = normalizedInputs(type, news);
   const previous = withoutHiddenInputs(olds);
   delete previous.__kept;
-  const result = (failures: CheckFailure[]) => ({ inputs: { ...inputs, ...pickKeptField(news) }, failures });
+  const { secretPaths = [] } = info;
+  if (secretPaths.length > 0) deployment.secretPaths.set(changeKey(type, inputs), secretPaths);
+  const result = (failures: CheckFailure[]) => ({
+    inputs: { ...inputs, ...pickKeptField(news) },
+    failures: failures.map((one) => ({ ...one, reason: maskSecrets(one.reason, declaredSecrets(news, secretPaths)) })),
+  });
   const refused = (error: PacemakerError) =>
     result([{ property: "", reason: messageOf(withEarlierChanges(error, deployment.changedResources.list())) }]);
 
   // Stored inputs have passed the schema of their release, and stay valid as long as they do not change.
   const isUnchanged = isDeepStrictEqual(inputs, previous);
   const failures = isUnchanged ? [] : schemaFailures(type.schema, inputs);
+  if (!isUnchanged && failures.length === 0) failures.push(...xmlFailures(type, inputs));
   if (failures.length > 0) return result(failures.map(toCheckFailure));
 
   const session = sessionIfKnown(deployment, inputs);

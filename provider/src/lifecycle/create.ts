@@ -31,7 +31,8 @@ export async function create(context: HandlerContext, news: Properties): Promise
       throw journal.created.has(id) && !isPartialError(error) ? partialError(type, inputs, messageOf(error)) : error;
     });
   const applied = await deployment.changedResources.track(id, "created", apply, isPartialError);
-  confirmOwner(context, inputs);
+  // The connection in the outputs of a Cluster has the host keys that its input may lack.
+  confirmOwner(context, { ...inputs, ...applied.outputs });
 
   const rollBack = async (): Promise<string> => {
     journal.recordRollback(id);

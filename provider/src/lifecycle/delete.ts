@@ -6,18 +6,48 @@ import { asInputs, setupKey, type HandlerContext } from "./context";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
 import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
-import { objectKey, type Properties } from "./resourceType";
+import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
+import { forgetCommand, isForgotten, withAccessAdvice } from "./unreachable";
+import { presentSession } from "./presentSession";
+import type { ClusterSession } from "../session/clusterSession";
+import { compareIdentities } from "../model/identity";
+import { identityOf } from "../cluster/nodes/identity";
+import { observeShared } from "../cluster/cibReader";
+import { PacemakerError } from "../common/errors";
 
 export async function deleteResource(context: HandlerContext, properties: Properties): Promise<void> {
-  const { deployment, type, urn } = context;
   const stored = asInputs(withoutHiddenInputs(properties));
-  const session = type.ownsConnection
-    ? deployment.session(stored.connection)
-    : deployment.currentSession(stored.connection);
+  if (isForgotten(context, stored)) return;
+  const session = await presentSession(context, stored);
   const state = { ...stored, connection: session.connection };
+  if (await isRenamed(context, state)) return;
+  await deleteObject(context, session, context.type.ownsConnection ? stored : state).catch((error: unknown) => {
+    throw withAccessAdvice(error, session, stored);
+  });
+}
+
+/** A host name or an address may have passed to another cluster, which has an object with the same id. */
+async function assertStoredCluster(session: ClusterSession, type: ResourceType, state: Inputs): Promise<void> {
+  if (!state.__cluster) return;
+  if (!type.outsideCib) await observeShared(session);
+  if (compareIdentities(state.__cluster, await identityOf(session)) !== "different") return;
+  if (!(await type.read({ session, state }))) return;
+  throw new PacemakerError(
+    "conflict",
+    `${state.resourceId}: it was not deleted, because ${state.connection.hosts.join(", ")} now lead to other machines than ` +
+      `those that it was deployed on. If they have taken their place, run "pulumi refresh" first. If not, remove the ` +
+      `resources from the state only:\n    ${forgetCommand(session.pulumi, state.connection)}`,
+  );
+}
+
+async function deleteObject(
+  { deployment, type, urn }: HandlerContext,
+  session: ClusterSession,
+  state: Inputs,
+): Promise<void> {
   const id = state.resourceId;
-  if (isRenamed(context, state)) return;
   await session.journal.deleteOrder.track(objectKey(type, id), async () => {
+    await assertStoredCluster(session, type, state);
     const next = successorOf(session, state);
     await enforceMaxDisruption(
       session,

@@ -14,6 +14,10 @@ import { confirmOwner } from "./renames";
 import { isReplacedOn } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
 import { holdsUnknown } from "./schema";
+import { needsConnectionTrial, tryConnection } from "./changedConnection";
+import { findPreflightError } from "../cluster/preflight/preflight";
+import { asPacemakerError } from "../cluster/nodes/nodeSet";
+import { assertLogin } from "../cluster/nodes/access";
 
 /** A change of one of these inputs makes it a different object in the CIB. */
 const identityInputs: readonly string[] = ["resourceId", "agent"];
@@ -40,7 +44,17 @@ export async function diff(
   if (session && replaces.length > 0) session.journal.replacements.record(previous, news);
   // An interrupted rename can leave two URNs for one CIB object. With this URN as the owner, the pending delete of the
   // old one does nothing.
-  else if (session && !holdsUnknown(inputs.resourceId)) confirmOwner(context, inputs);
+  else if (session && !holdsUnknown(inputs.resourceId))
+    confirmOwner(context, changed.includes("connection") ? inputs : { ...previous, resourceId: inputs.resourceId });
+  if (session && needsConnectionTrial(type, previous, inputs)) {
+    // A replacement may be in another cluster, but its connection has to work before the old object is deleted.
+    const trial = replaces.length > 0 ? assertLogin(session) : tryConnection(session, type, previous, inputs);
+    // In a preview, a failed login is only a warning: another resource of the program may install the new key.
+    const refusal = await (deployment.pulumi.engine?.isUpdating()
+      ? trial.then(() => undefined, asPacemakerError)
+      : findPreflightError(session, () => trial));
+    if (refusal) throw errorWithoutStack(messageOf(refusal));
+  }
 
   const isOutdated =
     known !== undefined &&
@@ -104,11 +118,11 @@ async function previewResource(
   }
 
   if (!isShown || holdsUnknown(previous)) return;
-  const storedSession = deployment.session(previous.connection);
+  const current = sessionIfKnown(deployment, inputs) ?? deployment.session(previous.connection);
   // An update without changes makes no optional queries.
   const mayQueryNodes = hasWork || pulumi.isPreviewCommand();
-  await type.previewWarnings?.({ session: storedSession, state: previous, mayQueryNodes });
-  if (mayQueryNodes) await reportLintFindings(storedSession, previous.resourceId);
+  await type.previewWarnings?.({ session: current, state: previous, mayQueryNodes });
+  if (mayQueryNodes) await reportLintFindings(current, previous.resourceId);
 }
 
 /** Whether this diff belongs to a refresh. A refresh diffs the state before Pulumi has checked any resource. */

@@ -15,6 +15,7 @@ import type { Properties, ResourceType } from "./resourceType";
 import type { CheckFailure } from "./schema";
 import { withMonitorsInOperations } from "./storedMonitors";
 import { update } from "./update";
+import { secretsOf } from "./inputSecrets";
 
 /** The functions that the dynamic provider process calls, with Pulumi's rules for each. */
 export interface Handlers {
@@ -36,7 +37,12 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
   const call = async <Result>(
     properties: Properties,
     verb: (context: HandlerContext) => Promise<Result>,
+    olds: Properties = {},
   ): Promise<Result> => {
+    deployment.secrets.add(() => [
+      ...secretsOf(properties, resourceInfoOf(properties).secretPaths),
+      ...secretsOf(olds),
+    ]);
     const urn = knownUrn ?? deployment.pulumi.engine?.urnOf(properties) ?? resourceInfoOf(properties).urn;
     const { resourceId } = properties;
     if (urn !== undefined && typeof resourceId === "string") deployment.log.registerUrn(resourceId, urn);
@@ -67,15 +73,19 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
         return { ...result, failures: [failure] };
       }),
     diff: (_id, olds, news) =>
-      call(news, async (context) => {
-        const state = stored(olds);
-        const result = await diff(context, state, news);
-        const refusal = await recordDiff(context, state, news, result);
-        if (refusal) throw errorWithoutStack(messageOf(refusal));
-        return result;
-      }),
+      call(
+        news,
+        async (context) => {
+          const state = stored(olds);
+          const result = await diff(context, state, news);
+          const refusal = await recordDiff(context, state, news, result);
+          if (refusal) throw errorWithoutStack(messageOf(refusal));
+          return result;
+        },
+        olds,
+      ),
     create: atBoundary((news) => call(news, (context) => create(context, news))),
-    update: atBoundary((_id, olds, news) => call(news, (context) => update(context, stored(olds), news))),
+    update: atBoundary((_id, olds, news) => call(news, (context) => update(context, stored(olds), news), olds)),
     read: atBoundary((id, state) => call(state, (context) => read(context, id, state))),
     delete: atBoundary((_id, state) => call(state, (context) => deleteResource(context, state))),
   };

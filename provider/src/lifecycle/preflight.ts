@@ -10,6 +10,7 @@ import { allowPendingFiles } from "./providedFiles";
 import { predecessorOf } from "./replacements";
 import type { Inputs, Properties, ResourceType } from "./resourceType";
 import { holdsUnknown } from "./schema";
+import { assertTextsSurvive } from "./cibText";
 
 /**
  * Returns the reason why the cluster does not allow the change. If no node answers, it warns and returns undefined.
@@ -26,7 +27,10 @@ export function runPreflight(
   const previous = olds && asInputs(olds);
   const refusal = findPreflightError(
     session,
-    () => allowPendingFiles(session, type, inputs, () => type.preflight({ session, inputs, previous })),
+    async () => {
+      await assertTextsSurvive(session, type, inputs);
+      await allowPendingFiles(session, type, inputs, () => type.preflight({ session, inputs, previous }));
+    },
     preflightTimeoutOf(type.preflightSeconds),
   );
   // In an update the change follows its check, so pcs is loaded on the node while the check runs.

@@ -3,6 +3,7 @@ import { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Properties, ResourceType } from "./resourceType";
 import { onEachNode } from "../cluster/nodes/onEach";
+import { isPackageFile } from "../model/files";
 
 interface Resource {
   readonly type: ResourceType;
@@ -15,6 +16,10 @@ export function neededFile(provider: Resource, consumer: Resource): string | und
   if (!provided) return undefined;
   return consumer.type.requiredFiles?.(consumer.inputs).find((path) => provided.includes(path));
 }
+
+/** Whether the resource runs an agent that this package delivers. Its options are known to fit that agent. */
+export const needsPackageFile = ({ type, inputs }: Resource): boolean =>
+  type.requiredFiles?.(inputs).some(isPackageFile) === true;
 
 /** Runs a preflight check. If it fails because a file is missing that the program will deliver, it only warns. */
 export async function allowPendingFiles(
@@ -30,6 +35,7 @@ export async function allowPendingFiles(
     for (const provider of [...session.program.resources.values()]) {
       const file = neededFile(provider, { type, inputs });
       if (file === undefined || !(await isMissingOnAnyNode(session, file))) continue;
+      if (isPackageFile(file)) return;
       session.reporter.warn(
         String(inputs.resourceId),
         `needs ${file}, which ${provider.inputs.resourceId} must first copy to the nodes: whether the cluster accepts this resource cannot be checked until then.`,

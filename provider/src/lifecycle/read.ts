@@ -2,18 +2,28 @@
 import { toJson, withoutHiddenInputs } from "./boundary";
 import { asInputs, type HandlerContext } from "./context";
 import type { Properties } from "./resourceType";
+import { isForgotten, withAccessAdvice } from "./unreachable";
+import { presentSession } from "./presentSession";
+import { compareIdentities } from "../model/identity";
+import { identityField, identityOf } from "../cluster/nodes/identity";
 
 /** Returns a result without an id if the object no longer exists. Pulumi then removes the resource from the state. */
 export async function read(
-  { deployment, type }: HandlerContext,
+  context: HandlerContext,
   id: string,
   stored: Properties,
 ): Promise<{ id?: string; props?: Properties; inputs?: Properties }> {
   const state = asInputs(withoutHiddenInputs(stored));
-  const session = deployment.session(state.connection);
-  const current = await type.read({ session, state });
+  if (isForgotten(context, state)) return {};
+  const { type } = context;
+  const session = await presentSession(context, state);
+  const current = await type.read({ session, state }).catch((error: unknown) => {
+    throw withAccessAdvice(error, session, state);
+  });
   if (current === undefined) return {};
-  const props = toJson({ ...state, ...current });
+  // A state without an identity gets one in its next update, so that a refresh after an upgrade changes nothing.
+  const isOutdated = state.__cluster && compareIdentities(state.__cluster, await identityOf(session)) !== "same";
+  const props = toJson({ ...state, ...current, ...(isOutdated && (await identityField(session))) });
   const declared = type.declaredInputs?.(props) ?? props;
   const inputs = Object.fromEntries(
     type.inputNames.filter((name) => declared[name] !== undefined).map((name) => [name, declared[name]]),

@@ -8,25 +8,52 @@
  */
 import type { ClusterObject } from "../session/objectOwners";
 import type { HandlerContext } from "./context";
-import { objectKey, type CommonInputs } from "./resourceType";
+import { objectKey, type Inputs } from "./resourceType";
+import { compareClusters, type ClusterRef } from "../cluster/nodes/identity";
+import { PacemakerError } from "../common/errors";
+import type { Deployment } from "../session/deployment";
+import { forgetCommand } from "./unreachable";
 
-function objectOf({ type }: HandlerContext, { connection, resourceId }: CommonInputs): ClusterObject {
-  return { key: objectKey(type, resourceId), connection };
+function objectOf({ type }: HandlerContext, { connection, resourceId, __cluster }: Inputs): ClusterObject {
+  return { key: objectKey(type, resourceId), connection, __cluster };
 }
 
 /** Records that Pulumi has checked a resource. Only the program's resources are checked; a refresh diffs all of the state. */
-export function markChecked(context: HandlerContext, inputs: CommonInputs): void {
+export function markChecked(context: HandlerContext, inputs: Inputs): void {
   // With `ignoreChanges: ["*"]`, the URN in `__resource` does not arrive.
   const urn = context.urn ?? (context.deployment.pulumi.engine && "");
   if (urn !== undefined) context.deployment.owners.recordChecked(objectOf(context, inputs), urn);
 }
 
 /** Records that a resource was created, or was diffed and is not replaced. */
-export function confirmOwner(context: HandlerContext, inputs: CommonInputs): void {
+export function confirmOwner(context: HandlerContext, inputs: Inputs): void {
   context.deployment.owners.confirm(objectOf(context, inputs), context.urn);
 }
 
 /** Whether the object of a deleted resource now belongs to another one. If the deleted URN is not known, the object stays. */
-export function isRenamed(context: HandlerContext, state: CommonInputs): boolean {
-  return context.deployment.owners.belongsToAnother(objectOf(context, state), context.urn);
+export function isRenamed({ deployment, type, urn }: HandlerContext, state: Inputs): Promise<boolean> {
+  return sharesClusterWith(deployment, state, deployment.owners.otherOwners(objectKey(type, state.resourceId), urn));
+}
+
+/**
+ * Whether a deleted resource is in the cluster of one of the resources that have its id and stay.
+ *
+ * @throws PacemakerError (conflict) if that cannot be told.
+ */
+export async function sharesClusterWith(
+  deployment: Deployment,
+  state: Inputs,
+  owners: readonly ClusterRef[],
+): Promise<boolean> {
+  const answers = await Promise.all(owners.map((owner) => compareClusters(deployment, state, owner)));
+  if (answers.includes("same")) return true;
+  const unclear = owners[answers.indexOf("unknown")];
+  if (!unclear) return false;
+  throw new PacemakerError(
+    "conflict",
+    `${state.resourceId}: it was not deleted on ${state.connection.hosts.join(", ")}, because the program has a resource ` +
+      `with this id on ${unclear.connection.hosts.join(", ")}, which may be the same cluster. To tell, one node has to ` +
+      `answer through both connections. If it is the same cluster, remove the former resources from the state only:\n` +
+      `    ${forgetCommand(deployment.pulumi, state.connection)}`,
+  );
 }

@@ -7,6 +7,7 @@ import type { Cib, Primitive } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
 import type { Operation, OperationResult } from "../preview/dryRun";
 import type { ClusterSession } from "../session/clusterSession";
+import type { ClusterRef } from "../cluster/nodes/identity";
 
 /** A property bag as Pulumi passes it. */
 export type Properties = Record<string, unknown>;
@@ -20,7 +21,7 @@ export interface CommonInputs {
 }
 
 /** The inputs, or the state, of a resource of any type. */
-export type Inputs = CommonInputs & Properties;
+export type Inputs = CommonInputs & ClusterRef & Properties;
 
 export interface Request<Given> {
   readonly session: ClusterSession;
@@ -161,8 +162,8 @@ export interface TypeFacts<Given> {
   /** Set if the type keeps nothing in the CIB. The generic code then needs no running Pacemaker to change it. */
   readonly outsideCib?: OutsideCib;
   /**
-   * Whether `connection` is a part of what the resource manages, and not only the way to a cluster. It is then used exactly
-   * as it is declared or stored.
+   * Whether `connection` is a part of what the resource manages, and not only the way to a cluster. Another resource's
+   * connection never takes its place.
    */
   readonly ownsConnection?: boolean;
   /** Whether every update calls `apply`, also if only inputs that control the provider have changed. */

@@ -288,9 +288,6 @@ function findAttributeProblem(
   if (value === "") return `is empty, which pcs takes as "remove it": leave the name out instead`;
   if (typeof value === "string" && controlCharacter.test(value))
     return `contains a line break or another control character, which Pacemaker would corrupt`;
-  // Pacemaker 2.1.5 stores "é & e" without the ampersand, whichever tool writes the value.
-  if (typeof value === "string" && /[^\p{ASCII}]/u.test(value) && /[&<>]/.test(value))
-    return `contains "&", "<" or ">" together with a non-ASCII character, which Pacemaker 2.1 would corrupt`;
   return undefined;
 }
 

@@ -3,7 +3,7 @@ import { HalfAppliedError } from "../cluster/files/rollout";
 import { recordChangeStart } from "../cluster/transaction/batchWindow";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
-import { applyChange, awaitReady, finishChange, partialError } from "./apply";
+import { recordedFields, applyChange, awaitReady, finishChange, partialError } from "./apply";
 import { isPartialError, messageOf, toJson, withoutHiddenInputs } from "./boundary";
 import { changedInputs, hasNewNodes, incomplete, isUnfinished, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, type HandlerContext } from "./context";
@@ -11,6 +11,7 @@ import { releaseDroppedHolds } from "../marks/operations/replacementHolds";
 import { waitsField } from "../marks/operations/droppedConstraints";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { referenceNames, type Inputs, type Properties, type ResourceType } from "./resourceType";
+import { needsConnectionTrial, tryConnection } from "./changedConnection";
 
 export async function update(
   context: HandlerContext,
@@ -22,6 +23,7 @@ export async function update(
   const previous = asInputs(withoutHiddenInputs(olds));
   const session = deployment.session(inputs.connection);
   recordChangeStart(session, changeKey(type, inputs));
+  if (needsConnectionTrial(type, previous, inputs)) await tryConnection(session, type, previous, inputs);
   await releaseDroppedHolds(session, previous, inputs);
   const hasWork =
     type.appliesEveryUpdate === true ||
@@ -29,7 +31,12 @@ export async function update(
     isUnfinished(type, previous) ||
     needsReconcile(session, type, inputs) ||
     touchesCluster(changedInputs(type, previous, inputs));
-  if (!hasWork) return { outs: await updateStateOnly(session, type, inputs, previous) };
+  if (!hasWork) {
+    const state = await updateStateOnly(session, type, inputs, previous);
+    // The cluster is not contacted for a change of `maxDisruption`, for example.
+    const isTried = needsConnectionTrial(type, previous, inputs);
+    return { outs: isTried ? toJson({ ...state, ...(await recordedFields(context, session, inputs)) }) : state };
+  }
 
   await enforceMaxDisruption(session, type, { inputs, previous });
   const { pushCount } = session.cibCache;
@@ -43,7 +50,7 @@ export async function update(
   session.journal.updates.markClean(referenceNames(type, inputs));
 
   const rollBack = async (): Promise<string> => {
-    const request = { session: deployment.session(previous.connection), inputs: previous };
+    const request = { session, inputs: { ...previous, connection: inputs.connection } };
     const current = { ...inputs, ...applied.outputs };
     const reverted = await type.apply({ ...request, previous: current });
     await awaitReady(type, { ...request, applied: reverted });

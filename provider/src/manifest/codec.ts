@@ -29,6 +29,8 @@ export interface ResourceInfo {
   readonly urn?: string;
   /** The `replaceOnChanges` option. The engine applies it only if a diff lists the changed inputs, which ours cannot. */
   readonly replaceOnChanges?: readonly string[];
+  /** The paths of the inputs that the program has marked as secret. */
+  readonly secretPaths?: readonly (readonly string[])[];
   /** How many resources of this package the program declares. It is sent only in a preview. */
   readonly resourceCount?: number;
 }

@@ -136,3 +136,8 @@ export function buildDifferences(build: FileBuild, observed: ObservedFiles): str
       : [`has the mode ${generated.mode} instead of ${padFileMode(build.mode)}`]),
   ];
 }
+
+/** Whether a component of this package installs the file, such as the agent of a health check. */
+export function isPackageFile(path: string): boolean {
+  return /^\/(etc|usr)\/.*\bpulumi-pacemaker\b/.test(path);
+}

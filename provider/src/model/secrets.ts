@@ -2,6 +2,7 @@
  * Detects values in a CIB that may be secrets, so that they appear neither in a generated program nor in its comments.
  */
 import { isSecretName } from "../common/secretNames";
+import { parseXml } from "./xml";
 
 /** Matches the words that indicate a secret inside a value, such as "PWD" in MYSQL_PWD. */
 const secretWordPattern = "(pass|pwd|secret|token|community|(api|access|account|private)[-_]?key)";
@@ -75,4 +76,26 @@ export function formatRedactedPairs(values: Readonly<Record<string, string>>): s
   return Object.entries(values)
     .map(([name, value]) => (isSecretOption(name) || containsSecret(value) ? `${name}=(a secret)` : `${name}=${value}`))
     .join(" ");
+}
+
+/** Returns the value if it looks like a secret, together with the passwords in it, which a tool may print alone. */
+export function likelySecrets(name: string, value: string): string[] {
+  // Such a value only says where a secret is, or whether one is used.
+  const isSetting = /^(true|false|yes|no|on|off|(\w+:)?(\/[\w.-]+){2,})$/i.test(value);
+  if (/^pass(word|wd)$/i.test(name) || (isSecretOption(name) && !isSetting)) return [value];
+  if (!containsSecret(value)) return [];
+  const embedded = new RegExp(`${secretWordPattern}\\w*["']?\\s*[=:]\\s*["']?([^\\s,;&"']+)|:([^\\s/:]+)@`, "gi");
+  return [value, ...[...value.matchAll(embedded)].map((match) => match.at(-1) ?? match.at(-2)!)];
+}
+
+/** Returns the values in a CIB that look like secrets, whoever has written them. The CIB may be malformed. */
+export function secretsInCib(xml: string): string[] {
+  return (xml.match(/<(nvpair|recipient)(\s+[\w-]+="[^"]*")+/g) ?? []).flatMap((start) => {
+    try {
+      const { name = "", value = "" } = parseXml(`${start}/>`).attributes;
+      return likelySecrets(name, value);
+    } catch {
+      return [];
+    }
+  });
 }

@@ -38,6 +38,14 @@ export function formatCommand(command: PcsCommand): string {
   return [...(command[0] === cibadminWord ? [] : ["pcs"]), ...words].join(" ");
 }
 
+/** Like `formatCommand`, for an error. XML and the words beyond one line are left out, and no word is cut. */
+export function summarizeCommand(command: PcsCommand): string {
+  const words = command.map((word) => (word.startsWith("<") ? "..." : word));
+  const format = (count: number): string => formatCommand(withSecrets(words.slice(0, count), command.secrets ?? []));
+  const count = words.findIndex((_, index) => format(index + 1).length > 120);
+  return count < 0 ? format(words.length) : `${format(count)} ...`;
+}
+
 const fencingAgentPrefix = "stonith:";
 
 /**

@@ -1,7 +1,7 @@
 /** Builds the manifest in the plugin, which knows only the resources that Pulumi has checked so far in this run. */
 import { haveCommonHost, type Connection } from "../common/connection";
 import { asInputs } from "../lifecycle/context";
-import type { Properties, ResourceType } from "../lifecycle/resourceType";
+import type { Inputs, Properties, ResourceType } from "../lifecycle/resourceType";
 import { holdsUnknown } from "../lifecycle/schema";
 import { encodeManifest, type ManifestExcerpt } from "../manifest/codec";
 import { buildManifest, describeResource, type Declaration } from "../manifest/manifest";
@@ -62,14 +62,12 @@ export class PluginProgram {
   }
 
   /**
-   * Whether a delete would remove the object that this run has created or kept. Without `deleteBeforeReplace`, a forced
+   * Returns what this run has created or kept with this URN and this id. Without `deleteBeforeReplace`, a forced
    * replacement creates the new resource first, which adopts the old object because ids are unique in a CIB.
    */
-  isAdopted(urn: string, state: Properties): boolean {
+  liveResources(urn: string, state: Properties): Inputs[] {
     const current = this.live.get(urn);
-    if (!current || current.resourceId !== state.resourceId) return false;
-    const { hosts } = asInputs(state).connection;
-    return asInputs(current).connection.hosts.some((host) => hosts.includes(host));
+    return current && current.resourceId === state.resourceId ? [asInputs(current)] : [];
   }
 
   /** Returns the name for messages. Resources of the same type with the same Pulumi name get distinct numbers. */

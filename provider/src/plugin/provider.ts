@@ -22,13 +22,23 @@ import {
   withUnknownMonitors,
 } from "./monitors";
 import { PluginProgram } from "./collectManifest";
-import { unwrapDeep, omitNullsDeep, redactSecretInputs, wrapSecret, copySecretMarks } from "./secrets";
+import {
+  findSecretWrappers,
+  unwrapDeep,
+  omitNullsDeep,
+  redactSecretInputs,
+  wrapSecret,
+  copySecretMarks,
+} from "./secrets";
 import { encodeChangedInputs, type PluginConfig } from "./service";
 import { checkProviderConfig, configuredConnection, isProviderUrn } from "./configuration";
 import type { Properties } from "../lifecycle/resourceType";
 import type { Deployment } from "../session/deployment";
 import { type Handlers, createHandlers } from "../lifecycle/handlers";
 import { lintSettings } from "../sdk/lintSettings";
+import { declaredSecrets } from "../lifecycle/inputSecrets";
+import { sharesClusterWith } from "../lifecycle/renames";
+import { asInputs } from "../lifecycle/context";
 
 /**
  * Creates the provider for programs in any language. It runs the same handlers as the dynamic provider of a TypeScript
@@ -46,12 +56,12 @@ export function createProvider(deployment: Deployment, config: PluginConfig): Pr
     async create(urn, inputs: Properties) {
       const given = toHandlerForm(urn, inputs);
       program.markCreated(urn, given);
-      return withSecretOutputs(urn, inputs, () => handlersFor(deployment, urn).create(given));
+      return withSecretOutputs(urn, inputs, () => handlersFor(deployment, urn, inputs).create(given));
     },
 
     async update(id, urn, olds: Properties, news: Properties) {
       return withSecretOutputs(urn, news, () =>
-        handlersFor(deployment, urn).update(id, toHandlerForm(urn, olds), toHandlerForm(urn, news)),
+        handlersFor(deployment, urn, news).update(id, toHandlerForm(urn, olds), toHandlerForm(urn, news)),
       );
     },
 
@@ -67,7 +77,8 @@ interface PluginContext {
   readonly program: PluginProgram;
 }
 
-function handlersFor(deployment: Deployment, urn: string): Handlers {
+function handlersFor(deployment: Deployment, urn: string, properties: Properties): Handlers {
+  deployment.secrets.add(() => declaredSecrets(unwrapProperties(properties), findSecretWrappers(properties)));
   return createHandlers(deployment, resourceTypeFor(classNameFromUrn(urn)).type, urn);
 }
 
@@ -96,7 +107,7 @@ async function checkResource(
   const inputs = { ...withDefaults, ...program.declare(urn, type, withDefaults, isNew, lintSettings(config.text)) };
   // The stored inputs of an imported resource have no connection.
   if (before.resourceId !== undefined) before.connection ??= connection;
-  const result = await handlersFor(deployment, urn).check(before, inputs);
+  const result = await handlersFor(deployment, urn, news).check(before, inputs);
   return {
     inputs: toPluginForm(urn, news, withUnknownMonitors(result.inputs, declared)),
     failures: redactFailures(news, result.failures),
@@ -111,7 +122,7 @@ async function diffResource(
   news: Properties,
 ): Promise<DiffResult> {
   const [before, after] = [toHandlerForm(urn, olds), toHandlerForm(urn, news)];
-  const result = await handlersFor(deployment, urn).diff(id, before, after);
+  const result = await handlersFor(deployment, urn, olds).diff(id, before, after);
   if (result.replaces.length === 0) program.markKept(urn, after);
   const [stored, declared] = [unwrapProperties(olds), unwrapProperties(news)];
   const previous = extractMonitorsInput(stored);
@@ -148,7 +159,7 @@ async function readResource(
   // gives.
   const isImported = known.resourceId === undefined || known.connection === undefined;
   const given = isImported ? await importedState(context, urn, id, known) : known;
-  const result = await handlersFor(context.deployment, urn).read(id, given);
+  const result = await handlersFor(context.deployment, urn, state).read(id, given);
   const inputs = { ...result.inputs };
   // `pulumi import` generates code from these inputs, with secrets in plain text. Omit the connection, which the
   // provider's configuration supplies.
@@ -165,7 +176,9 @@ async function deleteResource(
   state: Properties,
 ): Promise<void> {
   const given = toHandlerForm(urn, state);
-  if (!program.isAdopted(urn, given)) return handlersFor(deployment, urn).delete(id, given);
+  const successors = program.liveResources(urn, given);
+  if (!(await atBoundary(sharesClusterWith)(deployment, asInputs(given), successors)))
+    return handlersFor(deployment, urn, state).delete(id, given);
   deployment
     .session(given.connection as Connection)
     .reporter.warn(

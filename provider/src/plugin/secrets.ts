@@ -73,3 +73,10 @@ export function redactSecretInputs(given: unknown, message: string): string {
   if (typeof given !== "object" || given === null) return message;
   return Object.values(given).reduce<string>((text, item) => redactSecretInputs(item, text), message);
 }
+
+/** Returns the paths of the secret wrappers in a value. */
+export function findSecretWrappers(value: unknown, path: readonly string[] = []): (readonly string[])[] {
+  if (isRpcSecret(value)) return [path];
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap(([key, item]) => findSecretWrappers(item, [...path, key]));
+}

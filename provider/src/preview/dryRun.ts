@@ -22,9 +22,11 @@ import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
 import { fillSecretsFromCib } from "./hiddenValues";
-import { belongsToOtherCluster, hostsOf } from "./otherClusters";
+import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherClusters";
 import { indexPredecessors, comesBefore, createsDependency } from "./order";
 import { explainStoppedResources } from "./stoppedResources";
+import type { Sameness } from "../model/identity";
+import { needsPackageFile } from "../lifecycle/providedFiles";
 
 /** One operation that Pulumi is going to perform on a resource. */
 export interface Operation {
@@ -44,6 +46,8 @@ export interface Operation {
   readonly isReplacement: boolean;
   /** The URNs of the operations that must finish first. For a delete, these are other deletes. */
   readonly after: readonly string[];
+  /** How the resource's cluster compares to that of the dry run. `locateOperations` sets it, unless it is "same". */
+  readonly cluster?: Sameness;
 }
 
 export type Outcome =
@@ -84,11 +88,12 @@ export interface DryRunResult {
  */
 export async function dryRun(
   session: ClusterSession,
-  operations: readonly Operation[],
+  planned: readonly Operation[],
   { runsPreflight = false, isMuted = false } = {},
 ): Promise<DryRunResult> {
   const { connection } = session;
   const shadow = await createShadowCluster(session, isMuted);
+  const operations = await locateOperations(session, planned);
   const cib = parseCib(shadow.initial.text);
   const toShadowInputs = (properties: Properties): Inputs =>
     asInputs({ ...withoutHiddenInputs(fillSecretsFromCib(cib, properties)), connection });
@@ -100,7 +105,7 @@ export async function dryRun(
   declareProgram(shadow, prepared);
   const unchangedIds = operations
     .filter((operation) => !hasWork(operation) && operation.type.hasCibId !== false)
-    .filter(({ inputs }) => !belongsToOtherCluster(connection, inputs))
+    .filter((operation) => !belongsToOtherCluster(operation))
     .map(({ inputs }) => String(inputs.resourceId));
   shadow.session.program.unchanged = new Map(unchangedIds.map((id) => [id, cib.ids.has(id)]));
   const started = new Map<Operation, Promise<OperationResult>>();
@@ -126,8 +131,10 @@ export async function dryRun(
       const unsimulated = earlierResults.find(
         (other) =>
           other.outcome === "not looked at" &&
-          !belongsToOtherCluster(connection, other.operation.inputs) &&
+          !belongsToOtherCluster(other.operation) &&
           createsDependency(other.operation, operation) &&
+          // The package's own agents need not be installed for a dry run.
+          !(other.operation.type.providedFiles && needsPackageFile(operation)) &&
           // A resource that the cluster already has is taken over, which does not wait for its files.
           !(other.operation.type.providedFiles && cib.primitives.has(String(inputs.resourceId))),
       );
@@ -138,8 +145,7 @@ export async function dryRun(
           why: `it depends on ${unsimulated.operation.name}, which is not simulated either`,
           unseen: "stop",
         };
-      if (operation.verb === "delete" && isRenamed(shadow, operation, operations))
-        return { operation, outcome: "unchanged" };
+      if (operation.verb === "delete" && isRenamed(operation, operations)) return { operation, outcome: "unchanged" };
       try {
         if (runsPreflight) await operation.type.preflight({ session: shadow.session, inputs, previous: undefined });
         return { operation, ...(await simulateOperation(shadow, cib, operation, inputs, previous)) };
@@ -195,17 +201,13 @@ export async function dryRunEffects(session: ClusterSession, operations: readonl
  * Whether the deleted resource is only renamed: a create with another URN takes over the same CIB object. See
  * lifecycle/renames.ts.
  */
-function isRenamed(
-  { session: { connection } }: ShadowCluster,
-  { urn, type, inputs }: Operation,
-  operations: readonly Operation[],
-): boolean {
+function isRenamed({ urn, type, inputs, cluster }: Operation, operations: readonly Operation[]): boolean {
   return operations.some(
     (other) =>
       other.verb === "create" &&
       other.urn !== urn &&
       objectKey(other.type, other.inputs.resourceId) === objectKey(type, inputs.resourceId) &&
-      belongsToOtherCluster(connection, other.inputs) === belongsToOtherCluster(connection, inputs),
+      other.cluster === cluster,
   );
 }
 
@@ -218,10 +220,8 @@ interface PreparedOperation {
 
 /** Records in the shadow session the facts about the program that `check` and `diff` record in a real run. */
 function declareProgram({ session }: ShadowCluster, prepared: readonly PreparedOperation[]): void {
-  const { connection, program } = session;
-  const declared = prepared.filter(
-    ({ operation: { verb, inputs } }) => verb !== "delete" && !belongsToOtherCluster(connection, inputs),
-  );
+  const { program } = session;
+  const declared = prepared.filter(({ operation }) => operation.verb !== "delete" && !belongsToOtherCluster(operation));
   const { exclusiveValues, constraints, inventory } = buildManifest(
     declared.map(({ operation, inputs }) => describeResource(operation.type, inputs)),
   );
@@ -267,15 +267,20 @@ export function hasWork({
 async function simulateOperation(
   { now, session }: ShadowCluster,
   firstCib: Cib,
-  { type, verb, urn, inputs: given }: Operation,
+  { type, verb, urn, inputs: given, cluster = "same" }: Operation,
   inputs: Inputs,
   previous: Inputs | undefined,
 ): Promise<Omit<OperationResult, "operation">> {
-  if (belongsToOtherCluster(session.connection, given))
+  if (cluster !== "same")
     return {
       outcome: "not looked at",
       why: `it is in another cluster (${hostsOf(given)?.join(", ")})`,
       ...(verb === "same" ? {} : { elsewhere: hostsOf(given) ?? [] }),
+      ...(verb === "delete" &&
+        cluster === "unknown" && {
+          why: `its hosts (${hostsOf(given)?.join(", ")}) do not say whether they are this cluster`,
+          unseen: "stop",
+        }),
     };
   const isUnchanged = !hasWork({ type, verb, inputs, previous });
   if (type.outsideCib)

@@ -18,13 +18,14 @@ import { reportAddressesInUse } from "./lintFindings";
 import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
 import { changesCluster, isNewResource, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
 import type { Properties } from "../lifecycle/resourceType";
-import { type HandlerContext, sessionIfKnown } from "../lifecycle/context";
+import { asInputs, type HandlerContext, sessionIfKnown } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
 import type { CheckedResource } from "../session/checkedResources";
 import type { Deployment } from "../session/deployment";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 import { neededFile } from "../lifecycle/providedFiles";
+import { groupByCluster } from "../cluster/nodes/identity";
 
 /**
  * The time limit for previewing the whole program. It is long because that takes several steps, each with its own
@@ -110,20 +111,15 @@ function warmUpIfNeeded(deployment: Deployment, checked: CheckedResource): void 
 async function previewIfComplete(deployment: Deployment): Promise<PacemakerError | undefined> {
   const checked = deployment.checkedResources.wholeProgram();
   if (!checked || deployment.pulumi.isForCliPreview()) return undefined;
-  // Resources with different credentials for the same nodes are simulated together, through the session of the last one.
-  const clusters = new Map<string, { session: ClusterSession; here: CheckedResource[] }>();
-  for (const resource of checked) {
-    const session = sessionIfKnown(deployment, resource.inputs);
-    if (!session || resource.type.reviewChange) continue;
-    const here = clusters.get(session.nodes.key)?.here ?? [];
-    here.push(resource);
-    clusters.set(session.nodes.key, { session, here });
-  }
-  for (const { session, here } of clusters.values()) {
+  const simulated = checked.filter(({ type, inputs }) => !type.reviewChange && !holdsUnknown(inputs.connection));
+  const clusters = await groupByCluster(deployment, simulated, ({ inputs }) => asInputs(inputs));
+  for (const here of clusters) {
+    // Resources with different connections to one cluster are simulated together, through the session of the last one.
+    const session = sessionIfKnown(deployment, here.at(-1)!.inputs)!;
     const refused = await previewCluster(
       session,
       toOperations(here),
-      clusters.size > 1 ? ` in the cluster of ${session.connection.hosts.join(", ")}` : "",
+      clusters.length > 1 ? ` in the cluster of ${session.connection.hosts.join(", ")}` : "",
     ).catch((error: unknown) => {
       if (error instanceof PacemakerError) return error;
       throw error;

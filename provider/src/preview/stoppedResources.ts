@@ -1,5 +1,4 @@
 /** Finds the declared resources that would not run after a dry run, or after a further loss of nodes. */
-import type { Connection } from "../common/connection";
 import type { Operation, DryRunResult, OperationResult } from "./dryRun";
 import { belongsToOtherCluster } from "./otherClusters";
 import { simulateNodeLosses } from "./survival";
@@ -21,9 +20,9 @@ export interface SurvivalResult {
 }
 
 /** Returns the highest `survives` input among the resources of this cluster, or 0 if no resource has that input. */
-export function maxDeclaredNodeLosses(connection: Connection, operations: readonly Operation[]): number {
+export function maxDeclaredNodeLosses(operations: readonly Operation[]): number {
   const declared = operations
-    .filter(({ verb, inputs }) => verb !== "delete" && !belongsToOtherCluster(connection, inputs))
+    .filter((operation) => operation.verb !== "delete" && !belongsToOtherCluster(operation))
     // The value may still be unknown.
     .flatMap(({ inputs: { survives } }) => (typeof survives === "number" ? [survives] : []));
   return Math.max(0, ...declared);
@@ -64,11 +63,11 @@ export async function explainStoppedResources(
   const { status, text } = now();
   const ids = results
     .filter(
-      ({ operation: { verb, inputs }, outcome }) =>
-        verb !== "delete" &&
+      ({ operation, outcome }) =>
+        operation.verb !== "delete" &&
         outcome !== "refused" &&
         outcome !== "not reached" &&
-        !belongsToOtherCluster(session.connection, inputs),
+        !belongsToOtherCluster(operation),
     )
     .map(({ operation }) => String(operation.inputs.resourceId))
     .filter((id) => {

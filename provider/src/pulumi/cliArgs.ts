@@ -168,3 +168,15 @@ export function withEnvironmentOptions(env: NodeJS.ProcessEnv, argv: readonly st
 
 /** Whether Pulumi treats the value of an environment variable as true. */
 export const isPulumiEnvTrue = (value = ""): boolean => /^(1|true)$/i.test(value);
+
+const repeatOption = (argv: readonly string[], ...spellings: string[]): string[] =>
+  optionValues(argv, spellings).flatMap((value) => [spellings[0]!, value]);
+
+/** Returns the option of a command line that selects the project. */
+export const projectOptionsOf = (argv: readonly string[]): string[] => repeatOption(argv, "--cwd", "-C");
+
+/** Returns the options of a command line that select the stack and its configuration. */
+export const stackOptionsOf = (argv: readonly string[]): string[] => [
+  ...repeatOption(argv, "--stack", "-s"),
+  ...repeatOption(argv, "--config-file"),
+];

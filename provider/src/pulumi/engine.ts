@@ -5,6 +5,8 @@
 import { createRequire } from "node:module";
 import type { MessageSink } from "../common/reporter";
 import { isProgramUpdating, readCliArguments } from "./processTree";
+import { parseConfigObject, runPulumiCli } from "./cli";
+import { stackOptionsOf } from "./cliArgs";
 
 export interface Engine {
   /** The arguments of the Pulumi CLI, or undefined if they cannot be read. */
@@ -13,6 +15,8 @@ export interface Engine {
   isUpdating(): boolean;
   /** The URN of the gRPC request that carried these properties, if it is known. */
   urnOf(properties: object): string | undefined;
+  /** Reads `pacemaker:connection` as the stack has it now. */
+  configuredConnection?(): Promise<unknown>;
   /** Shows a message under its resource. Undefined if Pulumi's modules could not be loaded. */
   readonly log?: MessageSink | undefined;
 }
@@ -62,12 +66,24 @@ export function connectEngine(): Engine | undefined {
   if (address === undefined) return undefined;
   const modules = loadPulumiModules();
   const urns = modules && captureUrns(modules);
+  const cliArguments = lazy(() => readCliArguments(address));
   return {
-    cliArguments: lazy(() => readCliArguments(address)),
+    cliArguments,
+    configuredConnection: lazy(() => readConfiguredConnection(cliArguments())),
     isUpdating: lazy(() => isProgramUpdating(address)),
     urnOf: (properties) => urns?.get(properties),
     log: modules && engineLog(modules, address),
   };
+}
+
+/**
+ * In a refresh or a destroy, the engine configures a provider as in the last update, so the CLI is asked. A provider
+ * runs in the project's folder. Without the CLI's arguments, the stack is not known.
+ */
+async function readConfiguredConnection(args: readonly string[] | undefined): Promise<unknown> {
+  if (!args) return undefined;
+  const { text } = await runPulumiCli({}, ["config", "get", "pacemaker:connection", "--json", ...stackOptionsOf(args)]);
+  return parseConfigObject(text);
 }
 
 /** The address of the engine that started this process as a provider. Undefined in any other process. */

@@ -1,6 +1,8 @@
 /** Answers the handlers' questions about the Pulumi run that they are part of. */
 import { deferred } from "../common/deferred";
 import {
+  projectOptionsOf,
+  stackOptionsOf,
   targetsIncludeGroup,
   isDestroyCommand,
   isPreviewCommand,
@@ -16,6 +18,9 @@ import type { Engine } from "./engine";
 
 /** `pulumi-pacemaker preview` sets this environment variable to "1" for the `pulumi preview` that it runs. */
 export const cliPreviewVariable = "PACEMAKER_PREVIEW_FOR_COMMAND";
+
+/** The environment variable with the routes, separated by spaces, whose resources leave the state without a login. */
+export const forgetVariable = "PACEMAKER_FORGET_HOSTS";
 
 /**
  * The Pulumi run, as far as a provider can see it. If the CLI's command line cannot be read, each method returns the
@@ -49,6 +54,21 @@ export class PulumiHost {
   /** Whether `pulumi-pacemaker preview` started this run. That command does its own dry run, and hides the provider's output. */
   isForCliPreview(): boolean {
     return process.env[cliPreviewVariable] === "1";
+  }
+
+  /** See `forgetVariable` and `routeName`. */
+  forgottenRoutes(): string[] {
+    return (process.env[forgetVariable] ?? "").split(" ").filter(Boolean);
+  }
+
+  /** Returns the options that another command needs to work on the same stack. */
+  stackOptions(): string[] {
+    return this.askCli((args) => [...projectOptionsOf(args), ...stackOptionsOf(args)]) ?? [];
+  }
+
+  /** Returns the stack's present `pacemaker:connection`, not validated, or undefined if it cannot be read. */
+  async configuredConnection(): Promise<unknown> {
+    return this.engine?.configuredConnection?.();
   }
 
   /** Whether `--target` or `--exclude` may limit the run to some of the resources. */

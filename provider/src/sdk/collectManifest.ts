@@ -5,6 +5,7 @@ import { encodeManifest, excerptFor, type ResourceInfo } from "../manifest/codec
 import { buildManifest, type Declaration, type Manifest } from "../manifest/manifest";
 import type { ConnectionArgs } from "./connection";
 import { lintSettings } from "./lintSettings";
+import { findSecretPaths } from "./secrets";
 
 /** The ids of a group's or a clone's resources that a destroy leaves in place, by the option that keeps them. */
 export interface Kept {
@@ -42,7 +43,7 @@ class ProgramRun {
   /** Adds a resource, and returns its hidden inputs. */
   declare(
     declaration: Declaration,
-    { name, token, connection, isMember, options = {} }: Registration,
+    { name, token, connection, inputs, isMember, options = {} }: Registration,
   ): Record<string, unknown> {
     const entry = { declaration, cluster: this.clusterRef(connection) };
     this.entries.push(entry);
@@ -59,7 +60,7 @@ class ProgramRun {
         const manifest = this.manifestFor(entry.cluster.hosts);
         return encodeManifest({ ...excerptFor(manifest, declaration, { isMember, withAllIds }), ...settings });
       }),
-      __resource: this.resourceInfo(name, token, options, isChecked),
+      __resource: this.resourceInfo(name, token, inputs, options, isChecked),
       ...(declaration.traits.container && { __kept: this.keptContents(declaration, options) }),
     };
   }
@@ -68,6 +69,7 @@ class ProgramRun {
   private async resourceInfo(
     name: string,
     token: string,
+    inputs: object,
     { parent, replaceOnChanges }: pulumi.CustomResourceOptions,
     isChecked: boolean,
   ): Promise<ResourceInfo> {
@@ -77,7 +79,10 @@ class ProgramRun {
     const urn = new Promise<string>((resolve) => pulumi.createUrn(name, token, parent).apply(resolve));
     await afterDeclarations();
     const { resourceCount } = this;
+    // The provider knows the secrets of a connection by their names.
+    const secretPaths = await findSecretPaths({ ...inputs, connection: undefined });
     return {
+      ...(secretPaths.length > 0 && { secretPaths }),
       displayName: displayName(name, number),
       ...(replaceOnChanges?.length ? { replaceOnChanges } : {}),
       ...(isChecked && pulumi.runtime.isDryRun() && { resourceCount }),
@@ -157,6 +162,7 @@ interface Registration {
   /** The type token. */
   readonly token: string;
   readonly connection: pulumi.Input<ConnectionArgs>;
+  readonly inputs: object;
   /** Whether the resource has the `group` input. */
   readonly isMember: boolean;
   readonly options: pulumi.CustomResourceOptions | undefined;

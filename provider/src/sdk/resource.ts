@@ -116,14 +116,15 @@ export function resourceClass<Args extends CommonArgs, Own>({
         isRetained: Boolean(options?.retainOnDelete || options?.id || options?.urn),
       };
       const isMember = "group" in args && args.group !== undefined;
+      const inputs = prepare(args);
       const { token, hiddenInputs, aliases } = buildRegistration(type, (token) =>
-        declareResource(declaration, { name, token, connection, isMember, options }),
+        declareResource(declaration, { name, token, connection, inputs, isMember, options }),
       );
       super(
         token,
         name,
         {
-          ...markSecrets(prepare(args), secrets),
+          ...markSecrets(inputs, secrets),
           connection,
           resourceId,
           ...Object.fromEntries(Object.keys(outputs).map((output) => [output, undefined])),

@@ -32,3 +32,12 @@ export function markSecrets<Value>(
 function isOutputOrPromise(value: unknown): boolean {
   return pulumi.Output.isInstance(value) || value instanceof Promise;
 }
+
+/** Returns the paths of the secret Outputs in a value. A dynamic provider is not told which of its inputs are secret. */
+export async function findSecretPaths(value: unknown, path: readonly string[] = []): Promise<(readonly string[])[]> {
+  if (typeof value !== "object" || value === null || pulumi.Resource.isInstance(value)) return [];
+  if (value instanceof Promise) return findSecretPaths(await value, path);
+  if (pulumi.Output.isInstance(value)) return (await pulumi.isSecret(value)) ? [path] : [];
+  const nested = Object.entries(value).map(([key, item]) => findSecretPaths(item, [...path, key]));
+  return (await Promise.all(nested)).flat();
+}

@@ -1,8 +1,8 @@
 /** The owner of all state of one run. There is no module-level state beside it. */
 import { randomBytes } from "node:crypto";
 import { TransactionQueue } from "../cluster/transaction/queue";
-import { clusterKey, NodeSet } from "../cluster/nodes/nodeSet";
-import { isSameCluster, pendingMembership, userOf, type Connection } from "../common/connection";
+import { NodeSet } from "../cluster/nodes/nodeSet";
+import { routeName, pendingMembership, type Connection } from "../common/connection";
 import { KeyedMutex } from "../common/keyedMutex";
 import { MessageLog, Reporter, type MessageSink } from "../common/reporter";
 import type { ResourceTypes } from "../lifecycle/resourceType";
@@ -14,6 +14,8 @@ import { ChangedResources } from "./changedResources";
 import { CheckedResources } from "./checkedResources";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
 import { ObjectOwners } from "./objectOwners";
+import { SecretSet } from "../common/secretSet";
+import type { SecretPaths } from "../lifecycle/inputSecrets";
 
 /** How a deployment reaches the nodes: an SSH connection pool, or a fake in tests. */
 export type Transport = Pick<Pool, "openHost" | "presentedKey" | "readInSessions">;
@@ -38,6 +40,11 @@ export class Deployment {
   readonly log: MessageLog;
   readonly manifestDecoder = new ManifestDecoder();
 
+  /** The secrets of the inputs, the states and the CIBs that this run has seen. See common/toolOutput.ts. */
+  readonly secrets = new SecretSet();
+  /** By type and id: the secret inputs of each checked resource, which its state will record. */
+  readonly secretPaths = new Map<string, SecretPaths>();
+
   readonly owners = new ObjectOwners();
   readonly checkedResources = new CheckedResources();
   readonly changedResources = new ChangedResources();
@@ -54,7 +61,14 @@ export class Deployment {
   private readonly sharedStates = new Map<string, SharedClusterState>();
 
   constructor(options: DeploymentOptions) {
-    this.transport = options.transport;
+    const { transport } = options;
+    this.transport = {
+      ...transport,
+      openHost: async (connection, address) => ({
+        ...(await transport.openHost(connection, address)),
+        secrets: this.secrets,
+      }),
+    };
     this.resourceTypes = options.resourceTypes;
     this.pulumi = new PulumiHost(options.engine);
     this.log = new MessageLog(options.sink ?? options.engine?.log);
@@ -73,7 +87,7 @@ export class Deployment {
       new ClusterSession(
         this,
         new NodeSet(connection, this.transport.openHost),
-        this.sharedState(clusterKey(connection)),
+        this.sharedState(routeName(connection)),
         new Reporter(this.log),
       );
     this.sessions.set(identity, session);
@@ -89,21 +103,10 @@ export class Deployment {
     return this.checkedSessions.has(session);
   }
 
-  /**
-   * Returns the session for a stored connection. It prefers the program's current connection, if both lead to the same
-   * cluster as the same user. The stored SSH key may have been revoked, and only the current session knows the manifest.
-   */
-  currentSession(stored: Connection): ClusterSession {
-    const session = this.session(stored);
-    if (this.checkedSessions.has(session)) return session;
-    const current = [...this.checkedSessions].find(
-      ({ connection }) =>
-        // The input of a Cluster lacks the host keys that the Cluster has recorded.
-        connection.membershipId !== pendingMembership &&
-        userOf(connection) === userOf(stored) &&
-        isSameCluster(stored, connection),
-    );
-    return current ?? session;
+  /** Returns the sessions of the resources that Pulumi has checked so far. */
+  programSessions(): ClusterSession[] {
+    // The input of a Cluster lacks the host keys that the Cluster has recorded.
+    return [...this.checkedSessions].filter(({ connection }) => connection.membershipId !== pendingMembership);
   }
 
   private sharedState(key: string): SharedClusterState {

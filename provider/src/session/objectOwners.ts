@@ -1,56 +1,50 @@
-import { haveCommonHost, type Connection } from "../common/connection";
+import type { ClusterRef } from "../cluster/nodes/identity";
+import { routeName } from "../common/connection";
 
 /** An object in one cluster. */
-export interface ClusterObject {
+export interface ClusterObject extends ClusterRef {
   /** See `objectKey`. */
   readonly key: string;
-  /** The stored connection of a deleted resource can differ from the program's, for example after an SSH key has changed. */
-  readonly connection: Connection;
 }
 
-interface Owner {
+export interface Owner extends ClusterObject {
   /** Empty if it is not known. */
   readonly urn: string;
-  readonly connection: Connection;
   /** Whether Pulumi has checked the resource, so that it is known to be in the program. */
   readonly isChecked: boolean;
   /** False while Pulumi has only checked the resource. */
   readonly isConfirmed: boolean;
 }
 
-/** The resources of the program that own CIB objects. An object has at most one owner. See lifecycle/renames.ts. */
+/** The resources of the program that own CIB objects. See lifecycle/renames.ts. */
 export class ObjectOwners {
-  /** By object key: one owner for each cluster. */
-  private readonly owners = new Map<string, readonly Owner[]>();
+  /** By object key and route. Several routes may lead to one cluster, which only the cluster can tell. */
+  private readonly owners = new Map<string, Map<string, Owner>>();
 
   /** Records that Pulumi has checked a resource. Its object is not protected until `confirm` is called. */
   recordChecked(object: ClusterObject, urn: string): void {
-    this.setOwner(object, { urn, isChecked: true, isConfirmed: false });
+    this.setOwner({ ...object, urn, isChecked: true, isConfirmed: false });
   }
 
   /** Records that a resource was created, or was diffed and is not replaced. A checked owner keeps its object. */
   confirm(object: ClusterObject, callerUrn: string | undefined): void {
-    const owner = this.ownerOf(object);
+    const owner = this.owners.get(object.key)?.get(routeName(object.connection));
     const isChecked = owner?.isChecked === true;
     // With `--refresh --run-program`, the old resource is diffed after the new one.
     const urn = isChecked ? owner.urn : callerUrn;
-    if (urn !== undefined) this.setOwner(object, { urn, isChecked, isConfirmed: true });
+    if (urn !== undefined) this.setOwner({ ...object, urn, isChecked, isConfirmed: true });
   }
 
-  /** Whether the object has a confirmed owner other than this URN. If the URN is not known, any owner counts. */
-  belongsToAnother(object: ClusterObject, urn: string | undefined): boolean {
-    const owner = this.ownerOf(object);
-    return owner?.isConfirmed === true && owner.urn !== urn;
+  /** Returns the confirmed owners of a key other than this URN, in any cluster. If the URN is not known, all count. */
+  otherOwners(key: string, urn: string | undefined): Owner[] {
+    const owners = [...(this.owners.get(key)?.values() ?? [])];
+    // A refresh also diffs resources that have left the program, or that have other addresses in it.
+    const checked = owners.filter(({ isChecked }) => isChecked);
+    return (checked.length > 0 ? checked : owners).filter((owner) => owner.isConfirmed && owner.urn !== urn);
   }
 
-  private ownerOf({ key, connection }: ClusterObject): Owner | undefined {
-    return this.owners.get(key)?.find((owner) => haveCommonHost(owner.connection, connection));
-  }
-
-  private setOwner({ key, connection }: ClusterObject, owner: Omit<Owner, "connection">): void {
-    const inOtherClusters = (this.owners.get(key) ?? []).filter(
-      (other) => !haveCommonHost(other.connection, connection),
-    );
-    this.owners.set(key, [...inOtherClusters, { ...owner, connection }]);
+  private setOwner(owner: Owner): void {
+    const byRoute = this.owners.get(owner.key) ?? new Map<string, Owner>();
+    this.owners.set(owner.key, byRoute.set(routeName(owner.connection), owner));
   }
 }

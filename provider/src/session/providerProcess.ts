@@ -10,6 +10,18 @@ export function startProviderDeployment(resourceTypes: ResourceTypes): Deploymen
   const transport = createPool();
   const engine = connectEngine();
   const deployment = new Deployment({ transport, resourceTypes, engine });
+  if (engine) dropRepeatedErrors();
   exitWithEngine(deployment.pulumi, transport.closeAll);
   return deployment;
+}
+
+/**
+ * Pulumi's provider server logs the error of a handler as "MESSAGE: STACK", and then returns it to the engine, which
+ * shows it again. An error for the user has no stack, so the first copy adds nothing.
+ */
+function dropRepeatedErrors(): void {
+  const log = console.error.bind(console);
+  console.error = (...values: unknown[]): void => {
+    if (values.length !== 1 || typeof values[0] !== "string" || !values[0].endsWith(": ")) log(...values);
+  };
 }

@@ -170,10 +170,13 @@ export function wasStoppedByTimeout(
   return TIMEOUT_EXIT_CODES[sudoMode].includes(code) && elapsedMs >= effectiveSeconds * 1000 - 100;
 }
 
-/** Formats a command for messages, truncated to 300 characters. The text of a script is left out. */
+/** Formats a command for messages. The text of a script, other long arguments and the end of a long list are left out. */
 export function formatArgvForMessage(argv: readonly string[]): string {
   const text = quoteArgv(
-    argv.map((word, index) => (argv[index - 1] === "-c" && word.includes("\n") ? "SCRIPT" : word)),
+    argv.map((word, index) => {
+      if (word.length <= 60 && !word.includes("\n")) return word;
+      return argv[index - 1] === "-c" ? "SCRIPT" : /^\/\S*$/.test(word) ? word : "...";
+    }),
   );
-  return text.length > 300 ? `${text.slice(0, 300)}...` : text;
+  return text.length > 200 ? `${text.slice(0, 200)}...` : text;
 }

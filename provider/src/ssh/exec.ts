@@ -1,4 +1,5 @@
 /** The interface through which the other layers run commands on a node. */
+import type { SecretSet } from "../common/secretSet";
 
 /** The privileges that a remote command needs. */
 export type Rights =
@@ -48,5 +49,7 @@ export interface Host {
   readonly label: string;
   /** That of the connection, for limits inside a script and for waits. */
   readonly timeoutFactor?: number | undefined;
+  /** Those of the run, for common/toolOutput.ts. The deployment sets them. */
+  readonly secrets?: SecretSet | undefined;
   readonly exec: Exec;
 }

@@ -26,6 +26,7 @@ import type { Exec, ExecOptions, ExecResult } from "./exec";
 import { NotSentError, type PooledLink } from "./link";
 import { describeRefusedLogin, isLoginBanner, REFUSED_LOGIN_EXIT_CODE } from "./loginBanner";
 import { openReadSession, type ReadSession } from "./session";
+import { printable } from "../common/toolOutput";
 
 /** The timeout of a command that does not set `timeoutSeconds`. */
 const DEFAULT_TIMEOUT_SECONDS = 30;
@@ -145,7 +146,7 @@ async function runCommand(
     throw failure(
       link,
       "rights",
-      `"${user}" may not run ${argv[0]} as root: ${refusal}. To allow it, add these lines to /etc/sudoers.d/pacemaker on every ` +
+      `"${user}" may not run ${argv[0]} as root: ${printable({}, refusal)}. To allow it, add these lines to /etc/sudoers.d/pacemaker on every ` +
         `node:\n${sudoersLines(user, argv, refusal, sudoMode)
           .map((line) => `  ${line}`)
           .join("\n")}\nor log in as root. docs/security.md has all the lines that a program needs.`,
@@ -358,7 +359,9 @@ async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<
   if (!parsed) {
     if (isLoginBanner(outcome.stdout) || outcome.code === REFUSED_LOGIN_EXIT_CODE)
       throw refusedLoginError(link, outcome.stdout || outcome.stderr);
-    const output = (outcome.stderr || outcome.stdout).trim().slice(0, 200);
+    const output = printable({}, outcome.stderr || outcome.stdout)
+      .trim()
+      .slice(0, 200);
     throw failure(
       link,
       "configuration",
@@ -369,7 +372,7 @@ async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<
     throw failure(
       link,
       "configuration",
-      `the login shell of "${link.client.endpoint.user}" prints ${JSON.stringify(parsed.before.slice(0, 200))} before every ` +
+      `the login shell of "${link.client.endpoint.user}" prints ${JSON.stringify(parsed.before.replace(/^[^]*\S/, (text) => printable({}, text)).slice(0, 200))} before every ` +
         "command's output, which cannot be told apart from it. Make ~/.bashrc on the node silent for " +
         "non-interactive shells.",
     );
@@ -378,7 +381,7 @@ async function queryLoginUser(link: PooledLink, timeouts: SshTimeouts): Promise<
 }
 
 function refusedLoginError(link: PooledLink, output: string): PacemakerError {
-  return failure(link, "configuration", describeRefusedLogin(link.client.endpoint.user, output));
+  return failure(link, "configuration", describeRefusedLogin(link.client.endpoint.user, printable({}, output)));
 }
 
 function failure(link: PooledLink, kind: ErrorKind, text: string): PacemakerError {

@@ -188,6 +188,11 @@ export class Project {
     writeFileSync(join(this.dir, typescript ? "index.ts" : "index.js"), typescript ? text : prelude + text);
   }
 
+  /** Changes the `connection` that the program finds defined. */
+  useConnection(connection: LabConnection): void {
+    this.env.LAB = JSON.stringify({ ...(JSON.parse(this.env.LAB!) as object), connection });
+  }
+
   /** Lets the program see another node_modules, as after an upgrade. */
   useModules(folder: string): void {
     const link = join(this.dir, "node_modules");

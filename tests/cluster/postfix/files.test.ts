@@ -141,11 +141,10 @@ onLab(oneSuite("trixie"), "files on every node", (lab) => {
     texts.set("up", succeeded(await project.up(["--diff"])).output);
     const first = everywhere(lab(), content("first\n", "first\n"));
     assert.deepEqual(await shown(lab()), first);
-    assert.deepEqual(
-      remoteCommands(nothingChanged(await project.refresh())),
-      lab().nodes.map(() => formatArgvForMessage(pythonCommand("-"))),
-      "one remote command for each node",
-    );
+    const commands = remoteCommands(nothingChanged(await project.refresh()));
+    // Each node is asked once for its files, and once for its identity.
+    for (const part of [formatArgvForMessage(pythonCommand("-")), "/etc/machine-id"])
+      assert.equal(commands.filter((command) => command.includes(part)).length, lab().nodes.length, part);
 
     // If the check fails on one node, no node is changed. File content in the check's output is redacted.
     project.writeProgram(files("second\n"));

@@ -79,8 +79,8 @@ test("hostile values through a real pcs", async (t) => {
 
   await t.test("are stored unchanged or rejected by input validation, and are never executed", async () => {
     const before = await configuration(lab);
-    // Input validation rejects the values that Pacemaker would corrupt.
-    const corrupted = /\p{Cc}|[^\p{ASCII}].*[&<>]|[&<>].*[^\p{ASCII}]/u;
+    // tests/cluster/text has the values that only some versions of Pacemaker corrupt.
+    const corrupted = /\p{Cc}/u;
     const kept = hostile.filter((value) => !corrupted.test(value));
     assert.deepEqual(hostile.filter(isInput), kept);
     const pieces = fc.constantFrom(
@@ -98,15 +98,6 @@ test("hostile values through a real pcs", async (t) => {
     for (const text of Object.values(seen)) assert.equal(text, "");
     assert.equal(await configuration(lab), before);
   });
-
-  await t.test(
-    "with a non-ASCII character before an ampersand are stored unchanged or rejected by input validation",
-    async () => {
-      const value = "é & e";
-      const found = await stored([value]);
-      assert.ok(!isInput(value) || found.get("0") === value, found.get("0"));
-    },
-  );
 
   await t.test("with a NUL are refused before anything is sent", () => {
     assert.throws(() => buildStagingScript("<cib/>", [["resource", "meta", "x", "a=\0"]], "boundary"), TypeError);

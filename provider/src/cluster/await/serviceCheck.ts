@@ -2,10 +2,11 @@
 import { PacemakerError } from "../../common/errors";
 import { listensOn, parseAddresses, sameAddress, type NodeAddress } from "../../model/network";
 import { findNodeByName, type ClusterNode } from "../nodes/nodeSet";
-import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
+import { quoteOutput } from "../../common/toolOutput";
+import { formatArgvForMessage } from "../../ssh/command";
 
 /** An IP address that must be configured on the node, with its prefix length if that is known. */
 export interface ExpectedAddress {
@@ -255,7 +256,7 @@ async function runReadOnly(member: ClusterNode, argv: readonly string[]): Promis
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
-    `"${argv.join(" ")}" failed on ${member.node} with exit code ${result.code}:\n${indent(result.stderr)}`,
+    `"${formatArgvForMessage(argv)}" failed on ${member.node} with exit code ${result.code}:\n${quoteOutput(member.host, result.stderr)}`,
     member.host.address,
   );
 }

@@ -7,7 +7,6 @@ import type { FileBuild, DesiredFile } from "../../model/files";
 import { asPacemakerError } from "../nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import type { ClusterSession } from "../../session/clusterSession";
-import { quoteArgv } from "../../ssh";
 import type { FilesNode } from "./inspect";
 import {
   commitFiles,
@@ -22,6 +21,7 @@ import {
 import { recoverServices } from "./serviceRecovery";
 import { assertServicesKeepRunning, beginWatch, describeBrokenServices, type WatchedNode } from "./serviceWatch";
 import { recordServiceBaseline, formatBlockingFindings, warnOfFindings, type Trial } from "./trial";
+import { formatArgvForMessage } from "../../ssh/command";
 
 /** The part of a rollout that applies to one node. */
 export interface NodeRollout {
@@ -379,5 +379,5 @@ export function formatFailedCommands(failed: readonly FailedCommand[]): string {
 /** Returns the name of a command for messages. An inline `sh -c` script is named by its `$0` argument. */
 function formatCommandName(argv: readonly string[]): string {
   const [program, option, , name] = argv;
-  return program === "/bin/sh" && option === "-c" && name !== undefined ? name : quoteArgv(argv);
+  return program === "/bin/sh" && option === "-c" && name !== undefined ? name : formatArgvForMessage(argv);
 }

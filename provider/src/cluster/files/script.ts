@@ -8,8 +8,8 @@ import { findPythonForSudo, pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import type { Host } from "../../ssh";
 import { assertSupportedPacemaker } from "../nodes/version";
-import { indent } from "../../common/reporter";
 import { timeoutAdvice } from "../../common/timeoutFactor";
+import { quoteOutput, withPrintable } from "../../common/toolOutput";
 
 /** The exit code and output of a command that ran on a node. */
 export interface CommandReport {
@@ -304,7 +304,7 @@ async function runFileScript<Result>(
     );
   try {
     const line = result.stdout.trim().split("\n").at(-1) ?? "";
-    if (result.code === 0) return JSON.parse(line) as Result;
+    if (result.code === 0) return withPrintableOutput(host, JSON.parse(line) as Result & ScriptResponse);
   } catch {
     // Output that is not JSON is reported by the error below.
   }
@@ -312,9 +312,23 @@ async function runFileScript<Result>(
     "cluster",
     `${resource}: the files on ${host.label} could not be processed: Python exited with code ${result.code}:\n` +
       // Show only the last line of the traceback. It names the error, and quotes no file contents.
-      `${indent(result.stderr.trim().split("\n").at(-1) ?? "")}\nCheck the free disk space on that node, and run this again.`,
+      `${quoteOutput(host, result.stderr.trim().split("\n").at(-1) ?? "")}\nCheck the free disk space on that node, and run this again.`,
     host.address,
   );
+}
+
+interface ScriptResponse {
+  readonly reports?: readonly CommandReport[];
+}
+
+/** Only the output of a report that has succeeded stays as it is, because it is parsed and not quoted. */
+function withPrintableOutput<Response extends ScriptResponse>(host: Host, response: Response): Response {
+  const { reports, ...quoted } = response;
+  return {
+    ...response,
+    ...withPrintable(host, quoted, ["words", "lines", "detail"]),
+    ...(reports && { reports: reports.map((one) => (one.code === 0 ? one : withPrintable(host, one, ["words"]))) }),
+  };
 }
 
 const problemFormatters: Readonly<Record<string, (problem: FileProblem) => string>> = {

@@ -1,10 +1,10 @@
 /** Runs the scripts of this folder on a machine, as root. */
 import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
-import { indent } from "../../common/reporter";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { parseMachineFacts, type MachineFacts } from "../../model/machine";
 import type { ExecOptions, ExecResult, Host } from "../../ssh";
+import { quoteOutput } from "../../common/toolOutput";
 
 /** A machine that answers ssh. */
 export interface Machine {
@@ -47,7 +47,7 @@ export function outputOf(host: Host, step: string, { code, stdout, stderr }: Exe
   if (code === 0) return stdout;
   throw new PacemakerError(
     "cluster",
-    `${host.label}: the step "${step}" failed with exit code ${code}:\n${indent(stderr || "no output")}\n` +
+    `${host.label}: the step "${step}" failed with exit code ${code}:\n${quoteOutput(host, stderr)}\n` +
       `Fix the cause and run this again.${code === exitTimeout ? ` ${timeoutAdvice}` : ""}`,
     host.address,
   );

@@ -1,5 +1,5 @@
 /** Connects to a cluster's hosts, chooses the node that runs commands, and fails over to another if it is lost. */
-import type { Connection } from "../../common/connection";
+import { routeName, type Connection } from "../../common/connection";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
@@ -8,6 +8,11 @@ import { AllFailedError, firstSuccessful, type ExecOptions, type Host } from "..
 import { commandError, assertCibVisible } from "./refusal";
 import { checkPacemakerVersion } from "./version";
 import type { ClusterSession } from "../../session/clusterSession";
+import { printable } from "../../common/toolOutput";
+import { formatArgvForMessage } from "../../ssh/command";
+import type { ClusterIdentity } from "../../model/identity";
+import { guardCibSecrets, withPrintableReasons } from "./cibSecrets";
+import type { Access } from "./access";
 
 /** A cluster node that is reachable over SSH. */
 export interface ClusterNode {
@@ -31,7 +36,7 @@ export type OpenHost = (connection: Connection, address: string) => Promise<Host
 
 /** The hosts of a connection, and which of them is used for commands. */
 export class NodeSet {
-  /** Equal for all connections to the same nodes. */
+  /** Equal for all connections with the same addresses. */
   readonly key: string;
   /** Hosts that were lost during a command. They are tried last for the rest of the run. */
   readonly deprioritizedHosts = new Set<string>();
@@ -43,16 +48,26 @@ export class NodeSet {
   member?: ClusterNode;
   /** Whether a login to any host has succeeded. */
   isReached = false;
+  /** See access.ts. */
+  access?: Promise<Access>;
+  /** See identity.ts. */
+  identity?: Promise<ClusterIdentity | undefined>;
+  readonly open: OpenHost;
 
   constructor(
     readonly connection: Connection,
-    readonly open: OpenHost,
+    open: OpenHost,
     /** By address: the name of the node behind it. */
     readonly names = new Map<string, Promise<string>>(),
     /** By node and name: the real name of a systemd unit, if the unit exists. */
     readonly unitNames = new Map<string, Promise<string | undefined>>(),
   ) {
-    this.key = clusterKey(connection);
+    this.key = routeName(connection);
+    this.open = async (through, address) => {
+      const host = await open(through, address);
+      this.isReached = true;
+      return host;
+    };
   }
 
   /** Returns the same hosts behind another transport. The names that were looked up are shared. */
@@ -81,14 +96,6 @@ const tryAllHostsWithinMs = 10_000;
 
 /** How long a read on the chosen node may take before it is also started on another node. */
 const slowReadMs = 4000;
-
-/**
- * Returns the addresses, port and jump hosts that identify a cluster. Jump hosts are included because the same private
- * addresses can be different nodes behind a different jump host.
- */
-function routeOf({ hosts, port = 22, proxy }: Connection): unknown[] {
-  return [[...hosts].sort(), port, ...(proxy ? [routeOf(proxy)] : [])];
-}
 
 /**
  * Connects to all hosts in parallel and reads their node names. Returns one promise per host. The promises never
@@ -230,7 +237,6 @@ async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
 /** Connects to a host and reads its status. Throws unless the host is in the quorate partition of this cluster. */
 async function probeHost(session: ClusterSession, address: string): Promise<ChosenNode> {
   const host = await session.nodes.open(session.connection, address);
-  session.nodes.isReached = true;
   const member = await identifyNode(session, address, host);
   const status = await readStatus(member);
   assertSameCluster(session, member, status);
@@ -325,8 +331,8 @@ export async function runClusterCommand(
   options: ExecOptions = {},
 ): Promise<string> {
   const result = await member.host.exec(argv, { rights: "cluster", reads: true, ...options });
-  if (result.code === 0) return result.stdout;
-  throw await commandError(member, argv.join(" "), result);
+  if (result.code === 0) return guardCibSecrets(member.host, result.stdout);
+  throw await commandError(member, formatArgvForMessage(argv), result);
 }
 
 const quorumIgnoredNote =
@@ -343,10 +349,10 @@ async function parseCrmMonOutput(member: ClusterNode, text: string): Promise<Clu
   if (cause !== undefined)
     throw new PacemakerError(
       "quorum",
-      `Pacemaker does not answer on ${member.node} (${member.host.label}): ${cause}. See "pcs status" there.`,
+      `Pacemaker does not answer on ${member.node} (${member.host.label}): ${printable(member.host, cause)}. See "pcs status" there.`,
       member.host.address,
     );
-  return parseToolOutput(member, "crm_mon", text, parseStatus);
+  return withPrintableReasons(member.host, parseToolOutput(member, "crm_mon", text, parseStatus));
 }
 
 /** Parses a tool's output, and wraps a parser error in a PacemakerError that names the tool and the node. */
@@ -368,7 +374,7 @@ export function parseToolOutput<Result>(
       );
     throw new PacemakerError(
       "cluster",
-      `the output of ${tool} on ${member.node} (${member.host.label}) cannot be parsed: ${(error as Error).message}. ` +
+      `the output of ${tool} on ${member.node} (${member.host.label}) cannot be parsed: ${printable(member.host, (error as Error).message)}. ` +
         `Check whether the login shell on that node prints extra output.`,
       member.host.address,
     );
@@ -399,6 +405,3 @@ export function asPacemakerError(error: unknown): PacemakerError {
   if (error instanceof PacemakerError) return error;
   return new PacemakerError("cluster", error instanceof Error ? error.message : String(error));
 }
-
-/** Identifies a cluster by its hosts, without the credentials. */
-export const clusterKey = (connection: Connection): string => JSON.stringify(routeOf(connection));

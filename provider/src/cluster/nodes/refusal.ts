@@ -1,9 +1,10 @@
 /** Turns the failure of a Pacemaker command into an error with a remedy, and detects ACLs that hide the CIB. */
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import type { ExecResult } from "../../ssh";
-import { indent } from "../../common/reporter";
 import { timeoutAdvice } from "../../common/timeoutFactor";
 import type { ClusterNode } from "./nodeSet";
+import { quoteOutput } from "../../common/toolOutput";
+import { findCrmMonError } from "../../model/status";
 
 const cibadmin = "/usr/sbin/cibadmin";
 
@@ -58,7 +59,8 @@ function failure(
   rightsRemedy = notInGroupRemedy,
 ): PacemakerError {
   const location = `${member.node === member.host.address ? "" : `${member.node}, `}${member.host.label}`;
-  const output = result.stderr.trim() || result.stdout.trim() || "no output";
+  // With --output-as=xml, a tool puts its diagnosis into the XML.
+  const output = result.stderr.trim() || findCrmMonError(result.stdout) || result.stdout.trim();
   const [kind, remedy]: [ErrorKind, string] =
     result.code === exitNotConnected
       ? ["quorum", `Pacemaker is not running on that node. Run "pcs cluster start" to start it.`]
@@ -71,7 +73,7 @@ function failure(
             : ["cluster", `See "pcs status" there.`];
   return new PacemakerError(
     kind,
-    `${command} failed on ${location} with exit code ${result.code}:\n${indent(output)}\n${remedy}`,
+    `${command} failed on ${location} with exit code ${result.code}:\n${quoteOutput(member.host, output)}\n${remedy}`,
     member.host.address,
   );
 }

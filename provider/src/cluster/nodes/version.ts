@@ -55,6 +55,6 @@ export function assertSupportedPacemaker(host: Host, { status, version = "" }: C
 }
 
 /** Whether `version` is lower than `minimum`. Returns false if the version is unknown. */
-function isOlder(version: string | undefined, minimum: string): boolean {
+export function isOlder(version: string | undefined, minimum: string): boolean {
   return version !== undefined && /^\d/.test(version) && version.localeCompare(minimum, "en", { numeric: true }) < 0;
 }

@@ -9,6 +9,7 @@ import { indent } from "../../common/reporter";
 import type { Observation } from "../cibReader";
 import type { ClusterSession } from "../../session/clusterSession";
 import { queryNodes } from "../nodes/onEach";
+import { withPrintable } from "../../common/toolOutput";
 
 const crmResource = "/usr/sbin/crm_resource";
 
@@ -135,5 +136,5 @@ async function runAgentValidation(
     ],
     { reads: true, environment: withoutSystemd },
   );
-  return parseAgentValidation(stdout);
+  return withPrintable(host, parseAgentValidation(stdout), ["reason"]);
 }

@@ -7,6 +7,7 @@ import type { Observation } from "../cibReader";
 import { findCandidateNodes, pcsResourceSelector, warnOfUncheckedNodes } from "./agents";
 import type { ClusterSession } from "../../session/clusterSession";
 import { queryNodes } from "../nodes/onEach";
+import { quoteOutput } from "../../common/toolOutput";
 
 const crmResource = "/usr/sbin/crm_resource";
 
@@ -110,7 +111,7 @@ async function readAgentMetadata({ host }: ClusterNode, agent: string): Metadata
   if (code === 105) return undefined;
   throw new PacemakerError(
     "cluster",
-    `crm_resource --show-metadata ${agent} failed on ${host.address} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
+    `crm_resource --show-metadata ${agent} failed on ${host.address} (exit code ${code}):\n${quoteOutput(host, stderr || stdout)}\n` +
       `Run it there manually to see why. Nothing was changed.`,
     host.address,
   );

@@ -1,13 +1,13 @@
 /** Stops and disables a service's systemd units on the nodes, so that only Pacemaker starts the service. */
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
-import { indent } from "../../common/reporter";
 import { inspectUnit, systemctl } from "./inspect";
 import type { StarterUnit } from "./bootLinks";
 import { isNodeLostError, type ClusterNode } from "../nodes/nodeSet";
 import type { UnitChange } from "./restore";
 import type { UnitOnNodes } from "./findUnit";
 import type { ClusterSession } from "../../session/clusterSession";
+import { quoteOutput } from "../../common/toolOutput";
 
 /** How long a unit may take to stop. systemd's own default is 90 seconds. */
 const stopTimeoutSeconds = 120;
@@ -100,7 +100,7 @@ export async function disableUnit(
           throw new PacemakerError(
             "cluster",
             `${resource}: ${name} on ${member.node} is linked from ${file}. Disabling it removes that link, and ` +
-              `"systemctl link ${file}", which restores the link, fails there (exit code ${code}):\n${indent(stderr || "no output")}\n` +
+              `"systemctl link ${file}", which restores the link, fails there (exit code ${code}):\n${quoteOutput(member.host, stderr)}\n` +
               `Copy the file to /etc/systemd/system, or run "systemctl disable ${name}" and that command manually; then run this again.`,
             member.host.address,
           );
@@ -131,7 +131,7 @@ export async function disableUnit(
           "cluster",
           `${resource}: ${name} on ${member.node} (${member.host.label}) is still ` +
             `${after.isEnabled ? "enabled" : "active"} after "${argv.join(" ")}" (${result.code < 0 ? "no answer" : `exit code ${result.code}`}):\n` +
-            `${indent(result.stderr || result.stdout || "no output")}\n` +
+            `${quoteOutput(member.host, result.stderr || result.stdout)}\n` +
             `Stop and disable it there manually ("journalctl -u ${unit}" may show the cause), and run this again.`,
           member.host.address,
         );

@@ -10,9 +10,9 @@ import {
   type Unit,
 } from "../../model/unit";
 import type { ExecResult } from "../../ssh";
-import { indent } from "../../common/reporter";
 import type { ClusterNode } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
+import { quoteOutput } from "../../common/toolOutput";
 
 export const systemctl = "/usr/bin/systemctl";
 
@@ -113,7 +113,7 @@ async function systemctlShow(
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
-    `systemctl show ${units.join(" ")} failed on ${member.node} with exit code ${result.code}:\n${indent(result.stderr)}\n` +
+    `systemctl show ${units.join(" ")} failed on ${member.node} with exit code ${result.code}:\n${quoteOutput(member.host, result.stderr)}\n` +
       `See "systemctl status" there.`,
     member.host.address,
   );

@@ -6,6 +6,8 @@ export const exitNoSpace = 70;
 /** The first lines of a script. They create a private temporary directory, `$work`, which is removed on exit. */
 export const workDirPrologue = [
   "PATH=/usr/sbin:/usr/bin:/sbin:/bin",
+  // pcs runs Pacemaker's tools in the C locale, in which GLib refuses an argument that is not ASCII.
+  "export CHARSET=UTF-8",
   "umask 077",
   `work=$(mktemp -d) || exit ${exitNoSpace}`,
   `trap 'rm -rf "$work"' EXIT`,

@@ -1,17 +1,18 @@
 /** Builds the script that applies pcs commands to a copy of the CIB on a node, and parses the script's output. */
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
-import { cibadminWord, formatCommand, type PcsCommand } from "../../pcs/commands";
+import { cibadminWord, summarizeCommand, type PcsCommand } from "../../pcs/commands";
 import type { TransitionDiff } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
 import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
 import { quoteArgv } from "../../ssh";
-import { indent } from "../../common/reporter";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { writeFileLines, workDirPrologue, parseScriptSections, exitNoSpace } from "./script";
 import { findAddedErrors, referenceCib } from "./verifyCib";
 import { simulateCommand } from "../simulate";
+import { quoteOutput, type OutputSource } from "../../common/toolOutput";
+import { maskSecrets } from "../../common/secretSet";
 
 /** The first and the last lines of every staging script. */
 const scriptHeader = "# Applies commands to a copy of the configuration.\n{\n";
@@ -220,7 +221,11 @@ export function parseStagingOutput(
   boundary: string,
   node: string,
   hasResources = true,
+  source: OutputSource = {},
 ): StagingResult {
+  const list = (): string[] => [...(source.secrets?.list() ?? []), ...commands.flatMap(({ secrets = [] }) => secrets)];
+  const quote = (text: string): string => quoteOutput({ secrets: { list } }, text);
+  const nameOf = (command: PcsCommand): string => maskSecrets(summarizeCommand(command), source.secrets?.list() ?? []);
   const refuse = (text: string) => new PacemakerError("cluster", `${text}\nNothing was changed in the cluster.`);
   const sections = new Map(parseScriptSections(output, boundary).map((section) => [section.name, section]));
   for (const [index, command] of commands.entries()) {
@@ -228,7 +233,7 @@ export function parseStagingOutput(
       return {
         isUnable: true,
         error: refuse(
-          `${node}: pcs on this node is not run directly by Python, so it would receive the options of "${formatCommand(command)}" as ` +
+          `${node}: pcs on this node is not run directly by Python, so it would receive the options of "${nameOf(command)}" as ` +
             `command line arguments, which every user on the node can read. Restore the distribution's original /usr/sbin/pcs.`,
         ),
       };
@@ -236,9 +241,7 @@ export function parseStagingOutput(
     if (refused)
       return {
         ...(cannotRunExitCodes.includes(refused.code) ? ({ isUnable: true } as const) : { refusedCommand: index }),
-        error: refuse(
-          `${node} refused "${formatCommand(command)}" (exit code ${refused.code}):\n${indent(redactCommandOutput(command, refused.output))}`,
-        ),
+        error: refuse(`${node} refused "${nameOf(command)}" (exit code ${refused.code}):\n${quote(refused.output)}`),
       };
   }
   const old = sections.get("verify-old");
@@ -252,7 +255,7 @@ export function parseStagingOutput(
       error: refuse(
         // Do not print a partial diff: it contains option values, which may be secrets.
         `the change could not be prepared on ${node}: the script ended early and printed\n` +
-          indent(diff ? "part of the CIB diff, which is omitted here. Check the free space in /tmp." : output),
+          quote(diff ? "part of the CIB diff, which is omitted here. Check the free space in /tmp." : output),
       ),
     };
   // Fencing may briefly have no device while the only device is replaced, and running resources are not affected. But a
@@ -266,19 +269,19 @@ export function parseStagingOutput(
   if (errors !== undefined)
     return {
       error: refuse(
-        `crm_verify on ${node} rejected the changed configuration (exit code ${verified.code}):\n${indent(shortenToolOutput(errors))}`,
+        `crm_verify on ${node} rejected the changed configuration (exit code ${verified.code}):\n${quote(errors)}`,
       ),
     };
   // crm_diff exits with 1 if it found a difference, so only higher codes are failures.
   if (diff.code > 1)
     return {
       isUnable: true,
-      error: refuse(`crm_diff on ${node} failed (exit code ${diff.code}):\n${indent(diff.output)}`),
+      error: refuse(`crm_diff on ${node} failed (exit code ${diff.code}):\n${quote(diff.output)}`),
     };
   const simulatedActions = (copy: "old" | "new"): SimulatedAction[] | undefined => {
     const simulation = sections.get(`simulate-${copy}`);
     if (simulation && simulation.code !== 0)
-      throw refuse(`crm_simulate on ${node} failed (exit code ${simulation.code}):\n${indent(simulation.output)}`);
+      throw refuse(`crm_simulate on ${node} failed (exit code ${simulation.code}):\n${quote(simulation.output)}`);
     return simulation && parseSimulatedActions(extractXmlResult(simulation.output));
   };
   const [withoutChange, withChange] = [simulatedActions("old"), simulatedActions("new")];
@@ -286,21 +289,6 @@ export function parseStagingOutput(
     diff: diff.code === 0 ? "" : diff.output,
     ...(withoutChange && withChange ? { foresight: { before: withoutChange, after: withChange } } : {}),
   };
-}
-
-/**
- * Shortens a tool's output for an error message. A Python traceback is reduced to its last line, and XML lines are
- * dropped, because Pacemaker 2.1 prints the whole configuration when it rejects one.
- */
-function shortenToolOutput(output: string): string {
-  const lines = output.trimEnd().split("\n");
-  const start = lines.findIndex((line) => line.startsWith("Traceback (most recent call last)"));
-  const [before, trace] = start < 0 ? [lines, []] : [lines.slice(0, start), lines.slice(start)];
-  const last = trace.filter((line) => /^\S/.test(line)).at(-1);
-  return [
-    ...before.filter((line) => !/^\s*\d*\s*<.*>\s*$/.test(line)),
-    ...(last === undefined ? [] : [`the command crashed with an internal error: ${last}`]),
-  ].join("\n");
 }
 
 /** Returns the XML result of a Pacemaker tool, without any messages that follow it. */
@@ -332,13 +320,4 @@ function commandLines(command: PcsCommand, index: number, boundary: string): str
     `run env CIB_file="$work/new.xml" ${quoteArgv(argv)}`,
     `: >"$work/in"`,
   ];
-}
-
-/** Returns a command's output for an error message, or a placeholder if the output contains one of its secrets. */
-function redactCommandOutput({ secrets = [] }: PcsCommand, output: string): string {
-  // Ignore values of one or two characters. They are not real secrets, and would match almost any output.
-  const containsSecret = secrets.some((value) => value.length > 2 && output.includes(value));
-  return containsSecret
-    ? "(output omitted: it contains the value of an option, which may be a secret)"
-    : shortenToolOutput(output);
 }

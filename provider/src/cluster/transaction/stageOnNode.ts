@@ -84,5 +84,6 @@ async function runStagingScript(
     boundary,
     member.node,
     cibXml.includes("<primitive "),
+    member.host,
   );
 }

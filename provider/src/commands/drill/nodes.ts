@@ -8,11 +8,11 @@ import { quoteArgv } from "../../ssh/quote";
 import { dropInPath } from "../../cluster/crashReport/dropIn";
 import type { ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";
-import { indent } from "../../common/reporter";
 import type { DrillClient } from "./client";
 import { readFailoverLogScript } from "./fault";
 import type { DrillTarget } from "./target";
 import type { ClusterSession } from "../../session/clusterSession";
+import { quoteOutput } from "../../common/toolOutput";
 
 /**
  * Runs a shell script as root on a node, and throws a PacemakerError if it fails.
@@ -25,7 +25,7 @@ export async function runDrillScript(node: ClusterNode, action: string, script: 
   throw new PacemakerError(
     "cluster",
     `the drill could not ${action} on ${node.node} (${node.host.label}), exit code ${result.code}:\n` +
-      `${indent(result.stderr || result.stdout || "no output")}\n` +
+      `${quoteOutput(node.host, result.stderr || result.stdout)}\n` +
       `If a fault was injected, the node reverts it itself ("systemctl list-timers" on the node shows pulumi-pacemaker-drill).`,
     node.host.address,
   );

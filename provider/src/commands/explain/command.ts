@@ -13,7 +13,7 @@ import { findWeaknesses } from "./redundancy";
 import { formatExplanation } from "./text";
 import { defineCommand, type Output } from "../command";
 import { connectionOptions, stackOfConnection, withConnection } from "../connection";
-import type { StackChoice } from "../pulumiCli";
+import type { StackChoice } from "../../pulumi/cli";
 import { exportClusterResources } from "../stackState";
 import { detectDrift } from "../status/drift";
 import { UsageError } from "../usage";
@@ -80,12 +80,12 @@ async function check(session: ClusterSession, { ids, json, stack }: ExplainOptio
 }
 
 async function compareWithStack(
-  { connection, deployment }: ClusterSession,
+  session: ClusterSession,
   stack: StackChoice,
 ): Promise<Pick<CheckSubject, "missing" | "unread">> {
-  const { found, problem } = await exportClusterResources(stack, connection);
+  const { found, problem } = await exportClusterResources(stack, session);
   if (problem !== undefined) return { missing: [], unread: [`the stack's state could not be read: ${problem}`] };
-  const drift = await detectDrift(deployment, found);
+  const drift = await detectDrift(session.deployment, found);
   return {
     missing: drift.filter(({ isGone }) => isGone).map(({ resourceId }) => resourceId),
     unread: drift.flatMap((one) => (one.problem ? `${one.resourceId} could not be compared: ${one.problem}` : [])),

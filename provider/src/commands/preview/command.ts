@@ -12,7 +12,7 @@ import { defineCommand, parseIntegerOption, type Output, type Cli } from "../com
 import { connectionOptions, withConnection } from "../connection";
 import { readText, writeText } from "../files";
 import { parsePulumiPreview, type ResourceState } from "./steps";
-import { runPulumiCli, type StackChoice } from "../pulumiCli";
+import { runPulumiCli, type StackChoice } from "../../pulumi/cli";
 import { exportResourceStates } from "../stackState";
 import { UsageError } from "../usage";
 import { cliPreviewVariable } from "../../pulumi/host";
@@ -111,12 +111,13 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
     output.err(
       `The secrets of ${preview.hiding.join(", ")} are assumed to match the cluster's values, because Pulumi hides them. Run "pulumi preview" to see the effects of a changed secret.\n`,
     );
-  const { operations } = preview.lacksSames
+  const { operations: planned } = preview.lacksSames
     ? parsePlan(text, options.plan, await readStackStates(options, output))
     : preview;
   cli.pool.readInSessions();
-  const simulation = await dryRun(cli.deployment.session(connection), operations);
-  const maxLostNodes = Math.max(options.survives, maxDeclaredNodeLosses(connection, operations));
+  const simulation = await dryRun(cli.deployment.session(connection), planned);
+  const operations = simulation.results.map(({ operation }) => operation);
+  const maxLostNodes = Math.max(options.survives, maxDeclaredNodeLosses(operations));
   const report = buildPreviewReport(
     connection.hosts,
     simulation,
@@ -156,7 +157,7 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
   }
   if (unchecked.length > 0) return limitExceededExitCode;
   const violations = await findViolations(
-    operations.filter(({ inputs }) => !belongsToOtherCluster(connection, inputs)),
+    operations.filter((operation) => !belongsToOtherCluster(operation)),
     shadowEffects(simulation.shadow),
     (subset) => dryRunEffects(cli.deployment.session(connection), subset),
   );

@@ -68,10 +68,9 @@ export function buildPreviewReport(
 ): DryRunReport {
   const { initial: initialState, pending, transitions, skippedCommands } = shadow;
   const finalState = shadow.now();
-  const isInOtherCluster = ({ inputs }: Operation): boolean => belongsToOtherCluster(shadow.session.connection, inputs);
   const declaredIds = new Set(
     results
-      .filter(({ operation }) => !isInOtherCluster(operation))
+      .filter(({ operation }) => !belongsToOtherCluster(operation))
       .map(({ operation }) => String(operation.inputs.resourceId)),
   );
   const effects = clusterEffects.map((effect) => ({
@@ -93,7 +92,7 @@ export function buildPreviewReport(
       verb: operation.verb,
       outcome,
       ...(why === undefined ? {} : { why }),
-      ...(isInOtherCluster(operation) ? { isElsewhere: true as const } : {}),
+      ...(belongsToOtherCluster(operation) ? { isElsewhere: true as const } : {}),
     })),
     effects,
     ...(pendingText === undefined ? {} : { pending: pendingText }),

@@ -18,7 +18,7 @@ import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
 import { defineCommand, type Output, type Cli } from "../command";
 import { connectionOptions, formatConnectionOptions, stackOfConnection, withConnection } from "../connection";
-import type { StackChoice } from "../pulumiCli";
+import type { StackChoice } from "../../pulumi/cli";
 import { exportClusterResources } from "../stackState";
 import { UsageError } from "../usage";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -98,7 +98,7 @@ export function createStatusReader(
   session: ClusterSession,
   stack: StackChoice | undefined,
 ): () => Promise<StatusReport> {
-  const exportStack = () => stack && exportClusterResources(stack, session.connection);
+  const exportStack = () => stack && exportClusterResources(stack, session);
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
   let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;

@@ -41,9 +41,13 @@ export interface Drift {
  * Returns the drift of each resource that differs from the cluster. All are compared concurrently, so they share one
  * CIB read.
  */
-export async function detectDrift({ transport }: Deployment, declared: readonly StackResource[]): Promise<Drift[]> {
+export async function detectDrift(
+  { transport, secrets }: Deployment,
+  declared: readonly StackResource[],
+): Promise<Drift[]> {
   // Discard the messages that the `read` handlers log during a refresh. They do not belong in the report.
   const muted = new Deployment({ transport, resourceTypes, sink: async () => undefined });
+  muted.secrets.add(() => secrets.list());
   const compared = await Promise.all(declared.map((resource) => compareResource(muted, resource)));
   return compared.flat();
 }

@@ -17,7 +17,6 @@ import {
   readStatus,
   type ClusterNode,
 } from "../../cluster/nodes/nodeSet";
-import { indent } from "../../common/reporter";
 import { observe } from "../../cluster/cibReader";
 import {
   parseNodeSnapshot,
@@ -27,6 +26,7 @@ import {
   type InspectionTargets,
 } from "./probe";
 import type { ClusterSession } from "../../session/clusterSession";
+import { quoteOutput } from "../../common/toolOutput";
 
 /** A node that could not be inspected, with the error that prevented it. */
 export interface UninspectedNode {
@@ -122,7 +122,7 @@ async function inspectNode(session: ClusterSession, node: string, targets: Inspe
   if (code !== 0)
     throw new PacemakerError(
       "cluster",
-      `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${indent(stderr)}`,
+      `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${quoteOutput(member.host, stderr)}`,
       member.host.address,
     );
   return parseToolOutput(member, "the inspection script", stdout, (text) =>

@@ -6,6 +6,7 @@ import { pythonCommand } from "../../common/python";
 import { indent } from "../../common/reporter";
 import { asPacemakerError, findNodeByName, parseToolOutput } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
+import { quoteOutput } from "../../common/toolOutput";
 
 /** The timeout of the script that reads the Postfix configuration of one node. */
 const readTimeoutSeconds = 30;
@@ -41,7 +42,7 @@ export async function warnOfPostfixDifferences(
   if (differences.length > 0)
     session.reporter.warn(
       resource,
-      `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${indent(differences.join("\n"))}\n` +
+      `the Postfix configuration differs between the nodes, so a failover would change its behavior:\n${quoteOutput(session.deployment, differences.join("\n"))}\n` +
         `Make it identical by hand, or declare it with the "postfix" input.`,
     );
 }
@@ -57,7 +58,7 @@ async function readPostfixSetup(session: ClusterSession, node: string, instance:
   if (code === 0) return parseToolOutput(member, "postconf", stdout, (text) => JSON.parse(text) as PostfixSetup);
   throw new PacemakerError(
     "cluster",
-    `postconf failed with exit code ${code}:\n${indent(stderr)}`,
+    `postconf failed with exit code ${code}:\n${quoteOutput(member.host, stderr)}`,
     member.host.address,
   );
 }

@@ -16,12 +16,12 @@ import { findDrainServices } from "../drainServices";
 import { serviceStartSeconds } from "../drainUnits";
 import { drainUnit, formatPostfixCommand } from "../instance";
 import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "../queues";
-import { indent } from "../../common/reporter";
 import { parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode, readQueue } from "./queues";
 import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
 import { scaleLimit } from "../../common/timeoutFactor";
+import { printable, quoteOutput } from "../../common/toolOutput";
 
 export interface DrainResult extends DrainCount {
   readonly node: string;
@@ -102,7 +102,10 @@ export async function drainQueue(
     ...(endReport.words.has("ended") ? { endedBy: "postfix" } : endedBy && { endedBy }),
     isTakenOver: endReport.words.has("runs"),
     services: copies,
-    reasons: endReport.ids.size > 0 ? [...endReport.milterErrors, ...endReport.reasons] : [],
+    reasons:
+      endReport.ids.size > 0
+        ? [...endReport.milterErrors, ...endReport.reasons].map((line) => printable(member.host, line))
+        : [],
   };
 }
 
@@ -204,7 +207,7 @@ async function runDrainScript(member: ClusterNode, step: string, stdin: string, 
   throw new PacemakerError(
     "cluster",
     `the drain on ${member.node} (${member.host.label}) failed to ${step}, exit code ${result.code}:\n` +
-      `${indent(result.stderr || result.stdout || "no output")}\n` +
+      `${quoteOutput(member.host, result.stderr || result.stdout)}\n` +
       `Run "journalctl -u 'pulumi-pacemaker-drain*'" on that node for details. No queued mail was deleted. The drain's temporary ` +
       `unit and files are removed automatically, at the latest by the next drain on that node.`,
     member.host.address,

@@ -26,6 +26,7 @@ import { ignoreWarning } from "../../common/reporter";
 import { asPacemakerError, findNodeByName, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findOnlineNodes } from "../../cluster/nodes/online";
 import type { ClusterSession } from "../../session/clusterSession";
+import { printable } from "../../common/toolOutput";
 
 /**
  * Verifies that the unit's Postfix instance exists on every reachable node. Debian's template unit accepts any instance
@@ -159,7 +160,7 @@ export async function readPostfixSettings(
     if (code === 0) return stdout;
     throw new PacemakerError(
       "cluster",
-      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${member.node} failed with exit code ${code}: ${(stderr || stdout).trim()}. The effective ` +
+      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${member.node} failed with exit code ${code}: ${printable(member.host, stderr || stdout)}. The effective ` +
         `Postfix settings could not be read. Fix the configuration (run "${formatPostfixCommand(instance, postfixConfigFolder(instance), "postfix check")}" on that node). Nothing was changed.`,
       member.host.address,
     );

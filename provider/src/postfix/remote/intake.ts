@@ -12,6 +12,7 @@ import type { ClusterSession } from "../../session/clusterSession";
 import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "../intake";
 import { mountDirectoryOf } from "../spool/locate";
 import { findPostfixStacks } from "../stacks";
+import { printable, withPrintable } from "../../common/toolOutput";
 
 /** An address of a Postfix stack, and a node to test for it. */
 export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port"> {
@@ -132,8 +133,11 @@ async function runIntakeTest(session: ClusterSession, member: ClusterNode, reque
       reads: true,
       timeoutSeconds: intakeTimeoutSeconds,
     });
-    if (code === 0) return parseToolOutput(member, "the intake test", stdout, (text) => JSON.parse(text) as Intake);
-    return { outcome: "unknown", error: stderr.trim().split("\n").at(-1) || `exit code ${code}` };
+    if (code === 0)
+      return parseToolOutput(member, "the intake test", stdout, (text) =>
+        withPrintable(member.host, JSON.parse(text) as Intake, ["text", "error", "reply"]),
+      );
+    return { outcome: "unknown", error: printable(member.host, stderr).split("\n").at(-1) || `exit code ${code}` };
   } catch (error) {
     return { outcome: "unknown", error: asPacemakerError(error).message };
   }

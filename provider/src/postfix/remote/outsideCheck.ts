@@ -9,10 +9,11 @@ import {
   type SmtpExpectations,
 } from "../dialogue";
 import { pythonCommand } from "../../common/python";
-import { findNodeByName, type ClusterNode } from "../../cluster/nodes/nodeSet";
+import { parseToolOutput, findNodeByName, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { indent } from "../../common/reporter";
 import { runLocalSmtpDialogue } from "./dialogue";
 import type { ClusterSession } from "../../session/clusterSession";
+import { quoteOutput, withPrintable } from "../../common/toolOutput";
 
 /** Where an SMTP check connects from: a node that does not run the service, or the machine that runs Pulumi. */
 export type Viewpoint = "passive" | "pulumi";
@@ -170,10 +171,13 @@ async function runSmtpDialogueOnNode(
     ...{ reads: true, stdin: smtpDialogueScript() },
     timeoutSeconds: dialogueTimeoutSeconds,
   });
-  if (code === 0) return JSON.parse(stdout) as Dialogue;
+  if (code === 0)
+    return parseToolOutput({ host, node }, "the SMTP check", stdout, (text) =>
+      withPrintable(host, JSON.parse(text) as Dialogue, ["wire", "error"]),
+    );
   throw new PacemakerError(
     "cluster",
-    `the SMTP check of ${address}, port ${port}, could not be run from ${node} (exit code ${code}):\n${indent(stderr || stdout)}\n` +
+    `the SMTP check of ${address}, port ${port}, could not be run from ${node} (exit code ${code}):\n${quoteOutput(host, stderr || stdout)}\n` +
       `The check needs Python on that node. pcs also needs Python, so check that "pcs --version" works there.`,
     host.address,
   );

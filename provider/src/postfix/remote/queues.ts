@@ -2,7 +2,6 @@
 import { once } from "node:events";
 import { PacemakerError } from "../../common/errors";
 import { parseQueueDenial, parseQueue, parseQueueDirectory, countQueueCommand, type QueueStatus } from "../queues";
-import { indent } from "../../common/reporter";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import {
   asPacemakerError,
@@ -13,6 +12,7 @@ import {
 } from "../../cluster/nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import { onEachHost } from "../../cluster/nodes/onEach";
+import { quoteOutput } from "../../common/toolOutput";
 
 /** A host whose mail queue could not be read. */
 export interface UnknownQueue {
@@ -176,7 +176,7 @@ export async function readQueue(session: ClusterSession, member: ClusterNode, in
     throw new PacemakerError(
       "cluster",
       `the mail queue on ${member.node} (${member.host.label}) could not be counted, exit code ${result.code}:\n` +
-        `${indent(result.stderr || result.stdout || "no output")}\nRun "postconf queue_directory" on that node to find the queue directory.`,
+        `${quoteOutput(member.host, result.stderr || result.stdout)}\nRun "postconf queue_directory" on that node to find the queue directory.`,
       member.host.address,
     );
   return parseToolOutput(member, "the mail queue count", result.stdout, parseQueue);

@@ -3,7 +3,7 @@ import type { Observation } from "../../cluster/cibReader";
 import { parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findOnlineNodes } from "../../cluster/nodes/online";
 import { PacemakerError } from "../../common/errors";
-import { ignoreWarning, indent } from "../../common/reporter";
+import { ignoreWarning } from "../../common/reporter";
 import type { Cib } from "../../model/cib";
 import { joiningBans } from "../../model/nodeSetup";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -12,6 +12,7 @@ import { findSpoolObstacle, inspectSpoolCommand, parseSpoolFacts, type SpoolFact
 import { findSpool, locateSpool, mountDirectoryOf } from "../spool/locate";
 import { readQueue, type Queues } from "./queues";
 import { formatDeliveryRemedy, formatHostOptions, type StrandedMail } from "./strandedMail";
+import { quoteOutput } from "../../common/toolOutput";
 
 /**
  * Verifies that the nodes can share a spool at the directory. If the cluster mounts nothing there yet, it also verifies
@@ -69,7 +70,7 @@ async function readSpoolFacts(member: ClusterNode, resource: string, instance: s
   throw new PacemakerError(
     "cluster",
     `${resource}: Postfix's queue directory, user and groups could not be read on ${member.node}, exit code ${code}:\n` +
-      `${indent(stderr || stdout || "no output")}\nInstall and configure Postfix there before you add the spool. Nothing was changed.`,
+      `${quoteOutput(member.host, stderr || stdout)}\nInstall and configure Postfix there before you add the spool. Nothing was changed.`,
     member.host.address,
   );
 }

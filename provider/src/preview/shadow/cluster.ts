@@ -11,7 +11,6 @@ import { parseSimulatedActions, type SimulatedAction } from "../../model/simulat
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh";
 import { parseToolOutput, type ClusterNode, type OpenHost } from "../../cluster/nodes/nodeSet";
-import { indent } from "../../common/reporter";
 import { observeShared } from "../../cluster/cibReader";
 import { extendStagingScript } from "../../cluster/transaction/stage";
 import {
@@ -25,6 +24,7 @@ import { withAssumedScores } from "./promotion";
 import { stopCommandsForEndedUnits, rewriteSystemctlShow, type SkippedCommand } from "./systemd";
 import type { ClusterSession } from "../../session/clusterSession";
 import { crmSimulatePath } from "../../cluster/simulate";
+import { quoteOutput } from "../../common/toolOutput";
 
 /** The CIB and the status of a shadow cluster at one point in time. */
 export interface ShadowState {
@@ -276,7 +276,7 @@ async function runScheduler(clusterNode: ClusterNode, text: string, patch?: stri
     throw new PacemakerError(
       "cluster",
       `the cluster's actions could not be simulated on ${clusterNode.node}: the script ended early and printed\n` +
-        `${indent(`${stdout}${stderr}`.slice(-2000))}\nNothing was changed.`,
+        `${quoteOutput(clusterNode.host, `${stdout}${stderr}`)}\nNothing was changed.`,
       clusterNode.host.address,
     );
   return result;

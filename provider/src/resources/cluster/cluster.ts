@@ -1,9 +1,10 @@
 /** The Cluster resource type: the machines, their packages, and corosync's configuration. */
+import { isDeepStrictEqual } from "node:util";
 import { isDownError } from "../../cluster/machines/reach";
 import { pendingMembership } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { define } from "../../lifecycle/define";
-import { IncompleteChangeError, type Properties } from "../../lifecycle/resourceType";
+import { IncompleteChangeError, type CommonInputs, type Properties } from "../../lifecycle/resourceType";
 import { holdsUnknown } from "../../lifecycle/schema";
 import { clusterTraits } from "../../manifest/traits";
 import { convergeCluster, UnfinishedClusterError } from "../../operations/formation/converge";
@@ -107,13 +108,13 @@ export const cluster = define<Properties>()({
 
   async read({ session, state }) {
     const request = toRequest(session, undefined, state, state);
-    const refreshed = await refreshCluster(request);
+    const refreshed = await refreshCluster(withSessionAccess(request, state));
     if (!refreshed) return undefined;
     const { record, ...findings } = refreshed;
     return { ...state, ...(toOutputs(request.spec, record) as object), ...findings };
   },
 
-  delete: ({ session, state, urn }) => destroyCluster(toRequest(session, urn, state, state)),
+  delete: ({ session, state, urn }) => destroyCluster(withSessionAccess(toRequest(session, urn, state, state), state)),
 });
 
 function toRequest(
@@ -128,6 +129,14 @@ function toRequest(
     formerSpec: previous && specOf(previous),
     record: recordOf(previous),
   };
+}
+
+/** A refresh or a delete may get a session with newer credentials than the state has. */
+function withSessionAccess(request: ClusterRequest, state: CommonInputs): ClusterRequest {
+  const { connection } = request.session;
+  return isDeepStrictEqual(connection, state.connection)
+    ? request
+    : { ...request, spec: { ...request.spec, connection } };
 }
 
 /** The rest of the change can be planned only when the cluster runs again. */

@@ -10,6 +10,7 @@ import type { ClusterSession } from "../../session/clusterSession";
 import type { CommonInputs, OutsideCib, Properties, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
+import { isPackageFile } from "../../model/files";
 
 /** The files that a resource declares, and how to check and activate them. */
 export interface DeclaredFiles extends Rollout {
@@ -234,6 +235,13 @@ function formatDrift(files: Record<string, string>): string {
     .join("; ");
 }
 
+/** Names each of the user's files. Many files of the package itself are only counted. */
+function formatPaths(paths: readonly string[]): string {
+  const count = paths.filter(isPackageFile).length;
+  if (count <= 2) return paths.join(", ");
+  return [...paths.filter((path) => !isPackageFile(path)), `${count} files of this package`].join(", ");
+}
+
 function reportPlannedChanges(
   { session, resource, isUnproven }: DeclaredFiles,
   { nodePlans, down, status }: RolloutPlan,
@@ -242,7 +250,7 @@ function reportPlannedChanges(
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
     .map(({ target, plan }) => {
       const active = target.isActive ? ", the active node" : "";
-      return `${plan.paths.join(", ") || "no file (but will notify the service that reads the files)"} on ${target.node}${active}`;
+      return `${formatPaths(plan.paths) || "no file (but will notify the service that reads the files)"} on ${target.node}${active}`;
     });
   session.reporter.preview(
     resource,

@@ -7,6 +7,7 @@ import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles
 import { id, connection, flag } from "../../lifecycle/schema";
 import { checkPlaceholders, command, fileMap, folderList, withPaddedModes } from "./schema";
 import type { ClusterSession } from "../../session/clusterSession";
+import { isPackageFile } from "../../model/files";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
   connection,
@@ -56,14 +57,6 @@ async function removeUndeclaredFiles(
   await removeFiles(session, resourceId, { paths, folders, activate: activate ? [activate] : [] });
 }
 
-/**
- * Whether a component of this package installs the file, such as the agent of a health check. The activation of those
- * files touches no running service.
- */
-function isPackageFile(path: string): boolean {
-  return /^\/(etc|usr)\/.*\bpulumi-pacemaker\b/.test(path);
-}
-
 /** Whether the command, or a shell script in it, asks for a restart. `try-reload-or-restart` prefers a reload. */
 function restartsService(activate: readonly string[] = []): boolean {
   return /\s(try-|cond)?restart(\s|$)/.test(activate.join(" "));
@@ -74,6 +67,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const files = Object.entries(inputs.files)
     .sort(([left], [right]) => (left < right ? -1 : 1))
     .map(([path, file]) => ({ path, ...file }));
+  // The activation of the package's own files touches no running service.
   const isFromUser = !files.every(({ path }) => isPackageFile(path));
   return {
     session,

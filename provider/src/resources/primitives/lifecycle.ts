@@ -34,6 +34,8 @@ import type { Applied, ChangeRequest, CommonInputs, Request, ResourceType } from
 import { ownClone, withClone } from "../../manifest/queries";
 import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { primitiveTraits } from "../../manifest/traits";
+import { isPackageFile } from "../../model/files";
+import { agentPaths } from "./agentPaths";
 
 export interface PrimitiveInputs extends CommonInputs, HandoverRequest {
   resourceId: string;
@@ -120,6 +122,15 @@ async function preflightPrimitive<Inputs extends PrimitiveInputs>(
   await checkOnNodes?.(session, observation, inputs);
 }
 
+/**
+ * In a dry run, the package's own agent may not be installed yet, and pcs would refuse it. The scheduler treats a new
+ * resource in the same way with any agent.
+ */
+function withStandInAgent(cib: Cib, wanted: DeclaredPrimitive): DeclaredPrimitive {
+  const needsStandIn = !cib.primitives.has(wanted.id) && wanted.agents.flatMap(agentPaths).some(isPackageFile);
+  return needsStandIn ? { ...wanted, agents: ["ocf:pacemaker:Dummy"], options: {} } : wanted;
+}
+
 async function applyPrimitive<Inputs extends PrimitiveInputs>(
   { toDeclaredPrimitive, assertNoConflict = () => undefined }: PrimitiveHooks<Inputs>,
   { session, inputs, previous }: ChangeRequest<Inputs, (Inputs & SharedOutputs) | undefined>,
@@ -130,7 +141,11 @@ async function applyPrimitive<Inputs extends PrimitiveInputs>(
     const { cib } = current;
     assertNoConflict(cib, inputs, previous);
     const wanted = withStartBlockers(session, cib, inputs, toDeclaredPrimitive(inputs), createdInBatch);
-    const commands = planPrimitive(cib, wanted, baselineOf(toDeclaredPrimitive, inputs, previous));
+    const commands = planPrimitive(
+      cib,
+      session.isShadow ? withStandInAgent(cib, wanted) : wanted,
+      baselineOf(toDeclaredPrimitive, inputs, previous),
+    );
     assertAddressChangeable(current, wanted, previous && toDeclaredPrimitive(previous));
     return commands;
   };

@@ -28,6 +28,7 @@ import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
 import { checkSpool, declaredSpool, findUnfencedSpool } from "./spool";
 import type { ClusterSession } from "../../session/clusterSession";
+import { PacemakerError } from "../../common/errors";
 
 const agent = text(`an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`, (value) =>
   /^(ocf:[\w.-]+:[\w.-]+|(systemd|lsb|service):(?!-)[\w.:@\\-]+)$/.test(value),
@@ -58,7 +59,10 @@ type Inputs = z.output<typeof schema>;
 
 const lifecycle = primitiveLifecycle<Inputs>({
   toDeclaredPrimitive,
-  assertNoConflict: assertNoDuplicate,
+  assertNoConflict(cib, inputs) {
+    assertNoDuplicate(cib, inputs);
+    assertWholeUtilization(cib, inputs);
+  },
   checkOnNodes: (session, observation, inputs) =>
     assertOptionsMatchMetadata(session, observation, {
       resource: inputs.resourceId,
@@ -159,6 +163,14 @@ function assertNoDuplicate(cib: Cib, { resourceId, agent, options }: Inputs): vo
   if (!agent.startsWith("systemd:")) return;
   const unit = shortUnitName(agent.slice("systemd:".length));
   assertNoSecondManager(cib, resourceId, { unit, names: new Set([fullUnitName(unit)]) });
+}
+
+/** pcs writes only whole numbers. Another value can be adopted if the CIB already has it. */
+function assertWholeUtilization(cib: Cib, { resourceId, utilization }: Inputs): void {
+  const existing = cib.primitives.get(resourceId);
+  for (const [name, value] of Object.entries(asStrings(utilization)))
+    if (!/^\s*[+-]?\d+\s*$/.test(value) && value !== (existing && primitiveUtilization(existing)[name]))
+      throw new PacemakerError("validation", `${resourceId}: utilization.${name} must be a whole number.`);
 }
 
 /** Reports in the preview which of the changed options the agent applies by a reload, without a restart. */

@@ -159,7 +159,8 @@ export function declareHealthCheck(
     {
       connection,
       resourceId: deriveFromId(ids.check, (id) => `${id}_agent`),
-      files: deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).files),
+      // As one secret, the files take one line of a diff. Otherwise each takes six, and its content is hidden anyway.
+      files: pulumi.secret(deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).files)),
       folders: deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).folders),
       activate: deriveFromId(ids.check, reprobeHealthCheckCommand),
       removeOnDelete: true,

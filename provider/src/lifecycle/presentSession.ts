@@ -1,0 +1,54 @@
+/** Chooses the connection for a refresh or a delete. Pulumi passes the stored one, whose key or addresses may be outdated. */
+import { isDeepStrictEqual } from "node:util";
+import { withHosts, pinnedKey } from "../cluster/machines/reach";
+import { compareClusters } from "../cluster/nodes/identity";
+import { routeName, userOf, type Connection } from "../common/connection";
+import { connectionSchema } from "../common/connectionSchema";
+import type { ClusterSession } from "../session/clusterSession";
+import { toJson } from "./boundary";
+import type { HandlerContext } from "./context";
+import type { Inputs } from "./resourceType";
+import { accessOf } from "../cluster/nodes/access";
+
+/**
+ * Returns a session for the cluster of a state. The program's connection comes first, because only its session knows the
+ * manifest. Then follows the stored one, and if that is refused, the one in the stack's configuration.
+ */
+export async function presentSession({ deployment, type }: HandlerContext, state: Inputs): Promise<ClusterSession> {
+  const stored = deployment.session(state.connection);
+  if (deployment.isCheckedSession(stored)) return stored;
+  const hasSameUser = ({ connection }: ClusterSession): boolean => userOf(connection) === userOf(stored.connection);
+  const hasSameRoute = ({ connection }: ClusterSession): boolean => routeName(connection) === stored.nodes.key;
+  const isSameCluster = async (session: ClusterSession): Promise<boolean> =>
+    (await compareClusters(deployment, state, session)) === "same";
+
+  const declared = type.ownsConnection ? [] : deployment.programSessions();
+  const preferred = declared.filter(hasSameUser);
+  for (const session of [...preferred.filter(hasSameRoute), ...preferred])
+    if (await isSameCluster(session)) return session;
+
+  const access = await accessOf(stored);
+  if (access === "granted") return stored;
+  const configured = withConfiguredAccess(state.connection, await deployment.pulumi.configuredConnection());
+  const others = [
+    ...(configured ? [deployment.session(configured)] : []),
+    ...declared.filter((one) => !hasSameUser(one)),
+  ];
+  // Other addresses may cover fewer nodes.
+  for (const session of others.filter((one) => hasSameRoute(one) || (access === "none" && !type.ownsConnection)))
+    if ((await isSameCluster(session)) && (await accessOf(session)) !== "none") return session;
+  return stored;
+}
+
+/** Returns the stored connection with the configured addresses and credentials, or undefined if that changes nothing. */
+function withConfiguredAccess(stored: Connection, setting: unknown): Connection | undefined {
+  const configured = connectionSchema.safeParse(setting).data;
+  if (!configured) return undefined;
+  const { sudo, timeoutFactor, membershipId, knownHosts } = stored;
+  const merged = { sudo, timeoutFactor, membershipId, knownHosts, ...configured };
+  // The program, or a Cluster, may have pinned keys that the configuration lacks.
+  const pinned = stored.hostKeys
+    ? withHosts(merged, merged.hosts, (host) => pinnedKey(configured, host) ?? pinnedKey(stored, host))
+    : merged;
+  return isDeepStrictEqual(toJson(pinned), stored) ? undefined : pinned;
+}
