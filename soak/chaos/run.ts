@@ -39,6 +39,8 @@ import {
 } from "./plan";
 import { leftProviders, recordingProviders } from "./providers";
 import { allUnits, stackNames, type StackName } from "./stacks";
+import { replaceAddresses, revokeKey } from "../../tests/cluster/harness/access";
+import { changeAccess } from "./access";
 
 export interface ChaosOptions extends PlanOptions {
   readonly from: number;
@@ -73,6 +75,7 @@ export class Cleanup {
 /** A lab with the units, with what is foreign, and with both stacks as they are declared before a round. */
 async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Projects> {
   for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
+  cleanup.context.after(() => revokeKey(lab));
   await clearLeftovers(lab);
   await makeForeign(lab);
   await setTickets(lab, ticketNames);
@@ -167,7 +170,7 @@ async function upAgain(project: Project, before: string): Promise<Outcome> {
 async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: string) => void): Promise<RoundReport> {
   const started = Date.now();
   const after = programsAfter(round);
-  const wrong: string[] = [];
+  const wrong = await changeAccess(lab, Object.values(projects), round.number);
   const outputs: string[] = [];
   await makeByHand(lab, round);
   for (const stack of stackNames) projects[stack].writeProgram(sourceFor(stack, after));
@@ -185,6 +188,8 @@ async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: 
     wrong.push(...checkFailureOutput(outcomes[stack], killed(stack)));
   }
   await repair(lab, round.faults);
+  // A node that has booted has lost its second address.
+  await replaceAddresses(lab, round.number);
   await constraints.repaired(
     round.faults.some(({ kind }, index) => injected[index] !== undefined && mayCauseFailover(kind)),
   );
