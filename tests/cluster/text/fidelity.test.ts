@@ -56,6 +56,7 @@ for (const suite of new Set(suites.map(oneSuite)))
   test(`texts with the seed ${seed} (${suite})`, async (t) => {
     const lab = await freshFileCluster(t, suite);
     await installFenceAgentFor(t, lab);
+    await onEveryNode(lab, `mkdir -p ${folder}`);
     t.after(() => onEveryNode(lab, `rm -rf ${folder}`));
     const check = (type: string, resourceId: string, inputs: object) =>
       handlersOf(type).check({}, { connection: { hosts: lab.hosts }, resourceId, ...inputs });
