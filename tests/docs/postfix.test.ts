@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import test, { describe } from "node:test";
+import { docs, read } from "./pages";
 
-const root = join(__dirname, "../..");
-const read = (path: string): string => readFileSync(join(root, path), "utf8");
-const page = read("docs/postfix.md");
+const manual = docs
+  .filter((path) => path.startsWith("docs/postfix"))
+  .map(read)
+  .join("\n");
 
 /** Matches the command lines that an operator would run. */
 const programs = /^(npx|npm|pulumi|pcs|crm_\w+|nft|systemctl|postsuper|postqueue|postmap|postconf|postfix) /;
 
-/** Returns the commands in the page's code blocks and inline code. */
+/** Returns the commands in the pages' code blocks and inline code. */
 function commands(): string[] {
-  const text = page.replace(/^```[^]*?^```$/gm, "");
+  const text = manual.replace(/^```[^]*?^```$/gm, "");
   const blocks = [...text.matchAll(/^ {4}(\S.*)$/gm)].map(([, line]) => line!);
   const spans = [...text.matchAll(/`([^`\n]+)`/g)].map(([, span]) => span!);
-  const fenced = [...page.matchAll(/npx pulumi-pacemaker [\w-]+(?: --[\w-]+)?/g)].map(([command]) => command);
+  const fenced = [...manual.matchAll(/npx pulumi-pacemaker [\w-]+(?: --[\w-]+)?/g)].map(([command]) => command);
   return [
     ...new Set([...blocks, ...spans.filter((span) => programs.test(span)), ...fenced].map((command) => command.trim())),
   ].sort();
@@ -30,7 +30,7 @@ const instances = "tests/cluster/postfix/instances.test.ts";
 const onCall = "tests/cluster/commands/onCall.test.ts";
 const operator = "tests/cluster/config/operatorChanges.test.ts";
 
-/** These strings identify tests that read their commands from the page. */
+/** These strings identify tests that read their commands from the pages. */
 const byThePage = 'linesBelow("### A killed master on Debian 12")';
 const toMakeOne = 'linesBelow("### To make one")';
 const asThePageHasIt = "linesBelow(heading)";
@@ -56,7 +56,6 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "npx pulumi-pacemaker drill --kind": [drill, `"--kind", kind`],
   "npx pulumi-pacemaker drill --kind kill": [drill, `"--kind", kind`],
   "npx pulumi-pacemaker drill --kind standby": [drill, `ours(lab, ["drill"]`],
-  'new pacemaker.SmtpStack("smtp", { ip, cidrNetmask, strandedMail: "leave" });': [queues, `strandedMail: "leave"`],
   "npx pulumi-pacemaker queues --instance": [...([instances, `"queues", "--json", "--instance", instance`] as const)],
   "npx pulumi-pacemaker queues --instance mx": [instances, `shown(lab, "mx"`],
   "postmulti -e init": [instances, toMakeOne],
@@ -76,8 +75,6 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "pulumi up --refresh": ["tests/cluster/life/hot.test.ts", `up(["--refresh"`],
   "pulumi destroy": [queues, "project.destroy()"],
   "pulumi stack output queues": [queues, `"stack", "output", "queues"`],
-  "pulumi config get pacemaker:connection": [...([queues, `"config", "get", "pacemaker:connection"`] as const)],
-  "pulumi stack export": [queues, "project.exportText()"],
   "crm_attribute --node NODE --name standby --lifetime reboot --delete": [
     ...([drill, "crm_attribute --node ${other} --name standby --lifetime reboot --delete"] as const),
   ],
@@ -103,7 +100,7 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "postmap -s": [configuration, "postmap -s "],
 };
 
-describe("docs/postfix.md", () => {
+describe("docs/postfix*.md", () => {
   test("each command is mapped to a test that runs it", () => {
     assert.deepEqual(
       commands(),
