@@ -4,14 +4,15 @@ import { format, resolveConfig } from "prettier";
 import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
 import { formationFigures } from "./formationFigures";
-import { goals, intakeRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./goals";
 import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
+import { intakeRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
+import { table } from "./table";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
 
@@ -58,7 +59,6 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
     safety: safetyTable(figures),
     preview: previewTables(figures),
     size: sizeTables(figures),
-    goals: goalsTable(figures),
     runs: runsTables(all),
   };
 }
@@ -68,13 +68,13 @@ function outageTables(all: FiguresBySuite): string {
   const tables = suites.flatMap((suite) => {
     const rows = outageRows(all[suite]);
     const head = [`seconds without a greeting, ${releases[suite]}`, ...columns];
-    return rows.length > 0 ? [table(head, rows)] : [];
+    return rows.length > 0 ? [measuredTable(head, rows)] : [];
   });
   return tables.join("\n\n") || notMeasured;
 }
 
 function shortTimeoutsTable(all: FiguresBySuite): string {
-  return table(
+  return measuredTable(
     ["seconds without a greeting", ...suites.map((suite) => releases[suite])],
     [
       [
@@ -146,7 +146,7 @@ function formationTables(all: FiguresBySuite): string {
     ...suites.map((suite) => medianCell(all[suite], name)),
   ];
   const { ours, byHand, defaultToken, shortToken } = formationFigures;
-  return table(
+  return measuredTable(
     ["seconds", ...suites.map((suite) => releases[suite])],
     [
       row("to the first greeting, `pulumi up --skip-preview`", ours),
@@ -201,7 +201,7 @@ function safetyTable(figures: Figures): string {
     ["the same when it is set up by hand", "by hand, seconds out of place"],
     ["changes that concurrent writers have lost", "lost changes"],
   ] as const;
-  return table(
+  return measuredTable(
     ["what", "in the worst round"],
     rows.map(([label, name]) => {
       const values = figures.values.get(name);
@@ -243,17 +243,6 @@ function sizeTables(figures: Figures): string {
   ].join("\n\n");
 }
 
-function goalsTable(figures: Figures): string {
-  return table(
-    ["goal", "at most", "state"],
-    goals.map(({ what, atMost, measured }) => {
-      const value = measured(figures);
-      if (value === undefined) return [what, String(atMost), "not measured"];
-      return [what, String(atMost), value <= atMost ? "met" : "not met"];
-    }),
-  );
-}
-
 /** How each part was measured, in one table for each machine. */
 function runsTables(all: FiguresBySuite): string {
   const byMachine = new Map<string, string[][]>();
@@ -271,7 +260,7 @@ function runsTables(all: FiguresBySuite): string {
       byMachine.set(machine, [...(byMachine.get(machine) ?? []), row]);
     }
   return [...byMachine]
-    .map(([machine, rows]) => `On ${machine}:\n\n${table(["command", "date", "load before, after"], rows)}`)
+    .map(([machine, rows]) => `On ${machine}:\n\n${table(["command", "date", "load"], rows)}`)
     .join("\n\n");
 }
 
@@ -289,22 +278,21 @@ function medianCell(figures: Figures, name: string | undefined): string {
 }
 
 function mediansTable(figures: Figures, head: readonly string[], rows: readonly Row[]): string {
-  return table(
+  return measuredTable(
     head,
     rows.map(([label, ...names]) => [label, ...names.map((name) => medianCell(figures, name))]),
   );
 }
 
 function ratiosTable(figures: Figures, wanted: readonly Derived[]): string {
-  return table(
-    ["ratio", "median of the rounds"],
+  return measuredTable(
+    ["ratio", "median"],
     wanted.map(({ what, measured }) => [what, measured(figures)?.toFixed(2) ?? missing]),
   );
 }
 
 /** A row of which nothing was measured is left out. */
-function table(head: readonly string[], rows: readonly string[][]): string {
+function measuredTable(head: readonly string[], rows: readonly string[][]): string {
   const measured = rows.filter(([, ...cells]) => cells.some((cell) => cell !== missing));
-  if (measured.length === 0) return notMeasured;
-  return [head, head.map(() => "---"), ...measured].map((row) => `| ${row.join(" | ")} |`).join("\n");
+  return measured.length === 0 ? notMeasured : table(head, measured);
 }

@@ -17,7 +17,7 @@ interface Setup {
   readonly requires?: readonly (string | object)[];
 }
 
-/** One `pulumi up` leads from each to the next. The two sides of the goal's ratio are measured one after the other. */
+/** One `pulumi up` leads from each to the next. The two sides of the ratio are measured one after the other. */
 const setups: readonly Setup[] = [
   { name: requiresFigures.cold.with, standby: "cold", requires: units },
   { name: requiresFigures.cold.everyNode, standby: "cold", requires: units.map((unit) => ({ unit, everyNode: true })) },

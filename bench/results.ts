@@ -1,8 +1,8 @@
 /** results.json: every value of every round, and how each part was measured. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { comparisons, goals } from "./goals";
 import { Figures, median, rounded, type RunConditions } from "./measure";
+import { comparisons } from "./ratios";
 
 /** What is read back. The rest of the file is computed from it. */
 interface Stored {
@@ -33,10 +33,6 @@ export function formatResults(figures: Figures): string {
     name,
     { part: figures.partOf.get(name), median: rounded(median(values)), values },
   ]);
-  const reached = goals.flatMap(({ what, atMost, measured }) => {
-    const value = measured(figures);
-    return value === undefined ? [] : [{ what, atMost, measured: rounded(value), holds: value <= atMost }];
-  });
   const compared = comparisons.flatMap(({ what, measured }) => {
     const value = measured(figures);
     return value === undefined ? [] : [{ what, measured: rounded(value) }];
@@ -44,7 +40,6 @@ export function formatResults(figures: Figures): string {
   const results = {
     parts: Object.fromEntries(figures.parts),
     measured: Object.fromEntries(measured),
-    goals: reached,
     comparisons: compared,
   };
   return `${JSON.stringify(results, undefined, 2)}\n`;

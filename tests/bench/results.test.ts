@@ -27,6 +27,11 @@ function measure(figures: Figures, part: string, values: Record<string, number[]
   return figures;
 }
 
+function storedRatios(figures: Figures): number[] {
+  const { comparisons } = JSON.parse(formatResults(figures)) as { comparisons: { measured: number }[] };
+  return comparisons.map(({ measured }) => measured);
+}
+
 describe("the committed files are what `npm run bench -- --report` writes", () => {
   test("docs/measurements.md", async () => {
     assert.equal(page, await fillPage(page, publishedFigures()));
@@ -63,7 +68,6 @@ test("a new measurement reaches the page with its command, date and load", async
   const text = filled.replace(/ +/g, " ");
   for (const row of [
     "| `standby`: a planned failover | 3.50 | - | 0.60 | - |",
-    "| planned failover in hot standby, seconds | 0.5 | not met |",
     "| `npm run bench -- --only drill --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
   ])
     assert.ok(text.includes(row), `${row} is missing in:\n${filled}`);
@@ -76,11 +80,6 @@ describe("the outages", () => {
     "outage: cold with healthCheck, hang": [36.5, 20, 35.5],
     "outage: hot with healthCheck, hang": [12.5, 30, 11],
     "outage: hot with the shortest healthCheck, hang": [3.5, 4.5, 6],
-    "outage: cold, standby": [1, 1, 1],
-    "outage: cold with healthCheck, standby": [3, 3.5, 4],
-    "outage: cold with healthCheck, kill": [6, 9, 5],
-    "outage: hot with healthCheck, standby": [0.5, 0.5, 0.5],
-    "outage: hot with healthCheck, kill": [3.1, 3.2, 1],
   });
   const filled = async (trixie = new Figures()) => (await fillPage(page, { bookworm, trixie })).replace(/ +/g, " ");
 
@@ -92,7 +91,10 @@ describe("the outages", () => {
       "| `hang`, with the shortest settings | - | - | - | 4.50 |",
     ])
       assert.ok(text.includes(row), `${row} is missing in:\n${text}`);
-    assert.match(tables(bookworm), /^`hang`: .* no failover in 40 s +35.50 +no failover in 40 s +12.50$/m);
+    assert.match(
+      tables(bookworm),
+      /^\| `hang`: .* \| no failover in 40 s \| 35.50 +\| no failover in 40 s \| 12.50 +\|$/m,
+    );
   });
 
   test("of Debian 13 are shown only if that release was measured with these stacks", async () => {
@@ -104,43 +106,20 @@ describe("the outages", () => {
     );
   });
 
-  test("are held against their goals, a kill against the planned failover of the same stack", () => {
-    const { goals } = JSON.parse(formatResults(bookworm)) as {
-      goals: { atMost: number; measured: number; holds: boolean }[];
-    };
-    assert.deepEqual(
-      goals.map(({ atMost, measured, holds }) => [atMost, measured, holds]),
-      [
-        [2.5, 2.5, true],
-        [2.5, 2.6, false],
-        [35, 35.5, false],
-        [20, 12.5, true],
-        [5, 4.5, true],
-      ],
-    );
-  });
-
   test("are measured in three rounds, unless --rounds is given", () => {
     assert.equal(parseArguments(["--only", "drill"]).drillRounds, 3);
     assert.equal(parseArguments(["--rounds", "1"]).drillRounds, 1);
   });
 });
 
-test("what `requires` adds is compared with a failover without it, and with the services' own times", () => {
-  const { cold, hot, byPacemaker } = requiresFigures;
+test("a failover with `requires` on every node is compared with one without `requires`", () => {
+  const { cold } = requiresFigures;
   const figures = measure(new Figures(), "requires", {
     [cold.without]: [3],
     [cold.with]: [15],
     [cold.everyNode]: [4.5],
-    [byPacemaker]: [12],
-    [hot.without]: [0.25],
-    [hot.with]: [0.75],
   });
-  const { goals } = JSON.parse(formatResults(figures)) as { goals: { measured: number }[] };
-  assert.deepEqual(
-    goals.map(({ measured }) => measured),
-    [1.5, 0, 0.5],
-  );
+  assert.deepEqual(storedRatios(figures), [1.5]);
 });
 
 test("a page that lacks a marker is refused", async () => {
@@ -150,15 +129,14 @@ test("a page that lacks a marker is refused", async () => {
   );
 });
 
-test("the preview's goal is the median ratio to the baseline of the same round", () => {
-  const goalsWith = (seconds: number[]) => {
+test("the preview's figure is the median ratio to the baseline of the same round", () => {
+  const ratiosWith = (seconds: number[]) => {
     const figures = measure(new Figures(), "preview", {
       "preview of 300, no cluster contacted": [10, 20, 40],
       "preview of 300": seconds,
     });
-    const { goals } = JSON.parse(formatResults(figures)) as { goals: { measured: number; holds: boolean }[] };
-    return goals.map(({ measured, holds }) => [measured, holds]);
+    return storedRatios(figures);
   };
-  assert.deepEqual(goalsWith([11, 30, 48]), [[1.2, true]]);
-  assert.deepEqual(goalsWith([13, 20, 52]), [[1.3, false]]);
+  assert.deepEqual(ratiosWith([11, 30, 48]), [1.2]);
+  assert.deepEqual(ratiosWith([13, 20, 52]), [1.3]);
 });

@@ -11,21 +11,17 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
 import { describeMachine, thisMachine } from "../../../bench/machine";
+import { table } from "../../../bench/table";
 import { inNamespace, requireLab } from "../../../lab";
 import { measure, type Row } from "./faults";
 
 const file = join(__dirname, "../../../docs/measurements.md");
 const [begin, end] = ["<!-- faults: begin -->", "<!-- faults: end -->"];
 
-function table(rows: readonly Row[]): string {
-  return [
-    "| stage | the first host ... | the next host worked after | without another host, the error came after |",
-    "| --- | --- | --- | --- |",
-    ...rows.map(({ stage, fault, next, alone }) => {
-      const told = alone ? `${alone.seconds.toFixed(1)} s` : "";
-      return `| ${stage} | ${fault} | ${next.seconds.toFixed(1)} s | ${told} |`;
-    }),
-  ].join("\n");
+const head = ["stage", "the first host ...", "next host", "error"];
+
+function cellsOf({ stage, fault, next, alone }: Row): string[] {
+  return [stage, fault, `${next.seconds.toFixed(1)} s`, alone ? `${alone.seconds.toFixed(1)} s` : ""];
 }
 
 async function main(): Promise<void> {
@@ -49,7 +45,7 @@ async function main(): Promise<void> {
   const [, after = ""] = rest.split(end);
   const machine = describeMachine(thisMachine(lab.suite, lab.versions));
   const heading = `On ${machine}.\nWith a healthy first host the same work took ${healthy.toFixed(1)} s.`;
-  const page = `${before}${begin}\n\n${heading}\n\n${table(rows)}\n\n${end}${after}`;
+  const page = `${before}${begin}\n\n${heading}\n\n${table(head, rows.map(cellsOf))}\n\n${end}${after}`;
   writeFileSync(file, await format(page, { filepath: file }));
 }
 

@@ -1,0 +1,94 @@
+/** The ratios between figures. Both sides of a ratio were measured in the same run. */
+import { formationFigures } from "./formationFigures";
+import { intakeFigure } from "./intakeFigures";
+import type { Figures } from "./measure";
+import { deadNodes, replicationFigure } from "./replicationFigures";
+import { requiresFigures } from "./requiresFigures";
+import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
+
+/** A value that is computed from the figures; undefined where these were not measured. */
+export interface Derived {
+  readonly what: string;
+  readonly measured: (figures: Figures) => number | undefined;
+}
+
+/** @param above a figure, or a figure and those to subtract from it */
+const ratio = (what: string, above: string | string[], below: string): Derived => ({
+  what,
+  measured: (figures) => figures.ratio([above].flat(), [below]),
+});
+
+export const replicationRatios: readonly Derived[] = deadNodes.map((node) =>
+  ratio(
+    `dead ${node} node, the example's timeouts over the defaults`,
+    replicationFigure("example", node),
+    replicationFigure("default", node),
+  ),
+);
+
+export const intakeRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap((standby) =>
+  (["full queue", "hung policy server"] as const).map((fault) =>
+    ratio(
+      `${fault} over hung Postfix, ${standby} standby`,
+      intakeFigure(standby, fault),
+      intakeFigure(standby, "hung Postfix"),
+    ),
+  ),
+);
+
+export const ratios = {
+  formation: ratio(
+    "machines without a cluster to the first greeting: `pulumi up` over pcs by hand",
+    formationFigures.ours,
+    formationFigures.byHand,
+  ),
+  rawPatch: ratio(
+    "SmtpStack: the provider's part over one raw CIB patch, to the first greeting",
+    "ours, first handler to 220",
+    "raw patch",
+  ),
+  byHand: ratio("`pulumi up` over by hand, both to the first greeting", "ours, to 220", "by hand"),
+  byHandToEnd: ratio("`pulumi up` over by hand, both to their ends", "ours, whole up", "by hand, to its end"),
+  script: ratio("`pulumi up` over the script, both to the first greeting", "ours, to 220", "script"),
+  ansible: ratio("`pulumi up` over Ansible, both to the first greeting", "ours, to 220", "Ansible"),
+  ansibleToEnd: ratio("`pulumi up` over Ansible, both to their ends", "ours, whole up", "Ansible, to its end"),
+  manyRawPatch: ratio("100 addresses: the provider's part over one raw CIB patch", "100: ours", "100: raw patch"),
+  manyPcs: ratio("100 addresses: the provider's part over `pcs -f`", "100: ours", "100: pcs -f"),
+  noChange: ratio(
+    "the provider's part of an `up` without changes, 300 addresses over 3",
+    "300: our part of a no-op up",
+    "3: our part of a no-op up",
+  ),
+  clusters: ratio("10 clusters at once over 1", "10 clusters at once", "1 cluster"),
+  preview: ratio(
+    "preview of 300 new addresses over one that contacts no cluster",
+    "preview of 300",
+    "preview of 300, no cluster contacted",
+  ),
+  previewChanges: ratio(
+    "preview of 300 changed addresses over one that contacts no cluster",
+    "preview of 300 changes",
+    "preview of 300 changes, no cluster contacted",
+  ),
+  everyNode: ratio(
+    "cold failover with `requires` on every node, over one without `requires`",
+    requiresFigures.cold.everyNode,
+    requiresFigures.cold.without,
+  ),
+} as const;
+
+export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
+  ratio(
+    `CPU time of \`${command}\`, ${largeSize} primitives over ${smallSize}`,
+    sizeFigure(command, largeSize),
+    sizeFigure(command, smallSize),
+  ),
+);
+
+/** Every ratio, for results.json and for the printed report. */
+export const comparisons: readonly Derived[] = [
+  ...Object.values(ratios),
+  ...intakeRatios,
+  ...replicationRatios,
+  ...sizeRatios,
+];
