@@ -1,3 +1,4 @@
+// The lock between processes, for the scripts and the lab. It runs before `npm install`, so it has no dependencies.
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, renameSync } from "node:fs";
 import { rmSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -32,10 +33,21 @@ function isAlive(owner) {
   return ownerName(pid) === owner;
 }
 
-function take(dir, me) {
-  const staging = mkdtempSync(`${dir}.`);
-  writeFileSync(join(staging, me), "");
+/** Another process may remove the parent folder whenever it is empty, also between these two calls. */
+function makeStaging(dir, retries = 5) {
   try {
+    mkdirSync(dirname(dir), { recursive: true, mode: 0o755 });
+    return mkdtempSync(`${dir}.`);
+  } catch (error) {
+    if (error.code !== "ENOENT" || retries === 0) throw error;
+    return makeStaging(dir, retries - 1);
+  }
+}
+
+function take(dir, me) {
+  const staging = makeStaging(dir);
+  try {
+    writeFileSync(join(staging, me), "");
     renameSync(staging, dir);
     return true;
   } catch (error) {
@@ -69,27 +81,38 @@ function release(dir, me) {
     unlinkSync(join(dir, me));
     rmdirSync(dir);
   } catch {
-    // somebody took it the moment it was free
+    // Another process took the lock as soon as the folder was empty.
   }
 }
 
-export async function withLock(dir, onWait, work) {
+export async function acquireLock(dir, { onWait, timeoutMs = Infinity, signal } = {}) {
   const me = ownerName(process.pid);
-  mkdirSync(dirname(dir), { recursive: true });
-  for (let told = false; !take(dir, me);) {
+  const deadline = Date.now() + timeoutMs;
+  let hasWaited = false;
+  for (;;) {
+    signal?.throwIfAborted();
+    if (take(dir, me)) break;
     const owner = currentOwner(dir);
     if (owner === undefined) continue;
     if (!isAlive(owner)) {
       if (takeOver(dir, owner, me)) break;
       continue;
     }
-    if (!told) onWait(owner.split(".")[0]);
-    told = true;
-    await sleep(200);
+    const [pid] = owner.split(".");
+    if (Date.now() >= deadline)
+      throw new Error(`Waited ${Math.round(timeoutMs / 1000)} s for a lock: process ${pid} holds ${dir}`);
+    if (!hasWaited) onWait?.(pid);
+    hasWaited = true;
+    await sleep(100);
   }
+  return () => release(dir, me);
+}
+
+export async function withLock(dir, onWait, work) {
+  const unlock = await acquireLock(dir, { onWait });
   try {
     return await work();
   } finally {
-    release(dir, me);
+    unlock();
   }
 }
