@@ -7,10 +7,7 @@ import { settingsTraits } from "../manifest/traits";
 export interface AclPermissionArgs {
   /** Whether reading or writing is allowed, or both are denied. */
   access: pulumi.Input<"read" | "write" | "deny">;
-  /**
-   * An XPath: the permission is for what it finds in the configuration, such as "/cib". Set either `xpath` or
-   * `reference`.
-   */
+  /** An XPath that selects the parts of the CIB, such as "/cib". Set either `xpath` or `reference`. */
   xpath?: pulumi.Input<string | undefined>;
   /** The id of an object, such as the `resourceId` output of a resource. Set either `xpath` or `reference`. */
   reference?: pulumi.Input<string | undefined>;
@@ -27,7 +24,7 @@ export interface AclRoleArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> 
   adopt?: pulumi.Input<"update" | undefined>;
   /** What the role is for. Default: none. */
   description?: pulumi.Input<string | undefined>;
-  /** What the role permits and denies. What others add is left alone. */
+  /** The permissions of the role. Permissions that others add are left alone. */
   permissions: pulumi.Input<pulumi.Input<AclPermissionArgs>[]>;
   /**
    * Users of the nodes who have the role. They must be in the group haclient. Their other roles are left alone.

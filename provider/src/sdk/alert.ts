@@ -37,7 +37,7 @@ export interface AlertArgs extends Omit<SettingsArgs, "resourceId" | "adopt"> {
    * Default: none.
    */
   options?: pulumi.Input<Attributes | undefined>;
-  /** `timeout` (30s), `timestamp-format` and `enabled` (true). What is not named here is left alone. Default: none. */
+  /** `timeout` (30s), `timestamp-format` and `enabled` (true). Other attributes are left alone. Default: none. */
   meta?: pulumi.Input<Attributes | undefined>;
   /**
    * The recipients. Those that others have added are left alone. Default: none, and the program runs once for each

@@ -1,10 +1,10 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { ConnectionArgs } from "./connection";
 
-/** What an instance or a meta attribute may be given as; Pacemaker keeps all as texts. */
+/** The value of an instance or meta attribute. Pacemaker stores every value as a string. */
 export type AttributeValue = string | number | boolean;
 
-/** How long a resource's operations may take, as a program gives it. */
+/** The timeouts of a resource's operations. */
 export interface TimeoutsArgs {
   /** How long a start may take, such as "60s". Default: the agent's own. */
   start?: pulumi.Input<string | undefined>;
@@ -14,17 +14,17 @@ export interface TimeoutsArgs {
   monitor?: pulumi.Input<string | undefined>;
 }
 
-/** The same as outputs. */
+/** `TimeoutsArgs` as an output. */
 export interface Timeouts {
   start?: string;
   stop?: string;
   monitor?: string;
 }
 
-/** How a service waits on the nodes that do not hold the address: "cold", it is stopped there; "hot", it runs there. */
+/** Whether a service is stopped ("cold") or runs ("hot") on the nodes that do not hold the address. */
 export type StandbyKind = "cold" | "hot";
 
-/** What every resource takes. */
+/** The inputs that all cluster resources share. */
 export interface ResourceArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
   connection?: pulumi.Input<ConnectionArgs> | undefined;
@@ -57,13 +57,13 @@ export interface ResourceArgs {
 }
 
 /**
- * An SMTP dialogue, held by a node that does not run the service, and by the machine that runs Pulumi if that one can
- * reach the address. Nothing is sent.
+ * An SMTP check from a node that does not run the service, and from the machine that runs Pulumi if it can reach the
+ * address. No mail is sent.
  */
 export interface VerifyArgs {
   /** The TCP port. With port 465, TLS is used from the first byte. Default 25. */
   port?: pulumi.Input<number | undefined>;
-  /** A text that the greeting must contain, such as the host name. Default: any greeting with code 220. */
+  /** A string that the greeting must contain, such as the host name. Default: any greeting with code 220. */
   banner?: pulumi.Input<string | undefined>;
   /**
    * Extensions that the server must offer, such as ["SIZE", "8BITMIME"]. With `starttls`, what it offers after
@@ -78,14 +78,14 @@ export interface VerifyArgs {
    */
   certificate?: pulumi.Input<{ name: pulumi.Input<string>; days?: pulumi.Input<number | undefined> } | undefined>;
   /**
-   * Where the dialogue is held from. "passive": an online node that does not run the service, or the active node if
+   * Where the check connects from. "passive": an online node that does not run the service, or the active node if
    * there is no other. "pulumi": the machine that runs Pulumi. Default: both, but "pulumi" only if it can reach the
    * address.
    */
   from?: pulumi.Input<pulumi.Input<"passive" | "pulumi">[] | undefined>;
 }
 
-/** The same as outputs. */
+/** `VerifyArgs` as an output. */
 export interface Verify {
   port?: number;
   banner?: string;
@@ -95,7 +95,7 @@ export interface Verify {
   from?: ("passive" | "pulumi")[];
 }
 
-/** What every resource takes that may be a group's member. */
+/** The inputs of a resource that can be a member of a group. */
 export interface MemberArgs extends ResourceArgs {
   /** How often Pacemaker checks that the resource runs. Default "30s". A change restarts nothing. */
   monitorInterval?: pulumi.Input<string | undefined>;
@@ -120,8 +120,8 @@ export interface Queue {
   deferred: number;
   /** On hold: Postfix does not try to deliver these until somebody runs "postsuper -H". */
   hold: number;
-  /** Arriving, or handed in by a program on the node and not picked up yet. */
+  /** Arriving, or submitted locally and not picked up yet. */
   incoming: number;
-  /** How long ago the oldest of them arrived, in seconds; 0 where there are none. */
+  /** The age of the oldest message in seconds, or 0 if the queue is empty. */
   oldestSeconds: number;
 }

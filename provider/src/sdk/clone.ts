@@ -10,13 +10,13 @@ import { cloneTraits } from "../manifest/traits";
 export interface CloneArgs<Reference = ResourceReference> extends ConstraintArgs, GateArgs, PlacementArgs {
   /**
    * The `Primitive`, or the `ResourceGroup` of primitives, that is cloned, or its id. To change it, change
-   * `resourceId` as well: it is another clone then.
+   * `resourceId` as well, which replaces the clone.
    */
   resource: Reference;
   /** Whether instances can be promoted. The agent must support it. Default false. */
   promotable?: pulumi.Input<boolean | undefined>;
   /**
-   * Whether each instance has a function of its own (`globally-unique`). Several of them can then run on one node.
+   * Whether each instance has a distinct identity (`globally-unique`). Several of them can then run on one node.
    * Default false.
    */
   unique?: pulumi.Input<boolean | undefined>;
@@ -27,7 +27,7 @@ export interface CloneArgs<Reference = ResourceReference> extends ConstraintArgs
   meta?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface CloneOutputs {
   resource: string;
   /**

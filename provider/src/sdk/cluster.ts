@@ -46,7 +46,7 @@ export interface QuorumDeviceArgs {
   /** "ffsplit" gives one vote to the larger half of the nodes. "lms" keeps even the last node running. Default "ffsplit". */
   algorithm?: pulumi.Input<"ffsplit" | "lms" | undefined>;
   /**
-   * How long a node and the device may be out of touch, in milliseconds, before the node loses the device's vote. A
+   * How long a node and the device may be disconnected, in milliseconds, before the node loses the device's vote. A
    * change restarts corosync in maintenance mode. Default 10000.
    */
   timeout?: pulumi.Input<number | undefined>;
@@ -166,7 +166,7 @@ export interface ClusterCredentials {
   haclusterPassword: string;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface ClusterOutputs {
   /** The connection for the other resources, with the host keys pinned. */
   connection: Connection;
@@ -177,7 +177,7 @@ export interface ClusterOutputs {
   isCreated: boolean;
   /** A secret. An adopted cluster has it only after a node has been added; the password is then that of the added nodes. */
   credentials: ClusterCredentials | undefined;
-  /** Nodes that were down during a change. The next `pulumi up` brings it to them. */
+  /** Nodes that were down during a change. The next `pulumi up` applies it to them. */
   pendingNodes: string[] | undefined;
   /** By node: the differences from the declaration that a refresh found. The next `pulumi up` corrects them. */
   drift: Record<string, string[]> | undefined;

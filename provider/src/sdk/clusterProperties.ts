@@ -4,7 +4,7 @@ import type { ConnectionArgs } from "./connection";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { settingsTraits } from "../manifest/traits";
 
-/** What all take that are settings of the cluster, and no resources of it. */
+/** The inputs shared by the classes that manage cluster settings, such as properties, defaults and node attributes. */
 export interface SettingsArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
   connection?: pulumi.Input<ConnectionArgs> | undefined;
@@ -14,8 +14,8 @@ export interface SettingsArgs {
    */
   resourceId?: pulumi.Input<string> | undefined;
   /**
-   * What to do if somebody else has set a value to something different. Default: the value is refused and named.
-   * "update": the value is changed, and a delete restores it.
+   * What to do if a setting already has a different value. Default: the change is refused, and the error names the
+   * setting. "update": the value is changed, and a delete restores it.
    */
   adopt?: pulumi.Input<"update" | undefined>;
 }
@@ -32,7 +32,7 @@ export interface ClusterPropertiesArgs extends SettingsArgs {
   properties: pulumi.Input<Record<string, pulumi.Input<AttributeValue>>>;
 }
 
-/** What settings show besides their inputs. */
+/** The outputs of cluster settings, in addition to their inputs. */
 export interface SettingsOutputs {
   /** The values from before the program set them. A name that is missing here was not set. */
   before: Record<string, string>;

@@ -26,7 +26,7 @@ export interface ColocationConstraintArgs<Reference = ResourceReference> extends
   sets?: pulumi.Input<pulumi.Input<ColocationSetArgs<Reference>>[] | undefined>;
 }
 
-/** Its inputs that are not what they were given as. */
+/** The outputs in which resource references are resolved to ids. */
 interface ColocationConstraintOutputs {
   resource: string | undefined;
   withResource: string | undefined;

@@ -3,7 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { ConnectionArgs } from "./connection";
 import { idOf, type ResourceReference } from "./reference";
 
-/** What every constraint takes. */
+/** The inputs that all constraints share. */
 export interface ConstraintArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
   connection?: pulumi.Input<ConnectionArgs> | undefined;
@@ -22,7 +22,7 @@ export interface ConstraintArgs {
 /** The role of an instance. Instances of a promotable clone are "Promoted" or "Unpromoted". */
 export type ResourceRole = "Started" | "Stopped" | "Promoted" | "Unpromoted";
 
-/** What the cluster does to a resource. */
+/** An action that the cluster performs on a resource. */
 export type ResourceAction = "start" | "stop" | "promote" | "demote";
 
 /** Resources that a constraint treats together. */

@@ -15,7 +15,7 @@ export interface DefaultsArgs extends Omit<SettingsArgs, "resourceId" | "adopt">
   adopt?: pulumi.Input<"update" | undefined>;
   /**
    * The values by name. Further values that others have put into the set are left alone. A value that is removed from the
-   * program, or whose resource is deleted, gets back what it was before.
+   * program, or whose resource is deleted, is restored to its previous value.
    */
   values: pulumi.Input<Record<string, pulumi.Input<AttributeValue>>>;
   /**
@@ -26,13 +26,13 @@ export interface DefaultsArgs extends Omit<SettingsArgs, "resourceId" | "adopt">
    */
   rule?: pulumi.Input<string | undefined>;
   /**
-   * If several sets have the same value, the set with the highest score counts: a whole number or "INFINITY". Default
-   * 0.
+   * The priority of the set: a whole number or "INFINITY". If several sets define the same name, the one with the
+   * highest score applies. Default 0.
    */
   score?: pulumi.Input<number | string | undefined>;
 }
 
-/** What they show besides their inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface DefaultsOutputs extends SettingsOutputs {
   /** The rule as pcs shows it. */
   spelledRule: string | undefined;

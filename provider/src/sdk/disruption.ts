@@ -1,19 +1,19 @@
 import type * as pulumi from "@pulumi/pulumi";
 
-/** How much a service minds what is done to it, from less to more. What starts disturbs nobody. */
+/** The effect of a change on a running service, from least to most disruptive. A start counts as "none". */
 export type Disruption = "none" | "reload" | "restart" | "move" | "stop";
 
-/** What a resource takes that runs something. */
+/** The input that limits the disruption that a change may cause. */
 export interface GateArgs {
   /**
-   * How much a change may disturb what runs, including the resources of others: "none", "reload", "restart", "move"
-   * or "stop", from less to more. A change that would do more is refused in the preview, and again before the update
-   * touches anything. `PACEMAKER_MAX_DISRUPTION=move pulumi up` overrides it once. Default: no limit.
+   * The most disruption that a change may cause to any running resource, declared or not: "none", "reload", "restart",
+   * "move" or "stop", in ascending order. A change that exceeds it is refused in the preview, and again before the
+   * update changes anything. `PACEMAKER_MAX_DISRUPTION=move pulumi up` overrides it once. Default: no limit.
    */
   maxDisruption?: pulumi.Input<Disruption | undefined>;
 }
 
-/** What a group takes besides. */
+/** The input that checks whether a group tolerates the loss of nodes. */
 export interface SurvivalArgs {
   /**
    * How many nodes may be lost at once while the members still run: 1 or 2. The preview tries each loss on a copy of

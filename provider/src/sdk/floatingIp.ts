@@ -16,7 +16,7 @@ export interface FloatingIpArgs extends MemberArgs, GateArgs, PlacementArgs {
   options?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface FloatingIpOutputs {
   /** The node that holds the address. Undefined for a member of a group: the group's `activeNode` has it. */
   activeNode: string | undefined;

@@ -34,7 +34,7 @@ export interface LocationConstraintArgs<Reference = ResourceReference> extends C
   resourceDiscovery?: pulumi.Input<"always" | "never" | "exclusive" | undefined>;
 }
 
-/** Its inputs that are not what they were given as. */
+/** The outputs in which resource references are resolved to ids. */
 interface LocationConstraintOutputs {
   resource: string;
 }

@@ -30,7 +30,7 @@ export interface NodeAttributesArgs extends SettingsArgs {
   maintenance?: pulumi.Input<boolean | undefined>;
 }
 
-/** What they show besides their inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface NodeAttributesOutputs {
   /** The values from before the program set them. A name that is missing here was not set. */
   before: { attributes: Record<string, string>; utilization: Record<string, string> };

@@ -9,7 +9,7 @@ export interface OrderSetArgs<Reference = ResourceReference> extends ResourceSet
   sequential?: pulumi.Input<boolean | undefined>;
   /** Whether the next set waits for all resources of this set, or for one of them. Default true. */
   requireAll?: pulumi.Input<boolean | undefined>;
-  /** What is done to the resources. Default "start". */
+  /** The action on the resources. Default "start". */
   action?: pulumi.Input<ResourceAction | undefined>;
 }
 
@@ -18,9 +18,9 @@ export interface OrderConstraintArgs<Reference = ResourceReference> extends Cons
   first?: Reference | undefined;
   /** The resource that comes second, or its id. Required unless there are `sets`. */
   then?: Reference | undefined;
-  /** What is done to `first`. Default "start". */
+  /** The action on `first`. Default "start". */
   firstAction?: pulumi.Input<ResourceAction | undefined>;
-  /** What is done to `then`. Default: the same as `firstAction`. */
+  /** The action on `then`. Default: the same as `firstAction`. */
   thenAction?: pulumi.Input<ResourceAction | undefined>;
   /**
    * "Mandatory": if the first resource stops, the second stops too. "Optional": the order only counts if both change
@@ -33,7 +33,7 @@ export interface OrderConstraintArgs<Reference = ResourceReference> extends Cons
   sets?: pulumi.Input<pulumi.Input<OrderSetArgs<Reference>>[] | undefined>;
 }
 
-/** Its inputs that are not what they were given as. */
+/** The outputs in which resource references are resolved to ids. */
 interface OrderConstraintOutputs {
   first: string | undefined;
   then: string | undefined;

@@ -15,7 +15,7 @@ export interface NodeScoreArgs {
   score?: string | number | undefined;
 }
 
-/** Another resource, and how strongly the two belong together. */
+/** A colocation with another resource. */
 export interface WithArgs {
   /** The other resource, group or clone, or its id. */
   resource: ResourceReference;
@@ -25,11 +25,11 @@ export interface WithArgs {
   role?: pulumi.Input<ResourceRole | undefined>;
 }
 
-/** Another resource, and what must happen to it first. */
+/** An ordering after an action of another resource. */
 export interface AfterArgs {
   /** The other resource, group or clone, or its id. */
   resource: ResourceReference;
-  /** What must have been done to it, such as "promote". Default "start". */
+  /** The action that it must complete first, such as "promote". Default "start". */
   action?: pulumi.Input<ResourceAction | undefined>;
   /** The kind of the `OrderConstraint`. Default "Mandatory". */
   kind?: "Mandatory" | "Optional" | "Serialize" | undefined;

@@ -85,8 +85,8 @@ export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
   /** A part of the names of temporary files on the nodes. Default: the Pulumi name. */
   resourceId?: pulumi.Input<string> | undefined;
   /**
-   * The id of the resource that runs Postfix, as a text: with the resource's output `resourceId`, it would start before
-   * it is configured. If a reload is not enough, the cluster restarts this resource. Default: none.
+   * The id of the resource that runs Postfix, as a plain string. Passing its `resourceId` output would start Postfix
+   * before it is configured. If a reload is not enough, the cluster restarts this resource. Default: none.
    */
   service?: pulumi.Input<string | undefined>;
   /** The id of the address that clients use. The node that holds it is changed last. Default: `service`. */
@@ -104,14 +104,14 @@ export interface PostfixConfigurationArgs extends PostfixArgs, GateArgs {
   hotAddresses?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
    * The systemd service of a further instance of Postfix (postmulti), such as "postfix@mx". Everything said here
-   * about /etc/postfix then applies to /etc/postfix-mx. Default: the usual instance.
+   * about /etc/postfix then applies to /etc/postfix-mx. Default: the default instance.
    */
   unit?: pulumi.Input<string | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface PostfixConfigurationOutputs {
-  /** Nodes that were offline and do not have the configuration yet. The next `pulumi up` brings it. */
+  /** Nodes that were offline and do not have the configuration yet. The next `pulumi up` writes it. */
   pendingNodes: string[] | undefined;
   /**
    * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.

@@ -9,18 +9,20 @@ import { primitiveTraits } from "../manifest/traits";
 /** Names and values. */
 type Attributes = Record<string, pulumi.Input<AttributeValue>>;
 
-/** Any agent, as pcs spells it; an editor proposes those whose options it knows. */
+/** The name of any resource agent, in the syntax of pcs. Editors suggest the agents whose options are typed. */
 export type AgentName = keyof AgentOptions | (string & {});
 
-/** What every agent of resource-agents takes, and none describes. */
+/** The options that every agent of resource-agents accepts, but does not list in its metadata. */
 interface Traced {
-  /** Whether it writes a trace of each operation. */
+  /** Whether the agent writes a trace of each operation. */
   trace_ra?: pulumi.Input<AttributeValue>;
-  /** Where to. */
+  /** The path of the trace file. */
   trace_file?: pulumi.Input<AttributeValue>;
 }
 
-/** The options of an agent: by name, where they are known; any, where the agent is another one or not known beforehand. */
+/**
+ * The typed options of an agent in `AgentOptions`. Any other agent, or one unknown at compile time, takes any options.
+ */
 export type OptionsOf<Agent extends AgentName> = Agent extends keyof AgentOptions
   ? AgentOptions[Agent] & Traced
   : Attributes;
@@ -28,7 +30,7 @@ export type OptionsOf<Agent extends AgentName> = Agent extends keyof AgentOption
 export interface PrimitiveArgs<Agent extends AgentName = string>
   extends Omit<ResourceArgs, "verify">, GateArgs, PlacementArgs {
   /**
-   * The resource agent, as pcs spells it: "ocf:heartbeat:Filesystem", "systemd:nginx", "lsb:nginx" or
+   * The resource agent, in pcs syntax: "ocf:heartbeat:Filesystem", "systemd:nginx", "lsb:nginx" or
    * "service:nginx". It must be installed on every node where the resource may run. A change replaces the resource:
    * the old one is deleted first.
    */
@@ -88,7 +90,7 @@ export interface OperationsOutputs {
   operations: Record<string, OperationOutput> | undefined;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface PrimitiveOutputs {
   /** The node that runs the resource. Undefined for a member of a group: the group's `activeNode` has it. */
   activeNode: string | undefined;
@@ -97,7 +99,7 @@ export interface PrimitiveOutputs {
 /**
  * A resource of the cluster, with any resource agent (`pcs resource create`).
  *
- * For an address use `FloatingIp`, and for a systemd service `SystemdResource`. They know more: `SystemdResource`
+ * For an address use `FloatingIp`, and for a systemd service `SystemdResource`. They do more: `SystemdResource`
  * also stops and disables the unit on the nodes, which a `Primitive` does not.
  *
  * @example

@@ -1,7 +1,7 @@
 /** Resolves references to cluster resources, which are resource objects or ids. */
 import * as pulumi from "@pulumi/pulumi";
 
-/** A resource of the cluster: the object of this package's, or its id. */
+/** A reference to a cluster resource: a resource object of this package, or its id. */
 export type ResourceReference = pulumi.Input<string> | { readonly resourceId: pulumi.Input<string> };
 
 /** The ids that are plain strings at construction time, keyed by the resource object and by its `resourceId` output. */

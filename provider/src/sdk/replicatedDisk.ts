@@ -28,7 +28,7 @@ export interface ReplicatedDiskArgs {
   port?: pulumi.Input<number | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface ReplicatedDiskOutputs {
   port: number;
   /** Nodes that were offline, or whose blank disk waits for a node that was. The next `pulumi up` sets them up. */

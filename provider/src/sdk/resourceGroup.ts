@@ -38,7 +38,7 @@ export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs,
   strandedMail?: pulumi.Input<"leave" | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface ResourceGroupOutputs {
   standby: "hot" | undefined;
   /**

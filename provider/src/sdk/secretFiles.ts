@@ -13,5 +13,5 @@ export interface SynchronizedFileArgs {
   mode?: pulumi.Input<string | undefined>;
 }
 
-/** What is secret of files by their paths: the contents. */
+/** Selects the `content` of each file as secret, in a record of files by path. */
 export const secretContents: Secrets = () => (name) => name === "content" || undefined;

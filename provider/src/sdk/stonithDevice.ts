@@ -22,7 +22,7 @@ export interface StonithDeviceArgs extends Omit<ResourceArgs, "verify"> {
   options?: pulumi.Input<Attributes | undefined>;
   /**
    * The nodes that the device can fence: a list of names (`pcmk_host_list`), or the device's plug by node
-   * (`pcmk_host_map`), or its plugs: "1,2". Default: what the agent says itself.
+   * (`pcmk_host_map`), or its plugs: "1,2". Default: the nodes that the agent reports.
    *
    * @example
    * hosts: { "node-01": 1, "node-02": 2 }
@@ -32,7 +32,7 @@ export interface StonithDeviceArgs extends Omit<ResourceArgs, "verify"> {
   operations?: pulumi.Input<Record<string, pulumi.Input<Attributes | pulumi.Input<Attributes>[]>> | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface StonithDeviceOutputs {
   /** The node that monitors the device. Every node can use it. */
   activeNode: string | undefined;

@@ -5,7 +5,7 @@ import type { ConnectionArgs } from "./connection";
 import type { GateArgs } from "./disruption";
 import { filesTraits } from "../manifest/traits";
 
-/** The same as an output. */
+/** `SynchronizedFileArgs` as an output. */
 export interface SynchronizedFile {
   content: string;
   owner: string;
@@ -51,16 +51,16 @@ export interface SynchronizedFilesArgs extends GateArgs {
    */
   activate?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
-   * The id of the resource that reads the files, as a text: with the resource's output `resourceId`, it would start
-   * before it has them. The node where it runs is changed last. Default: the node with the most cluster addresses.
+   * The id of the resource that reads the files, as a plain string. Passing its `resourceId` output would start it
+   * before the files exist. The node where it runs is changed last. Default: the node with the most cluster addresses.
    */
   service?: pulumi.Input<string | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface SynchronizedFilesOutputs {
   files: Record<string, SynchronizedFile>;
-  /** Nodes that were offline and do not have the files yet. The next `pulumi up` brings them. */
+  /** Nodes that were offline and do not have the files yet. The next `pulumi up` writes them. */
   pendingNodes: string[] | undefined;
   /**
    * Files that a refresh found changed, by node and path, without their content. The next `pulumi up` restores them.

@@ -51,7 +51,7 @@ export interface SystemdResourceArgs extends MemberArgs, GateArgs, PlacementArgs
   reportCrashes?: pulumi.Input<boolean | undefined>;
 }
 
-/** What it shows besides its inputs. */
+/** The outputs of the resource, in addition to its inputs. */
 export interface SystemdResourceOutputs {
   standby: "hot" | undefined;
   /**
@@ -66,7 +66,7 @@ export interface SystemdResourceOutputs {
   pendingNodes: string[] | undefined;
   /**
    * Only for a unit of Postfix: the mail queue of each node, also of nodes where Postfix does not run, at the time of
-   * the last change or refresh. Nodes that could not be asked are missing.
+   * the last change or refresh. Nodes that could not be queried are missing.
    */
   queues: Record<string, Queue> | undefined;
   /** The node that runs the service. Undefined for a member of a group: the group's `activeNode` has it. */

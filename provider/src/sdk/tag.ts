@@ -13,11 +13,11 @@ export interface TagArgs<Reference = ResourceReference> extends Omit<SettingsArg
    * changes it.
    */
   adopt?: pulumi.Input<"update" | undefined>;
-  /** The resources, groups and clones, or their ids. What others add to the tag is left alone. */
+  /** The resources, groups and clones, or their ids. Resources that others add to the tag are left alone. */
   resources: pulumi.Input<Reference[]>;
 }
 
-/** Its inputs that are not what they were given as. */
+/** The outputs in which resource references are resolved to ids. */
 interface TagOutputs {
   resources: string[];
 }

@@ -25,7 +25,7 @@ export interface TicketConstraintArgs<Reference = ResourceReference> extends Con
   sets?: pulumi.Input<pulumi.Input<TicketSetArgs<Reference>>[] | undefined>;
 }
 
-/** Its inputs that are not what they were given as. */
+/** The outputs in which resource references are resolved to ids. */
 interface TicketConstraintOutputs {
   resource: string | undefined;
   sets: { resources: string[]; role?: ResourceRole }[] | undefined;

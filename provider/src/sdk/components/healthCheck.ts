@@ -20,7 +20,7 @@ export interface HealthCheckArgs {
   /**
    * Whether a node is healthy only if it would accept a remote client's message. The check then also tests the queue,
    * the milters, the policy and SASL servers and the tables, and has a hung service of `requires` restarted. A change
-   * after which the stack takes no mail fails. Default false: Postfix only has to greet and answer EHLO.
+   * after which the stack accepts no mail fails. Default false: Postfix only has to greet and answer EHLO.
    */
   acceptsMail?: pulumi.Input<boolean | undefined>;
   /** The pause between two checks, in whole seconds. Default "5s". */

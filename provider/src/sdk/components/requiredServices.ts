@@ -20,7 +20,7 @@ export interface RequiredServiceArgs {
   resourceId?: pulumi.Input<string> | undefined;
   /** How often Pacemaker checks the service. Default: the stack's `monitorInterval`. */
   monitorInterval?: pulumi.Input<string | undefined>;
-  /** How long the service may take, such as { start: "10s", stop: "10s" }. Default: the agent's own, 100 s. */
+  /** The timeouts of the service, such as { start: "10s", stop: "10s" }. Default: the agent's own, 100 s. */
   timeouts?: pulumi.Input<TimeoutsArgs | undefined>;
   /** Meta attributes. Default: none, and in hot standby the `migration-threshold` and `failure-timeout` of Postfix. */
   meta?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;

@@ -85,9 +85,8 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   idPrefix?: pulumi.Input<string | undefined>;
   /**
-   * Single ids in the cluster, each in the place of the usual one. With them, the stack takes over a group that
-   * somebody has made under other ids. Default: `NAME_ip`, `NAME_service` and `NAME-stack`. A change replaces what
-   * gets another id.
+   * Overrides individual ids in the cluster, so that the stack can adopt an existing group with other ids. Default:
+   * `NAME_ip`, `NAME_service` and `NAME-stack`. Changing an id replaces that resource.
    *
    * @example
    * ids: { ip: "vip", service: "postfix", group: "mail" }
@@ -114,7 +113,7 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   standby?: pulumi.Input<StandbyKind | undefined>;
   /**
-   * How long Postfix may take, such as { start: "10s", stop: "10s" }. Before Pacemaker 3.0.1, shorter timeouts make a
+   * The timeouts of Postfix, such as { start: "10s", stop: "10s" }. Before Pacemaker 3.0.1, shorter timeouts make a
    * cold failover shorter. But a stop that takes longer than its timeout has failed, and Pacemaker then fences the
    * node. With `spool`, a timeout also applies to the mount and to the address, where it is longer than their own.
    * Default: the agent's own, 100 s.
@@ -196,18 +195,18 @@ export class SmtpStack extends pulumi.ComponentResource {
   readonly activeNode: pulumi.Output<string | undefined>;
   /** The address with its prefix, such as "192.0.2.25/24". */
   readonly address: pulumi.Output<string>;
-  /** The address and port that take mail, such as "192.0.2.25:25". */
+  /** The address and port that accept mail, such as "192.0.2.25:25". */
   readonly endpoint: pulumi.Output<string>;
   /**
    * The mail queue of each node, also of nodes where Postfix does not run, at the time of the last change or refresh.
-   * Nodes that could not be asked are missing.
+   * Nodes that could not be queried are missing.
    */
   readonly queues: pulumi.Output<Record<string, Queue> | undefined>;
   /** The address. */
   readonly floatingIp: FloatingIp;
   /** The service. */
   readonly service: SystemdResource;
-  /** The group of both. */
+  /** The group of the address and the service. */
   readonly group: ResourceGroup;
   /** Postfix's configuration. Undefined unless `postfix` is set. */
   readonly configuration: PostfixConfiguration | undefined;
