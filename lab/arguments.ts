@@ -1,4 +1,4 @@
-/** The command line of the lab, as data. */
+/** Parses the command line of the lab. */
 
 import { parseArgs } from "node:util";
 
@@ -19,18 +19,18 @@ export class UsageError extends Error {}
 
 export const usage = `Usage: npm run lab -- COMMAND
 
-  up      start a lab, or find it up     [--suite ${suites.join("|")}] [--nodes 3] [--name NAME]
+  up      start a lab unless it is up    [--suite ${suites.join("|")}] [--nodes 3] [--name NAME]
                                          [--stage ${stages.join("|")}] [--virtual 0]
-  down    remove every trace of a lab    [--all]
-  status  what is up, and how it is      [--json]
-  reset   back to an empty cluster
+  down    remove a lab completely        [--all]
+  status  list the labs and their health [--json]
+  reset   restore the empty cluster
   start   boot a node that is off, and wait until it is online  NODE
   run     a program in the lab's network, with PACEMAKER_LAB set     -- COMMAND...
   exec    a program on a node, as root                          NODE -- COMMAND...
   ssh     the same through ssh, or a shell there                NODE [-- COMMAND...]
 
-Every command takes --suite or --name to say which lab: bookworm unless told. A lab is named after its suite
-unless told.`;
+Every command takes --suite or --name to select the lab. The default suite is bookworm, and the default name is
+that of the suite.`;
 
 const options = {
   suite: { type: "string" },
@@ -43,7 +43,7 @@ const options = {
   help: { type: "boolean", short: "h", default: false },
 } as const;
 
-/** What each command takes besides --suite and --name. */
+/** The options of each command, besides --suite and --name. */
 const allowed: Record<string, readonly string[]> = {
   up: ["nodes", "stage", "virtual"],
   down: ["all"],
@@ -148,7 +148,7 @@ function parseCount(option: string, text: string | undefined): number | undefine
 }
 
 function refuse(words: readonly string[]): void {
-  if (words.length > 0) throw new UsageError(`"${words[0]}" is one too many.`);
+  if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}".`);
 }
 
 function requireProgram(verb: string, argv: readonly string[]): void {

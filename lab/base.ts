@@ -14,10 +14,10 @@ import { clusterRecipe, hookOption, type Recipe } from "./recipes";
 
 type Release = Suite | "testing";
 
-/** Half an hour is enough for a slow mirror; what takes longer is stuck. */
+/** The timeout of a build. Half an hour is enough for a slow mirror. */
 const buildMs = 30 * 60_000;
 
-/** Changes whenever the base would come out differently (newer packages aside). */
+/** The cache key of a base image. It covers the recipe, but not the versions of the packages. */
 export function recipeHash(suite: Release, recipe = clusterRecipe): string {
   const { packages, hooks } = recipe;
   const hash = createHash("sha256").update(JSON.stringify([suite, packages]));
@@ -28,7 +28,7 @@ export function recipeHash(suite: Release, recipe = clusterRecipe): string {
 /** The name of a base without its hash. */
 const baseName = (suite: Release, { prefix }: Recipe): string => `${prefix}${suite}`;
 
-/** Where the base of a suite stands, once it is built. */
+/** The path of a suite's base image, which may not be built yet. */
 export function basePath(suite: Release, recipe = clusterRecipe): string {
   const name = `${baseName(suite, recipe)}-${recipeHash(suite, recipe)}`;
   return join(basesDir(), name);
@@ -47,7 +47,7 @@ export async function ensureBase(
   const make = async () => {
     if (!existsSync(base)) {
       removeLeftovers(name);
-      log(`building the base of ${name}, which takes a minute and is kept`);
+      log(`building the base of ${name}, which takes a minute and is cached`);
       await build(suite, recipe, log, signal);
     }
     return base;
@@ -55,14 +55,14 @@ export async function ensureBase(
   return withLock(`_base-${name}`, make, { log, timeoutMs: buildMs, signal });
 }
 
-/** Builds beside the cache's entries and renames at the end: an entry is whole or not there. */
+/** Builds in a temporary folder and renames it at the end, so that the cache never has a partial image. */
 async function build(suite: Release, recipe: Recipe, log: (line: string) => void, signal?: AbortSignal): Promise<void> {
   mkdirSync(basesDir(), { recursive: true, mode: 0o755 });
   const name = baseName(suite, recipe);
-  const dir = mkdtempSync(join(basesDir(), unfinished(name)));
+  const dir = mkdtempSync(join(basesDir(), temporaryPrefix(name)));
   try {
     const argv = [
-      // Mounts and processes of its own: an interrupted build leaves only files behind.
+      // With its own mount and PID namespaces, an interrupted build leaves only files behind.
       ...["unshare", "--mount", "--propagation", "private"],
       ...["--pid", "--fork", "--kill-child", "--mount-proc"],
       ...["mmdebstrap", "--mode=root", `--variant=${recipe.variant ?? "important"}`],
@@ -77,7 +77,7 @@ async function build(suite: Release, recipe: Recipe, log: (line: string) => void
       ...(await debianMirror()),
     ];
     await withProgress(`the base of ${name}`, log, (onLine) =>
-      // unshare itself holds back any milder signal while it waits; its end is the end of all processes in there.
+      // unshare blocks SIGTERM while it waits. Killing it kills all processes in its namespace.
       run(argv, { signal, killSignal: "SIGKILL", timeoutMs: buildMs, onLine }),
     );
     renameSync(join(dir, "root"), basePath(suite, recipe));
@@ -86,17 +86,17 @@ async function build(suite: Release, recipe: Recipe, log: (line: string) => void
   }
 }
 
-function unfinished(base: string): string {
+function temporaryPrefix(base: string): string {
   return `.building-${base}-`;
 }
 
-/** Builds that were interrupted, and bases of older recipes that no running lab stands on. */
+/** Removes interrupted builds, and the base images of older recipes that no lab has mounted. */
 function removeLeftovers(base: string): void {
   if (!existsSync(basesDir())) return;
   const mounts = unescaped(readFileSync("/proc/self/mountinfo", "utf8"));
   for (const name of readdirSync(basesDir())) {
     const path = join(basesDir(), name);
-    const ours = name.startsWith(unfinished(base)) || name.startsWith(`${base}-`);
+    const ours = name.startsWith(temporaryPrefix(base)) || name.startsWith(`${base}-`);
     if (ours && !mounts.includes(path)) {
       rmSync(path, { recursive: true, force: true });
     }
@@ -127,7 +127,7 @@ async function debianMirror(): Promise<string[]> {
 }
 
 /**
- * The mirror that this machine's apt uses for Debian itself; without one mmdebstrap knows its own.
+ * The mirror that this machine's apt uses for Debian. If there is none, mmdebstrap uses its default.
  *
  * @param targets a line `origin|label|component|site` for each of apt's package lists
  */
@@ -136,6 +136,6 @@ export function mirrorAmong(targets: string): string[] {
     .split("\n")
     .filter((line) => line.startsWith("Debian|Debian|main|"))
     .map((line) => line.split("|")[3] ?? "")
-    .filter((site) => /^https?:/.test(site)) // and no installation medium
+    .filter((site) => /^https?:/.test(site)) // This excludes installation media.
     .slice(0, 1);
 }

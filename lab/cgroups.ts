@@ -1,12 +1,12 @@
 /**
- * A cgroup of its own for every container, in every hierarchy of the machine.
+ * Gives each container its own cgroup in every hierarchy of the host.
  *
- * nspawn with --keep-unit stays in the cgroup it was started in. Two containers in one cgroup see each other's units, and
- * a unit looks active after its process has died. The launching shell therefore enters these cgroups first. They lie
- * directly below the root of each hierarchy, which works the same whether systemd is the machine's PID 1 or not: no scope
- * or slice is asked for, machined is not told, and a systemd on the machine leaves cgroups alone that it did not make.
+ * nspawn with --keep-unit stays in the cgroup in which it was started. Two containers in one cgroup see each other's
+ * units, and a unit appears active after its process has died. The launching shell therefore enters these cgroups
+ * first. They are below the root of each hierarchy, which works whether or not the host runs systemd: they need no
+ * scope, slice or registration with machined, and systemd ignores cgroups that it did not create.
  *
- * They also say which processes are ours: the cgroup of the unified hierarchy can be killed as a whole.
+ * The cgroups also identify the lab's processes, so that all of them can be killed together.
  */
 
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
@@ -54,7 +54,7 @@ export function unifiedCgroup(lab: string, node?: string): string {
 /** Makes the node's cgroups and returns the files that a process writes its id to, to enter them. */
 export function makeCgroups(lab: string, node: string): string[] {
   return hierarchies().map((hierarchy) => {
-    // A new cgroup of the old cpu controller has no time for real-time processes, and Corosync wants to be one.
+    // A new cgroup of the v1 cpu controller has no real-time budget, which Corosync needs for its priority.
     if (existsSync(join(hierarchy.mount, "cpu.rt_runtime_us"))) {
       return join(hierarchy.mount, "cgroup.procs");
     }
@@ -72,7 +72,7 @@ export function makeCgroups(lab: string, node: string): string[] {
   });
 }
 
-/** A cgroup beside the container's own, for what is run on the node from outside. */
+/** Creates a sibling of the container's cgroup, for commands that the host runs on the node. */
 export function entryCgroup(lab: string, node: string): string {
   const path = join(unifiedCgroup(lab, node), "entered");
   mkdirSync(path, { recursive: true });
@@ -95,7 +95,7 @@ function isPid1(pid: number): boolean {
     const status = readFileSync(`/proc/${pid}/status`, "utf8");
     return /^NSpid:\s.*\s1$/m.test(status);
   } catch {
-    return false; // it has ended since
+    return false; // The process has already exited.
   }
 }
 
@@ -145,14 +145,14 @@ function killProcess(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // it has ended since
+    // The process has already exited.
   }
 }
 
 /** Removes the cgroups of a lab, or of one node, in every hierarchy. */
 export async function removeCgroups(lab: string, node?: string): Promise<void> {
   await waitUntil(
-    `the cgroups of lab ${lab} to go`,
+    `the cgroups of lab ${lab} to be removed`,
     async () => {
       const left = hierarchies()
         .map(({ mount }) => join(mount, parent, lab, node ?? ""))
@@ -161,7 +161,7 @@ export async function removeCgroups(lab: string, node?: string): Promise<void> {
     },
     { timeoutMs: 10_000, intervalMs: 20 },
   );
-  // The last lab takes the common parent along.
+  // This fails while another lab uses the parent cgroup.
   for (const { mount } of hierarchies()) removeCgroup(join(mount, parent));
 }
 
@@ -169,7 +169,7 @@ function removeTree(cgroup: string): boolean {
   return children(cgroup).map(removeTree).every(Boolean) && removeCgroup(cgroup);
 }
 
-/** Whether it is gone. A process that is just ending holds its cgroup a moment longer. */
+/** Returns whether the cgroup is gone. A process that is exiting keeps it busy for a moment. */
 function removeCgroup(cgroup: string): boolean {
   try {
     rmdirSync(cgroup);

@@ -1,12 +1,12 @@
-/** Running programs: argv in, result out, no shell in between. */
+/** Runs programs from an argv array, without a shell. */
 
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 
 export interface CommandResult {
   code: number;
-  /** It was ended because its time was up. */
-  late: boolean;
+  /** Whether the program was killed at its timeout. */
+  timedOut: boolean;
   stdout: string;
   stderr: string;
 }
@@ -15,21 +15,21 @@ export interface CommandOptions {
   stdin?: string;
   timeoutMs?: number;
   signal?: AbortSignal;
-  /** What an abort or a timeout sends: SIGTERM unless told. */
+  /** The signal that an abort or a timeout sends. Default SIGTERM. */
   killSignal?: NodeJS.Signals;
   env?: NodeJS.ProcessEnv;
-  /** Told each line that the program prints, on either stream. */
+  /** Called with each line of stdout and stderr. */
   onLine?: (line: string) => void;
 }
 
-/** A person's or a supervisor's wish to stop: no failure of ours. */
+/** The command was stopped by a signal, and has not failed. */
 export class Interrupted extends Error {
   constructor(readonly by: "SIGINT" | "SIGTERM" | "SIGHUP") {
     super(`Interrupted by ${by}.`);
   }
 }
 
-/** Runs a program to its end and reports its exit code, whatever it is. */
+/** Runs a program and returns its result. A nonzero exit code is not an error. */
 export function capture(argv: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
   const [program, ...args] = argv;
   return new Promise((resolve, reject) => {
@@ -50,12 +50,12 @@ export function capture(argv: readonly string[], options: CommandOptions = {}): 
         createInterface({ input: stream }).on("line", options.onLine);
       }
     }
-    child.stdin.on("error", () => undefined); // the program need not read what it is given
-    // An aborted program is reported once it has ended, so that whoever cleans up after it has it to himself.
+    child.stdin.on("error", () => undefined); // The program may exit without reading stdin.
+    // An abort is reported only after the program has exited, so that the cleanup does not race with it.
     child.on("error", (error) => {
       if (error.name !== "AbortError" || child.pid === undefined) reject(error);
     });
-    // What it has begun may outlive it and hold its streams: "nsenter" ends alone.
+    // The children of a killed program, such as those of nsenter, may survive and keep its streams open.
     child.on("exit", (_, signal) => {
       if (signal === null) return;
       const grace = setTimeout(() => {
@@ -68,7 +68,7 @@ export function capture(argv: readonly string[], options: CommandOptions = {}): 
       if (options.signal?.aborted) reject(options.signal.reason as Error);
       resolve({
         code: code ?? 128,
-        late: signal !== null && options.timeoutMs !== undefined && Date.now() - started >= options.timeoutMs,
+        timedOut: signal !== null && options.timeoutMs !== undefined && Date.now() - started >= options.timeoutMs,
         stdout: Buffer.concat(stdout).toString(),
         stderr: Buffer.concat(stderr).toString() + (signal ? `\nended by ${signal}` : ""),
       });
@@ -81,11 +81,11 @@ export function capture(argv: readonly string[], options: CommandOptions = {}): 
 export async function run(argv: readonly string[], options: CommandOptions = {}): Promise<string> {
   const result = await capture(argv, options);
   if (result.code !== 0) {
-    const words = (result.stderr.trim() || result.stdout.trim()).slice(-2000);
-    const outcome = result.late
-      ? `did not end within ${Math.round((options.timeoutMs ?? 0) / 1000)} s, and was ended`
+    const output = (result.stderr.trim() || result.stdout.trim()).slice(-2000);
+    const outcome = result.timedOut
+      ? `did not end within ${Math.round((options.timeoutMs ?? 0) / 1000)} s, and was killed`
       : `ended with code ${result.code}`;
-    throw new Error(`${argv.slice(0, 4).join(" ")} ... ${outcome}: ${words}`);
+    throw new Error(`${argv.slice(0, 4).join(" ")} ... ${outcome}: ${output}`);
   }
   return result.stdout;
 }
@@ -95,7 +95,7 @@ export function passThrough(argv: readonly string[], env: NodeJS.ProcessEnv = pr
   const [program, ...args] = argv;
   return new Promise((resolve, reject) => {
     const child = spawn(program ?? "", args, { stdio: "inherit", env });
-    // The terminal sends its interrupt to both of us; what the program makes of it is its own business.
+    // The terminal sends SIGINT to the child too, which decides whether to exit.
     const ignore = () => undefined;
     const forward = () => child.kill("SIGTERM");
     process.on("SIGINT", ignore);

@@ -35,19 +35,19 @@ export async function mountRoot(lab: string, node: string, base: string): Promis
   return paths.root;
 }
 
-/** Enters the cgroups whose files come first, up to "--", then becomes the program after it. */
+/** Enters the cgroups whose files are given before "--", and then executes the remaining arguments. */
 const enterCgroups = 'umask 022; while [ "$1" != -- ]; do echo $$ >"$1" || exit 125; shift; done; shift; exec "$@"';
 
 export function enteringCgroups(files: readonly string[], argv: readonly string[]): string[] {
   return ["/bin/sh", "-c", enterCgroups, "sh", ...files, "--", ...argv];
 }
 
-/** The machine name is visible below /run/systemd/nspawn only: machined is not told. */
+/** The machine name appears only below /run/systemd/nspawn, because it is not registered with machined. */
 export function machineName(lab: string, node: string): string {
   return `pacemaker-lab-${lab}-${node}`;
 }
 
-/** Boots the container and returns; it lives on when this process ends. */
+/** Starts the container without waiting for its boot. It outlives this process. */
 export async function boot(lab: string, node: NodePlan): Promise<void> {
   const paths = nodePaths(lab, node.name);
   const argv = enteringCgroups(makeCgroups(lab, node.name), [
@@ -60,7 +60,8 @@ export async function boot(lab: string, node: NodePlan): Promise<void> {
     `--hostname=${node.name}`,
     `--directory=${paths.root}`,
     `--network-namespace-path=${namespacePath(node.namespace)}`,
-    // Corosync locks its memory; the rest of what a cluster needs is in nspawn's own set. No clock, no modules.
+    // Corosync locks its memory. nspawn's defaults cover the rest, and do not allow setting the clock or loading
+    // modules.
     "--capability=CAP_IPC_LOCK,CAP_NET_ADMIN",
     "--resolv-conf=off",
     "--timezone=off",
@@ -80,15 +81,18 @@ export async function boot(lab: string, node: NodePlan): Promise<void> {
   closeSync(console);
 }
 
-/** Power off, the hard way. Its disk stays. */
+/** Kills the node without a shutdown, and keeps its disk. */
 export async function powerOff(lab: string, node: string): Promise<void> {
   await killCgroup(lab, node);
   await removeCgroups(lab, node);
-  forgetMachine(lab, node);
+  removeNspawnFiles(lab, node);
 }
 
-/** What nspawn leaves below /run when it cannot clean up itself. Its lock bears the root's inode: ask while mounted. */
-export function forgetMachine(lab: string, node: string): void {
+/**
+ * Removes the files that a killed nspawn leaves below /run. Call it while the root is mounted, because the lock file is
+ * named after the root's inode.
+ */
+export function removeNspawnFiles(lab: string, node: string): void {
   const root = statSync(nodePaths(lab, node).root, { throwIfNoEntry: false });
   const left = [
     `propagate/${machineName(lab, node)}`,
@@ -100,7 +104,7 @@ export function forgetMachine(lab: string, node: string): void {
   }
 }
 
-/** The environment of what runs on a node: nothing of this machine's. */
+/** The environment of commands on a node. Nothing is inherited from the host. */
 export const nodeEnvironment = {
   PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
   HOME: "/root",
@@ -139,12 +143,12 @@ export async function runOnNode(
   return run(onNode(lab, node, argv), { ...options, env });
 }
 
-/** A path as it is: in mountinfo, a blank is "\\040". */
+/** Decodes the octal escapes of mountinfo, such as "\040" for a space. */
 export function unescaped(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
 }
 
-/** What lies mounted below a folder, deepest first, from the text of /proc/self/mountinfo. */
+/** Returns the mount points below a folder, deepest first, from the text of /proc/self/mountinfo. */
 export function mountsBelow(mountinfo: string, dir: string): string[] {
   return mountinfo
     .split("\n")
@@ -154,7 +158,7 @@ export function mountsBelow(mountinfo: string, dir: string): string[] {
 }
 
 export async function unmountLab(lab: string): Promise<void> {
-  // A link may lead to it.
+  // The path may contain a symbolic link, and mountinfo has real paths.
   const dir = existsSync(labDir(lab)) ? realpathSync(labDir(lab)) : labDir(lab);
   const mounts = () => mountsBelow(readFileSync("/proc/self/mountinfo", "utf8"), dir);
   for (const mount of mounts()) await run(["umount", mount]);
@@ -162,7 +166,7 @@ export async function unmountLab(lab: string): Promise<void> {
   if (left.length > 0) throw new Error(`Still mounted: ${left.join(", ")}`);
 }
 
-/** Ports that someone listens on, from the texts of /proc/PID/net/tcp and tcp6. */
+/** Returns the listening ports, from the contents of /proc/PID/net/tcp and tcp6. */
 export function listeningPorts(...tables: string[]): Set<number> {
   const ports = new Set<number>();
   for (const line of tables.join("\n").split("\n")) {

@@ -1,11 +1,11 @@
-/** Takes a lab away, whole or half there: it looks for what exists instead of trusting any record. */
+/** Removes a lab, even a partial one. It inspects the host and does not rely on the lab's description. */
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 
 import { killCgroup, removeCgroups } from "./cgroups";
-import { forgetMachine, unmountLab } from "./containers";
+import { removeNspawnFiles, unmountLab } from "./containers";
 import { refuseForeign, removeLabFolder } from "./folder";
 import { releaseLocks, withLock } from "./lock";
 import { removeNetwork } from "./network";
@@ -19,27 +19,27 @@ export async function labDown(name: string): Promise<void> {
 }
 
 /**
- * Takes a lab away while the process stands still: for one that ends by a signal, and would otherwise go on with what it is at, such as
- * bringing that lab up.
+ * Removes a lab synchronously, for signal handlers. Blocking the event loop keeps the process from continuing other
+ * work, such as starting that lab.
  */
 export function labDownAtOnce(name: string, signal: NodeJS.Signals): void {
   releaseLocks();
   const command = ["npm", "run", "--silent", "lab", "--", "down"];
-  // In a session of its own: a second Ctrl-C is not meant for it.
+  // A new session protects the command from a second Ctrl-C.
   spawnSync("setsid", ["--wait", ...command, "--name", name], {
     cwd: join(__dirname, ".."),
-    // With the terminal, its streams have gone.
+    // After SIGHUP the terminal's streams are closed.
     stdio: signal === "SIGHUP" ? "ignore" : "inherit",
   });
 }
 
-/** Without the lock, for a caller who holds it. */
+/** Removes a lab. The caller must hold its lock. */
 export async function removeLab(name: string): Promise<void> {
   refuseForeign(name);
   await killCgroup(name);
   const nodes = join(labDir(name), "nodes");
   if (existsSync(nodes)) {
-    for (const node of readdirSync(nodes)) forgetMachine(name, node);
+    for (const node of readdirSync(nodes)) removeNspawnFiles(name, node);
   }
   await unmountLab(name);
   await removeNetwork(name);
@@ -51,6 +51,6 @@ function removeIfEmpty(dir: string): void {
   try {
     rmdirSync(dir);
   } catch {
-    // another lab is up
+    // It still contains another lab or a lock.
   }
 }

@@ -1,21 +1,18 @@
-/**
- * A lab's folder, and the mark in it by which the lab knows its own: beside it may lie anything, such as a disk's
- * lost+found, or what the owner of the folder above keeps there.
- */
+/** Manages a lab's folder. A marker file distinguishes it from unrelated folders, such as lost+found. */
 
 import { existsSync, mkdirSync, readdirSync, rmSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { labDir, labFile, stateRoot } from "./paths";
 
-const mark = ".pulumi-pacemaker-lab";
+const marker = ".pulumi-pacemaker-lab";
 
-/** The description is a mark as well, and the only one of labs that earlier versions made. */
+/** lab.json also counts as a marker, because labs of earlier versions have no other. */
 function isMarked(name: string): boolean {
-  return existsSync(join(labDir(name), mark)) || existsSync(labFile(name));
+  return existsSync(join(labDir(name), marker)) || existsSync(labFile(name));
 }
 
-/** Every lab that has left something on disk, whole or not. */
+/** Returns the name of every lab that has a folder, including partial labs. */
 export function labNames(): string[] {
   if (!existsSync(stateRoot())) return [];
   return readdirSync(stateRoot(), { withFileTypes: true })
@@ -23,7 +20,7 @@ export function labNames(): string[] {
     .map((entry) => entry.name);
 }
 
-/** Throws if what lies where the lab's folder belongs is somebody else's. */
+/** Throws if the lab's path exists and has no marker. */
 export function refuseForeign(name: string): void {
   if (!existsSync(labDir(name)) || isMarked(name)) return;
   throw new Error(
@@ -32,14 +29,15 @@ export function refuseForeign(name: string): void {
 }
 
 /**
- * Throws if a lab of that name runs whose files are in another place: its processes and its network have one name on the machine.
+ * Throws if a lab of this name is running from another state folder. The two would share their cgroups and network
+ * namespaces.
  *
- * @param processes how many there are
+ * @param processes the number of processes in the lab's cgroup
  */
 export function refuseElsewhere(name: string, processes: number): void {
   if (existsSync(labDir(name)) || processes === 0) return;
   throw new Error(
-    `A lab ${name} runs whose files are not in ${stateRoot()}: set PACEMAKER_LAB_STATE as it was there, or end that one with ` +
+    `A lab ${name} is running, but its files are not in ${stateRoot()}: set PACEMAKER_LAB_STATE to its folder, or remove it with ` +
       `"npm run lab -- down --name ${name}".`,
   );
 }
@@ -47,21 +45,21 @@ export function refuseElsewhere(name: string, processes: number): void {
 export function makeLabFolder(name: string): string {
   const dir = labDir(name);
   mkdirSync(stateRoot(), { recursive: true, mode: 0o755 });
-  mkdirSync(dir, { mode: 0o700 }); // fails where there is one
-  writeFileSync(join(dir, mark), "");
+  mkdirSync(dir, { mode: 0o700 }); // This fails if the folder exists.
+  writeFileSync(join(dir, marker), "");
   return dir;
 }
 
-/** The mark goes last, so that a removal that was interrupted can be taken up again. */
+/** Removes the marker last, so that an interrupted removal can be repeated. */
 export function removeLabFolder(name: string): void {
   refuseForeign(name);
   const dir = labDir(name);
   if (!existsSync(dir)) return;
-  // An old lab's only mark is its description.
-  writeFileSync(join(dir, mark), "");
+  // A lab of an earlier version has only lab.json as its marker.
+  writeFileSync(join(dir, marker), "");
   for (const entry of readdirSync(dir)) {
-    if (entry !== mark) rmSync(join(dir, entry), { recursive: true });
+    if (entry !== marker) rmSync(join(dir, entry), { recursive: true });
   }
-  rmSync(join(dir, mark));
+  rmSync(join(dir, marker));
   rmdirSync(dir);
 }

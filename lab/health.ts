@@ -1,4 +1,4 @@
-/** What a lab's cluster says about itself, and the waits for it to be well. */
+/** Reads the status of a lab's cluster, and waits until it is healthy. */
 
 import { leaderOf } from "./cgroups";
 import { captureOnNode, portsOf } from "./containers";
@@ -10,9 +10,9 @@ export interface ClusterView {
   quorum: boolean;
   dc?: string;
   online: string[];
-  /** Ids of what is active anywhere, orphans included. */
+  /** The ids of the active resources, including orphans. */
   active: string[];
-  /** Those of them that Pacemaker has given up on, since their stop has failed. */
+  /** The active resources that are blocked because their stop has failed. */
   blocked: string[];
 }
 
@@ -54,7 +54,7 @@ const services = new Map([
   [25, "Postfix"],
 ]);
 
-/** The first node that is down or does not listen on one of the ports, in words; undefined if there is none. */
+/** Describes the first node that is down or does not listen on one of the ports, if there is one. */
 export function findSilentNode(lab: string, nodes: readonly NodePlan[], ports: readonly number[]): string | undefined {
   for (const node of nodes) {
     if (leaderOf(lab, node.name) === undefined) {
@@ -69,17 +69,17 @@ export function findSilentNode(lab: string, nodes: readonly NodePlan[], ports: r
   return undefined;
 }
 
-/** What a lab that is in use lacks. The nodes of a lab that came up without a cluster need only sshd. */
+/** Describes the first problem of a running lab. The nodes of a lab that came up without a cluster need only sshd. */
 export async function findMissingInUse({ name, nodes, stage }: LabPlan): Promise<string | undefined> {
   for (const node of virtualAmong(nodes)) {
     const silent = await findSilentMachine(name, node);
     if (silent !== undefined) return silent;
   }
-  // Postfix may have been handed to the cluster, or stopped by a test: that is a matter for `reset`.
+  // Port 25 is not checked, because the cluster or a test may have stopped Postfix. `reset` starts it again.
   return stage ? findSilentNode(name, containersAmong(nodes), [22]) : findMissing(name, nodes, [22, 2224]);
 }
 
-/** What a healthy lab still lacks, in words; undefined if nothing. */
+/** Describes the first problem of the lab, or returns undefined if it is healthy. */
 export async function findMissing(
   lab: string,
   nodes: readonly NodePlan[],
@@ -87,7 +87,7 @@ export async function findMissing(
 ): Promise<string | undefined> {
   const silent = findSilentNode(lab, nodes, ports);
   if (silent !== undefined) return silent;
-  // One after the other: while the first still waits, asking the others only slows them down.
+  // The nodes are queried in turn, because parallel queries slow down nodes that are still starting.
   for (const node of nodes) {
     const view = await viewFrom(lab, node.name);
     if (!view) return `Pacemaker does not answer on ${node.name}`;

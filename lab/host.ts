@@ -1,4 +1,4 @@
-/** What the machine has to offer, and the Debian packages that `up` adds to it. */
+/** Checks the requirements of the host, and installs the missing Debian packages. */
 
 import { accessSync, constants, existsSync, readFileSync, statfsSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
@@ -23,18 +23,18 @@ const tools = {
   "ssh-keygen": "openssh-client",
 } as const;
 
-/** What a lab with virtual machines runs as well. */
+/** The additional programs that virtual machines need. */
 export const virtualTools = { mke2fs: "e2fsprogs" } as const;
 
 type Tools = Readonly<Record<string, string>>;
 
-/** Of each of its two commands, a wait for somebody else's included; what takes longer is stuck. */
+/** The timeout of each apt-get command, including the wait for its lock. */
 const aptMs = 15 * 60_000;
 
 const archiveKeys = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const overlayMagic = 0x794c7630;
 
-/** A machine as seen by the checks: a test hands in another one. */
+/** The facts about the host that the checks need. Tests pass a fake. */
 export interface Machine {
   platform: string;
   uid: number;
@@ -73,13 +73,13 @@ const thisMachine: Machine = {
   stateOnOverlay: () => statfsSync(nearestExisting(stateRoot())).type === overlayMagic,
 };
 
-/** CAP_SYS_ADMIN, by the text of /proc/PID/status. */
+/** Whether the text of /proc/PID/status shows CAP_SYS_ADMIN. */
 export function hasAdminRights(status: string): boolean {
   const [, rights = "0"] = /^CapEff:\s*(\w+)/m.exec(status) ?? [];
   return ((BigInt(`0x${rights}`) >> 21n) & 1n) === 1n;
 }
 
-/** Everything that keeps a lab from running here. Installs nothing; what apt can install is no obstacle. */
+/** Returns the requirements that the host does not meet. A program that apt can install does not count. */
 export function labObstacles(machine: Machine = thisMachine): string[] {
   if (machine.platform !== "linux") {
     return [`it needs Linux, and this is ${machine.platform}`];
@@ -122,10 +122,10 @@ export class ObstaclesError extends Error {
   }
 }
 
-/** Installs the Debian packages that are missing, and says so. */
+/** Installs the missing Debian packages, and logs their names. */
 export async function installTools(log: (line: string) => void, signal?: AbortSignal, more: Tools = {}): Promise<void> {
   if (missingPackages(more).length > 0) {
-    // Labs that come up at the same time miss the same packages, and one apt-get takes away what another has fetched.
+    // Labs that start together need the same packages, and one apt-get may delete the downloads of another.
     await withLock("_packages", () => installPackages(more, log, signal), { log, timeoutMs: 2 * aptMs, signal });
   }
   if (!/\boverlay$/m.test(readText("/proc/filesystems"))) {
@@ -154,7 +154,7 @@ export async function aptInstall(
   signal?: AbortSignal,
 ): Promise<void> {
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C.UTF-8" };
-  // Somebody else's installation, such as an automatic upgrade, may be under way.
+  // Another installation, such as an automatic upgrade, may hold the lock.
   const aptGet = ["apt-get", "-o", "DPkg::Lock::Timeout=300"];
   const install = ["install", "-y", "--no-install-recommends", ...packages];
   const perform = (argv: readonly string[]) =>
@@ -165,13 +165,13 @@ export async function aptInstall(
     await perform(["update"]);
   } catch (error) {
     signal?.throwIfAborted();
-    // One source that is out of reach fails all of it, and the others may have what is needed.
-    log(`going on without this: ${(error as Error).message}`);
+    // One unreachable source fails the update, but the other sources may have the packages.
+    log(`continuing after an error: ${(error as Error).message}`);
   }
   await perform(install);
 }
 
-/** The package lists have a lock of their own, for which apt-get does not wait: right after boot, the daily update holds it. */
+/** Retries while the package lists are locked, such as by the daily update. apt-get does not wait for that lock. */
 export async function untilUnlocked<Result>(
   work: () => Promise<Result>,
   signal?: AbortSignal,

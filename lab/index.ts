@@ -1,4 +1,4 @@
-/** The lab for programs: tests, demos and measurements. */
+/** The API of the lab, for the tests, the demo and the benchmarks. */
 
 export { basePath } from "./base";
 export { labUp, prepareLabs, type Log } from "./up";

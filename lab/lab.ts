@@ -1,4 +1,4 @@
-/** A lab that is up, as its description on disk tells: this is what a program under test gets to see. */
+/** Reads lab.json, which describes a running lab to the program under test. */
 
 import { existsSync, readFileSync } from "node:fs";
 

@@ -1,4 +1,4 @@
-/** The nodes of a lab that comes up without a cluster: machines as a provider delivers them. */
+/** The nodes of a lab that comes up without a cluster: machines as a cloud provider delivers them. */
 
 import { randomBytes } from "node:crypto";
 import { appendFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";

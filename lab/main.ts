@@ -19,7 +19,7 @@ import { labUp } from "./up";
 
 const print = (text: string) => process.stdout.write(`${text}\n`);
 
-/** Progress, with the seconds since the start. */
+/** Returns a logger that prefixes each line with the elapsed seconds. */
 function stopwatch(): (line: string) => void {
   const start = Date.now();
   return (line) => {

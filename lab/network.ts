@@ -1,7 +1,6 @@
 /**
- * The lab's network lives in namespaces of its own: one for each node, one for the bridge and the programs under test.
- * The machine's own namespace gets neither an address nor a bridge nor one end of a cable, since its own subnet may well
- * be the lab's.
+ * The lab has one network namespace for each node, and one for the bridge and the programs under test. The host's
+ * namespace gets no address, bridge or veth interface, because the host may use the same subnet as the lab.
  */
 
 import { existsSync, readdirSync } from "node:fs";
@@ -53,7 +52,7 @@ async function ipBatch(namespace: string, lines: string[]): Promise<void> {
   await run(["ip", "-netns", namespace, "-batch", "-"], { stdin: lines.join("\n") });
 }
 
-/** What a machine that boots has: its own address, and none that it held before it lost its power. */
+/** Removes the floating addresses that a node had before a power cut. Its namespace would keep them. */
 export async function resetAddresses(node: NodePlan): Promise<void> {
   await ipBatch(node.namespace, [
     `address flush dev ${nodeInterface} scope global`,
@@ -61,14 +60,14 @@ export async function resetAddresses(node: NodePlan): Promise<void> {
   ]);
 }
 
-/** Pulls a node's cable out, or puts it back. */
+/** Disconnects a node from the bridge, or reconnects it. */
 export async function setLink(plan: Pick<LabPlan, "namespace">, node: NodePlan, state: "up" | "down"): Promise<void> {
   // User-mode Linux stops using a tap after a failed write, so a tap is taken off the bridge and is not set down.
-  const ofTap = state === "up" ? ["master", bridge] : ["nomaster"];
-  await run(["ip", "-netns", plan.namespace, "link", "set", node.name, ...(node.isVirtual ? ofTap : [state])]);
+  const tapArgs = state === "up" ? ["master", bridge] : ["nomaster"];
+  await run(["ip", "-netns", plan.namespace, "link", "set", node.name, ...(node.isVirtual ? tapArgs : [state])]);
 }
 
-/** The namespaces of a lab that exist, whatever became of the rest of it. */
+/** Returns the existing network namespaces of a lab, even of a partial one. */
 export function namespacesOfLab(lab: string): string[] {
   const own = namespaceOf(lab);
   if (!existsSync("/run/netns")) return [];
@@ -81,7 +80,7 @@ export async function removeNetwork(lab: string): Promise<void> {
   }
 }
 
-/** The command line that runs a program in a namespace: with `ip netns exec` it would lose sight of /sys/fs/cgroup. */
+/** The command line that runs a program in a namespace. `ip netns exec` would hide /sys/fs/cgroup from it. */
 export function inNamespace(namespace: string, argv: readonly string[]): string[] {
   return ["nsenter", `--net=${namespacePath(namespace)}`, "--", ...argv];
 }

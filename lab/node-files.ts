@@ -1,4 +1,4 @@
-/** Writes into a node's root what it needs before its first boot: who it is, its cluster, its keys. */
+/** Writes a node's host name, cluster configuration and keys before its first boot. */
 
 import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -97,7 +97,7 @@ export async function makeHostKeys(root: string, node: NodePlan): Promise<void> 
   );
 }
 
-/** pcsd's own user: a password that nobody knows, as long as nobody asks for one. */
+/** Gives hacluster, the user of pcsd, a random password that is not recorded. */
 async function setPassword(root: string): Promise<void> {
   await run(["chroot", root, "chpasswd"], { stdin: `hacluster:${randomBytes(24).toString("hex")}\n` });
 }

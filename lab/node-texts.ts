@@ -1,10 +1,10 @@
-/** The texts that a node needs before its first boot. Pure: plan in, text out. */
+/** Generates the contents of a node's configuration files from the plan. */
 
 import { clientAddress, clientName, type LabPlan } from "./plan";
 
 export const clusterName = "lab";
 
-/** One setting or brace a line: corosync refuses anything denser. */
+/** Corosync requires each setting and each brace on a separate line. */
 export function corosyncConf(plan: LabPlan): string {
   const nodes = plan.nodes.flatMap((node, index) => [
     "    node {",
@@ -44,10 +44,10 @@ export function corosyncConf(plan: LabPlan): string {
 }
 
 /**
- * The first CIB: the empty one of the installed Pacemaker, with two properties.
+ * The initial CIB: the empty one of the installed Pacemaker, with two properties.
  *
- * dc-deadtime is how long a starting node waits for a coordinator to show itself, 20 s unless told otherwise, and with
- * all nodes starting at once nobody shows itself. `up` takes the property away again afterwards.
+ * dc-deadtime is how long a starting node waits for an existing DC, by default 20 s. There is none when all nodes start
+ * together, so the wait is shortened. `up` removes the property afterwards.
  */
 export function initialCib(empty: string): string {
   const properties = [
@@ -74,10 +74,10 @@ export function hostsFile(plan: LabPlan): string {
   ].join("\n");
 }
 
-/** No server to ask: a look-up of an unknown address fails at once and delays no greeting. */
+/** Without a name server, the lookup of an unknown address fails at once and does not delay the SMTP greeting. */
 export const resolvConf = "options timeout:1 attempts:1\n";
 
-/** What `pcs host auth` leaves on the node that asked: how to reach every pcsd, and with which token. */
+/** The file that `pcs host auth` writes on the client: the address and the token of every pcsd. */
 export function pcsKnownHosts(plan: LabPlan, tokens: Map<string, string>): string {
   const hosts = plan.nodes.map((node) => [
     node.name,
@@ -90,7 +90,7 @@ export function pcsKnownHosts(plan: LabPlan, tokens: Map<string, string>): strin
   )}\n`;
 }
 
-/** What `pcs host auth` leaves on the node that was asked: the tokens that pcsd accepts. */
+/** The file that `pcs host auth` writes on the server: the tokens that pcsd accepts. */
 export function pcsUsers(token: string): string {
   return `${JSON.stringify(
     [{ creation_date: "2024-01-01 00:00:00 +0000", username: "hacluster", token }],

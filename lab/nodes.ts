@@ -1,4 +1,4 @@
-/** What a test does to single nodes of a lab. */
+/** Operations on a single node of a lab. */
 
 import { leaderOf } from "./cgroups";
 import { type CommandOptions, type CommandResult } from "./command";
@@ -28,7 +28,7 @@ export function execOnNode(
   return captureOnNode(lab.name, node, argv, options);
 }
 
-/** Power off, the hard way: no daemon gets to say goodbye. Its disk stays. */
+/** Kills the node without a shutdown, and keeps its disk. */
 export async function stopNode(lab: Lab, node: string): Promise<void> {
   await powerOff(lab.name, planOf(lab, node).name);
 }
@@ -45,7 +45,7 @@ export async function startNode(lab: Lab, node: string): Promise<void> {
   await boot(lab.name, plan);
 }
 
-/** Waits until the given nodes, all of them unless told, see each other online in a partition with quorum. */
+/** Waits until the given nodes, by default all, see each other online in a partition with quorum. */
 export async function waitOnline(
   lab: Lab,
   nodes: readonly string[] = lab.nodes.map(({ name }) => name),
@@ -55,11 +55,11 @@ export async function waitOnline(
   await waitHealthy(lab.name, plans, { timeoutMs }, [22]);
 }
 
-/** Waits until all others that run miss the given node: a token's time after its end, while the cluster still says "online". */
+/** Waits until no other running node reports the node as online. That takes corosync's token timeout. */
 export async function waitMissed(lab: Lab, node: string): Promise<void> {
   const others = lab.nodes.filter(({ name }) => name !== node);
   await waitUntil(
-    `${node} to be missed by the others`,
+    `the other nodes to report ${node} as offline`,
     async () => {
       for (const { name } of others) {
         if (leaderOf(lab.name, name) === undefined) continue;
@@ -73,12 +73,12 @@ export async function waitMissed(lab: Lab, node: string): Promise<void> {
   );
 }
 
-/** Pulls the node's cable out. */
+/** Disconnects the node from the network. */
 export async function cutNode(lab: Lab, node: string): Promise<void> {
   await setLink(lab, planOf(lab, node), "down");
 }
 
-/** Puts the node's cable back. */
+/** Reconnects the node to the network. */
 export async function healNode(lab: Lab, node: string): Promise<void> {
   await setLink(lab, planOf(lab, node), "up");
 }

@@ -1,11 +1,11 @@
-/** Where things lie: caches may be lost at any time, state lives as long as a lab is up. */
+/** The paths of the cache, which can be rebuilt, and of the state, which exists while a lab is up. */
 
 import { homedir, userInfo } from "node:os";
 import { join, resolve } from "node:path";
 
 export function cacheRoot(): string {
   return (
-    // An empty one is none: the bases would lie wherever one stands.
+    // An empty variable counts as unset. Otherwise the cache would be in the working directory.
     process.env["PACEMAKER_LAB_CACHE"] ||
     join(process.env["XDG_CACHE_HOME"] || join(homedir() || userInfo().homedir, ".cache"), "pulumi-pacemaker")
   );
@@ -16,8 +16,8 @@ export function basesDir(): string {
 }
 
 /**
- * On a disk, not in /run: overlayfs needs an upper layer that is neither an overlay nor short of attributes. The folder
- * that a person names may be anybody's, so that the labs have one of their own in there.
+ * The state is on a disk and not in /run, because the upper layer of overlayfs needs extended attributes and cannot be
+ * an overlay. The labs use a subfolder, because PACEMAKER_LAB_STATE may contain unrelated files.
  */
 export function stateRoot(): string {
   return resolve(process.env["PACEMAKER_LAB_STATE"] || "/var/lib", "pulumi-pacemaker-lab");

@@ -1,4 +1,4 @@
-/** What a lab looks like: names and addresses, computed and never looked up. */
+/** Computes the names and addresses of a lab from its options. */
 
 export const suites = ["bookworm", "trixie"] as const;
 export type Suite = (typeof suites)[number];

@@ -1,20 +1,20 @@
-/** Long work says what it is at, so that nobody takes it for stuck. */
+/** Logs the progress of long commands, so that they do not appear to hang. */
 
 import type { CommandOptions } from "./command";
 
-const everyMs = 10_000;
-const longest = 100;
+const defaultIntervalMs = 10_000;
+const maxLineLength = 100;
 
 /**
- * Runs work that may take minutes, with a line every ten seconds: how long it has been, and what it said last.
+ * Runs `work`, and logs the elapsed time and its last line of output every ten seconds.
  *
- * @param work hands `hear` on to the program that it runs
+ * @param work passes `onLine` to the program that it runs
  */
 export async function withProgress<T>(
   what: string,
   log: (line: string) => void,
-  work: (hear: CommandOptions["onLine"]) => Promise<T>,
-  intervalMs = everyMs,
+  work: (onLine: CommandOptions["onLine"]) => Promise<T>,
+  intervalMs = defaultIntervalMs,
 ): Promise<T> {
   const started = Date.now();
   let last = "";
@@ -24,7 +24,7 @@ export async function withProgress<T>(
   }, intervalMs);
   try {
     return await work((line) => {
-      if (line.trim()) last = line.trim().slice(0, longest);
+      if (line.trim()) last = line.trim().slice(0, maxLineLength);
     });
   } finally {
     clearInterval(timer);

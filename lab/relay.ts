@@ -1,16 +1,16 @@
 /**
- * Ways from this machine's loopback into labs, for a program that shall see several of them: they all have the same
- * addresses. A process in the lab's network namespace makes the connections, and gets each client's socket from this one.
+ * TCP relays from the host's loopback interface into labs. All labs have the same addresses, so a program needs relays
+ * to reach several. This process passes each client's socket to a child in the lab's network namespace.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createServer, type AddressInfo } from "node:net";
 import type { Lab } from "./lab";
 import { inNamespace } from "./network";
 
-/** The namespace that this process is in, for what runs where the relays listen. */
+/** The network namespace of this process, in which the relays listen, as an argument for `inNamespace`. */
 export const ownNamespace = "../../proc/self/ns/net";
 
-const inside = `
+const relayScript = `
 const { connect } = require("node:net");
 const [host, port] = process.argv.slice(1);
 process.on("message", (_, client) => {
@@ -31,12 +31,12 @@ export interface Relay {
 }
 
 /**
- * Leads to the ssh port of a node.
+ * Starts a relay to the ssh port of a node.
  *
  * @param listen the loopback address, and the port (0: a free one)
  */
 export async function relayTo(lab: Lab, address: string, listen = { host: "127.0.0.1", port: 0 }): Promise<Relay> {
-  const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", inside, address, "22"]]);
+  const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", relayScript, address, "22"]]);
   const child: ChildProcess = spawn(program, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
   await new Promise((resolve, reject) => {
     child.once("message", resolve);

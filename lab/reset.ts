@@ -1,4 +1,4 @@
-/** Back to what `up` left: nothing configured, nothing running but what a fresh installation runs. */
+/** Restores the state after `up`: an empty cluster, and only the services of a fresh installation. */
 
 import { readFileSync } from "node:fs";
 
@@ -22,14 +22,14 @@ export async function labReset(lab: Lab): Promise<void> {
 }
 
 async function resetLab(lab: Lab): Promise<void> {
-  await reviveNodes(lab);
+  await recoverNodes(lab);
   await emptyCluster(lab);
   await allDone(lab.nodes.map((node) => resetNode(lab, node.name, node.address)));
   await waitHealthy(lab.name, lab.nodes, { timeoutMs: 120_000 });
 }
 
-/** Every cable in, every node on, every daemon of the cluster running. */
-async function reviveNodes(lab: Lab): Promise<void> {
+/** Reconnects and boots every node, and starts the cluster's daemons. */
+async function recoverNodes(lab: Lab): Promise<void> {
   await allDone(
     lab.nodes.map(async (node) => {
       await setLink(lab, node, "up");
@@ -47,19 +47,19 @@ async function reviveNodes(lab: Lab): Promise<void> {
 }
 
 /**
- * One replacement of the whole configuration: resources become orphans, which Pacemaker stops and forgets; standby,
- * maintenance mode, constraints, tags and properties go with it.
+ * Replaces the whole configuration. The resources become orphans, which Pacemaker stops and removes from the status.
+ * This also removes standby, maintenance mode, constraints, tags and properties.
  */
 async function emptyCluster(lab: Lab): Promise<void> {
   const node = lab.nodes[0]?.name ?? "";
   await pushBaseline(lab, node);
-  if (await waitEmpty(lab, node)) return forgetHistory(lab, node);
-  // A stop that has failed blocks its resource for ever. Forget it; resetNode stops what it was.
+  if (await waitEmpty(lab, node)) return clearHistory(lab, node);
+  // A failed stop blocks its resource until the failure is cleaned up. resetNode stops the service itself.
   await captureOnNode(lab.name, node, ["crm_resource", "--cleanup"]);
-  await forgetHistory(lab, node);
+  await clearHistory(lab, node);
   await pushBaseline(lab, node); // the cleanup leaves a property behind
-  if (await waitEmpty(lab, node)) return forgetHistory(lab, node);
-  throw new Error(`Lab ${lab.name} cannot be emptied: start it anew.`);
+  if (await waitEmpty(lab, node)) return clearHistory(lab, node);
+  throw new Error(`Lab ${lab.name} cannot be emptied: take it down and bring it up again.`);
 }
 
 async function pushBaseline(lab: Lab, node: string): Promise<void> {
@@ -68,7 +68,7 @@ async function pushBaseline(lab: Lab, node: string): Promise<void> {
   });
 }
 
-/** Whether everything has stopped, and not rather got stuck. */
+/** Returns true once all resources have stopped, and false if the remaining ones are blocked. */
 async function waitEmpty(lab: Lab, node: string): Promise<boolean> {
   let stuck = false;
   await waitUntil(
@@ -83,9 +83,9 @@ async function waitEmpty(lab: Lab, node: string): Promise<boolean> {
       }
       const status = await queryStatus(lab, node);
       const left = status.split("<lrm_resource ").length - 1;
-      return left > 0 ? `${left} are stopped and not forgotten yet` : undefined;
+      return left > 0 ? `${left} stopped resources still have an operation history` : undefined;
     },
-    // Hundreds of resources take longer, and are told apart from a cluster that does nothing any more.
+    // Hundreds of resources take longer, so the timeout restarts whenever there is progress.
     { timeoutMs: 40_000, sinceChange: true, intervalMs: 50 },
   );
   return !stuck;
@@ -96,31 +96,31 @@ function queryStatus(lab: Lab, node: string): Promise<string> {
 }
 
 /**
- * What the cluster remembers about what is gone: operations, failures, transient attributes, tickets, and the containers of
- * bundles, which are nodes to Pacemaker and make crm_verify warn of each configuration without them.
+ * Clears the status of deleted objects: operations, failures, transient attributes, tickets, and the guest nodes of
+ * bundles. crm_verify would warn about those nodes in every later configuration.
  */
-async function forgetHistory(lab: Lab, node: string): Promise<void> {
+async function clearHistory(lab: Lab, node: string): Promise<void> {
   const status = await queryStatus(lab, node);
-  const past: [RegExp, string][] = [
+  const staleEntries: [RegExp, string][] = [
     [/<lrm_resource /, "//node_state/lrm/lrm_resources/lrm_resource"],
     [/<node_state [^>]*remote_node="true"/, "//node_state[@remote_node='true']"],
     [/<ticket_state /, "//status/tickets/ticket_state"],
   ];
-  for (const [found, xpath] of past) {
+  for (const [found, xpath] of staleEntries) {
     if (!found.test(status)) continue;
     await runOnNode(lab.name, node, [...["cibadmin", "--delete-all", "--force", "--xpath", xpath]]);
   }
-  const remembered = [...status.matchAll(/<nvpair [^>]*name="((?:fail-count|last-failure)-[^"]*)"/g)].map(
+  const failureAttributes = [...status.matchAll(/<nvpair [^>]*name="((?:fail-count|last-failure)-[^"]*)"/g)].map(
     ([, name]) => name ?? "",
   );
-  for (const name of new Set(remembered)) {
+  for (const name of new Set(failureAttributes)) {
     await captureOnNode(lab.name, node, [...["attrd_updater", "--delete", "--name", name, "--all"]]);
   }
 }
 
 /**
- * The node's own part. $1 is its address, $2 its interface, $3 the folder of pristine files. Most of the time there is
- * little to do, and systemctl takes 100 ms or more for what it changes: so look first.
+ * Resets one node. $1 is its address, $2 its interface, and $3 the folder of the original files. The script checks
+ * before each change, because few are needed and each systemctl change takes 100 ms or more.
  */
 const nodeScript = `
 set -u
@@ -157,7 +157,7 @@ if ! diff -rq "$3/postfix" /etc/postfix >/dev/null; then
 fi
 find /var/spool/postfix/incoming /var/spool/postfix/maildrop /var/spool/postfix/active /var/spool/postfix/deferred \\
   /var/spool/postfix/hold -type f -delete
-# The unit's own word is not enough: something else may have started the master, or killed it.
+# The unit's state is not enough: something else may have started the master, or killed it.
 systemctl is-active --quiet postfix.service || fresh=no
 [ -n "$(ss -Hltn 'sport = :25')" ] || fresh=no
 if [ $fresh = no ]; then

@@ -1,4 +1,4 @@
-/** What is up on this machine. */
+/** Reports the status of the labs on this host. */
 
 import { labNames } from "./folder";
 import { findMissingInUse } from "./health";
@@ -6,10 +6,10 @@ import { describeLab, type Lab } from "./lab";
 
 export interface LabStatus {
   name: string;
-  /** Missing when the lab is not whole: `down` removes what there is of it. */
+  /** Undefined for a partial lab, which `down` can remove. */
   lab?: Lab;
   healthy: boolean;
-  /** What it lacks, in words. */
+  /** Why the lab is not healthy. */
   missing?: string;
 }
 
@@ -27,10 +27,10 @@ async function statusOf(name: string): Promise<LabStatus> {
 
 export function statusText(statuses: readonly LabStatus[]): string {
   if (statuses.length === 0) return "No lab is up.";
-  return statuses.map(oneText).join("\n\n");
+  return statuses.map(formatStatus).join("\n\n");
 }
 
-function oneText({ name, lab, healthy, missing }: LabStatus): string {
+function formatStatus({ name, lab, healthy, missing }: LabStatus): string {
   const health = healthy ? "healthy" : `NOT healthy: ${missing}`;
   if (!lab) return `${name}: ${health}`;
   return [

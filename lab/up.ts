@@ -1,4 +1,4 @@
-/** From nothing to a cluster with quorum. */
+/** Creates a lab and waits until it is ready. */
 
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,13 +37,13 @@ import { allDone } from "./wait";
 
 export type Log = (line: string) => void;
 
-/** Installs what this machine lacks and builds the bases of the suites: then each lab comes up at once. */
+/** Installs the missing tools and builds the base images in advance, so that each lab starts quickly. */
 export async function prepareLabs(suites: readonly Suite[], log: Log = () => undefined): Promise<void> {
   await installTools(log);
   for (const suite of suites) await ensureBase(suite, log);
 }
 
-/** Brings a lab up, or finds it up and healthy. Leaves nothing behind when it fails or is interrupted. */
+/** Starts a lab, or reuses a healthy one. It removes the partial lab if it fails or is interrupted. */
 export async function labUp(options: LabOptions = {}, log: Log = () => undefined, signal?: AbortSignal): Promise<Lab> {
   const { name } = planLab(options);
   const obstacles = labObstacles();
@@ -51,20 +51,20 @@ export async function labUp(options: LabOptions = {}, log: Log = () => undefined
   const bringUp = async () => {
     refuseForeign(name);
     refuseElsewhere(name, allProcesses(unifiedCgroup(name)).length);
-    const there = describeLab(name);
-    const flaw = await findFlaw(name, there, options);
-    if (there && flaw === undefined) {
+    const existing = describeLab(name);
+    const reason = await reasonToRecreate(name, existing, options);
+    if (existing && reason === undefined) {
       log(`lab ${name} is up already`);
-      return there;
+      return existing;
     }
-    if (flaw !== undefined) log(`lab ${name} is made anew: ${flaw}`);
-    const plan = planLab(asItWas(options, there));
+    if (reason !== undefined) log(`recreating lab ${name}: ${reason}`);
+    const plan = planLab(withExistingOptions(options, existing));
     try {
       await removeLab(name);
       await installTools(log, signal, virtualAmong(plan.nodes).length > 0 ? virtualTools : {});
       return await build(plan, log, signal);
     } catch (error) {
-      log("taking down what was there already");
+      log("removing the partial lab");
       await removeLab(name);
       throw error;
     }
@@ -72,42 +72,46 @@ export async function labUp(options: LabOptions = {}, log: Log = () => undefined
   return withLock(name, bringUp, { log, signal });
 }
 
-/** What is not asked for stays as it is. */
-function asItWas(options: LabOptions, there: Lab | undefined): LabOptions {
+/** Options that are not given default to those of the existing lab. */
+function withExistingOptions(options: LabOptions, existing: Lab | undefined): LabOptions {
   return {
     name: options.name,
-    suite: options.suite ?? there?.suite,
-    nodes: options.nodes ?? there?.nodes.length,
-    stage: options.stage ?? there?.stage,
-    virtual: options.virtual ?? (there && virtualAmong(there.nodes).length),
+    suite: options.suite ?? existing?.suite,
+    nodes: options.nodes ?? existing?.nodes.length,
+    stage: options.stage ?? existing?.stage,
+    virtual: options.virtual ?? (existing && virtualAmong(existing.nodes).length),
   };
 }
 
-/** Why what there is of a lab does not serve, in words; undefined if it does, or if there is nothing. */
-async function findFlaw(name: string, there: Lab | undefined, options: LabOptions): Promise<string | undefined> {
-  if (!there) {
-    return labNames().includes(name) ? "the one that is there has not come up" : undefined;
+/** Returns why the existing lab cannot be reused, or undefined if it can or if there is none. */
+async function reasonToRecreate(
+  name: string,
+  existing: Lab | undefined,
+  options: LabOptions,
+): Promise<string | undefined> {
+  if (!existing) {
+    return labNames().includes(name) ? "its last start did not finish" : undefined;
   }
-  return mismatch(there, options) ?? (await findMissingInUse(there));
+  return mismatch(existing, options) ?? (await findMissingInUse(existing));
 }
 
-/** What is asked for and is not so; what is not asked for counts as it is. */
+/** Describes the first given option that the existing lab does not match. */
 export function mismatch(
-  there: Pick<LabPlan, "suite" | "nodes" | "stage">,
+  existing: Pick<LabPlan, "suite" | "nodes" | "stage">,
   { suite, nodes, stage, virtual }: LabOptions,
 ): string | undefined {
-  if (suite !== undefined && suite !== there.suite) {
-    return `it is one of ${there.suite}, and ${suite} is asked for`;
+  if (suite !== undefined && suite !== existing.suite) {
+    return `its suite is ${existing.suite}, and ${suite} was requested`;
   }
-  if (nodes !== undefined && nodes !== there.nodes.length) {
-    return `its number of nodes is ${there.nodes.length}, and ${nodes} is asked for`;
+  if (nodes !== undefined && nodes !== existing.nodes.length) {
+    return `its number of nodes is ${existing.nodes.length}, and ${nodes} was requested`;
   }
-  if (stage !== undefined && stage !== (there.stage ?? "cluster")) {
+  if (stage !== undefined && stage !== (existing.stage ?? "cluster")) {
     return `it came up at another stage than "${stage}"`;
   }
-  const machines = virtualAmong(there.nodes).length;
+  const machines = virtualAmong(existing.nodes).length;
   if (virtual !== undefined && virtual !== machines) {
-    return `its number of virtual machines is ${machines}, and ${virtual} is asked for`;
+    return `its number of virtual machines is ${machines}, and ${virtual} was requested`;
   }
   return undefined;
 }
@@ -119,7 +123,7 @@ async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab
   if (plan.stage === "installed") await ensureBase(plan.suite, log, signal, bareRecipe);
   const dir = makeLabFolder(plan.name);
 
-  log(`making ${plan.nodes.length} nodes of ${plan.suite} and their network`);
+  log(`creating ${plan.nodes.length} nodes of ${plan.suite} and their network`);
   const key = join(dir, "id_ed25519");
   await run([...["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab"], ...["-f", key]]);
   const secrets = makeSecrets(plan, readFileSync(`${key}.pub`, "utf8"));
@@ -142,7 +146,7 @@ async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab
     await waitBooted(plan, plan.nodes, signal);
   } else {
     await waitFormed(plan, log, signal);
-    await settle(plan);
+    await saveBaseline(plan);
   }
 
   const lab: Lab = {
@@ -182,8 +186,8 @@ async function waitFormed(plan: LabPlan, log: Log, signal?: AbortSignal): Promis
   log("partition with quorum, all nodes online, sshd, pcsd and Postfix answer");
 }
 
-/** Takes back what only served a fast start, and keeps the configuration for `reset`. */
-async function settle(plan: LabPlan): Promise<void> {
+/** Removes the short dc-deadtime, and saves the configuration for `reset`. */
+async function saveBaseline(plan: LabPlan): Promise<void> {
   const node = plan.nodes[0]?.name ?? "";
   await runOnNode(plan.name, node, [
     ...["crm_attribute", "--type", "crm_config"],

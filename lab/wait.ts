@@ -1,31 +1,28 @@
-/** Bounded waiting. Every wait says what it waited for. */
+/** Polling with a timeout. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface WaitOptions {
   timeoutMs: number;
-  /** The time runs from the last change of what is missing. Only for what becomes less. */
+  /** Restarts the timeout whenever the check's result changes. Use it only if each change is progress. */
   sinceChange?: boolean;
   intervalMs?: number;
   signal?: AbortSignal;
-  /** Told what is missing, whenever that changes. */
+  /** Called with the check's result whenever that changes. */
   onMissing?: (missing: string) => void;
 }
 
-/**
- * Polls until `look` finds nothing missing. `look` returns what is still missing, which is also what the error says when
- * the time is up.
- */
+/** Polls until `check` returns undefined. Any other result describes what is missing, for the timeout error. */
 export async function waitUntil(
   what: string,
-  look: () => Promise<string | undefined>,
+  check: () => Promise<string | undefined>,
   options: WaitOptions,
 ): Promise<void> {
   let before = "";
   let deadline = Date.now() + options.timeoutMs;
   for (;;) {
     options.signal?.throwIfAborted();
-    const missing = await look();
+    const missing = await check();
     if (missing === undefined) return;
     if (missing !== before) {
       options.onMissing?.(missing);
@@ -39,7 +36,7 @@ export async function waitUntil(
   }
 }
 
-/** Like Promise.all, but when it rejects nothing goes on behind the caller's back. */
+/** Like Promise.all, but it waits for all promises to settle before it rejects. */
 export async function allDone(work: readonly Promise<unknown>[]): Promise<void> {
   const failed = (await Promise.allSettled(work)).find((outcome) => outcome.status === "rejected");
   if (failed) throw failed.reason;

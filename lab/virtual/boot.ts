@@ -9,7 +9,7 @@ import { waitUntil } from "../wait";
 import { virtualPaths } from "./paths";
 import { isPoweredOn } from "./power";
 
-/** Returns what the machine lacks, in words, or undefined if its sshd answers. */
+/** Describes why the machine is not reachable, or returns undefined if its sshd answers. */
 export async function findSilentMachine(lab: string, node: NodePlan): Promise<string | undefined> {
   if (!isPoweredOn(lab, node.name)) return `${node.name} is down`;
   const scan = ["ssh-keyscan", "-T", "30", "-t", "ed25519", node.address];
@@ -19,11 +19,11 @@ export async function findSilentMachine(lab: string, node: NodePlan): Promise<st
 
 /** @throws at once if the kernel has ended, with its last messages. */
 export function waitMachineBooted(lab: string, node: NodePlan, signal?: AbortSignal): Promise<void> {
-  const look = (): Promise<string | undefined> => {
+  const check = (): Promise<string | undefined> => {
     if (isPoweredOn(lab, node.name)) return findSilentMachine(lab, node);
     const { console } = virtualPaths(lab, node.name);
     const lastLines = readFileSync(console, "utf8").trim().split("\n").slice(-5);
     throw new Error(`The kernel of ${node.name} does not run. Its console ends with:\n${lastLines.join("\n")}`);
   };
-  return waitUntil(`${node.name} to boot`, look, { timeoutMs: 300_000, intervalMs: 1_000, signal });
+  return waitUntil(`${node.name} to boot`, check, { timeoutMs: 300_000, intervalMs: 1_000, signal });
 }

@@ -37,11 +37,11 @@ const refused: [string, string][] = [
   ["down --name mine --all", '"down --all" takes neither --name nor --suite.'],
   ["down --all --suite trixie", '"down --all" takes neither --name nor --suite.'],
   ["start", '"start" needs a node.'],
-  ["start node-01 -- true", '"true" is one too many.'],
-  ["up node-01", '"node-01" is one too many.'],
+  ["start node-01 -- true", 'Unexpected argument "true".'],
+  ["up node-01", 'Unexpected argument "node-01".'],
   ["exec", '"exec" needs a node.'],
   ["exec node-01", '"exec" needs a program to run, after "--".'],
-  ["exec node-01 node-02 -- true", '"node-02" is one too many.'],
+  ["exec node-01 node-02 -- true", 'Unexpected argument "node-02".'],
   ["run", '"run" needs a program to run, after "--".'],
 ];
 

@@ -8,17 +8,17 @@ import { withProgress } from "../../lab/progress";
 test("a program that takes too long is ended, and the error says so", async () => {
   await assert.rejects(run(["sh", "-c", "echo fetching >&2; exec sleep 30"], { timeoutMs: 1000 }), {
     message:
-      "sh -c echo fetching >&2; exec sleep 30 ... did not end within 1 s, and was ended: fetching\n\nended by SIGTERM",
+      "sh -c echo fetching >&2; exec sleep 30 ... did not end within 1 s, and was killed: fetching\n\nended by SIGTERM",
   });
 });
 
 test("a program's child that keeps its streams open is not waited for", async () => {
-  const late = await capture(["sh", "-c", "sleep 60 & echo $!; wait"], { timeoutMs: 500 });
-  assert.equal(late.late, true);
-  process.kill(Number(late.stdout));
+  const result = await capture(["sh", "-c", "sleep 60 & echo $!; wait"], { timeoutMs: 500 });
+  assert.equal(result.timedOut, true);
+  process.kill(Number(result.stdout));
 });
 
-test("a program that fails in time is not called late", async () => {
+test("a program that fails in time is not reported as timed out", async () => {
   await assert.rejects(run(["sh", "-c", "echo no >&2; exit 3"], { timeoutMs: 10_000 }), {
     message: "sh -c echo no >&2; exit 3 ... ended with code 3: no",
   });

@@ -8,7 +8,7 @@ import { labNames, makeLabFolder, refuseElsewhere, refuseForeign, removeLabFolde
 import { labDir, stateRoot } from "../../lab/paths";
 
 let given = "";
-const asItWas = process.env.PACEMAKER_LAB_STATE;
+const original = process.env.PACEMAKER_LAB_STATE;
 
 beforeEach(() => {
   given = mkdtempSync(join(tmpdir(), "lab-state-"));
@@ -17,7 +17,7 @@ beforeEach(() => {
 afterEach(() => rmSync(given, { recursive: true, force: true }));
 after(() => {
   delete process.env.PACEMAKER_LAB_STATE;
-  if (asItWas !== undefined) process.env.PACEMAKER_LAB_STATE = asItWas;
+  if (original !== undefined) process.env.PACEMAKER_LAB_STATE = original;
 });
 
 const foreign = (...path: string[]): string => {
@@ -27,7 +27,7 @@ const foreign = (...path: string[]): string => {
   return dir;
 };
 
-test("labs lie in a folder of their own, below the one that is named", () => {
+test("labs are in a subfolder of PACEMAKER_LAB_STATE", () => {
   assert.equal(labDir("mine"), join(given, "pulumi-pacemaker-lab", "mine"));
   process.env.PACEMAKER_LAB_STATE = "";
   assert.equal(stateRoot(), "/var/lib/pulumi-pacemaker-lab");
@@ -36,7 +36,7 @@ test("labs lie in a folder of their own, below the one that is named", () => {
 test("other files beside the labs are not listed as labs", () => {
   foreign("data");
   foreign("pulumi-pacemaker-lab", "lost+found");
-  writeFileSync(join(stateRoot(), ".mine.lock"), "");
+  writeFileSync(join(stateRoot(), "notes.txt"), "");
   assert.deepEqual(labNames(), []);
   makeLabFolder("mine");
   assert.deepEqual(labNames(), ["mine"]);

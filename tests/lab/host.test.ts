@@ -24,7 +24,7 @@ const good: Machine = {
   stateOnOverlay: () => false,
 };
 
-test("nothing is in the way on a good machine", () => {
+test("a suitable host has no obstacles", () => {
   assert.deepEqual(labObstacles(good), []);
 });
 
@@ -97,7 +97,7 @@ echo "$*" >>${folder}/done
   await aptInstall(["mmdebstrap"], (line) => logged.push(line));
   assert.match(readFileSync(join(folder, "done"), "utf8"), /install.*mmdeb/);
   assert.deepEqual(logged, [
-    "going on without this: apt-get -o DPkg::Lock::Timeout=300 update ... ended with code 100: E: no Release file",
+    "continuing after an error: apt-get -o DPkg::Lock::Timeout=300 update ... ended with code 100: E: no Release file",
   ]);
   await assert.rejects(
     aptInstall(["missing"], () => undefined),

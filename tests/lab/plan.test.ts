@@ -34,10 +34,10 @@ for (const name of ["", "../etc", "Mine", "a b", "-x", "a.b"]) {
   });
 }
 
-test("an existing lab counts as it is, except for what is asked for", () => {
+test("an existing lab is compared only with the given options", () => {
   const there = planLab({ suite: "trixie", name: "mine", nodes: 2 });
   assert.equal(mismatch(there, {}), undefined);
   assert.equal(mismatch(there, { suite: "trixie", nodes: 2 }), undefined);
-  assert.equal(mismatch(there, { suite: "bookworm" }), "it is one of trixie, and bookworm is asked for");
-  assert.equal(mismatch(there, { nodes: 3 }), "its number of nodes is 2, and 3 is asked for");
+  assert.equal(mismatch(there, { suite: "bookworm" }), "its suite is trixie, and bookworm was requested");
+  assert.equal(mismatch(there, { nodes: 3 }), "its number of nodes is 2, and 3 was requested");
 });
