@@ -1,4 +1,4 @@
-/** A Postfix that is busy, or that delays its greeting, is healthy. PACEMAKER_WATCH_SECONDS says for how long that is watched. */
+/** A Postfix that is busy, or that delays its greeting, is healthy. PACEMAKER_WATCH_SECONDS sets the length of the test. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { availableParallelism, loadavg } from "node:os";

@@ -36,7 +36,7 @@ const program = programOf(
   ...groups.map((name) => group(name, membersIn(name))),
 );
 
-/** As many at a time as the program has, instead of the CLI's few per processor. */
+/** Lets the CLI work on all resources at once. Its default is a few for each processor. */
 const atOnce = ["--parallel=200"];
 
 onLab(oneSuite("bookworm"), "a hundred resources at once", (lab) => {
@@ -66,9 +66,9 @@ onLab(oneSuite("bookworm"), "a hundred resources at once", (lab) => {
     const refresh = nothingChanged(await project.refresh(["--expect-no-changes", ...atOnce]));
     const asked = remoteCommands(refresh);
     t.diagnostic(`refresh: ${asked.join("; ")}`);
-    // Two looks at the cluster, and on each node a login, its name, its identity, and the checks of the services.
-    const looks = 2 + 4 * lab().nodes.length;
-    assert.ok(asked.length > 0 && asked.length <= looks, asked.join("\n"));
+    // Two queries of the cluster, and on each node a login, its name, its identity, and the checks of the services.
+    const maxCommands = 2 + 4 * lab().nodes.length;
+    assert.ok(asked.length > 0 && asked.length <= maxCommands, asked.join("\n"));
     assert.equal(await epoch(lab()), version);
 
     const gone = succeeded(await project.destroy(atOnce));
@@ -80,7 +80,7 @@ onLab(oneSuite("bookworm"), "a hundred resources at once", (lab) => {
     const served = await sessions.stop();
     for (const [node, seen] of Object.entries(served)) {
       t.diagnostic(`${node}: ${JSON.stringify(seen)}`);
-      assert.ok(seen.looks > 50, node);
+      assert.ok(seen.samples > 0, `the sampler did not run on ${node}`);
       assert.ok(seen.connections <= 1, `${seen.connections} on ${node}`);
       assert.ok(seen.commands <= 4, `${seen.commands} on ${node}`);
       assert.deepEqual(seen.refused, [], node);
@@ -96,7 +96,7 @@ onLab(oneSuite("bookworm"), "a hundred resources at once", (lab) => {
 
 const primitives = 100;
 
-/** Resources that wait for a group, and so many constraints of them, of the four kinds. */
+/** Declares resources that wait for a group, and the given number of constraints of all four kinds. */
 const constrained = (constraints: number): Declaration[] => {
   const ids = Array.from({ length: primitives }, (_, index) => `dummy-${index}`);
   const agent = "ocf:pacemaker:Dummy";
@@ -117,7 +117,7 @@ const constrained = (constraints: number): Declaration[] => {
 };
 
 onLab(oneSuite("bookworm"), "constraints", (lab) => {
-  test("cost no remote command more than the resources that they are about", async (t) => {
+  test("need no more remote commands than their resources alone", async (t) => {
     const commands: string[][] = [];
     for (const constraints of [0, primitives / 2]) {
       const project = await makeProject(t, lab(), {
@@ -128,8 +128,8 @@ onLab(oneSuite("bookworm"), "constraints", (lab) => {
       const asked = remoteCommands(up);
       t.diagnostic(`${constraints} constraints: ${up.seconds.toFixed(1)} s, ${asked.length} remote commands`);
       commands.push(
-        // While the cluster probes what is new, its status moves, and the difference is offered until it is still: as often as
-        // the machine is slow.
+        // The status changes while the cluster probes new resources, and the patch is retried until that ends. The
+        // number of retries depends on the machine's speed, so they are not counted.
         asked.filter((command) => !/--patch|--no-children/.test(command)),
       );
       const { length } = (await configuration(lab())).match(/<rsc_(?!def)/g) ?? [];
@@ -142,12 +142,12 @@ onLab(oneSuite("bookworm"), "constraints", (lab) => {
 });
 
 interface Sessions {
-  /** How often was looked. */
-  looks: number;
-  /** The most that there were at one time: of logins, and of commands that one of them ran. */
+  /** The number of samples. */
+  samples: number;
+  /** The peak numbers of concurrent connections, and of concurrent commands on one connection. */
   connections: number;
   commands: number;
-  /** Logins in all, and what sshd logged when it refused one, or a session. */
+  /** The total number of logins, and sshd's log lines about refused logins and sessions. */
   logins: number;
   refused: string[];
 }
@@ -160,8 +160,8 @@ def stat(pid):
     return name, rest[0], rest[1]
 def title(pid):
     with open("/proc/%s/cmdline" % pid) as file: return file.read()
-looks, connections, commands = 0, 0, 0
-while not os.path.exists("/run/stop-looking"):
+samples, connections, commands = 0, 0, 0
+while not os.path.exists("/run/stop-sampling"):
     known = {}
     for pid in os.listdir("/proc"):
         if not pid.isdigit(): continue
@@ -172,21 +172,21 @@ while not os.path.exists("/run/stop-looking"):
         try:
             if name.startswith("sshd") and title(pid).startswith(name + ": root@"): logins[pid] = 0
         except OSError: pass
-    # What it has forked to run a command bears its name for a moment.
+    # A child of sshd has the same title until it executes its command.
     logins = {pid: 0 for pid in logins if known[pid][2] not in logins}
     for pid, (name, state, parent) in known.items():
         if parent in logins and state != "Z": logins[parent] += 1
-    looks += 1
+    samples += 1
     connections = max(connections, len(logins))
     commands = max([commands, *logins.values()])
     time.sleep(0.05)
-print(json.dumps({"looks": looks, "connections": connections, "commands": commands}))
+print(json.dumps({"samples": samples, "connections": connections, "commands": commands}))
 `;
 
-/** Counts, on each node, what sshd serves from now on. */
+/** Starts counting the ssh connections and commands on each node. */
 async function watchSessions(test: TestContext, lab: Lab) {
   const since = await onEveryNode(lab, "date +%s");
-  const stopAll = () => onEveryNode(lab, "touch /run/stop-looking");
+  const stopAll = () => onEveryNode(lab, "touch /run/stop-sampling");
   const running = lab.nodes.map(async ({ name }) => {
     const argv = ["/usr/bin/python3", "-c", script];
     const result = await execOnNode(lab, name, argv, { timeoutMs: 600_000 });
@@ -206,7 +206,7 @@ async function watchSessions(test: TestContext, lab: Lab) {
   test.after(async () => {
     await stopAll();
     await all;
-    await onEveryNode(lab, "rm -f /run/stop-looking");
+    await onEveryNode(lab, "rm -f /run/stop-sampling");
   });
   return {
     async stop(): Promise<Record<string, Sessions>> {

@@ -19,17 +19,17 @@ const members = ["web_ip", "web_service"];
 const program = (unit: string, last: number) =>
   programOf(address("web_ip", last, web), service("web_service", unit, web), group("web", members));
 
-/** One life of a stack: what each part of it runs. */
-const life = {
+/** The command and the program of each phase of a stack's lifecycle. */
+const lifecycle = {
   create: { verb: "up", program: program("life-one", 31) },
   update: { verb: "up", program: program("life-two", 32) },
   delete: { verb: "destroy", program: program("life-two", 32) },
 } as const;
-type Part = keyof typeof life;
-const parts = Object.keys(life) as Part[];
+type Phase = keyof typeof lifecycle;
+const phases = Object.keys(lifecycle) as Phase[];
 
-/** Of a life that nothing cuts off: how often each part changes the configuration, and what it is afterwards. */
-const reference = new Map<Part, { changes: number; outcome: string }>();
+/** For each phase of an uninterrupted run: the number of CIB changes, and the resulting configuration. */
+const reference = new Map<Phase, { changes: number; outcome: string }>();
 
 const units = ["life-one", "life-two"];
 
@@ -38,46 +38,46 @@ async function makeUnits(test: TestContext, lab: Lab): Promise<void> {
   await enableUnits(lab);
 }
 
-/** As an installation leaves them. */
+/** Enables and starts the units, as an installation does. */
 async function enableUnits(lab: Lab): Promise<void> {
   await onEveryNode(lab, `systemctl enable --now --quiet ${units.join(" ")}`);
 }
 
 /**
- * Whether every step must be hit, which takes several lives; otherwise one life is enough, cut off wherever it happens.
- * PACEMAKER_EVERY_STEP=1: of all interruptions.
+ * Whether every step must be interrupted, which takes several lifecycles. Otherwise one lifecycle is enough.
+ * PACEMAKER_EVERY_STEP=1 requires it for every kind of interruption.
  */
 function hitsEvery(how: Interruption): boolean {
   return how === "provider" || process.env.PACEMAKER_EVERY_STEP === "1";
 }
 
-onLab(oneSuite("bookworm"), "work that is cut off", (lab) => {
-  test("what it does when nothing cuts it off", async (t) => {
+onLab(oneSuite("bookworm"), "interrupted runs", (lab) => {
+  test("an uninterrupted run gives the reference", async (t) => {
     await makeUnits(t, lab());
     const project = await makeProject(t, lab(), { program: "" });
-    for (const part of parts) {
-      project.writeProgram(life[part].program);
+    for (const phase of phases) {
+      project.writeProgram(lifecycle[phase].program);
       const since = await changesIn(lab());
-      succeeded(await project[life[part].verb]());
+      succeeded(await project[lifecycle[phase].verb]());
       const changes = (await changesIn(lab())) - since;
-      t.diagnostic(`${part}: ${changes} changes`);
-      reference.set(part, { changes, outcome: await configuration(lab()) });
+      t.diagnostic(`${phase}: ${changes} changes`);
+      reference.set(phase, { changes, outcome: await configuration(lab()) });
     }
   });
 
   for (const how of ["provider", "CLI", "connection"] as Interruption[])
-    test(`the ${how} ends at ${hitsEvery(how) ? "each step" : "some steps"} of create, update and delete: the next run goes on`, async (t) => {
+    test(`the ${how} ends at ${hitsEvery(how) ? "each step" : "some steps"} of create, update and delete: the next run resumes`, async (t) => {
       await makeUnits(t, lab());
       const project = await makeProject(t, lab(), { program: "" });
       const operations = await Operations.watch(lab());
-      const spared = new Map(parts.map((part) => [part, stepsOf(part)]));
+      const remaining = new Map(phases.map((phase) => [phase, stepsOf(phase)]));
 
-      /** Runs a part, cut off at every step that was spared so far, until it gets by. */
-      const persist = async (part: Part): Promise<void> => {
-        const { verb } = life[part];
-        const steps = spared.get(part)!;
+      /** Repeats a phase until it succeeds, and interrupts it at each step that has not been interrupted yet. */
+      const runUntilDone = async (phase: Phase): Promise<void> => {
+        const { verb } = lifecycle[phase];
+        const steps = remaining.get(phase)!;
         const since = await changesIn(lab());
-        project.writeProgram(life[part].program);
+        project.writeProgram(lifecycle[phase].program);
         for (let count = 1; ; count += 1) {
           const { outcome, hits } = await interrupted(
             ...([lab(), how, since] as const),
@@ -86,17 +86,17 @@ onLab(oneSuite("bookworm"), "work that is cut off", (lab) => {
           );
           for (const step of hits) steps.delete(step);
           t.diagnostic(
-            `${part}: code ${outcome.code}, ${outcome.seconds.toFixed(1)} s, cut off at ${hits.join(", ") || "nothing"}`,
+            `${phase}: code ${outcome.code}, ${outcome.seconds.toFixed(1)} s, interrupted at ${hits.join(", ") || "nothing"}`,
           );
           if (hits.length === 0) {
             succeeded(outcome);
             const changes = (await changesIn(lab())) - since;
-            // Changes that arrive together are one: this time, there were no more.
+            // Concurrent changes are batched, so this run may have fewer steps than the reference.
             if (count === 1) for (const step of changesAfter(changes)) steps.delete(step);
             return;
           }
           if (how === "CLI") {
-            // Its lock is left behind; and the provider that is left behind too does what it was asked for.
+            // A killed CLI leaves its lock, and its orphaned provider finishes the pending calls.
             const cancel = ["cancel", "--yes", "--stack", "test"];
             succeeded(await project.pulumi(cancel));
             succeeded(await project[verb]());
@@ -106,21 +106,21 @@ onLab(oneSuite("bookworm"), "work that is cut off", (lab) => {
         }
       };
 
-      // Where two steps follow each other fast, or one is done by what is left behind, it takes another life to hit both.
+      // A step needs another lifecycle if it closely follows the previous one, or if an orphaned provider has run it.
       const most = hitsEvery(how) ? 9 : 1;
-      for (let lives = 1; lives <= most; lives += 1) {
-        for (const part of parts) {
-          await persist(part);
-          const { outcome } = reference.get(part)!;
-          assert.equal(await configuration(lab()), outcome, part);
-          if (part !== "delete") await whereAre(lab(), members);
+      for (let cycle = 1; cycle <= most; cycle += 1) {
+        for (const phase of phases) {
+          await runUntilDone(phase);
+          const { outcome } = reference.get(phase)!;
+          assert.equal(await configuration(lab()), outcome, phase);
+          if (phase !== "delete") await whereAre(lab(), members);
         }
-        if ([...spared.values()].every(({ size }) => size === 0)) break;
+        if ([...remaining.values()].every(({ size }) => size === 0)) break;
         await enableUnits(lab());
       }
-      for (const [part, steps] of spared)
-        if (hitsEvery(how)) assert.deepEqual([...steps], [], `${part} was never cut off there`);
-        else assert.ok(steps.size < stepsOf(part).size, `${part}: not cut off`);
+      for (const [phase, steps] of remaining)
+        if (hitsEvery(how)) assert.deepEqual([...steps], [], `${phase} was never interrupted there`);
+        else assert.ok(steps.size < stepsOf(phase).size, `${phase}: not interrupted`);
       assert.deepEqual(misordered(await operations.all(), "web_ip", "web_service"), []);
     });
 });
@@ -132,14 +132,14 @@ const changesAfter = (count: number): Step[] => {
   return mostChanges.slice(count);
 };
 
-/** The steps of a part of the life. */
-function stepsOf(part: Part): Set<Step> {
-  const { changes } = reference.get(part)!;
-  assert.ok(changes > 0, part);
+/** Returns the steps at which a phase can be interrupted. */
+function stepsOf(phase: Phase): Set<Step> {
+  const { changes } = reference.get(phase)!;
+  assert.ok(changes > 0, phase);
   return new Set<Step>([
     "staging",
     // Deleting stops the service on one node only, whichever it is.
-    ...(part === "delete" ? [] : (["stopping"] as const)),
+    ...(phase === "delete" ? [] : (["stopping"] as const)),
     ...mostChanges.slice(0, changes),
   ]);
 }

@@ -1,6 +1,6 @@
 /**
  * The failures and the repairs of a replicated spool, on two virtual machines and a quorum device. Each test begins and
- * ends with a whole cluster, so any of them can run alone.
+ * ends with a healthy cluster, so any of them can run alone.
  */
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
@@ -41,16 +41,14 @@ describe(`a replicated spool (${suite})`, () => {
   ) {
     test(title, async () => {
       const active = await waitRedundant(lab);
-      const began = Date.now();
+      const resets = (): number[][] => clusterNodes.map((node) => resetsOf(lab, node));
+      const resetsBefore = resets();
       const accepted: string[] = [];
       const send = async () => void accepted.push(...(await sendMessages(lab, 3)));
       await send();
       await act(active, otherNode(active), send);
       assert.deepEqual(await deliver(lab, await waitRedundant(lab), accepted), []);
-      assert.deepEqual(
-        clusterNodes.filter((node) => resetsOf(lab, node).some((at) => at > began)),
-        [],
-      );
+      assert.deepEqual(resets(), resetsBefore);
     });
   }
 

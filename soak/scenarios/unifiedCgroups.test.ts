@@ -15,8 +15,8 @@ import { testLabName } from "../../tests/cluster/harness/labs";
 const checkout = join(__dirname, "../..");
 const log = (line: string): void => console.log(line);
 
-/** A lab from its beginning to its end, with what goes wrong where two nodes share a cgroup. */
-const labLife = (suite: string, unit: string): string => `
+/** Starts, resets and removes a lab. The check of the killed unit fails if two nodes share a cgroup. */
+const lifecycleScript = (suite: string, unit: string): string => `
 lab up --suite ${suite}
 lab status
 on node-01 crm_mon --one-shot
@@ -30,14 +30,14 @@ lab down
 [ ! -e "$PACEMAKER_LAB_STATE/pulumi-pacemaker-lab" ]
 `;
 
-const lives = suites.map((suite) => labLife(suite, suite === "bookworm" ? "postfix@-" : "postfix"));
+const lifecycles = suites.map((suite) => lifecycleScript(suite, suite === "bookworm" ? "postfix@-" : "postfix"));
 
 const script = `set -eux -o pipefail
 lab() { npm run --silent lab -- "$@" --name inner; }
 on() { node=$1; shift; npm run --silent lab -- exec "$node" --name inner -- "$@"; }
 [ "$(cat /proc/1/comm)" = systemd ]
 [ "$(stat --file-system --format=%T /sys/fs/cgroup)" = cgroup2fs ]
-${lives.join("")}`;
+${lifecycles.join("")}`;
 
 const service = (folder: string): string => `[Unit]
 SuccessAction=exit-force
@@ -54,13 +54,12 @@ StandardError=inherit
 `;
 
 /**
- * Most machines of today have systemd as their first process and the unified cgroups only; this one may not. So a system
- * is booted over the machine's own files, as one that has: what it changes goes with it, and its network is its own. It is
- * a lab's node in all else, so that what takes a lab away takes it away too.
+ * Most hosts have systemd as PID 1 and only cgroup v2, but this one may not. This boots such a system in a container,
+ * on an overlay of the host's root and with a private network. It is set up like a lab's node, so `labDown` removes it.
  *
- * @returns the exit code, once the service has ended, and its output
+ * @returns the exit code and the output of the service
  */
-async function bootOver(name: string): Promise<{ code: number; output: string }> {
+async function bootHostOverlay(name: string): Promise<{ code: number; output: string }> {
   const folder = makeLabFolder(name);
   const node = "host";
   const root = await mountRoot(name, node, "/");
@@ -74,7 +73,7 @@ async function bootOver(name: string): Promise<{ code: number; output: string }>
       ...["systemd-nspawn", "--quiet", "--boot", "--register=no"],
       ...["--keep-unit", `--machine=${machineName(name, node)}`],
       ...[`--directory=${root}`, "--private-network", "--capability=all"],
-      // No overlay can be made on another one.
+      // The upper layer of an overlay cannot be on another overlay.
       `--bind=${folder}`,
       ...["--resolv-conf=off", "--timezone=off", "--link-journal=no"],
       ...["--console=read-only", "systemd.unit=trial.service"],
@@ -90,21 +89,21 @@ async function bootOver(name: string): Promise<{ code: number; output: string }>
   return { code, output: output.join("\n") };
 }
 
-/** A system that boots empties /tmp, or mounts another one, and the checkout may lie there. */
+/** Keeps the boot from emptying /tmp, which may contain the checkout. */
 function keepTemporaryFiles(root: string): void {
   const folder = join(root, "etc/tmpfiles.d");
   mkdirSync(folder, { recursive: true });
-  // An empty file in the place of the distribution's own.
+  // An empty file overrides that of the distribution.
   writeFileSync(join(folder, "tmp.conf"), "");
 }
 
-test("the lab lives on a machine with systemd and unified cgroups only", { timeout: 12 * 60_000 }, async () => {
+test("the lab works on a machine with systemd and unified cgroups only", { timeout: 12 * 60_000 }, async () => {
   await installTools(log);
   for (const suite of suites) await ensureBase(suite, log);
   const name = testLabName("host");
   await labDown(name);
   try {
-    const { code, output } = await bootOver(name);
+    const { code, output } = await bootHostOverlay(name);
     assert.equal(code, 0, output);
   } finally {
     await labDown(name);
