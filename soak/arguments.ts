@@ -1,4 +1,4 @@
-/** The command line of the soak, as data. */
+/** Parses the command line of the soak. */
 import { parseArgs } from "node:util";
 import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
@@ -12,7 +12,7 @@ export type Standby = (typeof standbys)[number];
 export interface SoakOptions {
   readonly help: boolean;
   readonly part: Part;
-  /** Those that were asked for, or the usual ones of the part. */
+  /** The requested suite, or the default suites of this soak. */
   readonly suites: readonly Suite[];
   readonly standbys: readonly Standby[];
   readonly seed: number;
@@ -31,9 +31,9 @@ export interface SoakOptions {
 export const usage = `Usage: npm run soak -- chaos|properties|preview|mail|gateway|corosync|machines [OPTIONS]
        npm run soak -- scenarios [--suite NAME] [PART_OF_A_PATH...]
 
-chaos        changes two stacks by the Pulumi CLI on a lab, under faults, and looks after each round whether all is well
-properties   makes random configurations, has the package work on ours in each, on paper, and looks whether the rest of it,
-             and what runs of it, is as it was
+chaos        changes two stacks with the Pulumi CLI while it injects faults, and checks the cluster after each round
+properties   runs the handlers on random CIB files, and checks that the configuration and the state of unrelated
+             resources do not change
 preview      changes a random program at random, after an operator has changed the cluster, and compares what
              "npx pulumi-pacemaker preview" predicts with what Pacemaker then does. Both chaos and preview check in Pacemaker's
              log that no resource starts where the programs forbid it
@@ -44,21 +44,21 @@ gateway      submits mail to examples/mail-gateway, cold and then hot, through e
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
              service must not have stopped, and corosync must start from the file of every node
 machines     draws faults of two virtual machines with a watchdog and a replicated spool, singly and in pairs. No message may be
-             lost unasked, two nodes may never be primary, and no node that has kept quorum may be reset
+             lost without the user's consent, two nodes may never be primary, and no node that has kept quorum may be reset
 scenarios    runs the test files of soak/scenarios, which are too long or too heavy for the test suite
 
-  --seed N       what chance begins with: the same seed plays the same rounds (a new one, which is printed)
-  --rounds N     how many (100; mail, corosync, machines: 20)
-  --from K       the first round: with --rounds 1, that one alone is played again (1)
+  --seed N       the random seed: the same seed gives the same rounds (a new one, which is printed)
+  --rounds N     the number of rounds (100; mail, corosync, machines: 20)
+  --from K       the first round: with --rounds 1, only that round is repeated (1)
   --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway, machines: both)
   --standby KIND mail, gateway: only cold or only hot (both)
-  --messages N   gateway: how many at least are sent through each fault (200)
-  --path PATH    properties: only what fast-check printed with a failure
+  --messages N   gateway: the minimum number of messages for each fault (200)
+  --path PATH    properties: the path that fast-check printed for a failed case
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
   --quick        chaos: one short fault in each round
   --lab NAME     use this lab and leave it up, instead of one of its own (not for corosync)
   --keep         leave the lab up
-  --log FILE     chaos, preview, corosync: where everything that was printed goes, a line of JSON for each round
+  --log FILE     chaos, preview, corosync: the log file, with a line of JSON for each round
                  (soak-PART-SEED.log in the system's folder for temporary files)`;
 
 export function parseArguments(words: readonly string[]): SoakOptions {
@@ -82,11 +82,11 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     },
   });
   const part = parts.find((name) => name === positionals[0]);
-  if (!values.help && (!part || positionals.length > 1)) throw new Error(`Say one of ${parts.join(", ")}.`);
+  if (!values.help && (!part || positionals.length > 1)) throw new Error(`Specify one of ${parts.join(", ")}.`);
   if (part === "corosync" && values.lab !== undefined)
     throw new Error(`The ${part} soak needs new machines, so it cannot use --lab.`);
   const suite = suites.find((name) => name === values.suite);
-  if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is no suite.`);
+  if (values.suite !== undefined && !suite) throw new Error(`"${values.suite}" is not a suite.`);
   if (part === "machines" && values.lab !== undefined && !suite)
     throw new Error("With --lab, the machines soak needs the --suite of that lab.");
   const standby = standbys.find((name) => name === values.standby);
@@ -94,7 +94,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
-    if (!kind) throw new Error(`"${word}" is none of ${faultKinds.join(", ")}.`);
+    if (!kind) throw new Error(`"${word}" is not one of ${faultKinds.join(", ")}.`);
     return kind;
   });
   return {
@@ -106,10 +106,10 @@ export function parseArguments(words: readonly string[]): SoakOptions {
         ? suites
         : ["bookworm"],
     standbys: standby ? [standby] : standbys,
-    messages: whole("--messages", values.messages),
-    seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : whole("--seed", values.seed, 0),
-    from: whole("--from", values.from ?? "1"),
-    rounds: whole(
+    messages: parseInteger("--messages", values.messages),
+    seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : parseInteger("--seed", values.seed, 0),
+    from: parseInteger("--from", values.from ?? "1"),
+    rounds: parseInteger(
       "--rounds",
       values.rounds ?? (part === "corosync" || part === "mail" || part === "machines" ? "20" : "100"),
     ),
@@ -122,9 +122,9 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   };
 }
 
-function whole(option: string, text: string, least = 1): number {
+function parseInteger(option: string, text: string, least = 1): number {
   const number = Number(text);
   if (!Number.isInteger(number) || number < least)
-    throw new Error(`${option} takes whole numbers from ${least} on, not "${text}".`);
+    throw new Error(`${option} takes an integer of at least ${least}, not "${text}".`);
   return number;
 }

@@ -1,4 +1,4 @@
-/** Hours of chance, on a lab: npm run soak. */
+/** The command `npm run soak`. */
 import { appendFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ import { intakeRounds } from "./intake/run";
 import { machineRounds } from "./machines/run";
 import { columns, mailThroughFailovers, row } from "./mail/run";
 import { tally } from "./preview/verdict";
-import { holds, previews, type PreviewReport } from "./preview/run";
+import { hasPassed, previews, type PreviewReport } from "./preview/run";
 import { properties } from "./properties/run";
 import { runScenarios } from "./runScenarios";
 
@@ -38,18 +38,18 @@ async function chaosRounds(lab: Lab, options: SoakOptions): Promise<number> {
   const { suite } = lab;
   const log = options.log ?? join(tmpdir(), `soak-chaos-${seed}.log`);
   const failed: number[] = [];
-  const reports = { held: 0 };
+  const reports = { passed: 0 };
   const plan = { ...options, nodes: lab.nodes.length };
-  say(`seed ${seed}; everything that is printed goes to ${log}`);
+  say(`seed ${seed}; the output is logged to ${log}`);
   await chaos(lab, plan, say, (report) => {
     const { round, seconds, wrong, outputs, codes } = report;
     appendFileSync(log, `${JSON.stringify({ seed, suite, ...report })}\n`);
     const ended = Object.entries(codes).map(([name, code]) => `${name} ${code}`);
     say(
-      `  ${wrong.length === 0 ? "holds" : "DOES NOT HOLD"} after ${seconds.toFixed(0)} s (codes under faults: ${ended.join(", ")})`,
+      `  ${wrong.length === 0 ? "passed" : "FAILED"} after ${seconds.toFixed(0)} s (codes under faults: ${ended.join(", ")})`,
     );
     if (wrong.length === 0) {
-      reports.held += 1;
+      reports.passed += 1;
       return;
     }
     failed.push(round.number);
@@ -57,11 +57,11 @@ async function chaosRounds(lab: Lab, options: SoakOptions): Promise<number> {
     for (const line of [...wrong, ...outputs]) console.log(line);
     const only = (kinds ?? []).map((kind) => ` --fault "${kind}"`).join("");
     say(
-      `  once more: npm run soak -- chaos --suite ${suite} --seed ${seed} --from ${round.number} --rounds 1${only}${options.isQuick ? " --quick" : ""}`,
+      `  to repeat: npm run soak -- chaos --suite ${suite} --seed ${seed} --from ${round.number} --rounds 1${only}${options.isQuick ? " --quick" : ""}`,
     );
   });
   console.log(
-    `${reports.held} rounds hold, ${failed.length} do not${failed.length > 0 ? `: ${failed.join(", ")}` : ""} (seed ${seed}, ${suite})`,
+    `${reports.passed} rounds passed, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(", ")}` : ""} (seed ${seed}, ${suite})`,
   );
   return failed.length === 0 ? 0 : 1;
 }
@@ -74,9 +74,9 @@ async function propertyCases(lab: Lab, options: SoakOptions): Promise<number> {
   try {
     await properties(
       ...([lab, { seed, rounds, ...(path === undefined ? {} : { path }) }] as const),
-      ({ pieces, life, steps, wrong }) => {
+      ({ pieces, lifecycle, steps, wrong }) => {
         count += 1;
-        say(`${count}: ${pieces.join(", ")}; ${JSON.stringify(life)}`);
+        say(`${count}: ${pieces.join(", ")}; ${JSON.stringify(lifecycle)}`);
         for (const line of [...steps, ...wrong]) console.log(`          ${line}`);
       },
     );
@@ -84,10 +84,10 @@ async function propertyCases(lab: Lab, options: SoakOptions): Promise<number> {
     const { cause } = error as Error;
     console.log((error as Error).message.split("\n").slice(0, 2).join("\n"));
     console.log(cause instanceof Error ? cause.message : "");
-    console.log(`once more: npm run soak -- properties --suite ${suite} --seed ${seed} --rounds ${rounds}`);
+    console.log(`to repeat: npm run soak -- properties --suite ${suite} --seed ${seed} --rounds ${rounds}`);
     return 1;
   }
-  console.log(`${count} cases hold (seed ${seed}, ${suite})`);
+  console.log(`${count} cases passed (seed ${seed}, ${suite})`);
   return 0;
 }
 
@@ -96,13 +96,13 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
   const { suite } = lab;
   const log = options.log ?? join(tmpdir(), `soak-preview-${seed}.log`);
   const all: PreviewReport[] = [];
-  say(`${suite}, seed ${seed}; all that was predicted and done goes to ${log}`);
+  say(`${suite}, seed ${seed}; predictions and results are logged to ${log}`);
   const report = (one: PreviewReport): void => {
     all.push(one);
     appendFileSync(log, `${JSON.stringify({ seed, suite, ...one })}\n`);
     say(`  ${one.verdict}: ${one.happened.join("; ") || "nothing happened"}`);
-    if (holds(one)) return;
-    say(`  DOES NOT HOLD: seed ${seed}, round ${one.round.number}`);
+    if (hasPassed(one)) return;
+    say(`  FAILED: seed ${seed}, round ${one.round.number}`);
     for (const text of [...one.wrong, one.programs ?? ""]) console.log(text);
     for (const [what, lines] of Object.entries({
       predicted: one.predicted.map((lines) => lines.join(", or ")),
@@ -110,7 +110,7 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
       "the update failed": one.output?.split("\n") ?? [],
     }))
       for (const line of lines) console.log(`          ${what}: ${line}`);
-    say(`  once more: npm run soak -- preview --suite ${suite} --seed ${seed} --from ${one.round.number} --rounds 1`);
+    say(`  to repeat: npm run soak -- preview --suite ${suite} --seed ${seed} --from ${one.round.number} --rounds 1`);
   };
   try {
     await previews(lab, options, say, report);
@@ -122,17 +122,19 @@ async function previewRounds(lab: Lab, options: SoakOptions): Promise<number> {
       ({ verdict, output, predicted, happened }) =>
         verdict === "agrees" && output === undefined && predicted.some(([first = ""]) => !happened.includes(first)),
     );
-    console.log(`${others.length} of them went as the preview named second: another node, or back to the same`);
+    console.log(
+      `${others.length} of them matched an alternative prediction: another node, or a return to the same node`,
+    );
     const blind = all.filter(({ verdict }) => verdict === "blind spot");
     console.log(`${blind.length} others depended on a promotion, which the preview cannot predict`);
-    const failed = all.filter((one) => !holds(one));
+    const failed = all.filter((one) => !hasPassed(one));
     const numbers = failed.map(({ round }) => round.number).join(", ");
-    console.log(`${all.length - failed.length} rounds hold, ${failed.length} do not${numbers && `: ${numbers}`}`);
+    console.log(`${all.length - failed.length} rounds passed, ${failed.length} failed${numbers && `: ${numbers}`}`);
   }
-  return all.every(holds) ? 0 : 1;
+  return all.every(hasPassed) ? 0 : 1;
 }
 
-/** The table so far is printed after each stack: a run that is ended early has not been for nothing. */
+/** Prints the table after each stack, so that an interrupted run still shows its results. */
 async function gatewayRuns(lab: Lab, options: SoakOptions): Promise<number> {
   let code = 0;
   for (const standby of options.standbys) {
@@ -157,8 +159,8 @@ const work = {
   gateway: gatewayRuns,
 };
 
-/** Whoever ends a run early finds no lab left either: the process ends with the signal, so it is taken down before that. */
-function takenDownOnInterrupt(name: string): void {
+/** Removes the lab on a signal, before the harness's handler ends the process. */
+function removeLabOnSignal(name: string): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
     process.prependOnceListener(signal, () => {
       endRunning();
@@ -166,18 +168,18 @@ function takenDownOnInterrupt(name: string): void {
     });
 }
 
-async function onItsLab(suite: Suite, options: SoakOptions): Promise<number> {
-  const own = `soak-${options.part}-${suite}`;
-  if (!options.keep && options.lab === undefined) takenDownOnInterrupt(own);
+async function runOnLab(suite: Suite, options: SoakOptions): Promise<number> {
+  const labName = `soak-${options.part}-${suite}`;
+  if (!options.keep && options.lab === undefined) removeLabOnSignal(labName);
   try {
-    if (options.part === "corosync") return await corosyncRounds(own, suite, options, say);
-    if (options.part === "machines") return await machineRounds(options.lab ?? own, suite, options, say);
+    if (options.part === "corosync") return await corosyncRounds(labName, suite, options, say);
+    if (options.part === "machines") return await machineRounds(options.lab ?? labName, suite, options, say);
     const nodes = options.part === "mail" ? 2 : undefined;
-    const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: own, nodes }, say);
+    const lab = options.lab ? requireLab(options.lab) : await labUp({ suite, name: labName, nodes }, say);
     return await work[options.part](lab, options);
   } finally {
     endRunning();
-    if (!options.keep && options.lab === undefined) await labDown(own);
+    if (!options.keep && options.lab === undefined) await labDown(labName);
   }
 }
 
@@ -205,7 +207,7 @@ async function main(): Promise<number> {
   }
   const { suites } = options;
   let code = 0;
-  for (const suite of suites) code = (await onItsLab(suite, options)) || code;
+  for (const suite of suites) code = (await runOnLab(suite, options)) || code;
   return code;
 }
 

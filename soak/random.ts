@@ -1,4 +1,4 @@
-/** Chance that can be repeated: the same seed and the same words give the same numbers. */
+/** A seeded pseudorandom generator: the same seed gives the same numbers. */
 
 export class Random {
   private state: number;

@@ -18,7 +18,7 @@ export async function runScenarios(args: readonly string[]): Promise<number> {
     allowPositionals: true,
   });
   const { suite } = values;
-  if (suite !== undefined && !suites.some((name) => name === suite)) throw new Error(`"${suite}" is no suite.`);
+  if (suite !== undefined && !suites.some((name) => name === suite)) throw new Error(`"${suite}" is not a suite.`);
   const files = filesNamedBy(findTests(REPO, "soak/scenarios"), positionals);
   process.chdir(REPO);
   process.env.PACEMAKER_EVERY_SUITE = "1";

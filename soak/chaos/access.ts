@@ -5,7 +5,7 @@ import type { Project } from "../../tests/cluster/harness/project";
 import { happenedSince, momentOf } from "../../tests/cluster/life/happened";
 import { settled } from "../preview/manualChanges";
 
-/** Returns what does not hold: each `up` has to store the new connection, and nothing may start, stop or move. */
+/** Returns the problems: each `up` has to store the new connection, and nothing may start, stop or move. */
 export async function changeAccess(lab: Lab, projects: readonly Project[], round: number): Promise<string[]> {
   await settled(lab);
   const before = await momentOf(lab);

@@ -1,4 +1,4 @@
-/** What must hold when a round is over. Each look gives, in words, what does not. */
+/** The checks at the end of a round. Each returns a description of every problem that it finds. */
 import { execOnNode, type Lab } from "../../lab";
 import { addresses, cibText, onEveryNode, statuses } from "../../tests/cluster/harness/cluster";
 import type { Outcome } from "../../tests/cluster/harness/pulumi";
@@ -10,7 +10,7 @@ import { idOf, stackNames } from "./stacks";
 const kinds =
   /\[(validation|configuration|connect|auth|trust|rights|quorum|conflict|timeout|unknown-outcome|cluster)\]/;
 
-/** What an error must not show to a person. */
+/** Matches stack traces and internal errors, which a user must never see. */
 const stackTrace = /Traceback \(most recent call last\)|^\s+at .+:\d+:\d+\)?$|KeyError|TypeError|undefined is not/m;
 
 /** The error of a failed command must name one of the kinds in docs/errors.md. */
@@ -23,7 +23,7 @@ export function checkFailureOutput(outcome: Outcome, wasKilled: boolean): string
   return found;
 }
 
-/** What a second "up" must be like. */
+/** A second `up` must succeed and change nothing. */
 export function checkChangeOutput(outcome: Outcome): string[] {
   const { same = 0, ...others } = outcome.changes;
   if (outcome.code !== 0) return [`${outcome.command} failed`];
@@ -32,13 +32,13 @@ export function checkChangeOutput(outcome: Outcome): string[] {
   return [];
 }
 
-/** Looks again until nothing is wrong, or for so long. */
-export async function settles(look: () => Promise<string[]>, seconds: number): Promise<string[]> {
+/** Repeats a check until it finds no problem or the time is up, and returns its last result. */
+export async function settles(check: () => Promise<string[]>, seconds: number): Promise<string[]> {
   let last: string[] = [];
   await eventually(
-    "it to be as it must be",
+    "the check to pass",
     async () => {
-      last = await look();
+      last = await check();
       return last.length === 0 ? true : undefined;
     },
     seconds,
@@ -48,7 +48,7 @@ export async function settles(look: () => Promise<string[]>, seconds: number): P
   return last;
 }
 
-/** Each resource runs where, and how, it was declared to; the services on no other node. */
+/** Checks that each resource runs as declared, and that its address or unit is active on no other node. */
 export function placement(lab: Lab, programs: Programs): Promise<string[]> {
   return settles(async () => {
     const wrong: string[] = [];
@@ -77,7 +77,7 @@ export function placement(lab: Lab, programs: Programs): Promise<string[]> {
         }
       }
       for (const [id, members] of Object.entries(state.groups))
-        if (new Set(members.map(placeOf)).size > 1) wrong.push(`the members of ${id} are apart`);
+        if (new Set(members.map(placeOf)).size > 1) wrong.push(`the members of ${id} run on different nodes`);
     }
     const active = await onEveryNode(
       lab,
@@ -90,7 +90,7 @@ export function placement(lab: Lab, programs: Programs): Promise<string[]> {
   }, 60);
 }
 
-/** Of the units that are managed now, none would be started at boot. */
+/** Checks that no unit that the cluster manages is enabled at boot. */
 export async function enabledUnits(lab: Lab, programs: Programs): Promise<string[]> {
   const managed = stackNames.flatMap((name) =>
     Object.values(programs[name].resources).flatMap(({ unit }) => unit ?? []),
@@ -117,7 +117,7 @@ export async function marks(lab: Lab): Promise<string[]> {
   return found.map((mark) => `a mark is left: ${mark}`);
 }
 
-/** Our processes and files on the nodes go by themselves, some seconds after the last work. */
+/** Checks that the provider's processes and temporary files disappear from the nodes, which takes some seconds. */
 export function leftovers(lab: Lab): Promise<string[]> {
   return settles(async () => {
     const printed = await onEveryNode(
@@ -134,7 +134,7 @@ export function leftovers(lab: Lab): Promise<string[]> {
   }, 30);
 }
 
-/** What a round has left is not counted against the next ones. */
+/** Removes leftover processes and files, so that they do not fail later rounds. */
 export async function clearLeftovers(lab: Lab): Promise<void> {
   await onEveryNode(
     lab,

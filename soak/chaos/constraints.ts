@@ -11,9 +11,9 @@ import { settles } from "./check";
 import type { Round } from "./plan";
 
 export interface ConstraintChecks {
-  /** To be called when the faults are healed, before the next `up`. */
+  /** To be called when the faults are repaired, before the next `up`. */
   repaired(hasFault: boolean): Promise<void>;
-  /** To be called at the end of the round. Returns what does not hold. */
+  /** To be called at the end of the round. Returns the problems. */
   finish(): Promise<string[]>;
 }
 

@@ -1,4 +1,4 @@
-/** The faults of a round: each strikes once, and can be healed whether it has struck or not. */
+/** The faults of a round. Each is injected once, and its repair is safe even if it was not injected. */
 import { cutNode, execOnNode, healNode, startNode, stopNode, type Lab } from "../../lab";
 import { cibText } from "../../tests/cluster/harness/cluster";
 import { family } from "../../tests/cluster/life/interrupt";
@@ -30,15 +30,15 @@ export const mayCauseFailover = (kind: FaultKind): boolean => !/CLI|provider|ssh
 
 export interface FaultContext {
   readonly lab: Lab;
-  /** The node that is struck. */
+  /** The target node. */
   readonly node: string;
-  /** Another one, which is not. */
+  /** A node that is not the target. */
   readonly other: string;
-  /** The process of the CLI that is struck; 0 where it has not started. */
+  /** The pid of the target CLI, or 0 if it has not started. */
   readonly cli: number;
 }
 
-/** Tells, in words, what it did; undefined where there was nothing to strike. It never throws for a node that is off. */
+/** Returns a description of the target, or undefined if there was none. It never throws for a node that is off. */
 type Inject = (context: FaultContext) => Promise<string | undefined>;
 type Repair = (context: Omit<FaultContext, "cli">) => Promise<void>;
 
@@ -52,38 +52,40 @@ const shell = async (lab: Lab, node: string, script: string): Promise<string> =>
   return stdout.trim();
 };
 
-/** Ends a daemon of the cluster at once; what watches it may start it again. */
+/** Kills a cluster daemon. Its supervisor may restart it. */
 const killDaemon = (name: string): Fault => ({
   async inject({ lab, node }) {
-    // The node's own processes alone are seen there.
+    // The node's PID namespace hides the processes of other nodes.
     const pids = await shell(lab, node, `pids=$(pidof ${name}) && kill -KILL $pids && echo $pids`);
     return pids === "" ? undefined : `${name} (${pids}) on ${node}`;
   },
 });
 
-/** The daemon and all that it has forked: a session that is open hangs too. */
+/** Selects sshd and its children, so that open sessions are affected too. */
 const sshds = "pids=$(pidof sshd sshd-session sshd-auth)";
 
-const endFamily = (cli: number, matches: (argv: string[]) => boolean): string | undefined => {
+const killInProcessTree = (cli: number, matches: (argv: string[]) => boolean): string | undefined => {
   if (cli === 0) return undefined;
   const killed = family(cli).filter(({ pid, argv }) => {
     if (!matches(argv)) return false;
     try {
       return process.kill(pid, "SIGKILL");
     } catch {
-      return false; // it has ended since
+      return false; // The process has already exited.
     }
   });
   return killed.length > 0 ? `process ${killed.map(({ pid }) => pid).join(", ")}` : undefined;
 };
 
 const filler = "/tmp/chaos-filler";
-const handmade = "hand";
+const manualPrefix = "hand";
 
 export const faults: Record<FaultKind, Fault> = {
-  "kill CLI": { inject: async ({ cli }) => endFamily(cli, ([program]) => program?.split("/").at(-1) === "pulumi") },
+  "kill CLI": {
+    inject: async ({ cli }) => killInProcessTree(cli, ([program]) => program?.split("/").at(-1) === "pulumi"),
+  },
   "kill provider": {
-    inject: async ({ cli }) => endFamily(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
+    inject: async ({ cli }) => killInProcessTree(cli, (argv) => argv.some((word) => word.includes("dynamic-provider"))),
   },
   "kill ssh sessions": {
     async inject({ lab }) {
@@ -196,9 +198,9 @@ export const faults: Record<FaultKind, Fault> = {
         lab,
         other,
         `for n in 1 2 3; do
-          cibadmin --create --scope resources --xml-text '<primitive id="${handmade}_'$n'" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="${handmade}_'$n'-meta"><nvpair id="${handmade}_'$n'-role" name="target-role" value="Stopped"/></meta_attributes></primitive>'
-          pcs resource meta ${handmade}_$n x-by=hand
-          cibadmin --create --scope constraints --xml-text '<rsc_location id="${handmade}-prefers-'$n'" rsc="${handmade}_'$n'" node="'$(crm_node --name)'" score="1"/>'
+          cibadmin --create --scope resources --xml-text '<primitive id="${manualPrefix}_'$n'" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="${manualPrefix}_'$n'-meta"><nvpair id="${manualPrefix}_'$n'-role" name="target-role" value="Stopped"/></meta_attributes></primitive>'
+          pcs resource meta ${manualPrefix}_$n x-by=hand
+          cibadmin --create --scope constraints --xml-text '<rsc_location id="${manualPrefix}-prefers-'$n'" rsc="${manualPrefix}_'$n'" node="'$(crm_node --name)'" score="1"/>'
           pcs property set x-hand-$n=1 --force
         done`,
       );
@@ -209,8 +211,8 @@ export const faults: Record<FaultKind, Fault> = {
         lab,
         other,
         `for n in 1 2 3; do
-          cibadmin --delete --xml-text '<rsc_location id="${handmade}-prefers-'$n'"/>'
-          cibadmin --delete --xml-text '<primitive id="${handmade}_'$n'"/>'
+          cibadmin --delete --xml-text '<rsc_location id="${manualPrefix}-prefers-'$n'"/>'
+          cibadmin --delete --xml-text '<primitive id="${manualPrefix}_'$n'"/>'
           crm_attribute --type crm_config --name x-hand-$n --delete
         done; exit 0`,
       );

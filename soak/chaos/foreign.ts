@@ -1,4 +1,4 @@
-/** What belongs to somebody else on the cluster of the stacks: it must be the same after every round. */
+/** Cluster objects that neither stack declares. They must be unchanged after every round. */
 import type { Lab } from "../../lab";
 import { cib, onNode } from "../../tests/cluster/harness/cluster";
 import { one, type Element } from "../../tests/cluster/harness/xml";
@@ -29,7 +29,7 @@ const constraints = [
   `<rsc_order id="foreign-after" first="foreign-clone" then="foreign-alone" kind="Optional"/>`,
 ];
 
-/** Every primitive among them. Those of a clone run on each node. */
+/** The ids of these primitives, except the cloned one. */
 export const foreignPrimitives = [...["foreign-templated", "foreign-alone", "foreign-one", "foreign-two"]];
 
 export async function makeForeign(lab: Lab): Promise<void> {
@@ -41,25 +41,25 @@ export async function makeForeign(lab: Lab): Promise<void> {
   await onNode(...([lab, node] as const), ...["pcs", "tag", "create", "foreign-tag", "foreign-one", "foreign-alone"]);
 }
 
-/** The whole configuration but for what the stacks made, in one spelling. */
+/** Returns the normalized configuration without the objects of the stacks. */
 export async function foreignConfiguration(lab: Lab): Promise<string> {
   const configuration = one(await cib(lab), "configuration");
   return render(configuration, "").join("\n");
 }
 
-/** Sections and sets whose order says nothing. */
+/** Elements in which the order of the children does not matter. */
 const unordered = [
   ...["crm_config", "cluster_property_set", "nodes", "constraints", "tags"],
   ...["instance_attributes", "meta_attributes", "operations"],
 ];
 
-function render(element: Element, margin: string): string[] {
+function render(element: Element, indent: string): string[] {
   const { id, name } = element.attributes;
   if (["primitive", "group"].includes(element.name) && ownId.test(id ?? "")) return [];
   if (/^(primitive|group|clone|rsc_\w+)$/.test(element.name) && generatedId.test(id ?? "")) return [];
-  // Pacemaker's own note that a failure was forgotten.
+  // Pacemaker sets this property when a failure is cleaned up.
   if (name === "last-lrm-refresh") return [];
-  const children = element.children.map((child) => render(child, `${margin}  `).join("\n"));
+  const children = element.children.map((child) => render(child, `${indent}  `).join("\n"));
   const shown = children.filter(Boolean);
   // "pcs node unstandby" leaves an empty set behind, and the first tag or property a section.
   if (shown.length === 0 && ["instance_attributes", "tags", "cluster_property_set"].includes(element.name)) return [];
@@ -67,5 +67,5 @@ function render(element: Element, margin: string): string[] {
   const attributes = Object.entries(element.attributes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => ` ${key}="${value}"`);
-  return [`${margin}<${element.name}${attributes.join("")}>`, ...shown];
+  return [`${indent}<${element.name}${attributes.join("")}>`, ...shown];
 }

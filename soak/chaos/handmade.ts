@@ -1,4 +1,4 @@
-/** Resources that somebody makes with pcs before a program declares them. */
+/** Creates resources with pcs, for a program to adopt. */
 import { execOnNode, type Lab } from "../../lab";
 import type { Handmade } from "./stacks";
 
@@ -11,6 +11,6 @@ export async function makeResources(lab: Lab, all: readonly Handmade[]): Promise
       ...["pcs", "resource", "create", id, ...agent],
       ...["op", "monitor", "interval=30s"],
     ]);
-    if (result.code !== 0) throw new Error(`${id} cannot be made: ${result.stderr}`);
+    if (result.code !== 0) throw new Error(`${id} cannot be created: ${result.stderr}`);
   }
 }

@@ -1,4 +1,4 @@
-/** What a round does, from the seed and its number alone. */
+/** Derives a round from the seed and the round's number. */
 import {
   evolve as evolveConstraints,
   randomDeployment,
@@ -14,12 +14,12 @@ import { evolve, initial, programFor, stackNames, type Evolution, type StackName
 
 export type Verb = "up" | "refreshed up" | "refresh" | "destroy";
 
-/** When the fault strikes: so long after the CLIs were started, or at a step of the work on the cluster. */
+/** When the fault is injected: some seconds after the CLIs start, or at a step of the change. */
 export type Moment = { seconds: number } | { step: string };
 
 export interface PlannedFault {
   readonly kind: FaultKind;
-  /** The node, by its place in the list. */
+  /** The index of the node. */
   readonly node: number;
   readonly stack: StackName;
   readonly moment: Moment;
@@ -37,7 +37,9 @@ export interface Round {
   readonly stacks: Record<StackName, Evolution & { readonly verb: Verb }>;
   readonly constrained: ConstrainedChange;
   readonly faults: PlannedFault[];
-  /** Whether units that nobody manages are enabled and running when the round begins, as an installation leaves them. */
+  /**
+   * Whether the units that no resource manages are enabled and running when the round begins, as after an installation.
+   */
   readonly unitsAsInstalled: boolean;
 }
 
@@ -53,7 +55,7 @@ export interface PlanOptions {
   readonly nodes: number;
   /** Faults are short, and one at a time. */
   readonly isQuick?: boolean;
-  /** Only these. */
+  /** The kinds of fault to choose from. Default: all. */
   readonly kinds?: readonly FaultKind[];
 }
 
@@ -103,7 +105,7 @@ function planConstrained(before: Deployment, verb: Verb, nodes: readonly string[
   return { before, deployment, operations: [] };
 }
 
-/** What is declared before a round. */
+/** Returns the programs as they are before a round. */
 export function programsBefore(number: number, options: PlanOptions): Programs {
   const random = new Random(options.seed, "constraints");
   const constrained = randomDeployment(nodeNames(options.nodes), random);
@@ -116,7 +118,7 @@ export function programsAfter({ stacks, constrained }: Round): Programs {
   return { a: stacks.a.state, b: stacks.b.state, constrained: constrained.deployment };
 }
 
-/** In a line. */
+/** Describes a round in one line. */
 export function describe(round: Round): string {
   const { stacks, constrained, faults, unitsAsInstalled } = round;
   const parts = [
@@ -127,7 +129,7 @@ export function describe(round: Round): string {
     }),
     ...faults.map(({ kind, node, stack, moment, seconds }) => {
       const when = "step" in moment ? moment.step : `${moment.seconds} s`;
-      return `${kind} (node ${node + 1}, stack ${stack}) at ${when}, for ${seconds === undefined ? "as long as it lasts" : `${seconds} s`}`;
+      return `${kind} (node ${node + 1}, stack ${stack}) at ${when}, for ${seconds === undefined ? "the rest of the run" : `${seconds} s`}`;
     }),
     ...(unitsAsInstalled ? ["units as installed"] : []),
   ];

@@ -13,14 +13,14 @@ const secondsToEnd = 70;
 /**
  * Reports the processes that have loaded the provider and do not end, and kills all that are left.
  *
- * A process that never had a call is not reported. Pulumi loads this package with the first call, so nothing of ours can
+ * A process that never had a call is not reported. Pulumi loads this package with the first call, so the package cannot
  * end such a process when its CLI is killed. `up --refresh` always has one: Pulumi starts a second provider process for
  * the program, and then goes on using that of the refresh.
  */
 export async function leftProviders(project: Project): Promise<string[]> {
   const folder = dirname(project.dir);
   const noted = (): string[] => readdirSync(project.env.HOME!).filter((name) => /^provider-/.test(name));
-  if (noted().length === 0) return ["no process has noted the provider"];
+  if (noted().length === 0) return ["no process has recorded that it loaded the provider"];
   const left = await settles(
     async () =>
       processesIn(folder)
@@ -41,7 +41,7 @@ function processesIn(folder: string): number[] {
       const isOurs = argv.includes("dynamic-provider") && readlinkSync(`/proc/${name}/cwd`).startsWith(folder);
       return isOurs ? [Number(name)] : [];
     } catch {
-      return []; // it has ended since
+      return []; // The process has already exited.
     }
   });
 }

@@ -1,4 +1,4 @@
-/** Back to a healthy cluster, by what its operator would do, and nothing more. */
+/** Restores a healthy cluster, using only the steps that an operator would take. */
 import { execOnNode, healNode, startNode, waitOnline, type Lab } from "../../lab";
 import { eventually } from "../../tests/cluster/harness/wait";
 import { faults, type FaultContext } from "./faults";
@@ -11,7 +11,7 @@ export function faultContextOf(lab: Lab, { node }: PlannedFault, cli: number): F
 
 const daemons = ["corosync", "pacemaker", "pcsd", "ssh"];
 
-/** A daemon that has died is started again, where nothing does it by itself. */
+/** Starts the daemons that systemd has not restarted. */
 async function startDaemons(lab: Lab, node: string): Promise<void> {
   await execOnNode(
     ...([lab, node] as const),
@@ -25,9 +25,9 @@ async function startDaemons(lab: Lab, node: string): Promise<void> {
   );
 }
 
-/** Everything that the faults of a round have done is undone: every node is on and online. */
+/** Undoes the faults of a round, and waits until every node is online. */
 export async function repair(lab: Lab, planned: readonly PlannedFault[]): Promise<void> {
-  // First what gives the nodes back, then what needs them.
+  // The other repairs need the nodes to be connected and running.
   for (const { name } of lab.nodes) {
     await healNode(lab, name);
     await startNode(lab, name);
@@ -35,8 +35,8 @@ export async function repair(lab: Lab, planned: readonly PlannedFault[]): Promis
   const undo = async (fault: PlannedFault): Promise<void> => {
     await faults[fault.kind].repair?.(faultContextOf(lab, fault, 0));
   };
-  const lastly = ["standby", "ban", "write by hand"];
-  for (const fault of planned) if (!lastly.includes(fault.kind)) await undo(fault);
+  const needCluster = ["standby", "ban", "write by hand"];
+  for (const fault of planned) if (!needCluster.includes(fault.kind)) await undo(fault);
   await eventually(
     "every node to be online",
     async () => {
@@ -46,5 +46,5 @@ export async function repair(lab: Lab, planned: readonly PlannedFault[]): Promis
     },
     120,
   );
-  for (const fault of planned) if (lastly.includes(fault.kind)) await undo(fault);
+  for (const fault of planned) if (needCluster.includes(fault.kind)) await undo(fault);
 }

@@ -1,4 +1,4 @@
-/** The rounds themselves. */
+/** Runs the rounds of the chaos soak. */
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { execOnNode, labReset, type Lab } from "../../lab";
@@ -50,29 +50,29 @@ export interface ChaosOptions extends PlanOptions {
 export interface RoundReport {
   readonly round: Round;
   readonly seconds: number;
-  /** What the faults struck; undefined where there was nothing to strike. */
+  /** The target of each fault, or undefined if it had none. */
   readonly injected: (string | undefined)[];
-  /** How the CLIs ended under the faults. */
+  /** The exit codes of the CLIs under the faults. */
   readonly codes: Record<StackName, number>;
-  /** What does not hold: none, where all is well. */
+  /** The problems that the checks found. It is empty if the round passed. */
   readonly wrong: string[];
-  /** What the CLIs printed, for those who look for the cause. */
+  /** The output of the CLIs, for debugging. */
   readonly outputs: string[];
 }
 
 type Projects = Record<StackName, Project>;
 
-/** What is to be done at the end, last things first, in the words of a test. */
+/** Collects cleanup callbacks through a stand-in for `TestContext.after`, and runs them in reverse order. */
 export class Cleanup {
-  private readonly scriptsByKind: (() => unknown)[] = [];
-  readonly context = { after: (work: () => unknown) => this.scriptsByKind.push(work) } as unknown as TestContext;
+  private readonly callbacks: (() => unknown)[] = [];
+  readonly context = { after: (work: () => unknown) => this.callbacks.push(work) } as unknown as TestContext;
 
   async run(): Promise<void> {
-    for (const work of this.scriptsByKind.splice(0).reverse()) await work();
+    for (const work of this.callbacks.splice(0).reverse()) await work();
   }
 }
 
-/** A lab with the units, with what is foreign, and with both stacks as they are declared before a round. */
+/** Installs the units, creates the unrelated resources, and deploys both stacks. */
 async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Projects> {
   for (const unit of allUnits()) await makeUnit(cleanup.context, lab, unit);
   cleanup.context.after(() => revokeKey(lab));
@@ -87,7 +87,7 @@ async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Pr
         env: recordingProviders,
       });
       const outcome = await project.up();
-      if (outcome.code !== 0) throw new Error(`stack ${stack} cannot be made:\n${outcome.output}`);
+      if (outcome.code !== 0) throw new Error(`stack ${stack} cannot be deployed:\n${outcome.output}`);
       return [stack, project] as const;
     }),
   );
@@ -96,9 +96,7 @@ async function setUp(lab: Lab, cleanup: Cleanup, programs: Programs): Promise<Pr
   return Object.fromEntries(made) as Projects;
 }
 
-/**
- * Runs the rounds. After one in which something does not hold, the next begins on an empty cluster.
- */
+/** Runs the rounds. After a failed round, the next one begins on an empty cluster. */
 export async function chaos(
   lab: Lab,
   options: ChaosOptions,
@@ -129,7 +127,7 @@ export async function chaos(
         seconds: 0,
         injected: [],
         codes: { a: -1, b: -1 },
-        wrong: [`the round broke off: ${error.stack ?? error.message}`],
+        wrong: [`the round was aborted: ${error.stack ?? error.message}`],
         outputs: [],
       }));
       report(done);
@@ -155,10 +153,10 @@ const run = (project: Project, verb: Verb, onStart: (pid: number) => void): Prom
 };
 
 /**
- * The next up. Where the CLI was killed while it deleted, or a deletion has failed, Pulumi's state still holds what may be gone or
- * stopped, and Pulumi, or the error, says that a refresh is needed: an up alone asks nobody about what it has not changed.
+ * Runs the `up` after the faults. After an interrupted or failed delete, Pulumi's state may have resources that are
+ * gone or stopped. A plain `up` does not read unchanged resources, so this refreshes if the output asks for it.
  *
- * @param before what was printed under the faults
+ * @param before the output of the command that ran under the faults
  */
 async function upAgain(project: Project, before: string): Promise<Outcome> {
   if (/"pulumi up --refresh" to start the resources that are still declared/.test(before))
@@ -184,7 +182,7 @@ async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: 
         injected[index] !== undefined && fault.stack === stack && ["kill CLI", "kill provider"].includes(fault.kind),
     );
   for (const stack of stackNames) {
-    outputs.push(shown(`${stack} under faults`, outcomes[stack]));
+    outputs.push(formatOutcome(`${stack} under faults`, outcomes[stack]));
     wrong.push(...checkFailureOutput(outcomes[stack], killed(stack)));
   }
   await repair(lab, round.faults);
@@ -204,14 +202,14 @@ async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: 
         await upAgain(projects[stack], before(stack)),
       ]),
     );
-  say("  healed; the next up");
+  say("  faults repaired; running up again");
   for (const [stack, outcome] of await both((one) => outcomes[one].output)) {
-    outputs.push(shown(`${stack}, the next up`, outcome));
+    outputs.push(formatOutcome(`${stack}, the next up`, outcome));
     if (outcome.code !== 0) wrong.push(`${stack}: the next up fails`);
     wrong.push(...checkFailureOutput(outcome, false));
   }
   for (const [stack, outcome] of await both(() => "")) {
-    outputs.push(shown(`${stack}, the one after it`, outcome));
+    outputs.push(formatOutcome(`${stack}, the second up`, outcome));
     wrong.push(...checkChangeOutput(outcome).map((line) => `${stack}: ${line}`));
   }
   wrong.push(
@@ -223,7 +221,7 @@ async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: 
     ...(await leftovers(lab)),
   );
   const now = await foreignConfiguration(lab);
-  if (now !== foreign) wrong.push(`what is foreign has changed:\n${differenceOf(foreign, now)}`);
+  if (now !== foreign) wrong.push(`the unrelated configuration has changed:\n${differenceOf(foreign, now)}`);
   for (const stack of stackNames)
     for (const line of await leftProviders(projects[stack])) wrong.push(`${stack}: ${line}`);
   const seconds = (Date.now() - started) / 1000;
@@ -231,7 +229,7 @@ async function runRound(lab: Lab, projects: Projects, round: Round, say: (line: 
   return { round, seconds, injected, codes, wrong, outputs };
 }
 
-/** What is there before the program says so: resources to take over, and units as an installation leaves them. */
+/** Creates the resources that the round adopts, and enables unused units as an installation would. */
 async function makeByHand(lab: Lab, round: Round): Promise<void> {
   const node = lab.nodes[0]!.name;
   await makeResources(
@@ -239,7 +237,7 @@ async function makeByHand(lab: Lab, round: Round): Promise<void> {
     stackNames.flatMap((stack) => round.stacks[stack].handmade),
   );
   if (!round.unitsAsInstalled) return;
-  // Those that no resource of either stack runs, before or after.
+  // These are the units that no cluster resource uses.
   const text = await execOnNode(lab, node, ["cibadmin", "--query"]);
   const free = allUnits().filter((unit) => !text.stdout.includes(`type="${unit}"`));
   await onEveryNode(lab, `systemctl enable --now --quiet ${free.join(" ")}`);
@@ -260,12 +258,12 @@ async function underFaults(
   const inject = async (fault: PlannedFault, index: number): Promise<void> => {
     if (isOver || begun[index]) return;
     begun[index] = true;
-    const deployed = faultContextOf(lab, fault, pids[fault.stack]);
-    injected[index] = await faults[fault.kind].inject(deployed);
-    say(`  ${fault.kind}: ${injected[index] ?? "nothing was there"}`);
+    const context = faultContextOf(lab, fault, pids[fault.stack]);
+    injected[index] = await faults[fault.kind].inject(context);
+    say(`  ${fault.kind}: ${injected[index] ?? "no target"}`);
     if (fault.seconds === undefined) return;
     await sleep(fault.seconds * 1000);
-    await faults[fault.kind].repair?.(deployed);
+    await faults[fault.kind].repair?.(context);
   };
   const begin = (fault: PlannedFault, index: number): void => {
     working.push(inject(fault, index).catch((error: Error) => say(`  ${fault.kind} failed: ${error.message}`)));
@@ -293,11 +291,11 @@ async function underFaults(
   return { outcomes, injected };
 }
 
-function shown(what: string, { code, seconds, output }: Outcome): string {
+function formatOutcome(what: string, { code, seconds, output }: Outcome): string {
   return `--- ${what}: code ${code}, ${seconds.toFixed(1)} s\n${output}`;
 }
 
-/** The lines that are only in one of them. */
+/** Returns the removed and the added lines. */
 function differenceOf(before: string, now: string): string {
   const [old, current] = [before.split("\n"), now.split("\n")];
   return [

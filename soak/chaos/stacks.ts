@@ -5,7 +5,7 @@ import type { Random } from "../random";
 export const stackNames = ["a", "b"] as const;
 export type StackName = (typeof stackNames)[number];
 
-/** One resource of a stack. It may be declared under another id at any time, and is another resource then. */
+/** One Pulumi resource of a stack. A round may change its id, which replaces it. */
 interface Slot {
   readonly name: string;
   readonly kind: "address" | "service";
@@ -14,15 +14,15 @@ interface Slot {
 export interface Declared {
   /** How often it has been replaced. */
   generation: number;
-  /** The group that holds it; undefined where it stands alone. */
+  /** Its group, if it has one. */
   group?: string;
-  /** An address's last number. */
+  /** The last octet of an address. */
   last?: number;
   unit?: string;
   monitorInterval?: string;
   meta?: Record<string, string>;
   adopt?: "update";
-  /** It was made by hand for this round: whatever the program declares otherwise is a difference to take over. */
+  /** Set if it is created with pcs in this round. Any difference in the program then needs `adopt: "update"`. */
   isHandmade?: true;
 }
 
@@ -34,7 +34,7 @@ export interface StackState {
 
 export type Operation = "create" | "update" | "reorder" | "move" | "replace" | "adopt" | "delete";
 
-/** A resource that somebody makes by hand, before the program declares it. */
+/** A resource that is created with pcs before the program declares it. */
 export interface Handmade {
   readonly id: string;
   readonly last?: number;
@@ -43,7 +43,7 @@ export interface Handmade {
 
 export interface Evolution {
   readonly state: StackState;
-  /** Each operation with what it is about. */
+  /** Each operation with its target. */
   readonly operations: string[];
   readonly handmade: Handmade[];
 }
@@ -57,7 +57,7 @@ const slotsOf = (stack: StackName): Slot[] => [
 
 const groupsOf = (stack: StackName): string[] => [`${stack}-web`, `${stack}-more`];
 
-/** The units of a service: it may be changed from one to the other. */
+/** The two units between which a service can change. */
 const unitsOf = (slot: string): [string, string] => [
   `chaos-${slot.replace("_", "-")}`,
   `chaos-${slot.replace("_", "-")}-other`,
@@ -74,7 +74,7 @@ export function allUnits(): string[] {
 
 const firstAddress: Record<StackName, number> = { a: 31, b: 51 };
 
-/** The ids that the stacks may give to what they make. */
+/** Matches the ids of the stacks' resources. */
 export const ownId = /^[ab](_|-(web|more)$)/;
 
 export function initial(stack: StackName): StackState {
@@ -96,18 +96,18 @@ export function idOf(state: StackState, slot: string): string {
   return generation === 0 ? slot : `${slot}-${generation}`;
 }
 
-/** One to three operations, one after the other. */
+/** Applies up to three random operations. */
 export function evolve(stack: StackName, before: StackState, random: Random): Evolution {
   let state = structuredClone(before);
-  // It has been taken over by now.
+  // The previous round has adopted these resources.
   for (const one of Object.values(state.resources)) {
     delete one.adopt;
     delete one.isHandmade;
   }
   const operations: string[] = [];
   const handmade: Handmade[] = [];
-  // What one operation of the round takes away is still there when what another takes over is made by hand.
-  const there = Object.keys(before.resources).map((one) => idOf(before, one));
+  // Resources to adopt are created before the `up`, so they cannot reuse an id that this round deletes.
+  const existingIds = Object.keys(before.resources).map((one) => idOf(before, one));
   const count = random.pick([1, 1, 2, 3]);
   for (let index = 0; index < count; index += 1) {
     const wanted = random.pick<Operation>([
@@ -116,11 +116,11 @@ export function evolve(stack: StackName, before: StackState, random: Random): Ev
     ]);
     const next = structuredClone(state);
     const made: Handmade[] = [];
-    const about = change[wanted](stack, next, random, made);
-    if (about === undefined || made.some(({ id }) => there.includes(id))) continue;
+    const target = change[wanted](stack, next, random, made);
+    if (target === undefined || made.some(({ id }) => existingIds.includes(id))) continue;
     state = next;
     handmade.push(...made);
-    operations.push(`${wanted} ${about}`);
+    operations.push(`${wanted} ${target}`);
   }
   return { state, operations, handmade };
 }
@@ -150,7 +150,7 @@ const change: Record<Operation, Change> = {
       else {
         const attribute = random.pick(["migration-threshold", "failure-timeout"]);
         const number = random.between(5, 9);
-        // In seconds, a failure would be over, and its resource back, while it is looked at.
+        // With a timeout of seconds, a failure could expire and its resource move back during the checks.
         const unit = attribute === "failure-timeout" ? "min" : "";
         found.meta = { [attribute]: `${number}${unit}` };
       }
@@ -178,7 +178,7 @@ const change: Record<Operation, Change> = {
 
   replace(_stack, state, random) {
     const name = present(state, random);
-    // Under another id, it would not take over what was made by hand, and that has its address or unit.
+    // With another id, the program would not adopt the existing resource, which has the same address or unit.
     if (name === undefined || state.resources[name]!.isHandmade) return undefined;
     state.resources[name]!.generation += 1;
     return name;
@@ -204,10 +204,10 @@ const change: Record<Operation, Change> = {
   },
 
   delete(_stack, state, random) {
-    // A stack of nothing would say nothing of the rest of the round.
+    // An empty stack would leave the round nothing to check.
     if (Object.keys(state.resources).length < 2) return undefined;
     const name = present(state, random)!;
-    // Nobody would take away what was made by hand, and it would be in the way later.
+    // The resource would never be adopted or deleted, and would conflict with later rounds.
     if (state.resources[name]!.isHandmade) return undefined;
     leave(state, name);
     delete state.resources[name];
@@ -240,7 +240,7 @@ function freeAddress(stack: StackName, state: StackState, random: Random): numbe
   return random.pick(all.filter((last) => !taken.includes(last)));
 }
 
-/** Puts it somewhere else than where it was: into one of the groups, or alone. */
+/** Moves a resource into another group, or leaves it ungrouped. */
 function place(stack: StackName, state: StackState, name: string, random: Random, from?: string): void {
   const found = state.resources[name]!;
   const places = [...groupsOf(stack), undefined].filter((group) => group !== from || from === undefined);

@@ -24,7 +24,7 @@ export interface Action {
   readonly node: string;
 }
 
-/** What holds at the moment of an action. */
+/** The state of the cluster at the moment of an action. */
 export interface Situation {
   /** What runs or is about to start. A colocation asks no more than that, because it implies no order. */
   readonly placed: readonly Instance[];

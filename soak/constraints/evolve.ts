@@ -23,7 +23,7 @@ export interface Deployment {
 
 export interface Change {
   readonly deployment: Deployment;
-  /** Each operation with what it is about, such as "replace-agent p_3". */
+  /** Each operation with its target, such as "replace-agent p_3". */
   readonly operations: readonly string[];
 }
 
@@ -54,8 +54,8 @@ export function evolve(before: Deployment, nodes: readonly string[], random: Ran
     const wanted = Array.from({ length: random.pick([1, 1, 2, 3]) }, () => random.pick(weighted));
     // Pulumi deletes last. Editing in the same order keeps the program placeable while old and new constraints coexist.
     for (const operation of Object.keys(edits) as Operation[]) {
-      const about = wanted.includes(operation) && attempt(editor, operation);
-      if (about) operations.push(`${operation} ${about}`);
+      const target = wanted.includes(operation) && attempt(editor, operation);
+      if (target) operations.push(`${operation} ${target}`);
     }
   }
   const { program, serial } = editor;
@@ -65,12 +65,12 @@ export function evolve(before: Deployment, nodes: readonly string[], random: Ran
 
 export const someTickets = (random: Random): string[] => ticketNames.filter(() => random.chance(0.5));
 
-/** Makes the edit if the result is placeable, and returns what it was about. */
+/** Makes the edit if the result is placeable, and returns its target. */
 function attempt(editor: Editor, operation: Operation): string | undefined {
   const { program } = editor;
   editor.program = structuredClone(program);
-  const about = edits[operation](editor);
-  if (about !== undefined && isPlaceable(editor.program, editor.nodes)) return about;
+  const target = edits[operation](editor);
+  if (target !== undefined && isPlaceable(editor.program, editor.nodes)) return target;
   editor.program = program;
   return undefined;
 }

@@ -4,7 +4,7 @@ import type { Constraint, Primitive, Program, Service } from "./program";
 
 export const ticketNames = ["east", "west"] as const;
 
-/** The lab's names for so many nodes. */
+/** Returns the names of the lab's first `count` nodes. */
 export const nodeNames = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => `node-${String(index + 1).padStart(2, "0")}`);
 

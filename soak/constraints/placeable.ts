@@ -54,7 +54,7 @@ function linksOf({ constraints }: Program): Link[] {
   );
 }
 
-/** What a constraint speaks about. No two constraints of a program share a subject, because duplicates are refused. */
+/** The subjects of a constraint. No two constraints of a program share a subject, because duplicates are refused. */
 function subjectsOf(one: Constraint): string[] {
   return one.services.flatMap((name) => {
     const others =

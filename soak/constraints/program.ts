@@ -1,4 +1,4 @@
-/** A program with constraints, as plain data. The soak judges the cluster by this description and by nothing of the provider. */
+/** A program with constraints, as plain data. The soak checks the cluster against it, without the provider's code. */
 
 export interface Primitive {
   /** The Pulumi name. */

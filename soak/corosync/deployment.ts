@@ -41,7 +41,7 @@ export class Deployment {
     const { lab } = this.project;
     const validity = validityOfChange(this.inEffect, program);
     const before = await takeSnapshot(lab);
-    // A busy machine may delay Postfix's greeting, so the client is patient.
+    // A busy machine may delay Postfix's greeting, so the client has a long timeout.
     const prober = Prober.every(lab, 100, 10_000);
     try {
       await prober.answered();

@@ -1,4 +1,4 @@
-/** Plays the rounds of the corosync soak, and prints how each went. */
+/** Runs the rounds of the corosync soak, and prints their results. */
 import { appendFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ interface Report {
   readonly output: string;
 }
 
-async function play(deployment: Deployment, round: Round): Promise<Report> {
+async function runRound(deployment: Deployment, round: Round): Promise<Report> {
   const changes = describeChanges(deployment.inEffect, round.program).join(", ") || "no change";
   const what = `${round.kind}${round.continuesRefused ? ", from the refused program" : ""}: ${changes}`;
   try {
@@ -37,10 +37,10 @@ async function play(deployment: Deployment, round: Round): Promise<Report> {
 async function survivesColdRestart({ project, inEffect }: Deployment, say: Log): Promise<boolean> {
   try {
     await coldRestart(project.lab, inEffect);
-    say("the cold restart of all nodes holds");
+    say("the cold restart of all nodes passed");
     return true;
   } catch (error) {
-    say(`the cold restart of all nodes DOES NOT HOLD: ${(error as Error).message}`);
+    say(`the cold restart of all nodes FAILED: ${(error as Error).message}`);
     return false;
   }
 }
@@ -50,7 +50,7 @@ function summary(reports: readonly Report[], seed: number, suite: Suite): string
   const count = (wanted: Result): number => reports.filter(({ result }) => result === wanted).length;
   return (
     `${count("accepted")} rounds were accepted, ${count("refused")} were refused\n` +
-    `${reports.length - failed.length} rounds hold, ${failed.length} do not${failed.length > 0 ? `: ${failed.join(", ")}` : ""} (seed ${seed}, ${suite})`
+    `${reports.length - failed.length} rounds passed, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(", ")}` : ""} (seed ${seed}, ${suite})`
   );
 }
 
@@ -64,19 +64,19 @@ export async function corosyncRounds(labName: string, suite: Suite, options: Soa
   try {
     let deployment: Deployment | undefined;
     for (const round of planRounds(seed, options.from, options.rounds)) {
-      // After a round that does not hold, the next gets new machines, so that one fault fails one round.
+      // After a failed round, the next gets new machines, so that one fault fails one round.
       if (!deployment || reports.at(-1)!.wrong.length > 0) {
         await cleanup.run();
         say(`forming a cluster on new machines: ${JSON.stringify(round.before)}`);
         deployment = await Deployment.form(labName, suite, round.before, cleanup);
       }
-      const report = await play(deployment, round);
+      const report = await runRound(deployment, round);
       reports.push(report);
       appendFileSync(log, `${JSON.stringify({ seed, suite, ...report })}\n`);
-      say(`round ${round.number} ${report.wrong.length === 0 ? "holds" : "DOES NOT HOLD"}: ${report.line}`);
+      say(`round ${round.number} ${report.wrong.length === 0 ? "passed" : "FAILED"}: ${report.line}`);
       if (report.wrong.length === 0) continue;
       for (const line of [...report.wrong, report.output]) console.log(line);
-      say(`  once more: npm run soak -- corosync --suite ${suite} --seed ${seed} --from ${round.number} --rounds 1`);
+      say(`  to repeat: npm run soak -- corosync --suite ${suite} --seed ${seed} --from ${round.number} --rounds 1`);
     }
     const survives = await survivesColdRestart(deployment!, say);
     return survives && reports.every(({ wrong }) => wrong.length === 0) ? 0 : 1;

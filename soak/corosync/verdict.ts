@@ -1,4 +1,4 @@
-/** Decides from what was observed whether a round holds. Each function returns what is wrong, in sentences. */
+/** Decides from the observations whether a round has passed. Each function returns one sentence for each problem. */
 import { namesOf } from "../../tests/cluster/formation/support";
 import type { Answer } from "../../tests/cluster/harness";
 import type { ClusterState, Cmap, PacemakerState, Reading, Snapshot, Votes } from "./observe";

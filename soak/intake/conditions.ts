@@ -98,7 +98,7 @@ export const conditions: readonly Condition[] = [
   {
     name: "needrestart",
     kind: "upgrade",
-    // The report stands for a monitor that falls into the restart, which would otherwise be a matter of chance.
+    // The reported failure simulates a monitor that runs during the restart, which would otherwise depend on timing.
     apply: `systemctl try-restart ${Object.keys(ports).join(" ")} || :
     ! systemctl is-active --quiet postgrey || crm_resource --fail --resource smtp_postgrey --node "$(crm_node --name)"`,
     undo: ":",

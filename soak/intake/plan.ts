@@ -8,14 +8,14 @@ export interface Round {
   readonly condition: Condition;
   /** On the last node, the other one is in standby. */
   readonly place: "active" | "passive" | "last";
-  /** Whether maintenance mode keeps the cluster from acting until the fault itself has been judged. */
+  /** Whether maintenance mode keeps the cluster from acting until the fault itself has been checked. */
   readonly isHeld: boolean;
 }
 
 /** The required service that runs on every node in cold standby too. */
 export const everyNodeUnit = "rspamd";
 
-/** The conditions are drawn like cards, so each comes once before any comes again. */
+/** The conditions are shuffled, and each occurs once before any is repeated. */
 export function drawRound(seed: number, standby: Standby, number: number): Round {
   const deck = new Random(seed, standby, "deck", Math.floor((number - 1) / conditions.length)).shuffle(conditions);
   const condition = deck[(number - 1) % conditions.length]!;

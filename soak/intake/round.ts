@@ -1,4 +1,4 @@
-/** Plays one round of the mail soak. */
+/** Runs one round of the mail soak. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lab } from "../../lab";
@@ -16,7 +16,7 @@ import { awaitIdle, onCluster, restore, soakProgram } from "./stack";
 /** The health check needs up to 14 s to act, so a harmless condition lasts at least this long. */
 const harmlessMs = 20_000;
 
-export class PlayedRound {
+export class RoundRunner {
   readonly wrong: string[] = [];
   readonly accepted: SentMessage[] = [];
   comparisons = 0;
@@ -31,7 +31,7 @@ export class PlayedRound {
     this.lab = project.lab;
   }
 
-  async play(): Promise<void> {
+  async run(): Promise<void> {
     const { lab } = this;
     const { condition, place } = this.round;
     const active = await addressNode(lab);
@@ -41,10 +41,10 @@ export class PlayedRound {
     await awaitIdle(lab);
     const operations = await Operations.watch(lab);
     try {
-      if (condition.kind === "harmless") await this.playHarmless(node);
-      else if (condition.kind === "upgrade") await this.playUpgrade();
-      else if (condition.kind === "rollout") await this.playBadFile();
-      else await this.playFault(node, operations);
+      if (condition.kind === "harmless") await this.runHarmless(node);
+      else if (condition.kind === "upgrade") await this.runUpgrade();
+      else if (condition.kind === "rollout") await this.runBadFile();
+      else await this.runFault(node, operations);
     } catch (error) {
       this.wrong.push((error as Error).message);
     }
@@ -57,18 +57,18 @@ export class PlayedRound {
     if (!mayMove && (await operations.tasks()).includes("stop smtp_ip")) this.wrong.push("the address has moved");
   }
 
-  private async playHarmless(node: string): Promise<void> {
+  private async runHarmless(node: string): Promise<void> {
     await sh(this.lab, node, this.round.condition.apply);
     await Promise.all([this.compare("meanwhile", [0]), sleep(harmlessMs)]);
   }
 
-  private async playUpgrade(): Promise<void> {
+  private async runUpgrade(): Promise<void> {
     await onEveryNode(this.lab, this.round.condition.apply);
     await awaitIdle(this.lab);
     await this.awaitRecovery([0, 1]);
   }
 
-  private async playBadFile(): Promise<void> {
+  private async runBadFile(): Promise<void> {
     this.project.writeProgram(soakProgram(this.standby, "--no-such-option"));
     const outcome = await this.project.up();
     this.project.writeProgram(soakProgram(this.standby));
@@ -80,10 +80,10 @@ export class PlayedRound {
     }
   }
 
-  private async playFault(node: string, operations: Operations): Promise<void> {
+  private async runFault(node: string, operations: Operations): Promise<void> {
     const { lab } = this;
     const { condition, place, isHeld } = this.round;
-    if (isHeld) await this.judgeInMaintenance(node);
+    if (isHeld) await this.checkInMaintenance(node);
     else await sh(lab, node, condition.apply);
     if (place === "last" && condition.kind !== "server") {
       await checkGivesUp(lab, node);
@@ -98,7 +98,7 @@ export class PlayedRound {
     if (place === "passive") await this.compare("meanwhile", condition.kind === "queue" ? [1] : [0, 1]);
   }
 
-  private async judgeInMaintenance(node: string): Promise<void> {
+  private async checkInMaintenance(node: string): Promise<void> {
     await onCluster(this.lab, "crm_attribute --name maintenance-mode --update true");
     try {
       await awaitIdle(this.lab);

@@ -1,4 +1,4 @@
-/** The stack of the mail soak, and the way back to its healthy state. */
+/** Declares the stack of the mail soak, and restores it after a round. */
 import type { Lab } from "../../lab";
 import { eventually, isControllerIdle } from "../../tests/cluster/harness";
 import { addressNode, everywhere, sh, waitForResults } from "../../tests/cluster/postfix/stack";

@@ -6,7 +6,7 @@ import { clusterNodes, deviceNode, query, waitOn } from "./observe";
 import type { FaultKind } from "./plan";
 import { update } from "./project";
 
-export interface Scene {
+export interface FaultContext {
   readonly lab: Lab;
   readonly project: Project;
   readonly cutPower: (node: string) => Promise<void>;
@@ -35,7 +35,7 @@ const onBothNodes = (lab: Lab, what: string, script: string): Promise<unknown> =
   Promise.all(clusterNodes.map((node) => waitOn(lab, node, what, script)));
 
 /** Each begins a fault, and returns what ends it. */
-export const faults: Readonly<Record<FaultKind, (scene: Scene, node: string) => Promise<Undo>>> = {
+export const faults: Readonly<Record<FaultKind, (context: FaultContext, node: string) => Promise<Undo>>> = {
   async "power cut"({ lab, cutPower }, node) {
     await cutPower(node);
     return () => startNode(lab, node);

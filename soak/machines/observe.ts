@@ -45,7 +45,7 @@ export async function waitRedundant(lab: Lab, nodes = clusterNodes): Promise<str
   const script =
     "grep -q 'cs:Connected .*Primary.* ds:UpToDate/UpToDate' /proc/drbd && " +
     "! cibadmin --query --scope constraints | grep -q drbd-fence-by-handler-";
-  await waitOn(lab, nodes[0]!, "two replicas in step", script);
+  await waitOn(lab, nodes[0]!, "two replicas in sync", script);
   await waitSettled(lab, nodes);
   return nodes[(await query(lab, nodes[0]!, "cat /proc/drbd")).includes("ro:Primary/") ? 0 : 1]!;
 }

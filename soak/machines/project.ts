@@ -63,7 +63,7 @@ export async function deploy(project: Project, source: string): Promise<Project>
   return project;
 }
 
-/** Does what a user does who accepts the loss that a refusal names, and so shows that its command works as printed. */
+/** Runs the command that a refusal prints for accepting the data loss, which also tests that command. */
 export async function acceptLoss(lab: Lab, { output }: Outcome): Promise<void> {
   const [, command, nodes] = /To accept the loss, run "([^"]+)" on ([^,]+),/.exec(output) ?? [];
   if (!command || !nodes) throw new Error(`"pulumi up" has not asked to accept a loss:\n${output}`);

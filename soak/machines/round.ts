@@ -1,4 +1,4 @@
-/** Plays one round of the soak on virtual machines. */
+/** Runs one round of the soak on virtual machines. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { stopNode } from "../../lab";
 import { succeeded, type Project } from "../../tests/cluster/harness";
@@ -10,8 +10,8 @@ import { PrimaryWatch } from "./primaries";
 import { acceptLoss, update } from "./project";
 import type { Observed } from "./verdict";
 
-/** @throws if the cluster does not become whole again. */
-export async function playRound(project: Project, planned: readonly Fault[]): Promise<Observed & { accepted: number }> {
+/** @throws if the cluster does not recover. */
+export async function runRound(project: Project, planned: readonly Fault[]): Promise<Observed & { accepted: number }> {
   const { lab } = project;
   const active = await waitRedundant(lab);
   const nodes = { active, passive: otherNode(active) };

@@ -9,10 +9,10 @@ import { clusterNodes, query } from "./observe";
 import { describeFault, planRound } from "./plan";
 import { sourceOf } from "./program";
 import { deploy, openMachines } from "./project";
-import { playRound } from "./round";
+import { runRound } from "./round";
 import { judgeRound } from "./verdict";
 
-/** The consoles go with the lab, and often have the only record of why a node was reset. */
+/** The console logs are deleted with the lab, and often have the only record of why a node was reset. */
 function showConsoles(lab: Lab): void {
   for (const node of clusterNodes) {
     const lines = stripVTControlCharacters(readFileSync(nodePaths(lab.name, node).console, "utf8"))
@@ -36,14 +36,14 @@ async function setUp(name: string, suite: Suite, say: Log): Promise<Project> {
  */
 export async function machineRounds(name: string, suite: Suite, options: SoakOptions, say: Log): Promise<number> {
   const { seed, from, rounds } = options;
-  const totals = { held: 0, failed: 0, accepted: 0, lost: 0, givenUp: 0 };
+  const totals = { passed: 0, failed: 0, accepted: 0, lost: 0, givenUp: 0 };
   let project: Project | undefined;
   say(`${suite}, seed ${seed}`);
   for (let round = from; round < from + rounds; round += 1) {
     project ??= await setUp(name, suite, say);
     const planned = planRound(seed, round);
     say(`round ${round}: ${planned.map(describeFault).join("; ")}`);
-    const observed = await playRound(project, planned).catch((error: Error) => error);
+    const observed = await runRound(project, planned).catch((error: Error) => error);
     const wrong = observed instanceof Error ? [observed.message] : judgeRound(planned, observed);
     if (!(observed instanceof Error)) {
       const { accepted, lost, resets, wasRefused } = observed;
@@ -53,19 +53,19 @@ export async function machineRounds(name: string, suite: Suite, options: SoakOpt
         `  ${accepted - lost.length} of ${accepted} delivered, ${resets.active + resets.passive} resets${wasRefused ? ', "up" refused' : ""}`,
       );
     }
-    totals[wrong.length === 0 ? "held" : "failed"] += 1;
+    totals[wrong.length === 0 ? "passed" : "failed"] += 1;
     if (wrong.length === 0) continue;
-    say(`  DOES NOT HOLD: ${wrong.join(" ")}`);
+    say(`  FAILED: ${wrong.join(" ")}`);
     showConsoles(project.lab);
-    say(`  once more: npm run soak -- machines --suite ${suite} --seed ${seed} --from ${round} --rounds 1`);
+    say(`  to repeat: npm run soak -- machines --suite ${suite} --seed ${seed} --from ${round} --rounds 1`);
     if (!(observed instanceof Error)) continue;
     if (options.keep || options.lab !== undefined) break;
     await labDown(name);
     project = undefined;
   }
-  const { held, failed, accepted, lost, givenUp } = totals;
+  const { passed, failed, accepted, lost, givenUp } = totals;
   console.log(
-    `${held} rounds hold, ${failed} do not; ${accepted} messages were accepted, ${lost} are lost, and ${givenUp} were ` +
+    `${passed} rounds passed, ${failed} failed; ${accepted} messages were accepted, ${lost} are lost, and ${givenUp} were ` +
       `given up after a refusal (seed ${seed}, ${suite})`,
   );
   return failed === 0 ? 0 : 1;

@@ -1,4 +1,4 @@
-/** Where the messages are: by Postfix's own postcat and in the mailboxes, on every node. */
+/** Finds the messages in the queues and mailboxes of every node. */
 import { onEveryNode, onNode, eventually } from "../../tests/cluster/harness";
 import type { Lab } from "../../lab";
 import { traceOf } from "./headers";
@@ -18,7 +18,7 @@ done
 [ ! -e ${mailbox} ] || sed 's/^From .*/=== mailbox/' ${mailbox}
 `;
 
-/** Has the cluster stop Postfix everywhere, so that nothing is on its way, and looks at each node. */
+/** Has the cluster stop Postfix everywhere, so that no message is in transit, and lists the messages on each node. */
 export async function takeCensus(lab: Lab, resource: string): Promise<Place[]> {
   await onNode(lab, lab.nodes[0]!.name, "pcs", "resource", "disable", resource);
   await eventually(
@@ -43,7 +43,7 @@ export async function takeCensus(lab: Lab, resource: string): Promise<Place[]> {
   );
 }
 
-/** Takes away what other runs have delivered. */
+/** Deletes the mail that earlier runs have delivered. */
 export async function emptyMailboxes(lab: Lab): Promise<void> {
   await onEveryNode(lab, `rm -f ${mailbox}`);
 }

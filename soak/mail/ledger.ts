@@ -1,9 +1,9 @@
-/** What was sent, where it was found, and what follows: text and data in, data out. */
+/** Compares the messages that were sent with the copies that were found. */
 import type { Trace } from "./headers";
 
 /**
- * How one attempt to hand in a message ended. "unanswered": all of the message was sent, and the session broke before the answer,
- * so that the server may have taken it on. "not taken": it has not, whatever the reason.
+ * The result of one submission. "unanswered": the whole message was sent, but the session broke before the reply, so
+ * the server may have accepted it. "not taken": the server has not accepted it.
  */
 export type AttemptOutcome = "accepted" | "unanswered" | "not taken";
 
@@ -28,13 +28,13 @@ export interface Verdict {
   /** Copies, by node. */
   readonly delivered: Readonly<Record<string, number>>;
   readonly queued: Readonly<Record<string, number>>;
-  /** Messages that are there more than once: they were sent again, or Postfix was stopped while it delivered them. */
+  /** Messages with several copies: they were sent again, or Postfix was stopped while it delivered them. */
   readonly twice: number;
   /** Copies that were delivered without passing the filter. A queued one may still be on its way there. */
   readonly unfiltered: number;
   /** Copies without a DKIM signature. */
   readonly unsigned: number;
-  /** What must not be. */
+  /** The problems that were found. */
   readonly wrong: readonly string[];
 }
 
@@ -61,10 +61,10 @@ export function judge(messages: readonly SentMessage[], places: readonly Place[]
     const unanswered = count(attempts, "unanswered");
     const queueFiles = new Set(copies.map(({ node, queueId }) => `${node} ${queueId}`));
     if (!attempts.includes("accepted")) wrong.push(`${messageId} was never accepted: ${attempts.join(", ")}`);
-    else if (copies.length === 0) wrong.push(`${messageId} was accepted, and is nowhere`);
+    else if (copies.length === 0) wrong.push(`${messageId} was accepted, but was not found`);
     else if (queueFiles.size > 1 + unanswered)
       wrong.push(
-        `${messageId} is there ${copies.length} times (${copies.map(({ node, where }) => `${where} of ${node}`).join(", ")}), ` +
+        `${messageId} was found ${copies.length} times (${copies.map(({ node, where }) => `${where} of ${node}`).join(", ")}), ` +
           `and ${unanswered} of its sessions broke before the answer`,
       );
     if (copies.length > 1) twice += 1;

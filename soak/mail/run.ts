@@ -22,10 +22,10 @@ export interface MailRun {
   readonly verdict: Verdict;
 }
 
-/** What runs in the cluster, and with it stops everywhere. */
+/** The cluster resource to disable in order to stop Postfix on every node. */
 export const postfixResources = { cold: "smtp-stack", hot: "smtp_service-clone" };
 
-/** Deploys the example once, submits mail through each fault, stops Postfix everywhere and looks at each message. */
+/** Deploys the example once, submits mail through each fault, stops Postfix everywhere and checks each message. */
 export async function mailThroughFailovers(
   lab: Lab,
   { standby, messages }: MailOptions,
@@ -73,7 +73,7 @@ async function sendThrough(lab: Lab, fault: Fault, messages: number): Promise<Se
   return sender.finish();
 }
 
-/** The run, in a line of a table. */
+/** Formats a run as a table row. */
 export function row(suite: string, { standby, fault, verdict }: MailRun): string[] {
   const sum = (counts: Readonly<Record<string, number>>): number =>
     Object.values(counts).reduce((all, one) => all + one, 0);

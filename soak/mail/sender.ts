@@ -9,13 +9,13 @@ import type { AttemptOutcome, SentMessage } from "./ledger";
 
 export const recipient = "operator@localhost";
 
-/** Sessions at the same time. */
+/** The number of concurrent sessions. */
 const workers = 2;
 
 export interface Sender {
   /** How many messages were accepted by now. */
   accepted(): number;
-  /** Begins no further message. Those that were begun are sent until they are accepted, in a bounded time. */
+  /** Stops sending new messages. Pending ones are retried until they are accepted or the timeout expires. */
   finish(): Promise<SentMessage[]>;
 }
 
@@ -27,11 +27,11 @@ export interface Login {
   readonly port?: number;
 }
 
-/** How long a message that nobody takes is sent again once no further ones are begun, in milliseconds. */
+/** How long pending messages are retried after `finish`. */
 const timeoutMs = 120_000;
 
 /**
- * @param run stands in each Message-ID
+ * @param run the prefix of each Message-ID
  * @param login if it is given, messages are submitted on its port instead of port 25
  * @param pause between two attempts of a session, in milliseconds
  */

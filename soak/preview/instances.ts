@@ -1,4 +1,4 @@
-/** What was predicted and what happened, in the same words, with one line for each instance of a clone. */
+/** Formats predicted and observed effects alike, with one line for each instance of a clone. */
 import { choices, type Effects } from "../../tests/cluster/life/happened";
 import type { Action, Instance } from "../constraints/allowed";
 

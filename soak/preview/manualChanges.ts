@@ -1,11 +1,11 @@
-/** What an operator does by hand, and undoes, with pcs. */
+/** Applies and undoes an operator's manual changes. */
 import type { Lab } from "../../lab";
 import { isControllerIdle, onNode } from "../../tests/cluster/harness/cluster";
 import type { ManualChange, ManualChangeKind } from "./plan";
 
 interface Scripts {
   readonly apply: string;
-  /** Nothing of it may be left, whatever the program has made of the resource since. */
+  /** Must undo the change completely, even if the program has changed or deleted the resource since. */
   readonly undo: string;
 }
 
@@ -30,7 +30,7 @@ const scriptsByKind: Record<ManualChangeKind, (resource: string, node: string) =
       pcs constraint order ${resource} then theirs`,
     undo: "pcs resource delete theirs --force",
   }),
-  // Of a group, pcs does it to each member.
+  // For a group, pcs sets the attribute on each member.
   unmanaged: (resource) => ({
     apply: `pcs resource unmanage ${resource}`,
     undo: `for one in $(crm_resource --list-raw); do
@@ -50,7 +50,7 @@ const scriptsByKind: Record<ManualChangeKind, (resource: string, node: string) =
         one=\${one:-${resource}}
         node=$(crm_resource --resource $one --locate --quiet 2>/dev/null | head -n 1)
         crm_resource --fail --resource $one --node $node
-        # It is on its way to the controller: the cluster cannot settle before the controller has it.
+        # The failure is reported asynchronously, so wait until the controller has recorded it.
         for turn in $(seq 100); do
           crm_failcount --query --resource $one --node $node | grep -q "value=0" || break
           sleep 0.1
@@ -68,8 +68,8 @@ async function doAll(lab: Lab, scripts: readonly string[]): Promise<void> {
 }
 
 /**
- * Pacemaker has nothing more to do. Where something unmanaged would have to stop, crm_resource waits for that in vain: then the controller
- * says whether it is idle.
+ * Waits until Pacemaker has no pending actions. `crm_resource --wait` times out if an unmanaged resource would have to
+ * stop, so an idle controller is accepted too.
  */
 export async function settled(lab: Lab): Promise<void> {
   const wait = ["crm_resource", "--wait", "--timeout", "30"];

@@ -1,8 +1,8 @@
-/** The rounds: what an operator has done to the cluster, and what the program then changes. Pure: the seed says all. */
+/** Derives from the seed the operator's changes and the program's changes of each round. */
 import { evolve, idOf, type Handmade, type StackState } from "../chaos/stacks";
 import { Random } from "../random";
 
-/** What somebody does by hand before the program is changed, and undoes after it. */
+/** The changes that an operator makes before the update, and undoes after it. */
 export const manualChangeKinds = [
   "standby",
   "avoids",
@@ -17,9 +17,9 @@ export type ManualChangeKind = (typeof manualChangeKinds)[number];
 
 export interface ManualChange {
   readonly kind: ManualChangeKind;
-  /** The node, by its place in the list. */
+  /** The index of the node. */
   readonly node: number;
-  /** A group, or a resource that stands alone, as it is before the change. */
+  /** The id of a group or an ungrouped resource before the update. */
   readonly resource: string;
 }
 
@@ -27,13 +27,13 @@ export interface PreviewRound {
   readonly number: number;
   readonly manualChanges: readonly ManualChange[];
   readonly state: StackState;
-  /** Each operation with what it is about. */
+  /** Each operation with its target. */
   readonly operations: readonly string[];
   readonly handmade: readonly Handmade[];
 }
 
-/** What stands by itself: groups, and resources in none. */
-export function topsOf(state: StackState): string[] {
+/** Returns the ids of the groups and the ungrouped resources. */
+export function topLevelIds(state: StackState): string[] {
   const alone = Object.keys(state.resources)
     .filter((name) => state.resources[name]!.group === undefined)
     .map((name) => idOf(state, name));
@@ -46,7 +46,7 @@ export function planRound(seed: number, number: number, before: StackState, node
   const manualChanges = random
     .shuffle(manualChangeKinds)
     .slice(0, count)
-    .map((kind) => ({ kind, node: random.between(0, nodes - 1), resource: random.pick(topsOf(before)) }));
+    .map((kind) => ({ kind, node: random.between(0, nodes - 1), resource: random.pick(topLevelIds(before)) }));
   const groups = Object.keys(before.groups);
   if (groups.length > 0 && random.chance(0.1)) {
     const group = random.pick(groups);
@@ -54,13 +54,13 @@ export function planRound(seed: number, number: number, before: StackState, node
     const operations = [`dissolve ${group}`];
     return { number, manualChanges, state, operations, handmade: [] };
   }
-  // Chance may find nothing to change, and then there is nothing to foresee.
+  // `evolve` may change nothing, which would leave nothing to predict.
   let evolution = evolve("a", before, random);
   while (evolution.operations.length === 0) evolution = evolve("a", before, random);
   return { number, manualChanges, ...evolution };
 }
 
-/** The members stand alone afterwards. */
+/** Removes a group and keeps its members. */
 function dissolved(before: StackState, group: string): StackState {
   const state = structuredClone(before);
   for (const name of state.groups[group] ?? []) delete state.resources[name]!.group;
@@ -68,7 +68,7 @@ function dissolved(before: StackState, group: string): StackState {
   return state;
 }
 
-/** In a line. */
+/** Describes a round in one line. */
 export function describe({ manualChanges, operations }: PreviewRound): string {
   const by = manualChanges.map(({ kind, node, resource }) => `${kind} (${resource}, node ${String(node + 1)})`);
   return `${operations.join(", ")}${by.length > 0 ? `; by hand: ${by.join(", ")}` : ""}`;

@@ -18,7 +18,7 @@ export async function deploy(lab: Lab, cleanup: Cleanup, program: string): Promi
   const project = await makeProject(cleanup.context, lab, { program, name: "predicted" });
   writeFileSync(join(project.dir, "connection.json"), JSON.stringify(labConnection(lab)));
   const { code, output } = await project.up();
-  if (code !== 0) throw new Error(`the stack cannot be made:\n${program}\n${output}`);
+  if (code !== 0) throw new Error(`the stack cannot be deployed:\n${program}\n${output}`);
   return project;
 }
 

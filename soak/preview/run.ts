@@ -1,4 +1,4 @@
-/** Random programs and changes: what the preview predicts, held against what Pacemaker then does. */
+/** Compares the preview of random changes with what Pacemaker then does. */
 import { labReset, type Lab } from "../../lab";
 import type { Project } from "../../tests/cluster/harness/project";
 import { choices, happenedSince, momentOf } from "../../tests/cluster/life/happened";
@@ -25,7 +25,7 @@ export interface PreviewOptions {
 export interface PreviewReport {
   readonly round: Pick<PreviewRound, "number" | "operations" | "manualChanges">;
   readonly verdict: Verdict;
-  /** In the same words: "web moves from node-01 to node-02"; by resource, with the other nodes that the preview names. */
+  /** For each resource, the predicted alternatives in the format of `happened`: "web moves from node-01 to node-02". */
   readonly predicted: readonly (readonly string[])[];
   readonly happened: readonly string[];
   /** What the preview predicted to be refused, or not to run. */
@@ -37,11 +37,11 @@ export interface PreviewReport {
   /** In a round with constraints: the old and the new program, and the relevant lines of each node's log. */
   readonly programs?: string;
   readonly log?: readonly string[];
-  /** Of an update that failed. */
+  /** The output of the update, if it failed. */
   readonly output?: string;
 }
 
-export const holds = ({ verdict, wrong }: PreviewReport): boolean => verdict !== "differs" && wrong.length === 0;
+export const hasPassed = ({ verdict, wrong }: PreviewReport): boolean => verdict !== "differs" && wrong.length === 0;
 
 interface PlannedRound {
   readonly number: number;

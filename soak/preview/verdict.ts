@@ -1,4 +1,4 @@
-/** Whether a preview was right, and the tally of many. */
+/** Decides whether a preview was correct, and counts the results. */
 
 /** "blind spot": it differs in a round whose outcome the preview is documented not to know. */
 export type Verdict = "agrees" | "differs" | "blind spot";
@@ -17,7 +17,7 @@ export interface Comparison {
 }
 
 export function judge({ predicted, happened, warned, failed }: Comparison): Verdict {
-  // Where the update ends in between depends on what came first: that it would fail is what can be predicted.
+  // How far a failing update gets depends on timing, so only the failure itself can be predicted.
   const isBlocked = predicted.flat().some((line) => line.includes("is blocked"));
   if (failed) return warned.length > 0 || isBlocked ? "agrees" : "differs";
   const isRight =
@@ -34,7 +34,7 @@ interface Judged {
   };
 }
 
-/** By kind of change, and by what had been done by hand: how many there were, and how many were right. */
+/** Counts the rounds and the correct predictions for each kind of program change and manual change. */
 export function tally(all: readonly Judged[]): string[][] {
   const rows = new Map<string, { all: number; right: number }>();
   for (const { round, verdict } of all)

@@ -1,15 +1,15 @@
-/** The property: whatever we do with ours, the rest of the configuration, and what runs of it, is as it was. */
+/** Tests the property that the handlers change neither the configuration nor the state of unrelated resources. */
 import fc from "fast-check";
 import type { Lab } from "../../lab";
 import { cibText, onEveryNode } from "../../tests/cluster/harness/cluster";
-import { foundAs, live, lives, type Life } from "./life";
+import { existingForms, runLifecycle, lifecycles, type Lifecycle } from "./lifecycle";
 import { cibWithPieces, shapes, type Piece } from "./shapes";
 import { SimulatedCluster } from "./simulated";
 
 export interface PropertyOptions {
   readonly seed: number;
   readonly rounds: number;
-  /** Where fast-check shall begin: it prints this with a failure. */
+  /** The path of the case to replay, which fast-check prints with a failure. */
   readonly path?: string;
 }
 
@@ -17,12 +17,12 @@ const cases = fc.record({
   pieces: fc
     .subarray(Object.entries(shapes), { minLength: 1, maxLength: 7 })
     .chain((chosen) => fc.tuple(...chosen.map(([name, shape]) => shape.map((piece) => ({ name, piece }))))),
-  life: lives,
+  lifecycle: lifecycles,
 });
 
 export interface CaseReport {
   readonly pieces: string[];
-  readonly life: Life;
+  readonly lifecycle: Lifecycle;
   readonly wrong: string[];
   readonly refused: string[];
   readonly steps: string[];
@@ -30,7 +30,7 @@ export interface CaseReport {
 
 const unit = "/etc/systemd/system/chaos-ours.service";
 
-/** @throws Error with the seed and the path, when a case does not hold */
+/** @throws Error with the seed and the path, when a case fails */
 export async function properties(
   lab: Lab,
   { seed, rounds, path }: PropertyOptions,
@@ -43,25 +43,25 @@ export async function properties(
   const online = await onlineStatus(lab);
   const cluster = await SimulatedCluster.start(lab);
   try {
-    const property = fc.asyncProperty(cases, async ({ pieces, life }) => {
+    const property = fc.asyncProperty(cases, async ({ pieces, lifecycle }) => {
       const all: Piece[] = [
         ...pieces.map(({ piece }) => piece),
-        ...(life.found === undefined ? [] : [foundAs[life.found]]),
+        ...(lifecycle.existing === undefined ? [] : [existingForms[lifecycle.existing]]),
       ];
       await cluster.load(cibWithPieces(empty, all).replace("<status/>", online));
       const verdict = await cluster.verify();
       const outcome =
         verdict.trim() === ""
-          ? await live(cluster, life)
-          : { wrong: [`the configuration is not legal: ${verdict}`], refused: [], steps: [] };
-      report({ pieces: pieces.map(({ name }) => name), life, ...outcome });
+          ? await runLifecycle(cluster, lifecycle)
+          : { wrong: [`the configuration is not valid: ${verdict}`], refused: [], steps: [] };
+      report({ pieces: pieces.map(({ name }) => name), lifecycle, ...outcome });
       if (outcome.wrong.length > 0) throw new Error(outcome.wrong.join("\n"));
     });
     await fc.assert(property, {
       seed,
       numRuns: rounds,
       ...(path === undefined ? {} : { path }),
-      // Each case takes seconds: the first that fails is told, not a smaller one.
+      // Each case takes seconds, so a failure is not shrunk.
       endOnFailure: true,
     });
   } finally {
@@ -70,7 +70,7 @@ export async function properties(
   }
 }
 
-/** The nodes' own state, without any resource's. */
+/** Returns the CIB's status section without the resources' history. */
 async function onlineStatus(lab: Lab): Promise<string> {
   const text = await cibText(lab);
   const status = /<status>[^]*<\/status>/.exec(text)?.[0] ?? "<status/>";

@@ -1,7 +1,4 @@
-/**
- * Random configurations, in all the shapes that Pacemaker allows and people use. Each shape is a piece of its own, with ids
- * that begin with its name, so that any of them go together.
- */
+/** Generators of random CIB fragments. Each has its own prefix for ids, so that any of them can be combined. */
 import fc from "fast-check";
 
 /** What a shape adds to the sections of a configuration. */
@@ -32,7 +29,7 @@ const set = (
   score?: number,
 ): string => `<${kind} id="${id}"${score === undefined ? "" : ` score="${score}"`}>${more}${nv(id, values)}</${kind}>`;
 
-/** A rule that is never true, or always, as one likes: on the date, in the past or in the future. */
+/** A date rule that is always true or always false. */
 export const dateRule = (id: string, isTrue: boolean): string =>
   `<rule id="${id}" score="0" boolean-op="and"><date_expression id="${id}-date" operation="lt" ` +
   `end="${isTrue ? "2199" : "2001"}-01-01"/></rule>`;
@@ -92,7 +89,7 @@ const template: Shape = fc
     };
   });
 
-/** One's own are others' too. */
+/** Two resources that share attribute sets and operations by `id-ref`. */
 const shared: Shape = fc.record({ interval: duration, word }).map(({ interval, word: value }) => ({
   resources:
     dummy(
@@ -249,7 +246,7 @@ const utilization: Shape = fc
     properties: nv("cib-bootstrap-options", { "placement-strategy": strategy }),
   }));
 
-/** Other people's addresses and units, in the spellings that they use. */
+/** Unrelated addresses and units, in the different notations that Pacemaker accepts. */
 const spellings: Shape = fc
   .record({
     mask: fc.constantFrom("255.255.255.0", "24", ""),
@@ -286,7 +283,7 @@ export const shapes = {
 export function cibWithPieces(empty: string, pieces: readonly Piece[]): string {
   const all = (name: keyof Piece): string => pieces.map((piece) => piece[name] ?? "").join("");
   const section = (name: string, inside: string): string => (inside === "" ? "" : `<${name}>${inside}</${name}>`);
-  // What runs shall stay where it is, whatever else is started and stopped.
+  // Stickiness keeps running resources in place when others start or stop.
   const stay = set("meta_attributes", "stay", { "resource-stickiness": "1000" });
   const sections =
     `<resources>${all("resources")}</resources><constraints>${all("constraints")}</constraints>` +

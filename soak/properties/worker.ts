@@ -6,7 +6,7 @@ import type { Answer, Call } from "./simulated";
 
 const handlersOf = (kind: Call["kind"]): Handlers => (provider as unknown as Record<string, Handlers>)[kind]!;
 
-async function make({ kind, verb, inputs, state = {} }: Call): Promise<Answer> {
+async function callHandler({ kind, verb, inputs, state = {} }: Call): Promise<Answer> {
   const handlers = handlersOf(kind);
   const id = String(inputs.resourceId ?? state.resourceId);
   try {
@@ -29,6 +29,6 @@ async function make({ kind, verb, inputs, state = {} }: Call): Promise<Answer> {
 createInterface({ input: process.stdin })
   .on("line", (line) => {
     const { id, call } = JSON.parse(line) as { id: number; call: Call };
-    void make(call).then((answer) => process.stdout.write(`${JSON.stringify({ id, ...answer })}\n`));
+    void callHandler(call).then((answer) => process.stdout.write(`${JSON.stringify({ id, ...answer })}\n`));
   })
   .on("close", () => process.exit(0));

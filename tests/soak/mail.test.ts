@@ -88,8 +88,8 @@ describe("the locations of the messages", () => {
       [place("<twice>", "node-01", "queue"), place("<twice>", "node-02", "mailbox")],
     );
     assert.deepEqual(wrong, [
-      "<lost> was accepted, and is nowhere",
-      "<twice> is there 2 times (queue of node-01, mailbox of node-02), and 0 of its sessions broke before the answer",
+      "<lost> was accepted, but was not found",
+      "<twice> was found 2 times (queue of node-01, mailbox of node-02), and 0 of its sessions broke before the answer",
       "<never> was never accepted: not taken",
     ]);
   });

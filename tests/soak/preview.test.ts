@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { initial } from "../../soak/chaos/stacks";
 import { judge, tally } from "../../soak/preview/verdict";
-import { planRound, topsOf } from "../../soak/preview/plan";
+import { planRound, topLevelIds } from "../../soak/preview/plan";
 
 const empty = { predicted: [], happened: [], warned: [], failed: false };
 
@@ -66,7 +66,7 @@ test("each round changes something, and manual changes name existing resources",
     for (let number = 1; number <= 100; number += 1) {
       const round = planRound(seed, number, state, 3);
       assert.ok(round.operations.length > 0);
-      for (const { resource } of round.manualChanges) assert.ok(topsOf(state).includes(resource));
+      for (const { resource } of round.manualChanges) assert.ok(topLevelIds(state).includes(resource));
       ({ state } = round);
     }
   }

@@ -1,38 +1,38 @@
-/** The rest of a configuration: all but what is ours, in one spelling. */
+/** Normalizes the configuration and the status of everything except the test's own resources. */
 import { parseXml, one, all, type Element } from "../../tests/cluster/harness/xml";
 
 const isOwn = (id: string | undefined): boolean => /^own[_-]/.test(id ?? "");
 
 const references = ["rsc", "with-rsc", "first", "then"];
 
-/** Constraints that name ours go with it. */
-const namesOwn = ({ attributes, children }: Element): boolean =>
+/** Constraints that refer to the test's resources are deleted with them. */
+const refersToOwn = ({ attributes, children }: Element): boolean =>
   references.some((name) => isOwn(attributes[name])) ||
-  children.some((child) => namesOwn(child) || (child.name === "resource_ref" && isOwn(child.attributes.id)));
+  children.some((child) => refersToOwn(child) || (child.name === "resource_ref" && isOwn(child.attributes.id)));
 
 const unordered = [
   ...["instance_attributes", "meta_attributes", "utilization"],
   ...["cluster_property_set", "operations"],
 ];
 
-/** Sections that are written when they are first needed, and say nothing while they are empty. */
+/** Sections that are created on demand. An empty one is equivalent to none. */
 const optional = ["tags", "constraints", "acls", "alerts", "fencing-topology"];
 
-export function restOf(cib: string): string {
+export function unrelatedConfiguration(cib: string): string {
   return render(one(parseXml(cib), "configuration"), "");
 }
 
-function render(element: Element, margin: string): string {
+function render(element: Element, indent: string): string {
   const { id, name } = element.attributes;
   if (["primitive", "group"].includes(element.name) && isOwn(id)) return "";
-  if (/^rsc_/.test(element.name) && namesOwn(element)) return "";
+  if (/^rsc_/.test(element.name) && refersToOwn(element)) return "";
   if (element.name === "obj_ref" && isOwn(id)) return "";
   if (element.name === "acl_permission" && isOwn(element.attributes.reference)) return "";
   if (name === "last-lrm-refresh") return "";
   const children = element.children
-    .map((child) => ({ child, text: render(child, `${margin}  `) }))
+    .map((child) => ({ child, text: render(child, `${indent}  `) }))
     .filter(({ text }) => text !== "");
-  // crm_diff moves what has no id.
+  // crm_diff reorders elements that have no id.
   const texts = [
     ...children.filter(({ child }) => child.attributes.id !== undefined),
     ...children.filter(({ child }) => child.attributes.id === undefined).sort((a, b) => (a.text < b.text ? -1 : 1)),
@@ -42,14 +42,14 @@ function render(element: Element, margin: string): string {
   const attributes = Object.entries(element.attributes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => ` ${key}="${value}"`);
-  return [`${margin}<${element.name}${attributes.join("")}>`, ...texts].join("\n");
+  return [`${indent}<${element.name}${attributes.join("")}>`, ...texts].join("\n");
 }
 
 export function marksIn(cib: string): string[] {
   return cib.match(/<nvpair[^>]*name="pulumi-[^>]*>/g) ?? [];
 }
 
-/** Where each resource of somebody else's is, and in which role: "their-ip Started node-01". */
+/** Returns one line with the role, the flags and the nodes of each unrelated resource. */
 export function statesOf(status: string): string {
   return all(parseXml(status), "resource")
     .filter(({ attributes }) => !isOwn(attributes.id))

@@ -1,16 +1,16 @@
-/** What we do with ours on a configuration: the steps, as Pulumi would have the handlers do them, and what came of each. */
+/** Creates, updates and deletes the test's resources by calling the handlers as Pulumi does, and checks each step. */
 import fc from "fast-check";
 import type { Piece } from "./shapes";
 import { dateRule } from "./shapes";
-import { differenceOf, marksIn, restOf, statesOf } from "./rest";
+import { differenceOf, marksIn, unrelatedConfiguration, statesOf } from "./unrelated";
 import type { Call, SimulatedCluster } from "./simulated";
 
 export const changes = ["options", "meta", "operations", "reorder", "leave and join"] as const;
 export type Change = (typeof changes)[number];
 
-export interface Life {
-  /** How ours stands in the configuration before; undefined: not at all. */
-  readonly found?: keyof typeof foundAs;
+export interface Lifecycle {
+  /** The form in which own_ip already exists in the CIB, if it does. */
+  readonly existing?: keyof typeof existingForms;
   readonly adopt: boolean;
   readonly changes: readonly Change[];
   readonly isGrouped: boolean;
@@ -25,7 +25,7 @@ const monitor = `<operations><op id="own_ip-monitor" name="monitor" interval="PT
 const meta = (id: string, name: string, before = ""): string =>
   `<meta_attributes id="${id}">${before}<nvpair id="${id}-${name}" name="${name}" value="7"/></meta_attributes>`;
 
-export const foundAs = {
+export const existingForms = {
   plain: { resources: ip(options("24") + monitor) },
   "dotted mask": { resources: ip(options("255.255.255.0") + monitor) },
   "rule first": {
@@ -44,27 +44,27 @@ export const foundAs = {
         monitor,
     ),
   },
-  "a set that others share": {
+  "attribute set referenced by another resource": {
     resources:
       ip(options("24") + meta("own_ip-meta", "x-shared") + monitor) +
       `<primitive id="sharer" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id-ref="own_ip-meta"/></primitive>`,
   },
-  "a set of others": {
+  "reference to another resource's attribute set": {
     resources:
       `<primitive id="sharer" class="ocf" provider="pacemaker" type="Dummy">${meta("sharer-meta", "x-shared")}</primitive>` +
       ip(`${options("24")}<meta_attributes id-ref="sharer-meta"/>${monitor}`),
   },
   template: {
     resources:
-      `<template id="mould" class="ocf" provider="heartbeat" type="IPaddr2">${monitor.replaceAll("own_ip", "mould")}</template>` +
-      ip(options("24"), `template="mould"`),
+      `<template id="ip-template" class="ocf" provider="heartbeat" type="IPaddr2">${monitor.replaceAll("own_ip", "ip-template")}</template>` +
+      ip(options("24"), `template="ip-template"`),
   },
-  "somebody's group": {
+  "undeclared group": {
     resources: `<group id="theirs"><primitive id="theirs-first" class="ocf" provider="pacemaker" type="Dummy"/>${ip(options("24") + monitor)}</group>`,
   },
   clone: { resources: `<clone id="cloned">${ip(options("24") + monitor)}</clone>` },
   "cloned group": { resources: `<clone id="cloned"><group id="theirs">${ip(options("24") + monitor)}</group></clone>` },
-  "named by others": {
+  "referenced by constraints, tags and ACLs": {
     resources: ip(options("24") + monitor) + `<primitive id="namer" class="ocf" provider="pacemaker" type="Dummy"/>`,
     constraints:
       `<rsc_colocation id="named-beside" rsc="own_ip" with-rsc="namer" score="10"/>` +
@@ -76,27 +76,29 @@ export const foundAs = {
   },
 } satisfies Record<string, Piece>;
 
-export const lives: fc.Arbitrary<Life> = fc.record({
-  found: fc.option(fc.constantFrom(...(Object.keys(foundAs) as (keyof typeof foundAs)[])), { nil: undefined }),
+export const lifecycles: fc.Arbitrary<Lifecycle> = fc.record({
+  existing: fc.option(fc.constantFrom(...(Object.keys(existingForms) as (keyof typeof existingForms)[])), {
+    nil: undefined,
+  }),
   adopt: fc.boolean(),
   changes: fc.shuffledSubarray([...changes], { maxLength: 3 }),
   isGrouped: fc.boolean(),
 });
 
-/** Plays it; gives, in words, what does not hold, and what was refused. */
-export async function live(
+/** Runs the lifecycle, and returns the problems, the refusals and a log of the steps. */
+export async function runLifecycle(
   cluster: SimulatedCluster,
-  life: Life,
+  lifecycle: Lifecycle,
 ): Promise<{ wrong: string[]; refused: string[]; steps: string[] }> {
   const wrong: string[] = [];
   const refused: string[] = [];
   const steps: string[] = [];
   const first = await cluster.text();
-  const rest = restOf(first);
+  const unrelated = unrelatedConfiguration(first);
   const states = statesOf(await cluster.status());
   const connection = cluster.connection();
-  const adopt = life.adopt ? { adopt: "update" } : {};
-  const made = new Map<string, { kind: Call["kind"]; state: Record<string, unknown> }>();
+  const adopt = lifecycle.adopt ? { adopt: "update" } : {};
+  const created = new Map<string, { kind: Call["kind"]; state: Record<string, unknown> }>();
 
   const step = async (
     what: string,
@@ -106,7 +108,7 @@ export async function live(
   ): Promise<boolean> => {
     const id = String(inputs.resourceId);
     const before = await cluster.text();
-    const state = made.get(id)?.state;
+    const state = created.get(id)?.state;
     let error: string | undefined;
     let checked: Record<string, unknown> = inputs;
     if (verb !== "delete") {
@@ -118,19 +120,19 @@ export async function live(
       });
       if ("error" in answer) error = answer.error;
       else {
-        const { inputs: good, failures } = answer.value as {
+        const { inputs: validInputs, failures } = answer.value as {
           inputs: Record<string, unknown>;
           failures: { reason: string }[];
         };
-        checked = good;
+        checked = validInputs;
         if (failures.length > 0) error = failures.map(({ reason }) => reason).join("; ");
       }
     }
     if (error === undefined) {
       const answer = await cluster.call({ kind, verb, inputs: checked, ...(state ? { state } : {}) });
       if ("error" in answer) error = answer.error;
-      else if (verb === "delete") made.delete(id);
-      else made.set(id, { kind, state: answer.value });
+      else if (verb === "delete") created.delete(id);
+      else created.set(id, { kind, state: answer.value });
     }
     steps.push(`${what}${error === undefined ? "" : `: ${error.split("\n")[0]}`}`);
     const now = await cluster.text();
@@ -140,14 +142,15 @@ export async function live(
       if (configurationOf(now) !== configurationOf(before))
         wrong.push(`${what} was refused, and has changed the configuration`);
     }
-    const [restNow, statesNow] = [restOf(now), statesOf(await cluster.status())];
-    if (restNow !== rest) wrong.push(`${what}: the rest has changed:\n${differenceOf(rest, restNow)}`);
+    const [unrelatedNow, statesNow] = [unrelatedConfiguration(now), statesOf(await cluster.status())];
+    if (unrelatedNow !== unrelated)
+      wrong.push(`${what}: the unrelated configuration has changed:\n${differenceOf(unrelated, unrelatedNow)}`);
     if (statesNow !== states)
-      wrong.push(`${what}: the state of others has changed:\n${differenceOf(states, statesNow)}`);
+      wrong.push(`${what}: the state of unrelated resources has changed:\n${differenceOf(states, statesNow)}`);
     return error === undefined;
   };
 
-  const group = life.isGrouped ? { group: "own-group" } : {};
+  const group = lifecycle.isGrouped ? { group: "own-group" } : {};
   let address: Record<string, unknown> = {
     resourceId: "own_ip",
     ip: "192.0.2.31",
@@ -157,39 +160,40 @@ export async function live(
   };
   const service = { resourceId: "own_service", unit: "chaos-ours", ...group };
   let members = ["own_ip", "own_service"];
-  const inGroup = () => ({ resourceId: "own-group", members });
-  const isMade =
+  const groupInputs = () => ({ resourceId: "own-group", members });
+  const isCreated =
     (await step("create own_ip", "floatingIp", "create", address)) &&
     (await step("create own_service", "systemdResource", "create", service)) &&
-    (!life.isGrouped || (await step("create own-group", "resourceGroup", "create", inGroup())));
-  for (const change of isMade ? life.changes : []) {
+    (!lifecycle.isGrouped || (await step("create own-group", "resourceGroup", "create", groupInputs())));
+  for (const change of isCreated ? lifecycle.changes : []) {
     if (change === "options") address = { ...address, ip: "192.0.2.32" };
     if (change === "meta") address = { ...address, meta: { "migration-threshold": "5", "x-ours": "a b" } };
     if (change === "operations")
       address = { ...address, monitorInterval: "20s", timeouts: { start: "33s", monitor: "44s" } };
     if (["options", "meta", "operations"].includes(change)) await step(change, "floatingIp", "update", address);
-    else if (life.isGrouped && change === "reorder") {
+    else if (lifecycle.isGrouped && change === "reorder") {
       members = [...members].reverse();
-      await step(change, "resourceGroup", "update", inGroup());
-    } else if (life.isGrouped) {
-      const alone = { ...address };
-      delete alone.group;
+      await step(change, "resourceGroup", "update", groupInputs());
+    } else if (lifecycle.isGrouped) {
+      const ungrouped = { ...address };
+      delete ungrouped.group;
       const all = members;
-      await step("leave: own_ip", "floatingIp", "update", alone);
+      await step("leave: own_ip", "floatingIp", "update", ungrouped);
       members = ["own_service"];
-      await step("leave: own-group", "resourceGroup", "update", inGroup());
+      await step("leave: own-group", "resourceGroup", "update", groupInputs());
       members = all;
       await step("join: own_ip", "floatingIp", "update", address);
-      await step("join: own-group", "resourceGroup", "update", inGroup());
+      await step("join: own-group", "resourceGroup", "update", groupInputs());
     }
   }
-  if (isMade && marksIn(await cluster.text()).length > 0)
+  if (isCreated && marksIn(await cluster.text()).length > 0)
     wrong.push(`marks are left: ${marksIn(await cluster.text()).join(", ")}`);
-  for (const [id, { kind }] of [...made].reverse()) await step(`delete ${id}`, kind, "delete", { resourceId: id });
+  for (const [id, { kind }] of [...created].reverse()) await step(`delete ${id}`, kind, "delete", { resourceId: id });
   const last = await cluster.text();
   const verdict = await cluster.verify();
   if (verdict.trim() !== "") wrong.push(`crm_verify: ${verdict}`);
-  if (made.size === 0 && marksIn(last).length > 0) wrong.push(`marks are left at the end: ${marksIn(last).join(", ")}`);
+  if (created.size === 0 && marksIn(last).length > 0)
+    wrong.push(`marks are left at the end: ${marksIn(last).join(", ")}`);
   return { wrong, refused, steps };
 }
 
