@@ -122,11 +122,11 @@ async function recordResource(
   }
   // Deletes in this run use the connection in their state, so that session must know the id too.
   if (!isNew && !holdsUnknown(inputs.resourceId))
-    sessionIfKnown(deployment, previous)?.program.declaredIds.add(inputs.resourceId);
+    sessionIfKnown(deployment, previous)?.program.recordDeclared(inputs.resourceId);
   if (manifest.groups && !holdsUnknown(inputs))
     await warnOfUndeclaredGroup(session, inputs.resourceId, manifest.groups);
   if (manifest.memberOrder && !holdsUnknown(inputs.group))
-    program.memberOrders.set(String(inputs.group), manifest.memberOrder);
+    program.recordMemberOrder(String(inputs.group), manifest.memberOrder);
 
   if (!isNew) return;
   if (pulumi.replaces(type.name, urn)) journal.replacements.record(inputs, inputs);

@@ -18,7 +18,7 @@ export async function create(context: HandlerContext, news: Properties): Promise
   const { journal } = session;
   recordChangeStart(session, changeKey(type, inputs));
   journal.replacements.beginCreate(id);
-  session.program.declaredIds.add(id);
+  session.program.recordDeclared(id);
   // For a replacement, the delete has checked the limit.
   if (!predecessorOf(session, inputs)) await enforceMaxDisruption(session, type, { inputs });
 

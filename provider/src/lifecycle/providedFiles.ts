@@ -32,7 +32,7 @@ export async function allowPendingFiles(
     await preflight();
   } catch (error) {
     if (!(error instanceof PacemakerError && error.isOfMissing)) throw error;
-    for (const provider of [...session.program.resources.values()]) {
+    for (const provider of session.program.checkedResources()) {
       const file = neededFile(provider, { type, inputs });
       if (file === undefined || !(await isMissingOnAnyNode(session, file))) continue;
       if (isPackageFile(file)) return;

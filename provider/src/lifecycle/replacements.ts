@@ -15,7 +15,7 @@ import type { CommonInputs, Properties } from "./resourceType";
  */
 export function recordReplaceOnChanges(session: ClusterSession, resourceKey: string, paths: readonly string[]): void {
   const parts = paths.map((path) => [...path.matchAll(/"([^"]*)"|[^.[\]"]+/g)].map(([word, quoted]) => quoted ?? word));
-  session.program.replaceOnChanges.set(resourceKey, parts);
+  session.program.recordReplaceOnChanges(resourceKey, parts);
 }
 
 /** Whether the change of the input `name` forces a replacement because of `replaceOnChanges`. */
@@ -26,7 +26,7 @@ export function isReplacedOn(
   resourceKey: string,
   name: string,
 ): boolean {
-  const paths = session.program.replaceOnChanges.get(resourceKey) ?? [];
+  const paths = session.program.replaceOnChangesOf(resourceKey);
   return paths.some(
     (path) => ["*", name].includes(path[0] ?? "") && !isDeepStrictEqual(valueAt(olds, path), valueAt(news, path)),
   );

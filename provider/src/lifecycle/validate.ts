@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
-import { claim, claimId } from "../manifest/claims";
 import type { KnownProgram } from "../manifest/knownProgram";
 import { hasStagedMark } from "../marks/staged";
 import type { ClusterSession } from "../session/clusterSession";
@@ -38,7 +37,7 @@ function duplicateId(
   if (displayName === undefined || holdsUnknown(id)) return undefined;
   const className = type.name.charAt(0).toUpperCase() + type.name.slice(1);
   const own = `${className} ${displayName}`;
-  const other = claimId(program, own, objectKey(type, id));
+  const other = program.claimId(own, objectKey(type, id));
   if (other === undefined) return undefined;
   return new PacemakerError(
     "validation",
@@ -50,7 +49,7 @@ function duplicateId(
 function duplicateClaim(program: KnownProgram, type: ResourceType, inputs: Inputs): PacemakerError | undefined {
   if (!type.claims || holdsUnknown(inputs)) return undefined;
   const id = inputs.resourceId;
-  const taken = claim(program, `${type.name} ${id}`, type.claims(inputs));
+  const taken = program.claim(`${type.name} ${id}`, type.claims(inputs));
   return (
     taken &&
     new PacemakerError(
@@ -66,7 +65,7 @@ function duplicateClaim(program: KnownProgram, type: ResourceType, inputs: Input
  * appears on whichever of them Pulumi checks last. An arrangement that is already in the state is accepted.
  */
 function invalidClone(
-  { clones, groups, cloneRefusals }: KnownProgram,
+  program: KnownProgram,
   inputs: Inputs,
   previous: Properties,
 ): PacemakerError | undefined {
@@ -74,9 +73,9 @@ function invalidClone(
     isDeepStrictEqual(inputs[name], previous[name]),
   );
   if (isAsBefore || holdsUnknown(inputs)) return undefined;
-  for (const [clone, content] of clones)
-    for (const id of [content, ...(groups.get(content) ?? [])]) {
-      const refusal = cloneRefusals.get(id);
+  for (const [clone, content] of program.checkedClones())
+    for (const id of [content, ...(program.membersOf(content) ?? [])]) {
+      const refusal = program.cloneRefusalOf(id);
       if (!refusal || ![clone, content, id].includes(inputs.resourceId)) continue;
       const subject = id === content ? id : `${id}, a member of ${content},`;
       return new PacemakerError("validation", `${clone}: ${subject} ${refusal}`);
@@ -90,13 +89,12 @@ function invalidClone(
  * @param checked the id of the member or the group that Pulumi has just checked
  */
 export function warnOfUnlistedMembers({ program, reporter }: ClusterSession, checked: string): void {
-  const { memberships, groups } = program;
-  const members = groups.has(checked)
-    ? [...memberships.keys()].filter((id) => memberships.get(id) === checked)
+  const members = program.membersOf(checked)
+    ? program.resourcesNaming(checked)
     : [checked];
   for (const member of members) {
-    const group = memberships.get(member);
-    const listed = group && groups.get(group);
+    const group = program.groupOf(member);
+    const listed = group && program.membersOf(group);
     if (!listed || listed.includes(member)) continue;
     if (reporter.isFirst("member without group", member))
       reporter.warn(
@@ -119,7 +117,7 @@ export async function warnOfUndeclaredGroup(
   groups: readonly string[],
 ): Promise<void> {
   const { program, reporter } = session;
-  const group = program.memberships.get(member);
+  const group = program.groupOf(member);
   if (group === undefined || groups.includes(group)) return;
   // An unreachable cluster is reported by the steps that need it.
   const observation = await observeShared(session).catch(() => undefined);

@@ -10,7 +10,6 @@ import { replayLostCreates, transactBlocked } from "../cluster/transaction/trans
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
-import { isDeclared } from "../manifest/queries";
 import { poll, pollNeverEnds } from "../common/poll";
 import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
 
@@ -79,7 +78,7 @@ export async function waitForDependencies(
       continue;
     }
     const isCreatedByThisRun = missing.every(
-      (id) => isDeclared(session.program, id) && session.program.unchanged.get(id) !== false,
+      (id) => session.program.isDeclared(id) && !session.program.staysMissing(id),
     );
     // In a dry run, no other process can add an object to the shadow CIB, so waiting is pointless.
     if (!isCreatedByThisRun && session.isShadow) throw timeoutError(missing.join(", "));

@@ -99,14 +99,13 @@ async function waitUntilReleased(session: ClusterSession, cib: Cib, resources: r
  * different one. Resources that in turn wait for the taking resource are left out.
  */
 function findReleasingHolders(session: ClusterSession, cib: Cib, request: HandoverRequest): string[] {
-  const declared = session.program.exclusiveValues;
   const { resourceId, unit, ip } = request;
   /**
    * Whether the resource needs, directly or indirectly, a value that the taking resource has. Waiting for it would
    * deadlock.
    */
   const formsCycle = (id: string, visited: readonly string[]): boolean =>
-    (declared[id] ?? []).some((value) =>
+    (session.program.exclusiveValuesOf(id) ?? []).some((value) =>
       findHolders(cib, value).some(
         (holder) =>
           !visited.includes(holder.id) && (holder.id === resourceId || formsCycle(holder.id, [...visited, holder.id])),
@@ -114,11 +113,11 @@ function findReleasingHolders(session: ClusterSession, cib: Cib, request: Handov
     );
   return findHolders(cib, unit ?? ip ?? "")
     .filter((other) => {
-      const declaredValues = declared[other.id];
+      const declaredValues = session.program.exclusiveValuesOf(other.id);
       return (
         other.id !== resourceId &&
         declaredValues !== undefined &&
-        !session.program.unchanged.has(other.id) &&
+        !session.program.isUnchanged(other.id) &&
         declaredValues.every((value) => !hasUnitOrAddress(other, value)) &&
         !formsCycle(other.id, [other.id])
       );

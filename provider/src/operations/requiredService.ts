@@ -7,7 +7,6 @@ import { nodesRunningService, waitForHotStandby } from "../cluster/await/hotStan
 import { waitForStart } from "../cluster/await/start";
 import { observeRecent, type Observation } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
-import { declaredOn, staysInProgram } from "../manifest/queries";
 import { findRestorableConstraints, restoreConstraintsCommands } from "../marks/operations/restore";
 import { hasStagedMark, releaseHeldStoppedCommands } from "../marks/staged";
 import type { Cib } from "../model/cib";
@@ -65,7 +64,7 @@ function findPendingJoin(
 /** Returns the nodes on which the member starts before its group is updated: those of the service that requires it. */
 export function earlyStartNodes(session: ClusterSession, { cib, status }: Observation, member: Member): string[] {
   const join = findPendingJoin(cib, member);
-  const lacksConstraint = declaredOn(session.program, [member.resourceId]).some((id) => !cib.ids.has(id));
+  const lacksConstraint = session.program.declaredOn([member.resourceId]).some((id) => !cib.ids.has(id));
   return join && !lacksConstraint ? nodesRunningService(status, join.service) : [];
 }
 
@@ -134,7 +133,7 @@ export async function prepareRemoval(session: ClusterSession, member: Member, is
     return;
   }
   const hasJoined = isBoundClone || cib.primitives.get(id)?.group === group;
-  if (!hasJoined || !staysInProgram(session.program, service)) return;
+  if (!hasJoined || !session.program.keeps(service)) return;
   await assertNotUsedByPostfix(session, observation, [id], [service]);
   if (isBoundClone)
     await transact(session, `take ${id} out of ${group}`, (current) => planUnbinding(current.cib, id, service));

@@ -30,7 +30,7 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
   const { pulumi, checkedResources } = deployment;
   if (!isGroup(checked) && !isConfiguration(checked)) return;
   const session = sessionIfKnown(deployment, checked.inputs);
-  if (!session || session.program.ignoredFindings.includes(afterPostfixRule)) return;
+  if (!session || session.program.ignoredLintRules().includes(afterPostfixRule)) return;
   if (pulumi.previewWasShown() || pulumi.isForCliPreview()) return;
   const inCluster = (matches: (resource: CheckedResource) => boolean): CheckedResource[] =>
     checkedResources.filter(

@@ -12,7 +12,6 @@ import { parseCib, type Cib } from "../model/cib";
 import { child, descendants, parseXml, renderXml, type XmlElement } from "../model/xml";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { secretPlaceholder } from "./secrets";
-import { claim } from "../manifest/claims";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
 import { changedInputs, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
@@ -107,7 +106,7 @@ export async function dryRun(
     .filter((operation) => !hasWork(operation) && operation.type.hasCibId !== false)
     .filter((operation) => !belongsToOtherCluster(operation))
     .map(({ inputs }) => String(inputs.resourceId));
-  shadow.session.program.unchanged = new Map(unchangedIds.map((id) => [id, cib.ids.has(id)]));
+  shadow.session.program.recordUnchanged(unchangedIds, (id) => cib.ids.has(id));
   const started = new Map<Operation, Promise<OperationResult>>();
   const possiblePredecessors = indexPredecessors(operations);
   const runOperation = (index: number): Promise<OperationResult> => {
@@ -235,7 +234,7 @@ function declareProgram({ session }: ShadowCluster, prepared: readonly PreparedO
     program.add(type, inputs);
     warnOfUnlistedMembers(session, inputs.resourceId);
     // A setting that moves from one resource to another must stay in the CIB.
-    if (type.claims && !holdsUnknown(inputs)) claim(program, `${type.name} ${inputs.resourceId}`, type.claims(inputs));
+    if (type.claims && !holdsUnknown(inputs)) program.claim(`${type.name} ${inputs.resourceId}`, type.claims(inputs));
   }
   for (const { operation, inputs } of declared) {
     if (!operation.isReplacement) continue;

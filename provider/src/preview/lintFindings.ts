@@ -22,7 +22,7 @@ export function readLintSettings(
       );
   if (longestOutage === undefined) return;
   const milliseconds = parsePromisedOutage(longestOutage);
-  if (milliseconds !== undefined) program.longestOutageMs = milliseconds;
+  if (milliseconds !== undefined) program.recordPromisedOutage(milliseconds);
   else
     reporter.warnOnce(
       "pacemaker:longestOutage",
@@ -53,7 +53,7 @@ export async function reportAddressesInUse(
   session: ClusterSession,
   addresses: ReadonlyMap<string, string>,
 ): Promise<void> {
-  if (addresses.size === 0 || session.program.ignoredFindings.includes(addressInUseRule)) return;
+  if (addresses.size === 0 || session.program.ignoredLintRules().includes(addressInUseRule)) return;
   const taken = await findAddressesInUse(session, [...addresses.keys()]).catch(
     // An unreachable cluster is reported by the checks that depend on the cluster.
     () => [],
@@ -75,9 +75,9 @@ export function observeForLint(session: ClusterSession): Promise<Observation | u
 async function lintCluster(session: ClusterSession): Promise<readonly Finding[]> {
   const observation = await observeForLint(session);
   if (!observation) return [];
-  const longestOutage = session.program.longestOutageMs;
+  const longestOutage = session.program.promisedOutageMs();
   return runLintRules(
     createLintEvidence(observation.cib.text, observation.status, { longestOutage }),
-    session.program.ignoredFindings,
+    session.program.ignoredLintRules(),
   );
 }

@@ -33,7 +33,7 @@ import { dependencyTimeoutSeconds, waitForDependencies } from "../operations/dep
 import type { ClusterSession } from "../session/clusterSession";
 import { keptResourcesOf } from "../lifecycle/keptResources";
 import { recordStartBlockers } from "../marks/operations/startBlockers";
-import { isDeclared, isOwnOn } from "../manifest/queries";
+import { isOwnOn } from "../manifest/queries";
 import { cloneTraits } from "../manifest/traits";
 
 const schema = inputsOf<CloneArgs<pulumi.Input<string>>>()({
@@ -115,7 +115,7 @@ export const clone = define<CloneState>()({
       outputs: {
         // In a targeted run, Pulumi may not have checked the cloned resource, so the stored value is kept.
         contentIsDeclared:
-          isDeclared(session.program, resource) ||
+          session.program.isDeclared(resource) ||
           (session.pulumi.isTargeted() && previous?.contentIsDeclared === true),
         ...(isStaged ? { nodes: [], promotedNodes: [] } : {}),
       },
@@ -217,7 +217,7 @@ function contentFate(
   state: Inputs & Partial<CloneState>,
 ): "waits" | "runs alone" | "may stay" {
   if (isBeingReplaced(session, state)) return "waits";
-  if (isDeclared(session.program, state.resource)) return "runs alone";
+  if (session.program.isDeclared(state.resource)) return "runs alone";
   if (keptResourcesOf(state).retained.length > 0) return "may stay";
   if (state.contentIsDeclared !== true || session.pulumi.excludesCloneContent(state.resourceId)) return "runs alone";
   return session.pulumi.isTargeted() ? "may stay" : "waits";

@@ -7,7 +7,6 @@ import type { PcsCommand } from "../../pcs/commands";
 import { constraintResourceIds, planConstraintDeletion, type DeclaredConstraint } from "../../plan/constraint";
 import type { ResourceFate, Ownership } from "../../resources/constraints/ownership";
 import type { ClusterSession } from "../../session/clusterSession";
-import { hasLeftProgram } from "../../manifest/queries";
 
 export interface ConstraintRemoval {
   readonly commands: readonly PcsCommand[];
@@ -70,7 +69,7 @@ export function planHoldsOnWrite(
   const referenced = allConstrainedObjects(cib, constraintResourceIds(constraint));
   const removedFromProgram = session.pulumi.isTargeted()
     ? []
-    : ownResources.filter((resource) => hasLeftProgram(session.program, resource));
+    : ownResources.filter((resource) => session.program.hasDropped(resource));
   return [
     ...removeHolds(holds.filter(({ resource }) => referenced.includes(resource))),
     ...holdInPlace(

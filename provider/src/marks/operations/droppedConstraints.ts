@@ -7,7 +7,6 @@ import { observeShared } from "../../cluster/cibReader";
 import { idsWaitingFor } from "../waiting";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Properties, ResourceType } from "../../lifecycle/resourceType";
-import { declaredOn, isDeclared } from "../../manifest/queries";
 
 /** Returns the id of a resource and the ids of its members. */
 export const resourceAndMemberIds = ({ resourceId, members }: Properties): string[] =>
@@ -18,15 +17,15 @@ export const resourceAndMemberIds = ({ resourceId, members }: Properties): strin
  * object if there are none.
  */
 export function waitsField(session: ClusterSession, { traits }: ResourceType, inputs: Properties): Properties {
-  const waits = traits.waitsForConstraints ? declaredOn(session.program, resourceAndMemberIds(inputs)) : [];
+  const waits = traits.waitsForConstraints ? session.program.declaredOn(resourceAndMemberIds(inputs)) : [];
   return waits.length > 0 ? { waits } : {};
 }
 
 /** The constraints and clones that the state lists for a resource, and that the program no longer puts on it. */
 export function droppedConstraints(session: ClusterSession, { waits }: Properties, inputs: Properties): string[] {
   // A refresh also calls `diff`, but runs no program, so the declared constraints are not known.
-  if (!Array.isArray(waits) || !isDeclared(session.program, String(inputs.resourceId))) return [];
-  const declared = declaredOn(session.program, resourceAndMemberIds(inputs));
+  if (!Array.isArray(waits) || !session.program.isDeclared(String(inputs.resourceId))) return [];
+  const declared = session.program.declaredOn(resourceAndMemberIds(inputs));
   return (waits as string[]).filter((id) => !declared.includes(id));
 }
 
@@ -52,5 +51,5 @@ export async function hasDroppedConstraints(
   if (isWaiting) session.journal.updates.markDirty([String(inputs.resourceId)]);
   // With the plugin for other languages, the program is only partly known, so a missing constraint alone is not a
   // change.
-  return isWaiting || !session.program.isPartial;
+  return isWaiting || !session.program.isPartial();
 }

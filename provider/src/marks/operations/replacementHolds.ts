@@ -7,7 +7,6 @@ import { deleteByXPath } from "../../pcs/commands";
 import { droppedConstraints, resourceAndMemberIds } from "./droppedConstraints";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Properties } from "../../lifecycle/resourceType";
-import { declaredOn, isDeclared } from "../../manifest/queries";
 
 /**
  * Records that a resource is deleted in order to be replaced, so that its dependents are held until their constraints
@@ -27,12 +26,12 @@ export function holdDependentsOnReplace(session: ClusterSession, state: Properti
       isInSameGroup &&
       constraint !== undefined &&
       directResourceIds(constraint.element).length > 0;
-    const declared = declaredOn(session.program, referableIds(cib, dependent));
+    const declared = session.program.declaredOn(referableIds(cib, dependent));
     if (isRestored || declared.includes(lostId)) return [lostId];
     // With another id, the constraints made by "with" and "after" get other ids too.
     const missing = declared.filter((constraintId) => !cib.ids.has(constraintId));
     if (missing.length > 0) return missing;
-    return stored.includes(lostId) || isDeclared(session.program, lostId) ? [lostId] : [];
+    return stored.includes(lostId) || session.program.isDeclared(lostId) ? [lostId] : [];
   };
   session.journal.replacements.beginDelete(id, String(next.resourceId), { isInSameGroup, constraintsToAwait });
 }
@@ -54,7 +53,7 @@ export async function releaseDroppedHolds(
 ): Promise<void> {
   const dropped = droppedConstraints(session, previous, inputs);
   if (dropped.length === 0) return;
-  const ownIds = [...resourceAndMemberIds(inputs), ...declaredOn(session.program, resourceAndMemberIds(inputs))];
+  const ownIds = [...resourceAndMemberIds(inputs), ...session.program.declaredOn(resourceAndMemberIds(inputs))];
   await transact(session, `release ${String(inputs.resourceId)}`, ({ cib }) => {
     const holds = holdsIn(cib).filter(
       ({ constraint, resource }) => dropped.includes(constraint) && ownIds.includes(resource),

@@ -22,8 +22,7 @@ import type { LostConstraint } from "../../session/journal/removals";
  * first.
  */
 function declaredOrder(session: ClusterSession, snapshot: GroupSnapshot): string[] {
-  const { memberOrders } = session.program;
-  const order = memberOrders.get(snapshot.id) ?? snapshot.members;
+  const order = session.program.memberOrderOf(snapshot.id) ?? snapshot.members;
   const unplaced = session.journal.groups
     .declaredFor(snapshot.id)
     .filter((id) => !order.includes(id) && !snapshot.members.includes(id));

@@ -1,5 +1,5 @@
 /** A new resource is created stopped until the constraints and the clone that the program declares for it are in the CIB. */
-import { declaredOn, withClone } from "../../manifest/queries";
+import { withClone } from "../../manifest/queries";
 import type { Cib } from "../../model/cib";
 import { isAwaitedObjectPresent } from "../waiting";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -46,7 +46,7 @@ export function withStartBlockers<Declared extends object>(
 
 /** Returns the declared constraints and clones of the resources that the CIB lacks, or that do not name them yet. */
 function missingConstraints({ program }: ClusterSession, cib: Cib, ids: readonly string[]): string[] {
-  const declared = declaredOn(program, ids);
+  const declared = program.declaredOn(ids);
   const isOurs = (id: string): boolean => ids.includes(id) || declared.includes(id);
   const namesResource = (named: string): boolean =>
     cib.ids.get(named) === "tag"

@@ -12,7 +12,7 @@ export function limitsOfOtherResources(
   session: ClusterSession,
   changed: readonly string[],
 ): (readonly [id: string, most: Disruption])[] {
-  const declaredLimits = Object.entries(session.program.limits);
+  const declaredLimits = session.program.disruptionLimits();
   if (declaredLimits.length === 0 || session.pulumi.isDestroy()) return [];
   return declaredLimits.flatMap(([id, declared]) => {
     const limit = effectiveDisruptionLimit(declared)!;

@@ -12,7 +12,6 @@ import { findViolationsOfOthers, limitsOfOtherResources } from "./limits";
 import { dryRunEffects, type Operation } from "../dryRun";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Properties, Inputs, ResourceType } from "../../lifecycle/resourceType";
-import { isDeclared } from "../../manifest/queries";
 
 /** Changes that arrive together and are checked in one dry run. */
 export interface GateBatch {
@@ -88,7 +87,7 @@ function expectedFinalEffect(
     Array.isArray(properties?.members) ? (properties.members as unknown[]) : [],
   ) as [unknown[], unknown[]];
   const hasLeft = before.includes(resource) && !after.includes(resource);
-  return hasLeft && isDeclared(session.program, resource) ? "moves" : what;
+  return hasLeft && session.program.isDeclared(resource) ? "moves" : what;
 }
 
 function toOperations(type: ResourceType, { inputs, previous, replaced, isGone }: ResourceChange): Operation[] {

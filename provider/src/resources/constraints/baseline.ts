@@ -5,7 +5,6 @@ import { deferredConstraints } from "../../marks/holds";
 import { adoptedConstraintBaseline, type DeclaredConstraint, type PreviousConstraint } from "../../plan/constraint";
 import { declaredConstraint } from "./inputs";
 import type { ClusterSession } from "../../session/clusterSession";
-import { declaredAs } from "../../manifest/queries";
 import type { ConstraintInputs } from "./schema";
 
 /**
@@ -37,7 +36,7 @@ export function willChangePredicate(
   const { kind } = desired;
   const deferred = deferredConstraints(cib);
   return (id: string): boolean => {
-    const declaredInputs = declaredAs(session.program, `${kind}Constraint`, id);
+    const declaredInputs = session.program.declaredAs(`${kind}Constraint`, id);
     // A constraint without known inputs may be a real duplicate that Pulumi has not checked yet.
     return declaredInputs === undefined
       ? deferred.has(id)

@@ -5,7 +5,6 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { ClusterSession } from "../../session/clusterSession";
-import { isDeclared, lifetimeOf, staysInProgram, declaredAs } from "../../manifest/queries";
 
 /** Outputs of a constraint that only the provider reads. */
 export interface Ownership {
@@ -31,11 +30,11 @@ export function computeOwnership(
 ): Required<Pick<Ownership, "ownResources">> & Ownership {
   const previouslyOwned = previous.ownResources ?? [];
   const ownResources = expandDeclaredTags(session, referencedIds).filter((id) => {
-    const lifetime = lifetimeOf(session.program, id);
+    const lifetime = session.program.lifetimeOf(id);
     // A run with targets may not tell the provider about a resource that the program still declares.
     return lifetime === undefined ? previouslyOwned.includes(id) : lifetime !== "retained";
   });
-  const protectedResources = ownResources.filter((id) => lifetimeOf(session.program, id) === "protected");
+  const protectedResources = ownResources.filter((id) => session.program.lifetimeOf(id) === "protected");
   return { ownResources, protectedResources: protectedResources.length > 0 ? protectedResources : undefined };
 }
 
@@ -47,7 +46,7 @@ export function isOwnershipOutdated(
   stored: Ownership,
 ): boolean {
   // A refresh also calls diff, but does not run the program.
-  if (!isDeclared(session.program, constraintId)) return false;
+  if (!session.program.isDeclared(constraintId)) return false;
   if (stored.isImported && stored.ownResources === undefined) return false;
   const current = computeOwnership(session, referencedIds, stored);
   // Without a record, the constraint waits for its resources to be deleted, which is right if the program owns them all.
@@ -71,7 +70,7 @@ export function predictResourceFate(
   state: Ownership & { readonly resourceId: string; readonly urn?: string | undefined },
   id: string,
 ): ResourceFate {
-  if (staysInProgram(session.program, id)) return "kept";
+  if (session.program.keeps(id)) return "kept";
   const isOwned = state.ownResources?.includes(id) ?? isPlacementConstraintOf(state, state.urn, id);
   if (isOwned === false) return "kept";
   if (session.pulumi.isTargeted())
@@ -98,7 +97,7 @@ function isPlacementConstraintOf(state: object, urn: string | undefined, id: str
 /** Replaces each tag of the program by the resources that it names. */
 function expandDeclaredTags(session: ClusterSession, referencedIds: readonly string[]): string[] {
   const ids = referencedIds.flatMap((id) => {
-    const tag = declaredAs(session.program, "tag", id) as { readonly resources: readonly string[] } | undefined;
+    const tag = session.program.declaredAs("tag", id) as { readonly resources: readonly string[] } | undefined;
     return tag?.resources ?? [id];
   });
   return [...new Set(ids)];

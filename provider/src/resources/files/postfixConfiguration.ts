@@ -158,7 +158,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
         : postfixTrial({
             folder,
             paths: managedPostfixPaths(postfix),
-            pathsOfOthers: [...session.program.resources.values()].flatMap(
+            pathsOfOthers: session.program.checkedResources().flatMap(
               (other) => other.type.providedFiles?.(other.inputs) ?? [],
             ),
             expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),

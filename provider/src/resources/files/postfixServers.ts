@@ -13,7 +13,7 @@ export function findServerProviders(
   program: KnownProgram,
   { resources }: FilesNode,
 ): Pick<TrialSituation, "others" | "addresses"> {
-  const unitsAndAddresses = Object.entries(program.exclusiveValues).flatMap(([id, values]) =>
+  const unitsAndAddresses = program.allExclusiveValues().flatMap(([id, values]) =>
     values.map((value) => ({ id, value })),
   );
   const primitives = [

@@ -31,7 +31,6 @@ import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
 import { recordStartBlockers } from "../../marks/operations/startBlockers";
-import { isDeclared } from "../../manifest/queries";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup } from "./declaration";
 import { checkDepartingSpools } from "./departingSpools";
 import { warnAboutUncloning, withoutCloneBindings } from "./everyNode";
@@ -155,7 +154,7 @@ function planColdGroup(
     session.journal.removed.forgetConstraints(ownConstraints.map((constraint) => constraint.id));
     return [
       ...planGroupOrHotStandby(cib, { ...wanted, awaits }, baseline, (constraint) =>
-        isDeclared(session.program, constraint),
+        session.program.isDeclared(constraint),
       ),
       ...restoreContainerCommands(session, cib, id, replacedId(session, inputs), createdInBatch),
       ...removeHolds(holdsWaitingForGroup(cib, id)),
@@ -175,7 +174,7 @@ function recordForeignMembers(
     session.pulumi.isTargeted() &&
     previous?.members.includes(member) === true &&
     previous.foreign?.includes(member) !== true;
-  const foreign = members.filter((member) => !isDeclared(session.program, member) && !wasDeclared(member));
+  const foreign = members.filter((member) => !session.program.isDeclared(member) && !wasDeclared(member));
   return foreign.length > 0 ? { foreign } : {};
 }
 

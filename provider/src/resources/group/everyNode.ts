@@ -2,7 +2,6 @@
 import { waitForHotStandby } from "../../cluster/await/hotStandby";
 import { observeRecent } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
-import { isDeclared } from "../../manifest/queries";
 import { hasStagedMark } from "../../marks/staged";
 import type { Cib } from "../../model/cib";
 import { desiredCloneBindings, hotStandbyCloneId, isInHotStandbyClone } from "../../model/hotStandby";
@@ -59,7 +58,7 @@ export function withoutCloneBindings(cib: Cib, group: string, services: readonly
 /** Warns of the references that are lost with the clones of these services. The program's constraints are kept. */
 export function warnAboutUncloning(session: ClusterSession, cib: Cib, services: readonly string[]): void {
   if (services.length === 0) return;
-  const references = cib.references.filter(({ kind, id }) => kind !== "constraint" || !isDeclared(session.program, id));
+  const references = cib.references.filter(({ kind, id }) => kind !== "constraint" || !session.program.isDeclared(id));
   for (const id of services) warnAboutLostReferences(session, { ...cib, references }, hotStandbyCloneId(id));
 }
 
@@ -73,6 +72,6 @@ export async function dissolveEveryNode(session: ClusterSession, declared: Decla
   await stopResources(session, id, cloned, id);
   await transact(session, `delete ${id}`, ({ cib }) => {
     const bindings = findCounterparts(cib, everyNodeBindings(declared));
-    return planUncloning(cib, cloned(cib), bindings, (constraint) => isDeclared(session.program, constraint)).commands;
+    return planUncloning(cib, cloned(cib), bindings, (constraint) => session.program.isDeclared(constraint)).commands;
   });
 }

@@ -14,7 +14,7 @@ import { hasStagedMark, stagedMark, releaseHeldStoppedCommands } from "../../mar
 import { reapplyDependents } from "../../marks/operations/reapplyDependents";
 import type { ClusterSession } from "../../session/clusterSession";
 import { recordStartBlockers } from "../../marks/operations/startBlockers";
-import { isDeclared, standsAlone } from "../../manifest/queries";
+import { standsAlone } from "../../manifest/queries";
 import type { GroupState, Inputs, State } from "./schema";
 
 /**
@@ -26,7 +26,7 @@ export function mustBeStartedByGroup(
   group: Pick<Inputs & GroupState, "resourceId" | "foreign">,
   member: string,
 ): boolean {
-  return isDeclared(session.program, member)
+  return session.program.isDeclared(member)
     ? standsAlone(session.program, member, group.resourceId)
     : group.foreign?.includes(member) === true;
 }

@@ -5,7 +5,6 @@
 import type { Survivors } from "../../marks/operations/abandonedGroup";
 import type { ClusterSession } from "../../session/clusterSession";
 import { keptResourcesOf } from "../../lifecycle/keptResources";
-import { declaredAs } from "../../manifest/queries";
 
 const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
 
@@ -26,7 +25,7 @@ export function findSurvivors(
   const isStillMember = (id: string): boolean =>
     memberTypeNames.some(
       (typeName) =>
-        (declaredAs(session.program, typeName, id) as { group?: string } | undefined)?.group === group.resourceId,
+        (session.program.declaredAs(typeName, id) as { group?: string } | undefined)?.group === group.resourceId,
     );
   const staying = members.filter(
     (id) =>

@@ -39,8 +39,8 @@ const fencingReason =
   "a node that stops answering may still write to the queue while the next one mounts it, which destroys the queue";
 
 /** Returns the value that a checked resource of the program gives to `stonith-enabled`. */
-function declaredFencing({ resources }: KnownProgram): string | undefined {
-  return [...resources.values()]
+function declaredFencing(program: KnownProgram): string | undefined {
+  return program.checkedResources()
     .filter(({ type }) => type.name === "clusterProperties")
     .map(({ inputs }) => findProperty(asStrings(inputs.properties as Attributes), "stonith-enabled").value)
     .find((value) => value !== undefined);
@@ -48,7 +48,7 @@ function declaredFencing({ resources }: KnownProgram): string | undefined {
 
 /** Refuses a program that has a spool and switches fencing off. The error appears on whichever Pulumi checks last. */
 export function findUnfencedSpool(program: KnownProgram): PacemakerError | undefined {
-  const spool = [...program.resources.values()].find(({ inputs }) => inputs.spoolOf !== undefined);
+  const spool = program.checkedResources().find(({ inputs }) => inputs.spoolOf !== undefined);
   if (!spool || !isFalse(declaredFencing(program))) return undefined;
   return new PacemakerError(
     "validation",

@@ -8,7 +8,6 @@ import { parseBoolean } from "../../model/values";
 import { planClusterProperties } from "../../plan/clusterProperties";
 import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
-import { claimedElsewhere } from "../../manifest/claims";
 import type { ClusterPropertiesArgs, SettingsOutputs } from "../../sdk/clusterProperties";
 import { define, inputsOf } from "../../lifecycle/define";
 import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
@@ -166,7 +165,7 @@ function planProperties(
     values: asStrings(previous.properties),
     before: previous.before ?? {},
   };
-  const otherClaims = new Set([...claimedElsewhere(session.program, `clusterProperties ${resourceId}`), ...keptClaims]);
+  const otherClaims = new Set([...session.program.claimedElsewhere(`clusterProperties ${resourceId}`), ...keptClaims]);
   const transferredNames = new Set(
     Object.keys(owned?.values ?? {})
       .concat(Object.keys(owned?.before ?? {}))

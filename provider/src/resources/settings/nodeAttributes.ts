@@ -17,7 +17,6 @@ import {
 } from "../../plan/nodeAttributes";
 import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
-import { claimedElsewhere } from "../../manifest/claims";
 import { isSecretName } from "../../common/secretNames";
 import type { NodeAttributesArgs, NodeAttributesOutputs } from "../../sdk/nodeAttributes";
 import { define, inputsOf } from "../../lifecycle/define";
@@ -214,7 +213,7 @@ function planSettings(
     },
     utilization: { values: asStrings(previous.utilization), before: previous.before?.utilization ?? {} },
   };
-  const otherClaims = new Set([...claimedElsewhere(session.program, `nodeAttributes ${resourceId}`), ...keptClaims]);
+  const otherClaims = new Set([...session.program.claimedElsewhere(`nodeAttributes ${resourceId}`), ...keptClaims]);
   const namesOf = ({ values, before }: OwnedValues) => Object.keys({ ...values, ...before });
   const transferredNames = (section: OwnedValues | undefined, claimOf: typeof attributeClaim): ReadonlySet<string> =>
     new Set((section ? namesOf(section) : []).filter((name) => otherClaims.has(claimOf(node, name))));

@@ -10,7 +10,6 @@ import {
 } from "../../plan/stonithLevel";
 import type { DeclaredFencingLevel } from "../../plan/stonithLevel";
 import type { FencingTarget } from "../../pcs/commands";
-import { claimedElsewhere } from "../../manifest/claims";
 import type { StonithLevelArgs } from "../../sdk/stonithLevel";
 import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id, text } from "../../lifecycle/schema";
@@ -18,7 +17,6 @@ import { declaredNodes } from "../../lifecycle/namedNodes";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { settingsLifecycle } from "./lifecycle";
 import { deviceClaim } from "../primitives/stonithDevice";
-import { isDeclared } from "../../manifest/queries";
 import { fencingLevelTraits } from "../../manifest/traits";
 import { fencingLevelNodes } from "../nodeInputs";
 
@@ -68,11 +66,11 @@ const levelClaim = (inputs: Inputs): string => formatFencingLevel(inputs.level, 
 
 const lifecycle = settingsLifecycle<Inputs, object>({
   plan(session, cib, inputs, previous) {
-    const otherClaims = claimedElsewhere(session.program, `stonithLevel ${inputs.resourceId}`);
+    const otherClaims = session.program.claimedElsewhere(`stonithLevel ${inputs.resourceId}`);
     // Two resources of a program cannot declare the same level. If the level in the CIB has the id of another declared
     // resource, that resource is about to change, and this one may take the level over.
     const existingId = findMatchingFencingLevel(cib, toDeclared(inputs))?.id ?? inputs.resourceId;
-    const isReleasedByOwner = existingId !== inputs.resourceId && isDeclared(session.program, existingId);
+    const isReleasedByOwner = existingId !== inputs.resourceId && session.program.isDeclared(existingId);
     return {
       commands: planFencingLevel(
         cib,
@@ -85,7 +83,7 @@ const lifecycle = settingsLifecycle<Inputs, object>({
     };
   },
   planRemoval(session, cib, state) {
-    const otherClaims = claimedElsewhere(session.program, `stonithLevel ${state.resourceId}`);
+    const otherClaims = session.program.claimedElsewhere(`stonithLevel ${state.resourceId}`);
     // A level is identified by its number and target, not by an id. Keep it if another resource now declares it.
     const isTakenOver = otherClaims.has(levelClaim(state)) && !hasRecordedReplacement(session, state);
     return { commands: isTakenOver ? [] : planFencingLevelDeletion(cib, toDeclared(state)) };

@@ -9,7 +9,6 @@ import { adopt, connection, id } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
 import { settingsLifecycle } from "./lifecycle";
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
-import { declaredOn } from "../../manifest/queries";
 import { tagTraits } from "../../manifest/traits";
 
 const schema = inputsOf<TagArgs<string>>()({
@@ -78,7 +77,7 @@ export const tag = define<object>()({
 
   // The tag may have been deleted with its last resource. A constraint on the tag cannot be restored without it.
   blocksStart({ session, inputs: { resourceId } }) {
-    return declaredOn(session.program, [resourceId]).some((id) => session.journal.startBlockers.blocksStart(id));
+    return session.program.declaredOn([resourceId]).some((id) => session.journal.startBlockers.blocksStart(id));
   },
 
   traits: tagTraits,
