@@ -1,5 +1,6 @@
 /** Parses XML into a small read-only element tree, and searches and serializes that tree. */
 import { SaxesParser } from "saxes";
+import { escapeXml } from "../common/escapeXml";
 
 /** An element of an XML document. */
 export interface XmlElement {
@@ -117,16 +118,4 @@ export function renderXml({ name, attributes, children }: XmlElement): string {
   return children.length > 0
     ? `<${name}${renderedAttributes.join("")}>${children.map(renderXml).join("")}</${name}>`
     : `<${name}${renderedAttributes.join("")}/>`;
-}
-
-/** Escapes a string for use as a double-quoted attribute value or as text content. */
-export function escapeXml(value: string): string {
-  return (
-    value
-      .replace(/&/g, "&amp;")
-      .replace(/</g, "&lt;")
-      .replace(/"/g, "&quot;")
-      // An XML parser would normalize literal tabs and line breaks in an attribute value to spaces.
-      .replace(/[\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`)
-  );
 }

@@ -1,4 +1,5 @@
 /** Builds the pcs and cibadmin commands that change a CIB. The functions return commands and do not run them. */
+import { escapeXml } from "../common/escapeXml";
 
 /**
  * A command that changes a copy of the CIB. These commands never run against a live cluster. A pcs command is its
@@ -590,8 +591,4 @@ export function changeAgentType(id: string, standard: string, type: string): Pcs
     "--xml-text",
     `<primitive id="${escapeXml(id)}" class="${escapeXml(standard)}" type="${escapeXml(type)}"/>`,
   ];
-}
-
-function escapeXml(value: string): string {
-  return value.replace(/&/g, "&amp;").replace(/</g, "&lt;").replace(/"/g, "&quot;");
 }

@@ -1,5 +1,5 @@
 /** Builds the SVG elements that the CLI's pictures share, as strings. */
-import { escapeXml } from "../../model/xml";
+import { escapeXml } from "../../common/escapeXml";
 
 type Anchor = "start" | "middle" | "end";
 

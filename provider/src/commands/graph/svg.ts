@@ -4,7 +4,7 @@ import { listColocations, listMandatoryOrders } from "../../diagnosis/causes/dep
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { indexById, type Lookup } from "../../model/lookup";
 import { resolveResourceIds } from "../../model/placement";
-import { escapeXml } from "../../model/xml";
+import { escapeXml } from "../../common/escapeXml";
 import { columnGap, computeLayout, stoppedMark, type GraphLayout, type ResourceBox } from "./layout";
 import { formatTimestamp } from "../format/time";
 
