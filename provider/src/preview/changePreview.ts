@@ -4,7 +4,7 @@ import { findOperatorHold } from "../diagnosis/explain";
 import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
 import { describeChange, actionsCausedByChange, type TransitionDiff } from "./transitionDiff";
 import { findFailedResources, findBlockedResources } from "../operations/member";
-import { stageAndSimulate } from "../cluster/transaction/stageOnNode";
+import { stageOnNode } from "../cluster/transaction/stageOnNode";
 import { observeShared, type Observation } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { scaleLimit } from "../common/timeoutFactor";
@@ -123,8 +123,8 @@ async function simulateAndReport(
     ...findBlockedResources(status, resources).flatMap(clearFailureRecords),
   ];
   if (commands.length === 0) return reportActions(session, observation, planned, noActions);
-  const staged = await stageAndSimulate(session, observation, commands);
-  if (!("error" in staged)) return reportActions(session, observation, planned, staged.foresight ?? noActions);
+  const staged = await stageOnNode(session, observation, commands, { shouldSimulate: true });
+  if (!("error" in staged)) return reportActions(session, observation, planned, staged.simulation ?? noActions);
   if (planned.length === 1) return reportRefusal(session, first.coming, staged.error);
   for (const plannedChange of planned) await simulateAndReport(session, observation, [plannedChange]);
 }

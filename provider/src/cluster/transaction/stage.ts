@@ -31,13 +31,13 @@ export function extendStagingScript(script: string, lines: readonly string[]): s
 /** The outcome of staging. */
 export type StagingResult =
   /** Success: the output of crm_diff against the observed CIB, and the simulated actions if they were requested. */
-  | { readonly diff: string; readonly foresight?: TransitionDiff }
+  | { readonly diff: string; readonly simulation?: TransitionDiff }
   /** The command at this index was rejected. The other commands may succeed without it. */
   | { readonly refusedCommand: number; readonly error: PacemakerError }
   /** Every command succeeded, but the resulting configuration is invalid. */
   | { readonly error: PacemakerError }
   /** The node cannot stage anything, for example because its /tmp is full. The commands may still be valid. */
-  | { readonly isUnable: true; readonly error: PacemakerError };
+  | { readonly isNodeFault: true; readonly error: PacemakerError };
 
 /**
  * Returns a shell script that applies pcs commands to a copy of the CIB, verifies the result and prints the diff. The
@@ -231,7 +231,7 @@ export function parseStagingOutput(
   for (const [index, command] of commands.entries()) {
     if (sections.has(`bare-${index}`))
       return {
-        isUnable: true,
+        isNodeFault: true,
         error: refuse(
           `${node}: pcs on this node is not run directly by Python, so it would receive the options of "${nameOf(command)}" as ` +
             `command line arguments, which every user on the node can read. Restore the distribution's original /usr/sbin/pcs.`,
@@ -240,7 +240,7 @@ export function parseStagingOutput(
     const refused = sections.get(`command-${index}`);
     if (refused)
       return {
-        ...(cannotRunExitCodes.includes(refused.code) ? ({ isUnable: true } as const) : { refusedCommand: index }),
+        ...(cannotRunExitCodes.includes(refused.code) ? ({ isNodeFault: true } as const) : { refusedCommand: index }),
         error: refuse(`${node} refused "${nameOf(command)}" (exit code ${refused.code}):\n${quote(refused.output)}`),
       };
   }
@@ -251,7 +251,7 @@ export function parseStagingOutput(
   const isDiffComplete = diff?.code !== 1 || /<\/diff>|<diff[^>]*\/>/.test(diff.output);
   if (!verified || !diff || (verified.code !== 0 && !reference) || !isDiffComplete)
     return {
-      isUnable: true,
+      isNodeFault: true,
       error: refuse(
         // Do not print a partial diff: it contains option values, which may be secrets.
         `the change could not be prepared on ${node}: the script ended early and printed\n` +
@@ -275,7 +275,7 @@ export function parseStagingOutput(
   // crm_diff exits with 1 if it found a difference, so only higher codes are failures.
   if (diff.code > 1)
     return {
-      isUnable: true,
+      isNodeFault: true,
       error: refuse(`crm_diff on ${node} failed (exit code ${diff.code}):\n${quote(diff.output)}`),
     };
   const simulatedActions = (copy: "old" | "new"): SimulatedAction[] | undefined => {
@@ -287,7 +287,7 @@ export function parseStagingOutput(
   const [withoutChange, withChange] = [simulatedActions("old"), simulatedActions("new")];
   return {
     diff: diff.code === 0 ? "" : diff.output,
-    ...(withoutChange && withChange ? { foresight: { before: withoutChange, after: withChange } } : {}),
+    ...(withoutChange && withChange ? { simulation: { before: withoutChange, after: withChange } } : {}),
   };
 }
 

@@ -3,7 +3,7 @@ import { PacemakerError } from "../../common/errors";
 import type { PcsCommand } from "../../pcs/commands";
 import { isNodeLostError, deprioritizeNode } from "../nodes/nodeSet";
 import { observe, type Observation } from "../cibReader";
-import { stage } from "./stageOnNode";
+import { stageOnNode } from "./stageOnNode";
 import type { StagingResult } from "./stage";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -33,8 +33,8 @@ export async function stageOnAnyNode(
     const commands = planCommands(observation);
     if (commands.length === 0) return undefined;
     try {
-      const staged = await stage(session, observation, commands);
-      if (!("isUnable" in staged)) return { observation, staged };
+      const staged = await stageOnNode(session, observation, commands);
+      if (!("isNodeFault" in staged)) return { observation, staged };
       failures.push(staged.error);
     } catch (error) {
       if (!isNodeLostError(error)) throw error;

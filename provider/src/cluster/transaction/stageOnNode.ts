@@ -1,8 +1,8 @@
 /** Runs the staging script of stage.ts on a node, with the node's pcs runner. */
 import { randomBytes } from "node:crypto";
-import { isFencingDevice, type Cib } from "../../model/cib";
+import { isFencingDevice } from "../../model/cib";
 import { toStonithCommand, type PcsCommand } from "../../pcs/commands";
-import { withNodeFailover, type ClusterNode } from "../nodes/nodeSet";
+import { withNodeFailover } from "../nodes/nodeSet";
 import { parseStagingOutput, buildStagingScript, buildWarmUpScript, type StagingResult } from "./stage";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Observation } from "../cibReader";
@@ -32,37 +32,19 @@ async function startPcsRunner(session: ClusterSession): Promise<void> {
   );
 }
 
-/** Applies pcs commands to a copy of the observed CIB on the node. The live cluster is not changed. */
-export async function stage(
+/**
+ * Applies pcs commands to a copy of the observed CIB on the node. The live cluster is not changed. Only one script at a
+ * time uses a node's pcs runner. With `shouldSimulate`, the result has the cluster's actions with and without the commands.
+ */
+export async function stageOnNode(
   session: ClusterSession,
-  { member, cib }: Observation,
-  commands: readonly PcsCommand[],
+  observation: Observation,
+  planned: readonly PcsCommand[],
+  { shouldSimulate = false }: { readonly shouldSimulate?: boolean } = {},
 ): Promise<StagingResult> {
-  return runStagingScript(session, member, cib.text, withStonithCommands(cib, commands), false);
-}
-
-/** Like `stage`, but also simulates the cluster's actions with and without the commands. */
-export async function stageAndSimulate(
-  session: ClusterSession,
-  { member, cib, fullXml: whole }: Observation,
-  commands: readonly PcsCommand[],
-): Promise<StagingResult> {
-  return runStagingScript(session, member, whole, withStonithCommands(cib, commands), true);
-}
-
-/** Rewrites `pcs resource` commands that refer to fencing devices as `pcs stonith` commands. */
-function withStonithCommands(cib: Cib, commands: readonly PcsCommand[]): PcsCommand[] {
-  return commands.map((command) => toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))));
-}
-
-/** Runs the staging script on a node and parses its output. Only one script at a time uses a node's pcs runner. */
-async function runStagingScript(
-  session: ClusterSession,
-  member: ClusterNode,
-  cibXml: string,
-  commands: readonly PcsCommand[],
-  shouldSimulate: boolean,
-): Promise<StagingResult> {
+  const { member, cib } = observation;
+  const cibXml = shouldSimulate ? observation.fullXml : cib.text;
+  const commands = planned.map((command) => toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))));
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
   const result = await session.deployment.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
