@@ -1,5 +1,5 @@
 /** Builds and runs every call of crm_simulate, which runs Pacemaker's scheduler without changing the cluster. */
-import type { ExecOptions } from "../ssh";
+import type { ExecOptions } from "../ssh/exec";
 import { runClusterCommand, type ClusterNode } from "./nodes/nodeSet";
 
 export const crmSimulatePath = "/usr/sbin/crm_simulate";

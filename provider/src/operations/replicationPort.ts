@@ -2,7 +2,7 @@
 import { closeRule, findOpeningCluster, inspectFirewall, readRecordedRules } from "../cluster/machines/firewall";
 import type { DiskSpec } from "../model/drbd/config";
 import { isListed, rulesFor, type RecordedRule } from "../model/firewall";
-import type { Host } from "../ssh";
+import type { Host } from "../ssh/exec";
 
 /** Returns the rules that the node lacks for its peer. They are recorded for the Cluster, whose destroy closes them too. */
 export async function findMissingRules(host: Host, { port }: DiskSpec, peerAddress: string): Promise<RecordedRule[]> {

@@ -6,7 +6,7 @@ import { PacemakerError } from "../../common/errors";
 import type { FileBuild, ObservedFile, DesiredFile } from "../../model/files";
 import { findPythonForSudo, pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 import { assertSupportedPacemaker } from "../nodes/version";
 import { timeoutAdvice } from "../../common/timeoutFactor";
 import { quoteOutput, withPrintable } from "../../common/toolOutput";

@@ -3,7 +3,7 @@ import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import type { Reporter } from "../../common/reporter";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 import { isDownError } from "./reach";
 import { execScript, outputOf } from "./scripts";
 

@@ -6,7 +6,7 @@ import {
   type FirewallRule,
   type RecordedRule,
 } from "../../model/firewall";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 import { execScript, outputOf } from "./scripts";
 
 /** The file in which firewall.sh lists the rules that it has added. */

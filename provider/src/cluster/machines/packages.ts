@@ -4,7 +4,7 @@ import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import type { Reporter } from "../../common/reporter";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
-import type { ExecResult, Host } from "../../ssh";
+import type { ExecResult, Host } from "../../ssh/exec";
 import { execScript, outputOf, type Machine } from "./scripts";
 
 export { missingPackages } from "./packageNames";

@@ -4,7 +4,7 @@ import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 import { trustedHostKeys } from "../../ssh/knownKeys";
 
 export type HostKey = string | string[];

@@ -3,7 +3,7 @@ import { PacemakerError } from "../../common/errors";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
 import { parseMachineFacts, type MachineFacts } from "../../model/machine";
-import type { ExecOptions, ExecResult, Host } from "../../ssh";
+import type { ExecOptions, ExecResult, Host } from "../../ssh/exec";
 import { quoteOutput } from "../../common/toolOutput";
 
 /** A machine that answers ssh. */

@@ -2,7 +2,7 @@
 import { printable, withPrintable } from "../../common/toolOutput";
 import { secretsInCib } from "../../model/secrets";
 import type { ClusterStatus } from "../../model/status";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 
 /** If a tool has printed a CIB: adds its secrets to those of the run, and masks the reasons in its operation history. */
 export function guardCibSecrets(host: Host, output: string): string {

@@ -1,6 +1,6 @@
 /** Turns the failure of a Pacemaker command into an error with a remedy, and detects ACLs that hide the CIB. */
 import { PacemakerError, type ErrorKind } from "../../common/errors";
-import type { ExecResult } from "../../ssh";
+import type { ExecResult } from "../../ssh/exec";
 import { timeoutAdvice } from "../../common/timeoutFactor";
 import type { ClusterNode } from "./nodeSet";
 import { quoteOutput } from "../../common/toolOutput";

@@ -1,6 +1,6 @@
 /** Rejects Pacemaker versions before 2.1, in which crm_simulate cannot print XML, among other limits. */
 import { PacemakerError } from "../../common/errors";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 
 const oldestVersion = "2.1";
 

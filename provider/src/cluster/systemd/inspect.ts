@@ -9,7 +9,7 @@ import {
   findUnitWithAlias,
   type Unit,
 } from "../../model/unit";
-import type { ExecResult } from "../../ssh";
+import type { ExecResult } from "../../ssh/exec";
 import type { ClusterNode } from "../nodes/nodeSet";
 import type { ClusterSession } from "../../session/clusterSession";
 import { quoteOutput } from "../../common/toolOutput";

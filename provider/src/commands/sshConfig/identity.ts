@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import type { KeySource } from "../../adopt/header";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
-import { AllFailedError, firstSuccessful } from "../../ssh";
+import { AllFailedError, firstSuccessful } from "../../ssh/hedge";
 import { DEFAULT_SSH_TIMEOUTS } from "../../ssh/timeouts";
 import { keyFingerprint } from "../../ssh/hostKey";
 import { parseLoginKey } from "../../ssh/identity";

@@ -15,7 +15,7 @@ import { PacemakerError } from "../../common/errors";
 import type { CorosyncConf } from "../../model/corosync/conf";
 import { describeRules, type FirewallRule, type Port } from "../../model/firewall";
 import type { DeclaredDevice, PlannedNode } from "../../plan/formation/spec";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 import { devicePort, trafficTo } from "./firewall";
 import { reachFormerDevice, type ClusterRequest, type Survey } from "./survey";
 

@@ -12,7 +12,7 @@ import { chooseLocalAddress } from "../../plan/formation/checks";
 import { identifyCluster, type Identification } from "../../plan/formation/identify";
 import type { ClusterRecord, ClusterSpec, DeclaredDevice, PlannedNode, TrustedKeys } from "../../plan/formation/spec";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Host } from "../../ssh";
+import type { Host } from "../../ssh/exec";
 import { declaredOptions } from "../../model/corosync/options";
 
 /** The Cluster that a handler works on. */

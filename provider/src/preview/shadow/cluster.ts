@@ -9,7 +9,7 @@ import { createMemo } from "../../model/lookup";
 import { splitStatusSection, dropOrphanHistory } from "../../model/resourceHistory";
 import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
 import { parseStatus, type ClusterStatus } from "../../model/status";
-import type { ExecOptions, ExecResult, Host } from "../../ssh";
+import type { ExecOptions, ExecResult, Host } from "../../ssh/exec";
 import { parseToolOutput, type ClusterNode, type OpenHost } from "../../cluster/nodes/nodeSet";
 import { observeShared } from "../../cluster/cibReader";
 import { extendStagingScript } from "../../cluster/transaction/stage";

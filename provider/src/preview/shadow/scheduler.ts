@@ -5,7 +5,7 @@
 import { runPython } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import { splitStatusSection, resourceHistoryPattern } from "../../model/resourceHistory";
-import type { ExecResult } from "../../ssh";
+import type { ExecResult } from "../../ssh/exec";
 import { writeFileLines, workDirPrologue, parseScriptSections } from "../../cluster/transaction/script";
 import { simulateCommand } from "../../cluster/simulate";
 
