@@ -64,11 +64,7 @@ function duplicateClaim(program: KnownProgram, type: ResourceType, inputs: Input
  * Refuses a clone that would contain, directly or in a group, a resource that must run on a single node. The error
  * appears on whichever of them Pulumi checks last. An arrangement that is already in the state is accepted.
  */
-function invalidClone(
-  program: KnownProgram,
-  inputs: Inputs,
-  previous: Properties,
-): PacemakerError | undefined {
+function invalidClone(program: KnownProgram, inputs: Inputs, previous: Properties): PacemakerError | undefined {
   const isAsBefore = ["resourceId", "resource", "members"].every((name) =>
     isDeepStrictEqual(inputs[name], previous[name]),
   );
@@ -89,9 +85,7 @@ function invalidClone(
  * @param checked the id of the member or the group that Pulumi has just checked
  */
 export function warnOfUnlistedMembers({ program, reporter }: ClusterSession, checked: string): void {
-  const members = program.membersOf(checked)
-    ? program.resourcesNaming(checked)
-    : [checked];
+  const members = program.membersOf(checked) ? program.resourcesNaming(checked) : [checked];
   for (const member of members) {
     const group = program.groupOf(member);
     const listed = group && program.membersOf(group);

@@ -43,9 +43,7 @@ export function heldElsewhere(
 ): string[] {
   return members.filter((member) => {
     const holder = cib.primitives.get(member)?.group;
-    return (
-      holder !== undefined && holder !== id && program.isDeclared(holder) && program.groupOf(member) === id
-    );
+    return holder !== undefined && holder !== id && program.isDeclared(holder) && program.groupOf(member) === id;
   });
 }
 
@@ -57,24 +55,27 @@ export function standsAlone(program: KnownProgram, id: string, holder: string): 
   const isMember = program.groupsListing(id).some((group) => group !== holder);
   return (
     !isMember &&
-    program.checkedResources().some(
-      ({ type, inputs }) => inputs.resourceId === id && type.inputNames.includes("group") && inputs.group === undefined,
-    )
+    program
+      .checkedResources()
+      .some(
+        ({ type, inputs }) =>
+          inputs.resourceId === id && type.inputNames.includes("group") && inputs.group === undefined,
+      )
   );
 }
 
 /** Returns, by id, the checked resources that may have any agent. */
 export function primitivesDeclared(program: KnownProgram): Map<string, Pick<Primitive, "agent" | "options" | "meta">> {
   return new Map(
-    program.checkedResources().flatMap(({ type, inputs }) =>
-      type.asPrimitive ? [[inputs.resourceId, type.asPrimitive(inputs)]] : [],
-    ),
+    program
+      .checkedResources()
+      .flatMap(({ type, inputs }) => (type.asPrimitive ? [[inputs.resourceId, type.asPrimitive(inputs)]] : [])),
   );
 }
 
 /** Returns the ids of the resources to which the program gives this address. */
 export function declaredFor(program: KnownProgram, ip: string): string[] {
-  return program.allExclusiveValues().flatMap(([id, values]) =>
-    values.some((value) => sameAddress(value, ip)) ? [id] : [],
-  );
+  return program
+    .allExclusiveValues()
+    .flatMap(([id, values]) => (values.some((value) => sameAddress(value, ip)) ? [id] : []));
 }

@@ -115,8 +115,7 @@ export const clone = define<CloneState>()({
       outputs: {
         // In a targeted run, Pulumi may not have checked the cloned resource, so the stored value is kept.
         contentIsDeclared:
-          session.program.isDeclared(resource) ||
-          (session.pulumi.isTargeted() && previous?.contentIsDeclared === true),
+          session.program.isDeclared(resource) || (session.pulumi.isTargeted() && previous?.contentIsDeclared === true),
         ...(isStaged ? { nodes: [], promotedNodes: [] } : {}),
       },
     };

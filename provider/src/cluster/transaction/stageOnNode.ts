@@ -34,7 +34,7 @@ async function startPcsRunner(session: ClusterSession): Promise<void> {
 
 /**
  * Applies pcs commands to a copy of the observed CIB on the node. The live cluster is not changed. Only one script at a
- * time uses a node's pcs runner. With `shouldSimulate`, the result has the cluster's actions with and without the commands.
+ * time uses a node's pcs runner. With `shouldSimulate`, crm_simulate also runs on the old and the new CIB.
  */
 export async function stageOnNode(
   session: ClusterSession,

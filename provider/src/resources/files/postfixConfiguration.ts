@@ -158,9 +158,9 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
         : postfixTrial({
             folder,
             paths: managedPostfixPaths(postfix),
-            pathsOfOthers: session.program.checkedResources().flatMap(
-              (other) => other.type.providedFiles?.(other.inputs) ?? [],
-            ),
+            pathsOfOthers: session.program
+              .checkedResources()
+              .flatMap((other) => other.type.providedFiles?.(other.inputs) ?? []),
             expectation: (target, isPreflight) => serverExpectation(session, inputs, target, isPreflight),
             warn: session.reporter.warnOnce,
             scale: session.connection,

@@ -13,9 +13,9 @@ export function findServerProviders(
   program: KnownProgram,
   { resources }: FilesNode,
 ): Pick<TrialSituation, "others" | "addresses"> {
-  const unitsAndAddresses = program.allExclusiveValues().flatMap(([id, values]) =>
-    values.map((value) => ({ id, value })),
-  );
+  const unitsAndAddresses = program
+    .allExclusiveValues()
+    .flatMap(([id, values]) => values.map((value) => ({ id, value })));
   const primitives = [
     ...resources,
     ...[...primitivesDeclared(program)].map(([id, { agent }]) => ({ id, agent })),

@@ -40,7 +40,8 @@ const fencingReason =
 
 /** Returns the value that a checked resource of the program gives to `stonith-enabled`. */
 function declaredFencing(program: KnownProgram): string | undefined {
-  return program.checkedResources()
+  return program
+    .checkedResources()
     .filter(({ type }) => type.name === "clusterProperties")
     .map(({ inputs }) => findProperty(asStrings(inputs.properties as Attributes), "stonith-enabled").value)
     .find((value) => value !== undefined);
