@@ -1,5 +1,5 @@
 /** XML for the generated cluster. */
-import { escapeXml } from "../../provider/src/model/xml";
+import { escapeXml } from "../../provider/src/common/escapeXml";
 
 export type Values = Readonly<Record<string, string | number | boolean>>;
 

@@ -17,7 +17,7 @@ import {
   type DeclaredFiles,
 } from "../../provider/src/resources/files/lifecycle";
 import type { Connection } from "../../provider/src/common/connection";
-import type { Exec } from "../../provider/src/ssh";
+import type { Exec } from "../../provider/src/ssh/exec";
 import { sessionFor } from "../support/deployment";
 import type { ClusterSession } from "../../provider/src/session/clusterSession";
 

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { join } from "node:path";
 import { toBase64, type Machine } from "../../provider/src/cluster/machines/scripts";
 import { readNodeScript } from "../../provider/src/common/nodeScripts";
-import type { ExecResult, Host } from "../../provider/src/ssh";
+import type { ExecResult, Host } from "../../provider/src/ssh/exec";
 import { REPO } from "../../scripts/cli/places";
 import { factsOf } from "./support";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
-import type { Exec, Host } from "../../provider/src/ssh";
+import type { Exec, Host } from "../../provider/src/ssh/exec";
 import { ensurePython36, python36Obstacle } from "../../scripts/testing/python36";
 
 export const needsPython36 = { skip: python36Obstacle() ?? false };

@@ -14,7 +14,6 @@ import {
 } from "../support/provider";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { sessionFor } from "../support/deployment";
-import { isDeclared } from "../../provider/src/manifest/queries";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
 const stderr = captureStderr();
@@ -173,9 +172,9 @@ test("knows a referenced resource of the program before it is checked, and does 
     { inputs: constraint, failures: [] },
   );
   const { program } = sessionFor(connection);
-  assert.equal(isDeclared(program, "spool"), true);
-  assert.equal(isDeclared(program, "c"), true);
-  assert.equal(isDeclared(program, "node-01"), false);
+  assert.equal(program.isDeclared("spool"), true);
+  assert.equal(program.isDeclared("c"), true);
+  assert.equal(program.isDeclared("node-01"), false);
 });
 
 test("creates checked resources in one transaction, even if their creates start at intervals", async () => {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import type { Connection } from "../../provider/src/common/connection";
 import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
-import type { Host } from "../../provider/src/ssh";
+import type { Host } from "../../provider/src/ssh/exec";
 import { createPool } from "../../provider/src/ssh/pool";
 import { relay, type Listener } from "./fake";
 import { makeKey, run, scratch, type KeyPair } from "./keys";

@@ -1,7 +1,7 @@
 /** Logs in to a real sshd with keys that have the forced commands of cloud images. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { Host } from "../../provider/src/ssh";
+import type { Host } from "../../provider/src/ssh/exec";
 import { createPool } from "../../provider/src/ssh/pool";
 import { makeKey } from "./keys";
 import { startSshd, type Sshd } from "./sshd";

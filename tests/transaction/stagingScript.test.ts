@@ -208,7 +208,7 @@ test("crm_diff fails", async () => {
   stub("crm_diff", "echo 'crm_diff: no' >&2; exit 65");
   const result = await stage("<cib/>", []);
   const staged = outcome(result, []);
-  assert.ok("isUnable" in staged);
+  assert.ok("isNodeFault" in staged);
   assert.equal(
     staged.error.message,
     "crm_diff on node-01 failed (exit code 65):\n    crm_diff: no\nNothing was changed in the cluster.",
@@ -218,7 +218,7 @@ test("crm_diff fails", async () => {
 test("a truncated diff is not shown, because it may contain secrets", async () => {
   stub("crm_diff", `echo '<diff><nvpair name="password" value="open sesame"/>'; exit 1`);
   const staged = outcome(await stage("<cib/>", []), []);
-  assert.ok("isUnable" in staged);
+  assert.ok("isNodeFault" in staged);
   assert.doesNotMatch(staged.error.message, /open sesame/);
 });
 
@@ -226,7 +226,7 @@ test("pcs is not installed", async () => {
   const script = buildStagingScript("<cib/>", [["resource", "x"]], boundary).replace(" pcs -f", " no-such-pcs -f");
   const result = await runScript(script, folder);
   const staged = outcome(result, [["resource", "x"]]);
-  assert.ok("isUnable" in staged);
+  assert.ok("isNodeFault" in staged);
   assert.match(staged.error.message, /refused "pcs resource x" \(exit code 127\):\n.*no-such-pcs: .*not found/);
 });
 
@@ -606,7 +606,7 @@ def main(argv):
     const { calls, ...result } = await stage("<cib/>", commands);
     assert.deepEqual(calls, []);
     const staged = outcome(result, commands);
-    assert.ok("isUnable" in staged);
+    assert.ok("isNodeFault" in staged);
     assert.equal(
       staged.error.message,
       `node-01: pcs on this node is not run directly by Python, so it would receive the options of "pcs resource create x ` +

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { inspectFiles } from "../../provider/src/cluster/files/script";
 import { observe } from "../../provider/src/cluster/cibReader";
-import type { ExecResult } from "../../provider/src/ssh";
+import type { ExecResult } from "../../provider/src/ssh/exec";
 import { fixture, suites } from "../model/fixtures";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";

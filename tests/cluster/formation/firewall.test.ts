@@ -5,7 +5,7 @@ import { execOnNode, type Lab } from "../../../lab";
 import { closeRule, inspectFirewall, openRule, shareRule } from "../../../provider/src/cluster/machines/firewall";
 import { isListed, rulesFor } from "../../../provider/src/model/firewall";
 import { findMissingRules } from "../../../provider/src/operations/replicationPort";
-import type { Host } from "../../../provider/src/ssh";
+import type { Host } from "../../../provider/src/ssh/exec";
 import { freshMachines, onEveryNode, oneSuite, succeeded } from "../harness";
 import { installFirewall } from "./firewallPackages";
 import { assertNodes, clusterProgram, hostsOf, long, namesOf, projectOf, shell, votes } from "./support";

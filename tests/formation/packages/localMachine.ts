@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { surveyCluster, type Survey } from "../../../provider/src/operations/formation/survey";
 import { planInstalls, resolveInstalls, runInstalls } from "../../../provider/src/operations/formation/installs";
-import type { ExecResult, Host } from "../../../provider/src/ssh";
+import type { ExecResult, Host } from "../../../provider/src/ssh/exec";
 import { startRun } from "../../support/deployment";
 import { confOf, nodeOf } from "../support";
 
