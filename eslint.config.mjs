@@ -4,7 +4,7 @@ import tseslint from "typescript-eslint";
 import { noModuleState } from "./scripts/eslint/noModuleState.mjs";
 
 export default tseslint.config(
-  { ignores: ["**/dist/", "**/node_modules/"] },
+  { ignores: ["**/dist/", "**/node_modules/", "coverage/"] },
   js.configs.recommended,
   tseslint.configs.recommended,
   prettier,

@@ -6,7 +6,7 @@ import { cacheRoot, REPO } from "./cli/places";
 import { prepareCluster, withLanes } from "./testing/cluster";
 import { cleanCommit, hasPassed, Progress } from "./testing/progress";
 import { runFiles, type FileResult } from "./testing/run";
-import { findTests, select } from "./testing/select";
+import { findTests, isUnitTest, select, UNIT_SUITE } from "./testing/select";
 import { abortOnSignals } from "./testing/signals";
 import { ensureSshd } from "./testing/sshd";
 import { summarize } from "./testing/summary";
@@ -46,12 +46,16 @@ async function main(): Promise<number> {
   process.env.PACEMAKER_EVERY_SUITE = all ? "1" : "0";
   process.env.PACEMAKER_TEST_SUITE = suite ?? "";
   const selection = select(findTests(REPO), positionals, all);
-  const files = [...selection.fast, ...selection.cluster];
+  // The unit tests have one result together. `test:all` keeps that result, so it runs all of them or none.
+  process.env.PACEMAKER_UNIT_FILES = (all ? findTests(REPO) : selection.fast).filter(isUnitTest).join("\n");
+  const unit = selection.fast.some(isUnitTest) ? [UNIT_SUITE] : [];
+  const system = selection.fast.filter((file) => !isUnitTest(file));
+  const files = [...unit, ...system, ...selection.cluster];
 
   const progress = all ? openProgress(restart, suite) : undefined;
   const results = (progress?.history() ?? []).filter(({ file }) => files.includes(file));
   const isPending = (file: string): boolean => !results.some((result) => result.file === file && hasPassed(result));
-  const fast = selection.fast.filter(isPending);
+  const fast = [...unit, ...system].filter(isPending);
   const cluster = selection.cluster.filter(isPending);
   console.log(`Running ${fast.length + cluster.length} of ${files.length} selected test files.`);
   const onResult = (result: FileResult): void => {
@@ -60,7 +64,7 @@ async function main(): Promise<number> {
   };
 
   // Both preparations may run apt-get, so they do not overlap. The cluster's builds overlap with the fast tests.
-  if (fast.length > 0) await ensureSshd(console.log);
+  if (system.some(isPending)) await ensureSshd(console.log);
   const prepared = cluster.length > 0 ? prepareCluster(cluster, console.log) : [];
   const signal = abortOnSignals();
   const run = (group: readonly string[], defaultLanes: number, timeout: number): Promise<void> =>

@@ -1,8 +1,10 @@
-/** Runs one fast test file until a test fails. */
+/** Runs one unit test file until a test fails. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { REPO } from "../cli/places";
+import { UNIT_SUITE } from "../testing/select";
 
 const TIMEOUT = 15 * 60_000;
 
@@ -30,10 +32,10 @@ export async function findFirstFailure(
   const TMPDIR = join(checkout, "tmp");
   mkdirSync(TMPDIR, { recursive: true });
   const filter = titlePattern === undefined ? [] : [`--test-name-pattern=${titlePattern}`];
-  // Without --test, a file that cannot run is not reported as a failed test. NODE_TEST_CONTEXT would replace the reporter.
-  const child = spawn(process.execPath, ["--require", "tsx/cjs", "--test-reporter=tap", ...filter, file], {
+  // NODE_TEST_CONTEXT would replace the reporter.
+  const child = spawn(process.execPath, ["--require", "tsx/cjs", "--test-reporter=tap", ...filter, join(REPO, UNIT_SUITE)], {
     cwd: checkout,
-    env: { ...process.env, TMPDIR, NODE_TEST_CONTEXT: undefined },
+    env: { ...process.env, TMPDIR, PACEMAKER_UNIT_FILES: file, NODE_TEST_CONTEXT: undefined },
     stdio: ["ignore", "pipe", "pipe"],
     timeout: TIMEOUT,
     killSignal: "SIGKILL",
@@ -48,7 +50,8 @@ export async function findFirstFailure(
   await once(child, "close");
   signal?.throwIfAborted();
   const title = failedTest.exec(report)?.[1];
-  if (title !== undefined) return title;
+  // The suite with the name of the file is the first to fail only if the file cannot run.
+  if (title !== undefined && title !== file) return title;
   if (child.exitCode === 0 && /^# pass [1-9]/m.test(report)) return undefined;
   throw new Error(`${file} ended without a result:\n${report}${errors}`);
 }

@@ -22,7 +22,7 @@ function copyCheckout(copy: string): void {
   symlinkSync("..", join(linkDependencies(copy), "pulumi-pacemaker"));
 }
 
-/** Puts the fault into the source of the copy, which the fast tests import. Returns the function that takes it out. */
+/** Puts the fault into the source of the copy, which the unit tests import. Returns the function that takes it out. */
 function applyFault(copy: string, { name, file, text, replacement }: Fault): () => void {
   const path = join(copy, file);
   const source = readFileSync(path, "utf8");

@@ -38,7 +38,7 @@ function completeEnvironment() {
   if (around !== "*") env.no_proxy = withWords(around, ",", ["127.0.0.1", "localhost"]);
 }
 
-async function prepare() {
+async function prepare(needsBuild) {
   if (!isInstalled(repo)) {
     say("node_modules is missing or does not match package-lock.json: npm ci");
     rmSync(join(repo, "dist"), { recursive: true, force: true });
@@ -48,7 +48,7 @@ async function prepare() {
     mark();
   }
   linkPackage(repo);
-  if (!isBuilt(repo)) {
+  if (needsBuild && !isBuilt(repo)) {
     say("dist is older than its sources: npm run build");
     const mark = markBuilt(repo);
     const failure = await step(repo, "npm", ["run", "--silent", "build"]).catch((error) => error);
@@ -59,11 +59,13 @@ async function prepare() {
   }
 }
 
-export async function main([file, ...args]) {
+export async function main(words) {
+  const needsBuild = words[0] !== "--no-build";
+  const [file, ...args] = needsBuild ? words : words.slice(1);
   completeEnvironment();
   try {
-    if (!isInstalled(repo) || !isLinked(repo) || !isBuilt(repo)) {
-      await withLock(lockDir(), (pid) => say(`waiting for process ${pid}, which builds`), prepare);
+    if (!isInstalled(repo) || !isLinked(repo) || (needsBuild && !isBuilt(repo))) {
+      await withLock(lockDir(), (pid) => say(`waiting for process ${pid}, which builds`), () => prepare(needsBuild));
     }
   } catch (error) {
     say(error.message);

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * The cluster tests of `npm test`, chosen so that a break in anything important shows within its time limit.
+ * The cluster tests of `npm test`, chosen so that a break in anything important shows.
  * They start in this order, so the long ones come first.
  */
 export const STANDARD_CLUSTER_TESTS: readonly string[] = [
@@ -22,7 +22,16 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
 /** The folders with the longest files. They start first, so that no lane is left alone with a long file at the end. */
 const hasLongFiles = (file: string): boolean => /^tests\/cluster\/(examples|formation|life|postfix)\b/.test(file);
 
+/** The file that runs the unit tests. */
+export const UNIT_SUITE = "scripts/testing/unitSuite.ts";
+
+const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
+
+/** A unit test needs only Node.js and a shell. A system test also needs sshd, Python, real time or the built package. */
+export const isUnitTest = (file: string): boolean => !isCluster(file) && !file.endsWith(".system.test.ts");
+
 export interface Selection {
+  /** The unit tests and the system tests. */
   fast: string[];
   cluster: string[];
 }
@@ -35,8 +44,9 @@ export function findTests(repo: string, folder = "tests"): string[] {
     .sort();
 }
 
-/** The files whose path contains one of the parts, or all files if there is no part. */
-export function filesNamedBy(files: readonly string[], parts: readonly string[]): string[] {
+/** The files whose path contains one of the words, or all files if there is no word. */
+export function filesNamedBy(files: readonly string[], words: readonly string[]): string[] {
+  const parts = words.map((word) => word.replace(/^\.\//, ""));
   const unknown = parts.find((part) => !files.some((file) => file.includes(part)));
   if (unknown !== undefined) throw new Error(`No test file has "${unknown}" in its path.`);
   return files.filter((file) => parts.length === 0 || parts.some((part) => file.includes(part)));
@@ -48,9 +58,8 @@ export function filesNamedBy(files: readonly string[], parts: readonly string[])
  */
 export function select(files: readonly string[], words: readonly string[], all: boolean): Selection {
   const groups = words.filter((word) => word === "fast" || word === "cluster");
-  const parts = words.filter((word) => word !== "fast" && word !== "cluster").map((word) => word.replace(/^\.\//, ""));
+  const parts = words.filter((word) => word !== "fast" && word !== "cluster");
   const named = filesNamedBy(files, parts);
-  const isCluster = (file: string): boolean => file.startsWith("tests/cluster/");
   const wants = (group: "fast" | "cluster"): boolean => groups.length === 0 || groups.includes(group);
   const longFirst = named.filter(isCluster).sort((a, b) => Number(hasLongFiles(b)) - Number(hasLongFiles(a)));
   const cluster = all || parts.length > 0 ? longFirst : [...STANDARD_CLUSTER_TESTS];

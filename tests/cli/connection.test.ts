@@ -12,6 +12,7 @@ import type { Connection } from "../../provider/src/common/connection";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { unreachableSession, sessionFor } from "../support/deployment";
 import { createCli } from "../support/cli";
+import { shiftClock } from "../support/clock";
 
 const connection = { hosts: ["192.0.2.11"], user: "pulumi" };
 
@@ -188,7 +189,6 @@ test("a recommended command repeats the connection options", () => {
 });
 
 test("status --watch compares with the current state of the stack", async (t) => {
-  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   const fake = new FakeCluster();
   const stack = (...resources: object[]) => ({ "stack export": { deployment: { resources } } });
   const gone = { connection: fake.connection, resourceId: "gone" };
@@ -196,7 +196,7 @@ test("status --watch compares with the current state of the stack", async (t) =>
   const look = createStatusReader(sessionFor(fake.connection, fake.open), {});
   assert.equal((await look()).drift?.length, 1);
   stubPulumi(t, stack());
-  t.mock.timers.tick(11_000);
+  shiftClock(11_000);
   assert.equal((await look()).drift, undefined);
 });
 

@@ -2,15 +2,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { poll } from "../../provider/src/common/poll";
+import { shiftClock } from "../support/clock";
 
-test("a wait rests between its queries only on slow nodes", async (t) => {
-  t.mock.timers.enable({ apis: ["Date"] });
+test("a wait rests between its queries only on slow nodes", async () => {
   const pauseAfter = async (roundMs: number, timeoutFactor?: number) => {
     const pauses: number[] = [];
     const pause = (milliseconds: number) => Promise.resolve(void pauses.push(milliseconds));
     const rounds = poll({ intervalMs: 100, nodes: { timeoutFactor }, pause });
     await rounds.next();
-    t.mock.timers.tick(roundMs);
+    shiftClock(roundMs);
     await rounds.next();
     return pauses[0];
   };

@@ -8,8 +8,6 @@ import { cibWith } from "../model/fixtures";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
 
-/** The factor by which the mocked clock runs faster than real time. */
-const speedup = 100;
 
 test("the start timeout covers the sum of the resources' start timeouts", async () => {
   const fake = new FakeCluster();
@@ -36,19 +34,16 @@ test("the waits for start and stop last longer for a resource with long operatio
   fake.edit("resource create a ocf:heartbeat:Dummy op start timeout=10min stop timeout=5min");
   const cluster = sessionFor(fake.connection, fake.open);
   fake.idle = false;
-  const now = Date.now.bind(Date);
-  const begun = now();
-  mock.method(Date, "now", () => begun + speedup * (now() - begun));
 
   for (const { name } of fake.nodes) fake.standby.add(name);
   fake.settle();
   setTimeout(() => {
     fake.standby.clear();
     fake.settle();
-  }, 500_000 / speedup);
+  }, 500_000);
   assert.ok(await waitForStart(cluster, "a", ["a"]));
 
   const { cib } = await observe(cluster);
-  setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 280_000 / speedup);
+  setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 280_000);
   await waitUntilStopped(cluster, cib, ["a"]);
 });

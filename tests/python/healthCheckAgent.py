@@ -1,6 +1,6 @@
 """Runs the monitor of the health check on the node "a" of a simulated cluster, once for each step on standard input.
 
-healthCheckAgent.test.ts describes the steps. The modules of the agent are on the PYTHONPATH.
+healthCheckAgent.system.test.ts describes the steps. The modules of the agent are on the PYTHONPATH.
 """
 
 import importlib

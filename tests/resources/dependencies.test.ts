@@ -60,14 +60,14 @@ test("a dependency that another process creates is found", async () => {
 test("on a shadow cluster, a dependency from another process is not waited for", async () => {
   const fake = new FakeCluster();
   const shadow = handle(fake).fork(fake.open, { isMuted: true });
-  const begun = Date.now();
+  let reads = 0;
   await assert.rejects(
     waitForDependencies(
       shadow,
-      () => ["b"],
+      () => { reads += 1; return ["b"]; },
       (missing) => new PacemakerError("conflict", `${missing} is missing`),
     ),
     /b is missing/,
   );
-  assert.ok(Date.now() - begun < 10_000);
+  assert.equal(reads, 1);
 });

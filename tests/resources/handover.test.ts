@@ -121,14 +121,9 @@ test("two resources that wait for each other fail with a remedy", async () => {
       __manifest: encodeManifest({ exclusiveValues: { next: ["192.0.2.30"], old: ["192.0.2.31"] } }),
     },
   );
-  const now = Date.now.bind(Date);
-  let skipped = 0;
-  mock.method(Date, "now", () => now() + skipped);
   const refused = assert.rejects(floatingIp.create(inputs("next", 30)), {
     message: /old did not release 192\.0\.2\.30 .* change old first/,
   });
-  await sleep(300);
-  skipped = 130_000;
   await refused;
   mock.restoreAll();
 });

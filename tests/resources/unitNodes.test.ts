@@ -77,9 +77,8 @@ test("a host that is down does not delay the other hosts", async () => {
   third.online = false;
   third.openTakes = 6000;
   third.openFails = new PacemakerError("connect", "down", third.address);
-  const started = Date.now();
   const { outs } = await systemdResource.create(inputs);
-  assert.ok(Date.now() - started < 4000);
+  assert.deepEqual([...cluster.connecting], ["node-03"]);
   assert.deepEqual(outs.pendingNodes, ["node-03"]);
 });
 

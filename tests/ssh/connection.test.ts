@@ -3,9 +3,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { portOf, userOf } from "../../provider/src/common/connection";
 import { connectionSchema } from "../../provider/src/common/connectionSchema";
-import { makeKey } from "./keys";
+import { ed25519 as key } from "./publicKeys";
 
-const key = makeKey();
 
 /** The problems found, as "path: message". */
 function problems(input: unknown): string[] {
@@ -20,7 +19,7 @@ test("parsing keeps the user's input and adds no defaults", () => {
       hosts: ["node-01.example.org", "192.0.2.12", "2001:db8::1", "fe80::1%eth0", "node_1"],
       port: 2222,
       user: "deploy",
-      privateKey: key.private,
+      privateKey: "a private key",
       privateKeyPassword: "x",
       password: "y",
       agentSocketPath: "/run/agent",

@@ -13,20 +13,18 @@ import {
   createHostKeyVerifier,
   type HostKeyVerdict,
 } from "../../provider/src/ssh/trust";
-import { makeKey, scratch, type KeyPair } from "./keys";
+import { scratch } from "./keys";
 import { refused } from "./support";
+import { ecdsa256, ecdsa384, ecdsa521, ed25519, other, rsa } from "./publicKeys";
 
-const ed25519 = makeKey();
-const other = makeKey();
-const rsa = makeKey("rsa");
 const address = "192.0.2.11";
 
-const blob = (key: KeyPair): Buffer => Buffer.from(key.public.split(" ")[1] ?? "", "base64");
+const blob = (key: typeof rsa): Buffer => Buffer.from(key.public.split(" ")[1] ?? "", "base64");
 const trustOf = (more: Partial<Connection>, files: string[] = []) => {
   const connection = { hosts: [address], ...more };
   return loadHostTrust(connection, endpointOf(connection, address), files);
 };
-const verdictOn = (key: KeyPair, more: Partial<Connection>): HostKeyVerdict =>
+const verdictOn = (key: typeof rsa, more: Partial<Connection>): HostKeyVerdict =>
   checkHostKey(trustOf({ knownHosts: "", ...more }), blob(key));
 const reasonOf = (verdict: HostKeyVerdict) => (verdict.accepted ? "accepted" : verdict.reason);
 
@@ -35,7 +33,7 @@ test("fingerprints match those of ssh-keygen", () => {
 });
 
 test("which keys are accepted", () => {
-  const known = (key: KeyPair, marker = "") => ({ knownHosts: `${marker}${address} ${key.public}\n` });
+  const known = (key: typeof rsa, marker = "") => ({ knownHosts: `${marker}${address} ${key.public}\n` });
   const pinned = (...pins: string[]) => ({ hostKeys: { [address]: pins } });
   const table: [string, Partial<Connection>, string][] = [
     ["nothing known", {}, "unknown"],
@@ -88,7 +86,7 @@ test("warns about an unverified key, but not about a verified one", () => {
 });
 
 describe("refusals", () => {
-  const message = (key: KeyPair, more: Partial<Connection>): string => {
+  const message = (key: typeof rsa, more: Partial<Connection>): string => {
     const verdict = verdictOn(key, more);
     assert.ok(!verdict.accepted);
     const error = hostKeyError(endpointOf({ hosts: [address] }, address), verdict, blob(key));
@@ -196,7 +194,7 @@ test("a key must match its type", () => {
 });
 
 test("a truncated key is not accepted", () => {
-  const keys = [ed25519, rsa, ...["256", "384", "521"].map((bits) => makeKey("ecdsa", "", ["-b", bits]))];
+  const keys = [ed25519, rsa, ecdsa256, ecdsa384, ecdsa521];
   for (const { public: line } of keys) {
     assert.ok("key" in parseHostKeyPin(line), line);
     const start = line.indexOf(" ") + 1;
@@ -219,7 +217,7 @@ test("an invalid pin is refused with the expected format", () => {
   assert.match(problem(`192.0.2.11 ${ed25519.public}`), /without the host in front/);
   assert.match(problem("ssh-ed25519"), /not a complete key/);
   assert.match(problem("ssh-ed25519 AAAA"), /not a complete key/);
-  assert.match(problem(ed25519.private), /a private key does not belong here/);
+  assert.match(problem("-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n"), /a private key does not belong here/);
   assert.match(problem("nonsense"), /must be a public key line/);
   assert.match(problem(""), /must be a public key line/);
 });

@@ -10,6 +10,7 @@ import { transact } from "../../provider/src/cluster/transaction/transact";
 import { deferred } from "../../provider/src/common/deferred";
 import { FakeCluster } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
+import { shiftClock } from "../support/clock";
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
@@ -57,16 +58,14 @@ test("a queued change is committed even if an expected change never starts", asy
   const ask = (): void => expectChange(handle(fake), "next");
   ask();
   const asking = setInterval(ask, 10);
-  const began = Date.now();
   try {
-    await make(fake, "one");
+    await Promise.all([make(fake, "one"), sleep(10_000).then(() => make(fake, "later"))]);
   } finally {
     clearInterval(asking);
     // Later tests use a cluster with the same nodes, and would otherwise wait for this change.
     recordChangeStart(handle(fake), "next");
   }
-  assert.ok(Date.now() - began < 10_000);
-  assert.deepEqual(fake.commits, [["resource create one ocf:heartbeat:Dummy"]]);
+  assert.deepEqual(fake.commits, [["resource create one ocf:heartbeat:Dummy"], ["resource create later ocf:heartbeat:Dummy"]]);
 });
 
 /** Marks `count` changes as expected, as if Pulumi had checked all their resources at once, and returns the ids. */
@@ -102,8 +101,7 @@ test("a blocked event loop does not end the wait for the last expected change", 
   }
   expectChange(handle(fake), "last");
   await sleep(10);
-  const busy = Date.now();
-  while (Date.now() - busy < 800);
+  shiftClock(800);
   setTimeout(() => made.push(begin(fake, "last")), 100);
   await sleep(200);
   await Promise.all(made);
@@ -116,8 +114,7 @@ test("a blocked event loop does not split consecutive changes into two transacti
   for (const [index, id] of expectAll(fake, 12).entries()) {
     made.push(begin(fake, id));
     await sleep(100);
-    const busy = Date.now();
-    while (index === 3 && Date.now() - busy < 800);
+    if (index === 3) shiftClock(800);
   }
   await Promise.all(made);
   assert.equal(fake.commits.length, 1);

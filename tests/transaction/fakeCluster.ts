@@ -120,6 +120,8 @@ export class FakeCluster {
   readonly commits: string[][] = [];
   /** Every command that was run, as "node: words". */
   readonly log: string[] = [];
+  /** The nodes to which a connection is being opened. */
+  readonly connecting = new Set<string>();
   /** How pcs refuses a command that holds the given words. */
   refuses: { words: string; code: number; text: string } | undefined;
   /** crm_verify's verdict on the CIB as it was, and as it would be. */
@@ -168,7 +170,9 @@ export class FakeCluster {
   readonly open = async (_connection: Connection, address: string): Promise<Host> => {
     const node = this.nodes.find((one) => one.address === address);
     if (!node) throw new Error(`the test has no host ${address}`);
+    this.connecting.add(node.name);
     if (node.openTakes !== undefined) await new Promise((resolve) => setTimeout(resolve, node.openTakes));
+    this.connecting.delete(node.name);
     if (node.openFails) throw node.openFails;
     return { address, label: `${address}:22`, exec: this.execOn(node) };
   };

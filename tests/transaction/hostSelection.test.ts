@@ -6,6 +6,7 @@ import { findNodeByName } from "../../provider/src/cluster/nodes/nodeSet";
 import { PacemakerError, type ErrorKind } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
+import { withoutTimers } from "../support/clock";
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
@@ -118,19 +119,15 @@ test("tries the hosts in the program's order", async () => {
 test("skips a host that is down at once", async () => {
   const fake = new FakeCluster();
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!);
-  const started = Date.now();
-  assert.equal(await queriedNode(fake), "node-02");
-  assert.ok(Date.now() - started < 2000);
+  assert.equal(await withoutTimers(queriedNode(fake)), "node-02");
 });
 
 test("a slow host is not waited for", async () => {
   const fake = new FakeCluster();
   fake.nodes[0]!.openTakes = 8_000;
-  const started = Date.now();
   const cluster = handle(fake);
   assert.equal((await observe(cluster)).member.node, "node-02");
-  const took = Date.now() - started;
-  assert.ok(took >= 2000 && took < 6000, `${took} ms`);
+  assert.deepEqual([...fake.connecting], ["node-01"]);
 });
 
 const partitions: [name: string, change: (text: string) => string][] = [
@@ -279,9 +276,7 @@ test("does not wait for a member that hangs during a read, or query it first aga
   const fake = new FakeCluster();
   assert.equal(await queriedNode(fake), "node-01");
   fake.nodes[0]!.answer = () => new Promise(() => undefined);
-  const started = Date.now();
   assert.equal(await queriedNode(fake), "node-02");
-  assert.ok(Date.now() - started < 8000);
   fake.log.length = 0;
   assert.equal(await queriedNode(fake), "node-02");
   assert.deepEqual(
@@ -310,16 +305,15 @@ test("does not mistake a host of another cluster for a lost member", async () =>
   });
 });
 
-test("queries an unreachable cluster with many hosts only once", async () => {
+test("queries an unreachable cluster with many hosts only once", async (t) => {
   const fake = new FakeCluster(Array.from({ length: 9 }, (_, index) => `node-0${index + 1}`));
   for (const node of fake.nodes) {
     node.openTakes = 3000;
     node.openFails = connectError(node);
   }
-  const started = Date.now();
-  await assert.rejects(queriedNode(fake), { kind: "connect" });
-  // The last one is asked after at most 10 s.
-  assert.ok(Date.now() - started < 14_000);
+  const open = t.mock.fn(fake.open);
+  await assert.rejects(observe(sessionFor(fake.connection, open)), { kind: "connect" });
+  assert.equal(open.mock.callCount(), fake.nodes.length);
 });
 
 test("without quorum, a host that refuses logins does not hide what the other hosts report", async () => {

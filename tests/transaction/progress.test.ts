@@ -15,18 +15,15 @@ test("the progress line of a group names the member that is still starting, and 
   fake.idle = false;
 
   const lines: string[] = [];
-  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   t.mock.method(process.stderr, "write", (text: string) => {
     if (text.startsWith("still waiting")) lines.push(text);
     return true;
   });
 
-  // The second member keeps starting until a progress line is printed. Each status query advances the clock, so the
-  // test does not have to wait for that line in real time.
+  // The second member keeps starting until a progress line is printed.
   for (const node of fake.nodes)
     node.answer = async (argv, options) => {
       if (lines.length > 0 || argv[0] !== "/usr/sbin/crm_mon") return undefined;
-      t.mock.timers.tick(4000);
       const result = await fake.run(node, argv, options);
       const stdout = result.stdout.replace(
         /(<resource id="second"[^>]*) role="Started"/,

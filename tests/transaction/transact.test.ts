@@ -9,6 +9,7 @@ import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
+import { withoutTimers } from "../support/clock";
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
@@ -89,10 +90,10 @@ test("only an accepted change wakes those who wait for a change", async () => {
   assert.equal(count(fake, "--patch"), 4);
   assert.equal(cluster.cibCache.pushCount, known + 1);
   // What has come since is not waited for.
-  await waitForPush(cluster, known, 60_000);
-  const began = Date.now();
-  await waitForPush(cluster, known + 1, 50);
-  assert.ok(Date.now() - began >= 45);
+  await withoutTimers(waitForPush(cluster, known, 60_000));
+  const next = waitForPush(cluster, known + 1, 50);
+  await assert.rejects(withoutTimers(next));
+  await next;
 });
 
 test("does not write again to a node that lost quorum during a change", async () => {

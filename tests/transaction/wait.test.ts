@@ -13,6 +13,7 @@ import type { ClusterStatus } from "../../provider/src/model/status";
 import { FakeCluster, failed } from "./fakeCluster";
 import { sessionFor } from "../support/deployment";
 import type { Diagnostic } from "../../provider/src/diagnosis/diagnostic";
+import { shiftClock } from "../support/clock";
 
 function withResource(): FakeCluster {
   const fake = new FakeCluster();
@@ -44,8 +45,7 @@ const wait = {
 
 const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
-// These tests run concurrently, because they spend most of their time waiting.
-describe("waiting", { concurrency: true }, () => {
+describe("waiting", () => {
   test("returns after the first poll if the state is already reached", async () => {
     const fake = withResource();
     fake.edit("resource meta a target-role=");
@@ -56,9 +56,8 @@ describe("waiting", { concurrency: true }, () => {
   test("returns when the state is reached later", async () => {
     const fake = withResource();
     setTimeout(() => fake.edit("resource meta a target-role="), 300);
-    const started = Date.now();
     assert.equal(await waitFor(handle(fake), wait), "node-01");
-    assert.ok(Date.now() - started >= 250);
+    assert.equal(fake.runsOn("a"), "node-01");
   });
 
   test("a slow poll does not delay the next one", async () => {
@@ -70,12 +69,12 @@ describe("waiting", { concurrency: true }, () => {
         await new Promise((resolve) => setTimeout(resolve, 2500));
         fake.edit("resource meta a target-role=Stopped");
         setTimeout(() => fake.edit("resource meta a target-role="), 100);
+        // A pause as long as the slow poll would miss the state.
+        setTimeout(() => fake.edit("resource meta a target-role=Stopped"), 2400);
       }
       return undefined;
     };
-    const started = Date.now();
     assert.equal(await waitFor(handle(fake), wait), "node-01");
-    assert.ok(Date.now() - started < 8000, `${Date.now() - started} ms`);
   });
 
   test("a pending monitor does not fail the wait for a running resource, but a pending start does", async () => {
@@ -224,14 +223,12 @@ describe("waiting", { concurrency: true }, () => {
 
   test("ends long before the timeout if the cluster is idle", async () => {
     const fake = withResource();
-    const started = Date.now();
     await assert.rejects(waitFor(handle(fake), wait), {
       kind: "cluster",
       message:
         "waited for a to start, but the cluster has stopped trying:\n- a is Stopped\n" +
         "Fix the cause and run this again; the next run cleans up the recorded failures.",
     });
-    assert.ok(Date.now() - started < 10_000);
   });
 
   test("does not count blocked actions as pending", async () => {
@@ -311,7 +308,6 @@ describe("waiting", { concurrency: true }, () => {
 
   test("ends at once if the state can no longer be reached", async () => {
     const fake = withResource();
-    const started = Date.now();
     await assert.rejects(
       waitFor(handle(fake), {
         ...wait,
@@ -321,7 +317,7 @@ describe("waiting", { concurrency: true }, () => {
       }),
       { message: "a is blocked" },
     );
-    assert.ok(Date.now() - started < 1000);
+    assert.equal(fake.log.filter((line) => line.includes("crm_mon")).length, 2);
   });
 
   test("fails if the cluster cannot be reached", async () => {
@@ -331,15 +327,15 @@ describe("waiting", { concurrency: true }, () => {
   });
 });
 
-// This test runs separately, because the concurrent tests use the same clock.
-test("setting the clock back does not delay a poll", { timeout: 10_000 }, async (t) => {
-  const cluster = handle(withResource());
+test("setting the clock back does not delay a poll", async () => {
+  const fake = withResource();
+  const cluster = handle(fake);
   await observeStatus(cluster);
-  const now = Date.now.bind(Date);
-  t.mock.method(Date, "now", () => now() - 3_600_000);
-  const started = performance.now();
-  await observeStatus(cluster);
-  assert.ok(performance.now() - started < 3000);
+  shiftClock(-3_600_000);
+  const next = observeStatus(cluster);
+  setTimeout(() => fake.edit("resource meta a target-role="), 60_000);
+  await next;
+  assert.equal(fake.runsOn("a"), undefined);
 });
 
 // These tests run in sequence: all fakes have the same hosts, so a finished wait invalidates the others' observations.

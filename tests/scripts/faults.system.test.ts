@@ -7,7 +7,7 @@ import test from "node:test";
 import { REPO } from "../../scripts/cli/places";
 import { findFirstFailure } from "../../scripts/faults/firstFailure";
 import { faults } from "../../scripts/faults/list";
-import { findTests, select } from "../../scripts/testing/select";
+import { findTests, isUnitTest } from "../../scripts/testing/select";
 import { linkDependencies } from "../cluster/harness/modules";
 
 test("the text of each fault occurs exactly once in its file", () => {
@@ -15,11 +15,11 @@ test("the text of each fault occurs exactly once in its file", () => {
     assert.equal(readFileSync(join(REPO, file), "utf8").split(text).length - 1, 1, `${name} in ${file}`);
 });
 
-test("each fault names fast test files that exist", () => {
-  const { fast } = select(findTests(REPO), ["fast"], false);
+test("each fault names unit test files that exist", () => {
+  const units = findTests(REPO).filter(isUnitTest);
   for (const { name, tests } of faults) {
     assert.notEqual(tests.length, 0, name);
-    for (const file of tests) assert.ok(fast.includes(file), `${name}: ${file}`);
+    for (const file of tests) assert.ok(units.includes(file), `${name}: ${file}`);
   }
 });
 

@@ -96,7 +96,7 @@ function checkout(t: TestContext, tests: Record<string, string>) {
   writeFileSync(log, "");
   for (const [name, body] of Object.entries(tests))
     writeFileSync(
-      join(repo, `tests/${name}.test.ts`),
+      join(repo, `tests/${name}.system.test.ts`),
       `import { after, describe, test } from "node:test";
        import * as fs from "node:fs";
        const log = ${JSON.stringify(log)};
@@ -164,7 +164,7 @@ suite("npm test", () => {
     assert.equal(code, 1);
     const failed = /failed or skipped tests:\n([^]*?)\n\n/.exec(output)?.[1];
     assert.deepEqual(
-      [...(failed ?? "").matchAll(/(\w+)\.test\.ts: \d passed, 1 failed/g)].map(([, name]) => name),
+      [...(failed ?? "").matchAll(/(\w+)\.system\.test\.ts: \d passed, 1 failed/g)].map(([, name]) => name),
       ["assertion", "crash", "empty", "exits", "hook", "killed"],
       output,
     );
@@ -176,7 +176,7 @@ suite("npm test", () => {
     writeFileSync(
       join(repo, "short.ts"),
       `import { runFiles } from "./scripts/testing/run";
-       void runFiles(["tests/hangs.test.ts"], {
+       void runFiles(["tests/hangs.system.test.ts"], {
          concurrency: 1, timeout: 500, signal: new AbortController().signal,
          onResult: ({ passed, failed }) => console.log({ passed, failed }),
        });`,
@@ -243,7 +243,7 @@ suite("npm run test:all", () => {
     assert.equal((await run(["--all"], { FAIL: "1" })).code, 1);
     const { started, closing, output } = await run(["--all"]);
     assert.deepEqual([started, closing], [["b"], "2 passed, 0 failed"]);
-    assert.match(output, /replaced:\n {2}tests\/b.test.ts: 0 passed, 1 failed/);
+    assert.match(output, /replaced:\n {2}tests\/b.system.test.ts: 0 passed, 1 failed/);
   });
 
   test("does not reuse results from another commit or from a modified working tree", async (t) => {
@@ -286,4 +286,17 @@ suite("--suite", () => {
     const { code, closing, started } = await run(["fast", "--suite", "sid"]);
     assert.deepEqual([code, closing, started], [1, "--suite needs one of bookworm, trixie.", []]);
   });
+});
+
+test("unit tests share a process and a result, run on a fake clock, and fail if a file does not load", async (t) => {
+  const { repo, run } = checkout(t, {});
+  const write = (name: string, body: string) =>
+    writeFileSync(join(repo, `tests/${name}.test.ts`), `import { test } from "node:test";\n${body}`);
+  write("day", `test("sleeps for a day", () => require("node:timers/promises").setTimeout(86_400_000));`);
+  write("fails", `test("fails", () => { throw new Error("no"); });`);
+  write("broken", `require("./missing");`);
+  const { code, output } = await run(["fast"]);
+  assert.equal(code, 1);
+  assert.match(output, /unitSuite\.ts: 1 passed, 2 failed/);
+  assert.equal((await run(["day"])).closing, "1 passed, 0 failed");
 });

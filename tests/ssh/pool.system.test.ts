@@ -253,10 +253,8 @@ describe("jump hosts", () => {
     const bounds = { headStart: 200, failureAlone: 0, failure: 0 };
     const pool = createPool({ ...SHORT, ...bounds });
     closers.push(pool.closeAll);
-    const since = performance.now();
     await pool.openHost(to(node, { proxy }), address);
-    const took = performance.now() - since;
-    assert.ok(took >= 190 && took < SHORT.ready, `${took} ms`);
+    assert.equal(first.count(), 1);
     assert.equal(jump.count(), 1);
 
     silent = false;

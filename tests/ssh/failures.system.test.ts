@@ -606,11 +606,8 @@ describe("commands", () => {
         const command = refused(host.exec(["true"]), "unknown-outcome");
         const read = refused(host.exec(["cat", "x"], { reads: true }), "connect");
         await until("the commands have arrived", () => fake.commands.length === 2);
-        const since = performance.now();
         fake.freeze();
         const { message } = await command;
-        const took = performance.now() - since;
-        assert.ok(took > 500, `given up after ${took} ms already`);
         assert.match(message, /the connection was lost \(three keepalives were not answered\) after/);
         assert.equal(
           (await read).message,

@@ -27,7 +27,7 @@ test("the contract holds without native addons", { timeout: 240_000 }, () => {
   writeFileSync(file, hook);
   const env = { ...process.env };
   delete env.NODE_TEST_CONTEXT;
-  for (const part of ["contractFake.test.ts", "contractSshd.test.ts"]) {
+  for (const part of ["contractFake.system.test.ts", "contractSshd.system.test.ts"]) {
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
       [...["-r", file, "--import", "tsx"], join(__dirname, part)],

@@ -1,0 +1,24 @@
+/** The clock of the unit tests. It jumps to the next timer whenever the process has nothing else to do. */
+import { install } from "@sinonjs/fake-timers";
+
+/** Whether a child process, a file request or a socket is active. Time stands still for them, so none times out. */
+function isWaitingForSystem(): boolean {
+  return process.getActiveResourcesInfo().some((name) => /^(ProcessWrap|FSReq|CloseReq|TCPSocketWrap)/.test(name));
+}
+
+/** Replaces the timers, `Date` and `performance`. Returns the function that restores them and drops the pending timers. */
+export function startFakeClock(): () => void {
+  const clock = install({
+    now: Date.now(),
+    toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
+  });
+  let turn = setImmediate(advance);
+  function advance(): void {
+    if (!isWaitingForSystem()) clock.next();
+    turn = setImmediate(advance);
+  }
+  return () => {
+    clearImmediate(turn);
+    clock.uninstall();
+  };
+}
