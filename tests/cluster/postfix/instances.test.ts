@@ -18,7 +18,7 @@ import { ours } from "./command";
 import { linesBelow } from "./runbook";
 import { everywhere, freshLabForChecks, installedFiles, otherNodes, reloadCounts, sh } from "./stack";
 
-/** The units of the two instances, how the release ties them together, and where docs/postfix.md separates them. */
+/** The units of the two instances, how the release ties them together, and where docs/postfix-instances.md separates them. */
 const releases = {
   bookworm: {
     smtp: "postfix@-",

@@ -160,7 +160,7 @@ function detectionRows({ kind, bounds }: DrillReport): string[][] {
             ? [
                 [
                   "  once systemd sees it",
-                  "when the last of its processes has exited: systemd does not know the unit's main process (PIDFile=, see docs/postfix.md)",
+                  "when the last of its processes has exited: systemd does not know the unit's main process (PIDFile=, see docs/postfix-health.md)",
                 ],
               ]
             : []),
