@@ -8,6 +8,17 @@ export default tseslint.config(
   js.configs.recommended,
   tseslint.configs.recommended,
   prettier,
+  {
+    rules: {
+      "no-restricted-syntax": [
+        "error",
+        {
+          selector: "SpreadElement > :matches(ArrayExpression, ObjectExpression)",
+          message: "Write the items in place of a spread literal.",
+        },
+      ],
+    },
+  },
   { files: ["**/*.mjs"], languageOptions: { globals: { process: "readonly", console: "readonly" } } },
   {
     files: ["provider/src/**/*.ts"],

@@ -58,9 +58,14 @@ export async function ansible(
     async smtp() {
       const { code, stdout, stderr } = await capture(
         inNamespace(lab.namespace, [
-          ...["env", `--chdir=${folder}`, `HOME=${folder}`, "LC_ALL=C.UTF-8"],
-          ...[`PATH=${bin}:${process.env.PATH}`, "ANSIBLE_LOCALHOST_WARNING=0"],
-          ...["ansible-playbook", "smtp.yml"],
+          "env",
+          `--chdir=${folder}`,
+          `HOME=${folder}`,
+          "LC_ALL=C.UTF-8",
+          `PATH=${bin}:${process.env.PATH}`,
+          "ANSIBLE_LOCALHOST_WARNING=0",
+          "ansible-playbook",
+          "smtp.yml",
         ]),
         { timeoutMs: 300_000 },
       );

@@ -37,7 +37,7 @@ async function benchmarksOf(
   for (const job of jobs)
     for (const [version, modules] of Object.entries(modulesByVersion)) {
       const name = `${job.name}, ${version}`;
-      const project = await BenchProject.make(...([lab, job.text, cleanUp, {}, modules] as const));
+      const project = await BenchProject.make(lab, job.text, cleanUp, {}, modules);
       const run = async (): Promise<Record<string, number>> => {
         await labReset(lab);
         project.forget();

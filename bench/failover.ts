@@ -128,7 +128,7 @@ function outageBenchmark(
 ): Benchmark {
   const { stack, standby, healthCheck } = setup;
   const isDrawn = stack === "cold" && kind === "standby";
-  const options = [...["--seconds", String(secondsFor(setup, kind))], ...(isDrawn ? ["--svg", chartFile] : [])];
+  const options = ["--seconds", String(secondsFor(setup, kind)), ...(isDrawn ? ["--svg", chartFile] : [])];
   const drawn: { outageMs: number; svg: string }[] = [];
   return {
     name: `${stack}, ${kind}`,
@@ -167,7 +167,7 @@ function figuresOf(stack: Stack, kind: DrillKind, report: Report): Record<string
 }
 
 export async function drill(lab: Lab, kind: DrillKind, options: readonly string[]): Promise<Report> {
-  const { stdout, stderr } = await ours(lab, [...["drill", "--json", "--kind", kind], ...options]);
+  const { stdout, stderr } = await ours(lab, ["drill", "--json", "--kind", kind, ...options]);
   // The exit code is 1 also after a report that says "no failover".
   const report = JSON.parse(stdout || "{}") as Partial<Report>;
   if (report.outageMs === undefined) throw new Error(`the drill "${kind}" failed: ${stderr}`);

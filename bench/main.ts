@@ -50,14 +50,9 @@ const work: Record<
   scale: async ({ options, lab, figures, cleanUp }) => {
     const { sizes, rounds } = options;
     const compared = sizes.filter((size) => size <= mostCompared);
-    const failures = await runInterleaved(
-      await scaleBenchmarks(lab, compared, cleanUp),
-      ...([rounds, figures, say] as const),
-    );
+    const failures = await runInterleaved(await scaleBenchmarks(lab, compared, cleanUp), rounds, figures, say);
     for (const size of sizes.filter((one) => one > mostCompared))
-      failures.push(
-        ...(await runInterleaved([await standingBenchmark(lab, size, cleanUp)], ...([rounds, figures, say] as const))),
-      );
+      failures.push(...(await runInterleaved([await standingBenchmark(lab, size, cleanUp)], rounds, figures, say)));
     return failures;
   },
   preview: async ({ options: { sizes, rounds }, lab, figures, cleanUp }) => {
@@ -117,7 +112,7 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
   }
   // With the other lab down: ten nodes are as many as a small machine takes.
   if (options.only.includes("clusters"))
-    await part("clusters", () => measureClusters(...([suite, clusters, rounds, figures, cleanUp, say] as const)));
+    await part("clusters", () => measureClusters(suite, clusters, rounds, figures, cleanUp, say));
   if (options.only.includes("formation"))
     await part("formation", () => runInterleaved(formationBenchmarks(suite, cleanUp), rounds, figures, say));
   if (options.only.includes("replication"))

@@ -63,9 +63,17 @@ async function build(suite: Release, recipe: Recipe, log: (line: string) => void
   try {
     const argv = [
       // With its own mount and PID namespaces, an interrupted build leaves only files behind.
-      ...["unshare", "--mount", "--propagation", "private"],
-      ...["--pid", "--fork", "--kill-child", "--mount-proc"],
-      ...["mmdebstrap", "--mode=root", `--variant=${recipe.variant ?? "important"}`],
+      "unshare",
+      "--mount",
+      "--propagation",
+      "private",
+      "--pid",
+      "--fork",
+      "--kill-child",
+      "--mount-proc",
+      "mmdebstrap",
+      "--mode=root",
+      `--variant=${recipe.variant ?? "important"}`,
       "--format=directory",
       `--include=${recipe.packages.join(",")}`,
       // The signed index of testing expires after a week, and a caching mirror may keep it for longer.

@@ -27,7 +27,10 @@ export async function mountRoot(lab: string, node: string, base: string): Promis
   // It becomes the node's "/", whatever the umask here.
   chmodSync(paths.upper, 0o755);
   await run([
-    ...["mount", "-t", "overlay", "overlay"],
+    "mount",
+    "-t",
+    "overlay",
+    "overlay",
     "-o",
     `lowerdir=${base},upperdir=${paths.upper},workdir=${paths.work}`,
     paths.root,
@@ -119,7 +122,7 @@ export function onNode(lab: string, node: string, argv: readonly string[]): stri
   const enter = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"];
   return enteringCgroups(
     [entryCgroup(lab, node)],
-    [...["nsenter", "--target", String(leader), ...enter, "--root", "--wd"], "--", ...argv],
+    ["nsenter", "--target", String(leader), ...enter, "--root", "--wd", "--", ...argv],
   );
 }
 

@@ -48,8 +48,13 @@ async function addPackageDefaults(root: string, plan: LabPlan): Promise<void> {
   await run(["mount", "--bind", "-o", "ro", source, target]);
   const corosync = readdirSync(source).find((name) => name.startsWith("corosync_"));
   await run([
-    ...["sh", "-c", 'dpkg-deb --fsys-tarfile "$1" | tar -x -C "$2" "$3"', "sh"],
-    ...[join(source, corosync ?? ""), root, "./etc/corosync/corosync.conf"],
+    "sh",
+    "-c",
+    'dpkg-deb --fsys-tarfile "$1" | tar -x -C "$2" "$3"',
+    "sh",
+    join(source, corosync ?? ""),
+    root,
+    "./etc/corosync/corosync.conf",
   ]);
 }
 

@@ -89,9 +89,17 @@ export async function makeHostKeys(root: string, node: NodePlan): Promise<void> 
   await allDone(
     [["ed25519"], ["ecdsa", "-b", "256"], ["rsa", "-b", "2048"]].map(([type, ...size]) =>
       run([
-        ...["ssh-keygen", "-q", "-N", "", "-C", `root@${node.name}`],
-        ...["-t", type ?? "", ...size],
-        ...["-f", join(root, `etc/ssh/ssh_host_${type}_key`)],
+        "ssh-keygen",
+        "-q",
+        "-N",
+        "",
+        "-C",
+        `root@${node.name}`,
+        "-t",
+        type ?? "",
+        ...size,
+        "-f",
+        join(root, `etc/ssh/ssh_host_${type}_key`),
       ]),
     ),
   );

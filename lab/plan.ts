@@ -89,5 +89,5 @@ export function planLab(options: LabOptions = {}): LabPlan {
     const plan = { name: node, address: `192.0.2.${11 + index}`, namespace: namespaceOf(name, node) };
     return index < virtual ? { ...plan, isVirtual: true } : plan;
   });
-  return { ...{ name, suite, nodes, namespace: namespaceOf(name) }, ...(stage !== "cluster" && { stage }) };
+  return { name, suite, nodes, namespace: namespaceOf(name), ...(stage !== "cluster" && { stage }) };
 }

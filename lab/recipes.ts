@@ -23,11 +23,17 @@ export interface Recipe {
 const script = (name: string): string => join(__dirname, "recipe", name);
 
 const systemPackages = [
-  ...["systemd", "systemd-sysv", "dbus", "iproute2", "iputils-ping"],
-  ...["procps", "openssh-server", "sudo"],
+  "systemd",
+  "systemd-sysv",
+  "dbus",
+  "iproute2",
+  "iputils-ping",
+  "procps",
+  "openssh-server",
+  "sudo",
 ];
 
-const clusterPackages = [...["pacemaker", "corosync", "pcs", "resource-agents"], ...["pacemaker-cli-utils", "postfix"]];
+const clusterPackages = ["pacemaker", "corosync", "pcs", "resource-agents", "pacemaker-cli-utils", "postfix"];
 
 /** A machine with the cluster packages, Postfix, the services that a mail server adds to it, and the tools of the tests. */
 export const clusterRecipe: Recipe = {
@@ -35,9 +41,15 @@ export const clusterRecipe: Recipe = {
   packages: [
     ...systemPackages,
     ...clusterPackages,
-    ...["swaks", "libnet-ssleay-perl", "nginx-light", "netcat-openbsd"],
-    ...["nftables", "libxml2-utils"],
-    ...["opendkim", "amavisd-new", "dovecot-core"],
+    "swaks",
+    "libnet-ssleay-perl",
+    "nginx-light",
+    "netcat-openbsd",
+    "nftables",
+    "libxml2-utils",
+    "opendkim",
+    "amavisd-new",
+    "dovecot-core",
   ],
   hooks: [
     { phase: "essential", script: script("essential.sh") },

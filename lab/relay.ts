@@ -36,7 +36,7 @@ export interface Relay {
  * @param listen the loopback address, and the port (0: a free one)
  */
 export async function relayTo(lab: Lab, address: string, listen = { host: "127.0.0.1", port: 0 }): Promise<Relay> {
-  const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", relayScript, address, "22"]]);
+  const [program = "", ...args] = inNamespace(lab.namespace, [process.execPath, "-e", relayScript, address, "22"]);
   const child: ChildProcess = spawn(program, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
   await new Promise((resolve, reject) => {
     child.once("message", resolve);

@@ -37,8 +37,13 @@ async function recoverNodes(lab: Lab): Promise<void> {
         await boot(lab.name, node);
       } else if (!(await viewFrom(lab.name, node.name))) {
         await captureOnNode(lab.name, node.name, [
-          ...["systemctl", "start", "--no-block"],
-          ...["corosync", "pacemaker", "pcsd", "ssh"],
+          "systemctl",
+          "start",
+          "--no-block",
+          "corosync",
+          "pacemaker",
+          "pcsd",
+          "ssh",
         ]);
       }
     }),
@@ -92,7 +97,7 @@ async function waitEmpty(lab: Lab, node: string): Promise<boolean> {
 }
 
 function queryStatus(lab: Lab, node: string): Promise<string> {
-  return runOnNode(lab.name, node, [...["cibadmin", "--query", "--scope", "status"]]);
+  return runOnNode(lab.name, node, ["cibadmin", "--query", "--scope", "status"]);
 }
 
 /**
@@ -108,13 +113,13 @@ async function clearHistory(lab: Lab, node: string): Promise<void> {
   ];
   for (const [found, xpath] of staleEntries) {
     if (!found.test(status)) continue;
-    await runOnNode(lab.name, node, [...["cibadmin", "--delete-all", "--force", "--xpath", xpath]]);
+    await runOnNode(lab.name, node, ["cibadmin", "--delete-all", "--force", "--xpath", xpath]);
   }
   const failureAttributes = [...status.matchAll(/<nvpair [^>]*name="((?:fail-count|last-failure)-[^"]*)"/g)].map(
     ([, name]) => name ?? "",
   );
   for (const name of new Set(failureAttributes)) {
-    await captureOnNode(lab.name, node, [...["attrd_updater", "--delete", "--name", name, "--all"]]);
+    await captureOnNode(lab.name, node, ["attrd_updater", "--delete", "--name", name, "--all"]);
   }
 }
 
@@ -169,8 +174,5 @@ systemctl start $wanted
 `;
 
 async function resetNode(lab: Lab, node: string, address: string): Promise<void> {
-  await runOnNode(lab.name, node, [
-    ...["/bin/sh", "-c", nodeScript, "reset"],
-    ...[address, nodeInterface, pristineDir],
-  ]);
+  await runOnNode(lab.name, node, ["/bin/sh", "-c", nodeScript, "reset", address, nodeInterface, pristineDir]);
 }

@@ -8,10 +8,17 @@ export function sshArgv(lab: Lab, node: string): string[] {
   const address = lab.nodes.find(({ name }) => name === node)?.address;
   if (!address) throw new Error(`Lab ${lab.name} has no ${node}.`);
   return inNamespace(lab.namespace, [
-    ...["ssh", "-F", "/dev/null", "-i", lab.privateKeyPath],
-    ...["-o", "IdentitiesOnly=yes"],
-    ...["-o", `UserKnownHostsFile=${lab.knownHostsPath}`],
-    ...["-o", "StrictHostKeyChecking=yes"],
+    "ssh",
+    "-F",
+    "/dev/null",
+    "-i",
+    lab.privateKeyPath,
+    "-o",
+    "IdentitiesOnly=yes",
+    "-o",
+    `UserKnownHostsFile=${lab.knownHostsPath}`,
+    "-o",
+    "StrictHostKeyChecking=yes",
     `${lab.user}@${address}`,
   ]);
 }

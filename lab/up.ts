@@ -125,7 +125,7 @@ async function build(plan: LabPlan, log: Log, signal?: AbortSignal): Promise<Lab
 
   log(`creating ${plan.nodes.length} nodes of ${plan.suite} and their network`);
   const key = join(dir, "id_ed25519");
-  await run([...["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab"], ...["-f", key]]);
+  await run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", key]);
   const secrets = makeSecrets(plan, readFileSync(`${key}.pub`, "utf8"));
   await allDone([
     makeNetwork(plan),
@@ -189,19 +189,21 @@ async function waitFormed(plan: LabPlan, log: Log, signal?: AbortSignal): Promis
 /** Removes the short dc-deadtime, and saves the configuration for `reset`. */
 async function saveBaseline(plan: LabPlan): Promise<void> {
   const node = plan.nodes[0]?.name ?? "";
-  await runOnNode(plan.name, node, [
-    ...["crm_attribute", "--type", "crm_config"],
-    ...["--name", "dc-deadtime", "--delete"],
-  ]);
-  const configuration = await runOnNode(plan.name, node, [...["cibadmin", "--query", "--scope", "configuration"]]);
+  await runOnNode(plan.name, node, ["crm_attribute", "--type", "crm_config", "--name", "dc-deadtime", "--delete"]);
+  const configuration = await runOnNode(plan.name, node, ["cibadmin", "--query", "--scope", "configuration"]);
   writeFileSync(baselineFile(plan.name), configuration);
 }
 
 async function readVersions(plan: LabPlan): Promise<Lab["versions"]> {
   const status = await capture([
-    ...["chroot", nodePaths(plan.name, plan.nodes[0]?.name ?? "").root],
-    ...["dpkg-query", "--show", "--showformat", "${Version}\n"],
-    ...["pacemaker", "pcs"],
+    "chroot",
+    nodePaths(plan.name, plan.nodes[0]?.name ?? "").root,
+    "dpkg-query",
+    "--show",
+    "--showformat",
+    "${Version}\n",
+    "pacemaker",
+    "pcs",
   ]);
   const [pacemaker = "", pcs = ""] = status.stdout.split("\n").map((version) => version.replace(/-[^-]*$/, ""));
   return { pacemaker, pcs };

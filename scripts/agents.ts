@@ -52,7 +52,7 @@ async function installed(suite: Suite): Promise<Installed> {
     `mount --bind ${base} ${base} && mount -o remount,bind,ro ${base} && mount -t proc proc ${base}/proc && ` +
     `mount --rbind /dev ${base}/dev && exec chroot ${base} /bin/sh -s`;
   const { code, stdout, stderr } = await capture(
-    [...["unshare", "--mount", "--uts", "--propagation", "private"], ...["/bin/sh", "-c", entered]],
+    ["unshare", "--mount", "--uts", "--propagation", "private", "/bin/sh", "-c", entered],
     { stdin: script, timeoutMs: 20 * 60_000 },
   );
   if (code !== 0) throw new Error(`the agents of ${suite}: ${stderr}`);

@@ -73,7 +73,8 @@ async function propertyCases(lab: Lab, options: SoakOptions): Promise<number> {
   say(`seed ${seed}`);
   try {
     await properties(
-      ...([lab, { seed, rounds, ...(path === undefined ? {} : { path }) }] as const),
+      lab,
+      { seed, rounds, ...(path === undefined ? {} : { path }) },
       ({ pieces, lifecycle, steps, wrong }) => {
         count += 1;
         say(`${count}: ${pieces.join(", ")}; ${JSON.stringify(lifecycle)}`);

@@ -60,7 +60,7 @@ export async function compile(go: string, program: GoProgram, out: string, log: 
   const temporary = join(out, ".temporary");
   mkdirSync(temporary, { recursive: true });
   // Whatever runs beside it goes first.
-  const args = [...["-n", "19", go, "build", "-v"], ...program.flags, "-o", join(out, program.name), program.package];
+  const args = ["-n", "19", go, "build", "-v", ...program.flags, "-o", join(out, program.name), program.package];
   const result = await command("nice", args, {
     cwd: program.module,
     env: { GOTMPDIR: temporary, ...FEW_COLLECTIONS, ...goEnvironment() },

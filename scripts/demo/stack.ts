@@ -40,8 +40,16 @@ export function stackOn(lab: Lab, bin: string): Stack {
 
 /** The commands that read or write the stack's configuration. */
 const configured = new Set([
-  ...["up", "update", "preview", "pre", "refresh", "destroy", "down", "watch"],
-  ...["config", "import"],
+  "up",
+  "update",
+  "preview",
+  "pre",
+  "refresh",
+  "destroy",
+  "down",
+  "watch",
+  "config",
+  "import",
 ]);
 
 /** The command line of the CLI in the lab's network. */
@@ -102,13 +110,10 @@ export async function configure(stack: Stack, signal: AbortSignal): Promise<void
     ...(lab.stage ? ["withoutFencing=true"] : []),
   ];
   const stackOption = ["--stack", stackName];
-  await pulumi(
-    [...["config", "set-all", ...stackOption, "--path"], ...plain.flatMap((pair) => ["--plaintext", pair])],
-    dir,
-  );
+  await pulumi(["config", "set-all", ...stackOption, "--path", ...plain.flatMap((pair) => ["--plaintext", pair])], dir);
   // By standard input: every user of the machine can read a command line.
   await pulumi(
-    [...["config", "set", ...stackOption, "--path", "--secret"], "pacemaker:connection.privateKey"],
+    ["config", "set", ...stackOption, "--path", "--secret", "pacemaker:connection.privateKey"],
     dir,
     readFileSync(lab.privateKeyPath, "utf8"),
   );

@@ -33,14 +33,18 @@ export async function findFirstFailure(
   mkdirSync(TMPDIR, { recursive: true });
   const filter = titlePattern === undefined ? [] : [`--test-name-pattern=${titlePattern}`];
   // NODE_TEST_CONTEXT would replace the reporter.
-  const child = spawn(process.execPath, ["--require", "tsx/cjs", "--test-reporter=tap", ...filter, join(REPO, UNIT_SUITE)], {
-    cwd: checkout,
-    env: { ...process.env, TMPDIR, PACEMAKER_UNIT_FILES: file, NODE_TEST_CONTEXT: undefined },
-    stdio: ["ignore", "pipe", "pipe"],
-    timeout: TIMEOUT,
-    killSignal: "SIGKILL",
-    signal,
-  });
+  const child = spawn(
+    process.execPath,
+    ["--require", "tsx/cjs", "--test-reporter=tap", ...filter, join(REPO, UNIT_SUITE)],
+    {
+      cwd: checkout,
+      env: { ...process.env, TMPDIR, PACEMAKER_UNIT_FILES: file, NODE_TEST_CONTEXT: undefined },
+      stdio: ["ignore", "pipe", "pipe"],
+      timeout: TIMEOUT,
+      killSignal: "SIGKILL",
+      signal,
+    },
+  );
   let [report, errors] = ["", ""];
   child.stderr.setEncoding("utf8").on("data", (text: string) => (errors += text));
   child.stdout.setEncoding("utf8").on("data", (text: string) => {

@@ -65,7 +65,11 @@ export async function main(words) {
   completeEnvironment();
   try {
     if (!isInstalled(repo) || !isLinked(repo) || (needsBuild && !isBuilt(repo))) {
-      await withLock(lockDir(), (pid) => say(`waiting for process ${pid}, which builds`), () => prepare(needsBuild));
+      await withLock(
+        lockDir(),
+        (pid) => say(`waiting for process ${pid}, which builds`),
+        () => prepare(needsBuild),
+      );
     }
   } catch (error) {
     say(error.message);

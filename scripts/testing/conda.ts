@@ -50,9 +50,17 @@ async function install(environment: CondaEnvironment, log: (line: string) => voi
   const { code, stderr } = await command(
     "micromamba",
     [
-      ...["create", "--yes", "--quiet", "--prefix", folder],
-      ...["--root-prefix", join(cacheRoot(), "python", "micromamba")],
-      ...["--override-channels", "--channel", "conda-forge", ...packages],
+      "create",
+      "--yes",
+      "--quiet",
+      "--prefix",
+      folder,
+      "--root-prefix",
+      join(cacheRoot(), "python", "micromamba"),
+      "--override-channels",
+      "--channel",
+      "conda-forge",
+      ...packages,
     ],
     { timeout: 10 * 60_000 },
   );

@@ -108,7 +108,7 @@ export async function enabledUnits(lab: Lab, programs: Programs): Promise<string
 }
 
 export async function verify(lab: Lab): Promise<string[]> {
-  const { code, stdout, stderr } = await execOnNode(lab, lab.nodes[0]!.name, [...["crm_verify", "--live-check", "-V"]]);
+  const { code, stdout, stderr } = await execOnNode(lab, lab.nodes[0]!.name, ["crm_verify", "--live-check", "-V"]);
   return code === 0 ? [] : [`crm_verify: ${stdout}${stderr}`];
 }
 

@@ -30,15 +30,15 @@ const constraints = [
 ];
 
 /** The ids of these primitives, except the cloned one. */
-export const foreignPrimitives = [...["foreign-templated", "foreign-alone", "foreign-one", "foreign-two"]];
+export const foreignPrimitives = ["foreign-templated", "foreign-alone", "foreign-one", "foreign-two"];
 
 export async function makeForeign(lab: Lab): Promise<void> {
   const node = lab.nodes[0]!.name;
   const create = (scope: string, xml: string) =>
-    onNode(...([lab, node] as const), ...["cibadmin", "--create", "--scope", scope, "--xml-text", xml]);
+    onNode(lab, node, "cibadmin", "--create", "--scope", scope, "--xml-text", xml);
   for (const xml of resources) await create("resources", xml);
   for (const xml of constraints) await create("constraints", xml);
-  await onNode(...([lab, node] as const), ...["pcs", "tag", "create", "foreign-tag", "foreign-one", "foreign-alone"]);
+  await onNode(lab, node, "pcs", "tag", "create", "foreign-tag", "foreign-one", "foreign-alone");
 }
 
 /** Returns the normalized configuration without the objects of the stacks. */
@@ -49,8 +49,14 @@ export async function foreignConfiguration(lab: Lab): Promise<string> {
 
 /** Elements in which the order of the children does not matter. */
 const unordered = [
-  ...["crm_config", "cluster_property_set", "nodes", "constraints", "tags"],
-  ...["instance_attributes", "meta_attributes", "operations"],
+  "crm_config",
+  "cluster_property_set",
+  "nodes",
+  "constraints",
+  "tags",
+  "instance_attributes",
+  "meta_attributes",
+  "operations",
 ];
 
 function render(element: Element, indent: string): string[] {

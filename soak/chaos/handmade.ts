@@ -8,8 +8,14 @@ export async function makeResources(lab: Lab, all: readonly Handmade[]): Promise
     const agent =
       unit === undefined ? ["ocf:heartbeat:IPaddr2", `ip=192.0.2.${last}`, "cidr_netmask=24"] : [`systemd:${unit}`];
     const result = await execOnNode(lab, node, [
-      ...["pcs", "resource", "create", id, ...agent],
-      ...["op", "monitor", "interval=30s"],
+      "pcs",
+      "resource",
+      "create",
+      id,
+      ...agent,
+      "op",
+      "monitor",
+      "interval=30s",
     ]);
     if (result.code !== 0) throw new Error(`${id} cannot be created: ${result.stderr}`);
   }

@@ -64,8 +64,16 @@ export function planRound(number: number, before: Programs, options: PlanOptions
     stackNames.map((stack) => {
       const random = new Random(options.seed, number, "stack", stack);
       const verb = random.pick<Verb>([
-        ...(["up", "up", "up", "up", "up", "up"] as const),
-        ...(["refreshed up", "refreshed up", "refresh", "destroy"] as const),
+        "up",
+        "up",
+        "up",
+        "up",
+        "up",
+        "up",
+        "refreshed up",
+        "refreshed up",
+        "refresh",
+        "destroy",
       ]);
       const evolution = evolve(stack, before[stack], random);
       const same = { state: before[stack], operations: [], handmade: [] };
@@ -84,7 +92,7 @@ export function planRound(number: number, before: Programs, options: PlanOptions
       node: random.between(0, options.nodes - 1),
       stack: random.pick(stackNames),
       moment: random.chance(0.6)
-        ? { step: random.pick([...["staging", "stopping", "change 1", "change 2", "change 3"]]) }
+        ? { step: random.pick(["staging", "stopping", "change 1", "change 2", "change 3"]) }
         : { seconds: random.between(20, 70) / 10 },
       ...(duration === undefined ? {} : { seconds: duration }),
     };

@@ -14,9 +14,11 @@ const daemons = ["corosync", "pacemaker", "pcsd", "ssh"];
 /** Starts the daemons that systemd has not restarted. */
 async function startDaemons(lab: Lab, node: string): Promise<void> {
   await execOnNode(
-    ...([lab, node] as const),
+    lab,
+    node,
     [
-      ...["/bin/sh", "-c"],
+      "/bin/sh",
+      "-c",
       `for unit in ${daemons.join(" ")}; do
         systemctl is-active --quiet $unit || { systemctl reset-failed $unit; systemctl start --no-block $unit; }
       done`,

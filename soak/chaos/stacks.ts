@@ -111,8 +111,15 @@ export function evolve(stack: StackName, before: StackState, random: Random): Ev
   const count = random.pick([1, 1, 2, 3]);
   for (let index = 0; index < count; index += 1) {
     const wanted = random.pick<Operation>([
-      ...(["create", "create", "update", "update", "reorder"] as const),
-      ...(["move", "replace", "adopt", "delete"] as const),
+      "create",
+      "create",
+      "update",
+      "update",
+      "reorder",
+      "move",
+      "replace",
+      "adopt",
+      "delete",
     ]);
     const next = structuredClone(state);
     const made: Handmade[] = [];

@@ -190,9 +190,16 @@ type Operation = keyof typeof edits;
 
 const weighted: readonly Operation[] = [
   ...(Object.keys(edits) as Operation[]),
-  ...(["add-service", "add-service", "add-service", "add-constraint"] as const),
-  ...(["replace-agent", "replace-agent", "replace-id"] as const),
-  ...(["delete-service", "delete-service", "delete-constraint"] as const),
+  "add-service",
+  "add-service",
+  "add-service",
+  "add-constraint",
+  "replace-agent",
+  "replace-agent",
+  "replace-id",
+  "delete-service",
+  "delete-service",
+  "delete-constraint",
 ];
 
 /** Whether the operations create and change nothing. To delete a member is to change its group. */

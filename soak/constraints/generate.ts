@@ -15,8 +15,17 @@ export function randomPrimitive(name: string, type: "Dummy" | "Stateful", random
 
 export function randomService(name: string, random: Random): Service {
   const shape = random.pick([
-    ...["primitive", "primitive", "primitive", "primitive", "primitive"],
-    ...["group", "group", "clone", "promotable", "promotable", "group clone"],
+    "primitive",
+    "primitive",
+    "primitive",
+    "primitive",
+    "primitive",
+    "group",
+    "group",
+    "clone",
+    "promotable",
+    "promotable",
+    "group clone",
   ]);
   const wrapper = (suffix: string) => ({ name: `${name}_${suffix}`, id: `${name}_${suffix}` });
   const promotable = shape === "promotable";
@@ -49,9 +58,16 @@ export function randomConstraint(
   service: Service,
   draft: Pick<Draft, "name" | "nodes" | "random">,
   kind: Constraint["kind"] = draft.random.pick([
-    ...(["location", "location", "location", "ticket"] as const),
-    ...(["colocation", "colocation", "colocation"] as const),
-    ...(["order", "order", "order"] as const),
+    "location",
+    "location",
+    "location",
+    "ticket",
+    "colocation",
+    "colocation",
+    "colocation",
+    "order",
+    "order",
+    "order",
   ]),
 ): Constraint | undefined {
   const earlier = program.services.slice(0, program.services.indexOf(service));
@@ -107,7 +123,7 @@ function colocation(draft: Draft): Constraint | undefined {
     ...common,
     form: role || random.chance(0.4) ? "class" : "input",
     services: namesOf(pair),
-    score: random.pick([...["INFINITY", "INFINITY", "INFINITY", "INFINITY"], ...["-INFINITY", "-INFINITY", "100"]]),
+    score: random.pick(["INFINITY", "INFINITY", "INFINITY", "INFINITY", "-INFINITY", "-INFINITY", "100"]),
     ...(role && { role }),
     ...(withRole && { withRole }),
   };

@@ -13,8 +13,10 @@ export function describeViolation(violation: Violation): string {
 export function describePrograms(old: Program, next: Program, tickets: readonly string[]): string {
   const source = (program: Program): string[] => indented((sourceOf(program).trimEnd() || "(empty)").split("\n"));
   return [
-    ...["the old program:", ...source(old)],
-    ...["the new program:", ...source(next)],
+    "the old program:",
+    ...source(old),
+    "the new program:",
+    ...source(next),
     `granted tickets: ${tickets.join(", ") || "none"}`,
   ].join("\n");
 }

@@ -100,8 +100,14 @@ async function startRelay(lab: Lab): Promise<Relay> {
   chmodSync(folder, 0o777);
   const sink = `/usr/sbin/smtp-sink -u nobody -d /mnt/message. ${clientAddress}:${relayPort} 100`;
   const [program = "", ...args] = inNamespace(lab.namespace, [
-    ...["unshare", "--mount", "sh", "-c", `mount --bind "$1" "$2/mnt" && exec chroot "$2" ${sink}`],
-    ...["sh", folder, basePath(lab.suite)],
+    "unshare",
+    "--mount",
+    "sh",
+    "-c",
+    `mount --bind "$1" "$2/mnt" && exec chroot "$2" ${sink}`,
+    "sh",
+    folder,
+    basePath(lab.suite),
   ]);
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"] });
   const closed = once(child, "close");

@@ -84,7 +84,8 @@ export function judge(messages: readonly SentMessage[], places: readonly Place[]
     queued: byNode(ours, "queue"),
     unfiltered: unfiltered.length,
     unsigned: unsigned.length,
-    ...{ twice, wrong },
+    twice,
+    wrong,
   };
 }
 

@@ -79,13 +79,34 @@ export function row(suite: string, { standby, fault, verdict }: MailRun): string
     Object.values(counts).reduce((all, one) => all + one, 0);
   const { sent, accepted, again, unanswered, twice, unfiltered, unsigned, wrong } = verdict;
   return [
-    ...[suite, standby, fault],
-    ...[sent, accepted, again, unanswered],
-    ...[sum(verdict.delivered), sum(verdict.queued), twice, unfiltered, unsigned, wrong.length],
+    suite,
+    standby,
+    fault,
+    sent,
+    accepted,
+    again,
+    unanswered,
+    sum(verdict.delivered),
+    sum(verdict.queued),
+    twice,
+    unfiltered,
+    unsigned,
+    wrong.length,
   ].map(String);
 }
 
 export const columns = [
-  ...["Debian", "standby", "fault", "sent", "accepted", "sent again"],
-  ...["reset before the answer", "delivered", "in a queue", "twice", "unfiltered", "unsigned", "wrong"],
+  "Debian",
+  "standby",
+  "fault",
+  "sent",
+  "accepted",
+  "sent again",
+  "reset before the answer",
+  "delivered",
+  "in a queue",
+  "twice",
+  "unfiltered",
+  "unsigned",
+  "wrong",
 ];

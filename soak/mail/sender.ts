@@ -72,7 +72,13 @@ interface Client {
 export function startClient(lab: Lab, login: Login | undefined, to = recipient, replySeconds = 5): Client {
   const script = readFileSync(join(__dirname, "submit.py"), "utf8");
   const [program = "", ...argv] = inNamespace(lab.namespace, [
-    ...["chroot", basePath(lab.suite), "/usr/bin/python3", "-IBc", script, String(replySeconds), lab.floatingAddress],
+    "chroot",
+    basePath(lab.suite),
+    "/usr/bin/python3",
+    "-IBc",
+    script,
+    String(replySeconds),
+    lab.floatingAddress,
     ...(login ? [String(login.port ?? 587), login.user, to, login.user, login.password] : ["25", recipient, to]),
   ]);
   const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });

@@ -23,7 +23,7 @@ export async function deploy(lab: Lab, cleanup: Cleanup, program: string): Promi
 }
 
 export async function preview(project: Project): Promise<Printed> {
-  const { code, stdout, stderr } = await oursIn(project, [...["preview", "--json", "--connection", "connection.json"]]);
+  const { code, stdout, stderr } = await oursIn(project, ["preview", "--json", "--connection", "connection.json"]);
   // Where no preview can be made, the output has only the errors.
   if (!stdout.includes('"effects"')) throw new Error(`the preview ended with code ${code}:\n${stdout}${stderr}`);
   return JSON.parse(stdout) as Printed;

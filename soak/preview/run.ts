@@ -106,7 +106,10 @@ async function run(lab: Lab, project: Project, round: PreviewRound): Promise<Pre
   await undoManualChanges(lab, round.manualChanges);
   const verdict = judge({ predicted: prediction, happened, warned, failed });
   return {
-    ...{ round, predicted: prediction, happened, warned },
+    round,
+    predicted: prediction,
+    happened,
+    warned,
     verdict,
     wrong: [],
     isBroken: failed || verdict === "differs",
@@ -118,7 +121,9 @@ function abortedRound(number: number, error: Error): PreviewReport {
   return {
     round: { number, operations: [], manualChanges: [] },
     verdict: "differs",
-    ...{ predicted: [], happened: [], warned: [] },
+    predicted: [],
+    happened: [],
+    warned: [],
     wrong: [`the round was aborted: ${error.stack ?? error.message}`],
     isBroken: true,
   };

@@ -226,7 +226,9 @@ const alerts: Shape = fc.record({ word, timeout: duration }).map(({ word: value 
 
 const defaults: Shape = fc.record({ isTrue: fc.boolean(), interval: duration }).map(({ isTrue, interval }) => ({
   rscDefaults: set(
-    ...(["meta_attributes", "defaults-ruled", { "x-default": "1" }] as const),
+    "meta_attributes",
+    "defaults-ruled",
+    { "x-default": "1" },
     `<rule id="defaults-rule" boolean-op="and" score="1"><rsc_expression id="defaults-class" class="ocf" provider="pacemaker" type="Dummy"/></rule>`,
   ),
   opDefaults:
@@ -275,8 +277,23 @@ const operations: Shape = fc.record({ interval: duration, word }).map(({ word: v
 }));
 
 export const shapes = {
-  ...{ sets, template, shared, groups, clones, bundles, locations, constraintSets, tickets, tags },
-  ...{ acls, fencing, alerts, defaults, utilization, spellings, operations },
+  sets,
+  template,
+  shared,
+  groups,
+  clones,
+  bundles,
+  locations,
+  constraintSets,
+  tickets,
+  tags,
+  acls,
+  fencing,
+  alerts,
+  defaults,
+  utilization,
+  spellings,
+  operations,
 };
 
 /** Puts pieces into a configuration that has neither resources nor constraints. */

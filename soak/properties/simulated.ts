@@ -39,7 +39,10 @@ export class SimulatedCluster {
   static async start(lab: Lab): Promise<SimulatedCluster> {
     const cluster = await FileCluster.start(lab);
     const [program = "", ...args] = inNamespace(lab.namespace, [
-      ...[process.execPath, "--import", "tsx", join(__dirname, "worker.ts")],
+      process.execPath,
+      "--import",
+      "tsx",
+      join(__dirname, "worker.ts"),
     ]);
     const worker = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
     return new SimulatedCluster(cluster, worker);

@@ -10,10 +10,7 @@ const refersToOwn = ({ attributes, children }: Element): boolean =>
   references.some((name) => isOwn(attributes[name])) ||
   children.some((child) => refersToOwn(child) || (child.name === "resource_ref" && isOwn(child.attributes.id)));
 
-const unordered = [
-  ...["instance_attributes", "meta_attributes", "utilization"],
-  ...["cluster_property_set", "operations"],
-];
+const unordered = ["instance_attributes", "meta_attributes", "utilization", "cluster_property_set", "operations"];
 
 /** Sections that are created on demand. An empty one is equivalent to none. */
 const optional = ["tags", "constraints", "acls", "alerts", "fencing-topology"];

@@ -39,8 +39,16 @@ function sampleOfShapes(): string {
 async function roundTrip(t: TestContext, lab: Lab) {
   const project = await newProject(t, lab);
   const { stderr } = await oursIn(project, [
-    ...["adopt", "--out", "index.ts", "--force", "--host", lab.hosts[0]!],
-    ...["--identity", lab.privateKeyPath, "--known-hosts", lab.knownHostsPath],
+    "adopt",
+    "--out",
+    "index.ts",
+    "--force",
+    "--host",
+    lab.hosts[0]!,
+    "--identity",
+    lab.privateKeyPath,
+    "--known-hosts",
+    lab.knownHostsPath,
   ]);
   const program = readFileSync(join(project.dir, "index.ts"), "utf8");
   assert.match(program, /new pacemaker\./, stderr);

@@ -8,8 +8,15 @@ import { primitiveUtilization } from "../../provider/src/plan/primitive";
 
 /** Attributes that mean the same as their absence. */
 const defaults = [
-  ...["boolean-op=and", "kind=Mandatory", "first-action=start", "then-action=start", "sequential=true"],
-  ...["loss-policy=stop", "resource-discovery=always", "role=started", "promotable=false"],
+  "boolean-op=and",
+  "kind=Mandatory",
+  "first-action=start",
+  "then-action=start",
+  "sequential=true",
+  "loss-policy=stop",
+  "resource-discovery=always",
+  "role=started",
+  "promotable=false",
 ];
 
 function normalized(values: Readonly<Record<string, string>>): string[] {

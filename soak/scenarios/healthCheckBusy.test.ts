@@ -67,8 +67,15 @@ onLab(oneSuite("bookworm"), "the health check under load", (lab) => {
     const node = await stackWith(t, { master: { "smtp/inet": `n - y - ${processLimit} smtpd` } });
     const client = lab().nodes.find(({ name }) => name !== node)!.name;
     await onNode(
-      ...([lab(), client, "systemd-run", "--collect", "--quiet"] as const),
-      ...["python3", "-c", idleClients, lab().floatingAddress],
+      lab(),
+      client,
+      "systemd-run",
+      "--collect",
+      "--quiet",
+      "python3",
+      "-c",
+      idleClients,
+      lab().floatingAddress,
       String(seconds + 10),
     );
     await watch(t, node);

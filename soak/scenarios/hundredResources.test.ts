@@ -27,7 +27,7 @@ const waiting = Array.from({ length: 80 }, (_, index) => `waiting-${index}`);
 const address = (id: string, last: number, inGroup: string): Declaration => [
   "FloatingIp",
   id,
-  { ...{ ip: `198.51.100.${last}`, cidrNetmask: 32, nic: "eth0" }, group: inGroup },
+  { ip: `198.51.100.${last}`, cidrNetmask: 32, nic: "eth0", group: inGroup },
 ];
 
 const program = programOf(

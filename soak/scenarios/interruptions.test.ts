@@ -80,7 +80,9 @@ onLab(oneSuite("bookworm"), "interrupted runs", (lab) => {
         project.writeProgram(lifecycle[phase].program);
         for (let count = 1; ; count += 1) {
           const { outcome, hits } = await interrupted(
-            ...([lab(), how, since] as const),
+            lab(),
+            how,
+            since,
             (step) => steps.has(step),
             (onStart) => project[verb]([], { onStart }),
           );

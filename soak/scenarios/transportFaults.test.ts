@@ -16,8 +16,14 @@ onLab(oneSuite("bookworm"), "a first host that fails", (lab) => {
     const { rows } = JSON.parse(stdout) as { rows: Row[] };
     const stages = new Set(rows.map(({ stage }) => stage));
     assert.deepEqual([...stages].sort(), [
-      ...["banner", "channel", "cluster", "command", "connect"],
-      ...["key exchange", "login", "trust"],
+      "banner",
+      "channel",
+      "cluster",
+      "command",
+      "connect",
+      "key exchange",
+      "login",
+      "trust",
     ]);
     for (const { fault, next, stage } of rows) {
       t.diagnostic(`${stage}, ${fault}: ${next.seconds.toFixed(1)} s`);

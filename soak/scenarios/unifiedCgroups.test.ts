@@ -70,13 +70,22 @@ async function bootHostOverlay(name: string): Promise<{ code: number; output: st
   keepTemporaryFiles(root);
   const { code, stdout, stderr } = await capture(
     enteringCgroups(makeCgroups(name, node), [
-      ...["systemd-nspawn", "--quiet", "--boot", "--register=no"],
-      ...["--keep-unit", `--machine=${machineName(name, node)}`],
-      ...[`--directory=${root}`, "--private-network", "--capability=all"],
+      "systemd-nspawn",
+      "--quiet",
+      "--boot",
+      "--register=no",
+      "--keep-unit",
+      `--machine=${machineName(name, node)}`,
+      `--directory=${root}`,
+      "--private-network",
+      "--capability=all",
       // The upper layer of an overlay cannot be on another overlay.
       `--bind=${folder}`,
-      ...["--resolv-conf=off", "--timezone=off", "--link-journal=no"],
-      ...["--console=read-only", "systemd.unit=trial.service"],
+      "--resolv-conf=off",
+      "--timezone=off",
+      "--link-journal=no",
+      "--console=read-only",
+      "systemd.unit=trial.service",
     ]),
     {
       env: { ...process.env, SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1", SYSTEMD_NSPAWN_TMPFS_TMP: "0" },

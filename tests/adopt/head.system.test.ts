@@ -52,7 +52,7 @@ function run(connection: Connection, ssh: string, headerOptions?: HeaderOptions)
   };
 }
 
-const query = [...["/usr/sbin/crm_resource", "--resource", "power"], ...["--get-parameter", "passwd"]];
+const query = ["/usr/sbin/crm_resource", "--resource", "power", "--get-parameter", "passwd"];
 
 test("reads the secret from a node, and sets no secret if that fails", () => {
   const connection = { hosts: ["192.0.2.11"] };
@@ -68,13 +68,15 @@ test("reads the secret from a node, and sets no secret if that fails", () => {
 
 test("reads the secret through each jump host, and as root if necessary", () => {
   const hosts = ["2001:db8::11"];
-  const proxy = { ...{ hosts: ["2001:db8::1"], user: "jump", port: 2222 }, proxy: { hosts: ["outer.example.org"] } };
+  const proxy = { hosts: ["2001:db8::1"], user: "jump", port: 2222, proxy: { hosts: ["outer.example.org"] } };
   const words = (connection: Connection) => run(connection, "echo x").words;
   assert.deepEqual(words({ hosts, user: "pulumi", sudo: true, proxy }), [
     "-J",
     "root@outer.example.org:22,jump@[2001:db8::1]:2222",
     "pulumi@2001:db8::11",
-    ...["sudo", "-n", ...query],
+    "sudo",
+    "-n",
+    ...query,
   ]);
   assert.deepEqual(words({ hosts, user: "pulumi" }), [
     "pulumi@2001:db8::11",
@@ -87,9 +89,12 @@ test("reads the secret with the identity and known_hosts files that adopt was gi
   const connection = { hosts: ["192.0.2.11"] };
   const words = (headerOptions: HeaderOptions) => run(connection, "echo x", headerOptions).words;
   assert.deepEqual(words({ identity: "~/my keys/one", knownHosts: "~/.ssh/lab" }), [
-    ...["-i", "/home/me/my keys/one"],
-    ...["-o", "UserKnownHostsFile=~/.ssh/lab"],
-    ...["root@192.0.2.11", ...query],
+    "-i",
+    "/home/me/my keys/one",
+    "-o",
+    "UserKnownHostsFile=~/.ssh/lab",
+    "root@192.0.2.11",
+    ...query,
   ]);
   assert.deepEqual(words({ knownHosts: "/my keys/hosts" }).slice(0, 2), ["-o", 'UserKnownHostsFile="/my keys/hosts"']);
 });
@@ -105,7 +110,8 @@ test("promises that nothing changes only if adopt has verified it", () => {
 
 test("each prompting command reads its own value when the commands are pasted as one block", () => {
   const connection = {
-    ...{ hosts: ["192.0.2.11"], password: "a" },
+    hosts: ["192.0.2.11"],
+    password: "a",
     proxy: { hosts: ["192.0.2.1"], user: "jump", privateKeyPassword: "b" },
   };
   const pager = { key: "pager", id: "night", name: "value", isOption: false };

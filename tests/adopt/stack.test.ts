@@ -74,8 +74,13 @@ function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {
     <op id="${id}-z" name="stop" interval="0s" on-fail="ignore"/></operations>`;
   const own = primitive(id, `ocf:pulumi-pacemaker:${id}`, {
     options: {
-      ...{ service: "smtp_service", address: "smtp_ip", ip: "192.0.2.25" },
-      ...{ port: "25", timeout: "3", failures: "3", ...options },
+      service: "smtp_service",
+      address: "smtp_ip",
+      ip: "192.0.2.25",
+      port: "25",
+      timeout: "3",
+      failures: "3",
+      ...options,
     },
   }).replace("</primitive>", `${operations}</primitive>`);
   return {
@@ -238,8 +243,15 @@ test("a stack with a spool and a health check is declared by its parts", () => {
   const { sections } = adoptCib(parseCib(cibWith(resources, { constraints })), new Map());
   const statements = buildStatements(sections.flatMap(({ declarations }) => declarations));
   assert.deepEqual(statements.map(({ className }) => className).sort(), [
-    ...["Clone", "ClusterProperties", "FloatingIp", "LocationConstraint", "Primitive", "Primitive"],
-    ...["ResourceGroup", "SystemdResource", "SystemdResource"],
+    "Clone",
+    "ClusterProperties",
+    "FloatingIp",
+    "LocationConstraint",
+    "Primitive",
+    "Primitive",
+    "ResourceGroup",
+    "SystemdResource",
+    "SystemdResource",
   ]);
 });
 

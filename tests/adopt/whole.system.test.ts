@@ -49,7 +49,10 @@ describe("the program that adopt generates for a whole cluster", () => {
 
   test("compiles, as does a program with agent options that have no TypeScript type", () => {
     const options = {
-      ...{ strict: true, noEmit: true, skipLibCheck: true, noUnusedLocals: true },
+      strict: true,
+      noEmit: true,
+      skipLibCheck: true,
+      noUnusedLocals: true,
       target: ts.ScriptTarget.ES2021,
       module: ts.ModuleKind.Node16,
       moduleResolution: ts.ModuleResolutionKind.Node16,

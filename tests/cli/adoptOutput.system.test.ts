@@ -32,10 +32,7 @@ async function brokenNode(t: TestContext, banner?: string) {
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => void server.close());
   const { port } = server.address() as AddressInfo;
-  const args = [
-    ...["--host", "127.0.0.1", "--port", String(port)],
-    ...["--identity", identity, "--known-hosts", "/dev/null"],
-  ];
+  const args = ["--host", "127.0.0.1", "--port", String(port), "--identity", identity, "--known-hosts", "/dev/null"];
   return { server, args, connections: () => connections };
 }
 
@@ -115,7 +112,7 @@ describe("adopt --out", () => {
 describe("a failed adopt prints a program that throws", () => {
   test("after invalid arguments, without including them in the program", async () => {
     const text = '"); secret(); /* `${1}`\n';
-    const { code, stdout, stderr } = await start([...["--host", "127.0.0.1", "adopt", "--identity", text]]).ended;
+    const { code, stdout, stderr } = await start(["--host", "127.0.0.1", "adopt", "--identity", text]).ended;
     assert.equal(code, 2);
     assert.match(stderr, /secret/);
     assert.doesNotMatch(stdout, /secret/);

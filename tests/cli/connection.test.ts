@@ -76,10 +76,13 @@ test("options take precedence over the connection from a stack or a file", async
   for (const from of [{}, { connection: saved }]) {
     assert.deepEqual(await findConnection(createCli(), { ...from, user: "me" }), { ...whole, user: "me" });
     // The passphrase is the other key's, and pinned keys would count before known_hosts.
-    assert.deepEqual(
-      await findConnection(createCli(), { ...from, ...{ port: "22", identity, "known-hosts": knownHosts } }),
-      { ...connection, ...{ port: 22, privateKey: "mine", knownHosts: "# mine", sudo: true } },
-    );
+    assert.deepEqual(await findConnection(createCli(), { ...from, port: "22", identity, "known-hosts": knownHosts }), {
+      ...connection,
+      port: 22,
+      privateKey: "mine",
+      knownHosts: "# mine",
+      sudo: true,
+    });
   }
   await assert.rejects(
     findConnection(createCli(), { host: ["a"], connection: saved }),

@@ -4,7 +4,9 @@ import { once } from "node:events";
 import { join } from "node:path";
 
 export const commandArgv = [
-  ...[process.execPath, "--import", require.resolve("tsx")],
+  process.execPath,
+  "--import",
+  require.resolve("tsx"),
   join(__dirname, "../../provider/src/commands/main.ts"),
 ];
 

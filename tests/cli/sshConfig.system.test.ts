@@ -60,7 +60,10 @@ describe("the optional FILE argument of --ssh-config", () => {
   async function parsed(takesWords: boolean, ...args: string[]) {
     let found: unknown;
     await defineCommand({
-      ...{ usage: "", help: "", options: connectionOptions, takesWords },
+      usage: "",
+      help: "",
+      options: connectionOptions,
+      takesWords,
       run: ({ values, words }) => {
         found = [sshConfigFile(values["ssh-config"]!), ...words];
         return Promise.resolve(0);
@@ -125,15 +128,21 @@ describe("resolving hosts with --ssh-config", () => {
     const values = { host: ["a", "b"], "ssh-config": config(nodes) };
     const hosts = ["127.0.0.1", "127.0.0.2"];
     assert.deepEqual(await findConnection(createCli(pool), values), {
-      ...{ hosts, user: "admin", port: 2222 },
-      ...{ privateKey: key.private, knownHosts: "" },
+      hosts,
+      user: "admin",
+      port: 2222,
+      privateKey: key.private,
+      knownHosts: "",
     });
     assert.deepEqual(
       await findConnection(createCli(pool), {
-        ...{ ...values, user: "me", port: "23", identity: wrongKeyFile },
+        ...values,
+        user: "me",
+        port: "23",
+        identity: wrongKeyFile,
         "known-hosts": file("mine", "# mine"),
       }),
-      { ...{ hosts, user: "me", port: 23 }, ...{ privateKey: wrongKey.private, knownHosts: "# mine" } },
+      { hosts, user: "me", port: 23, privateKey: wrongKey.private, knownHosts: "# mine" },
     );
   });
 
@@ -185,7 +194,7 @@ describe("resolving hosts with --ssh-config", () => {
   ] as const)
     test(`refuses ${JSON.stringify(lines)} for one of the nodes`, async () => {
       const path = config(`Host b\n${lines}\n${nodes}`);
-      const { code, stderr } = await cli(...["status", "--host", "a", "--host", "b", "--ssh-config", path]);
+      const { code, stderr } = await cli("status", "--host", "a", "--host", "b", "--ssh-config", path);
       assert.match(stderr, message);
       assert.equal(code, 2);
     });
@@ -334,10 +343,13 @@ describe("connecting with --ssh-config", () => {
     assert.deepEqual(
       stored.map(([, rest]) => rest!.replaceAll("'", "")),
       [
-        ...["hosts[0] 127.0.0.1", `port ${node.port}`, `user ${node.user}`],
+        "hosts[0] 127.0.0.1",
+        `port ${node.port}`,
+        `user ${node.user}`,
         `hostKeys["127.0.0.1"] ${node.hostKey.public}`,
         `privateKey <${keyFile}`,
-        ...["proxy.hosts[0] 127.0.0.1", `proxy.port ${bastion.port}`],
+        "proxy.hosts[0] 127.0.0.1",
+        `proxy.port ${bastion.port}`,
         `proxy.user ${bastion.user}`,
         `proxy.hostKeys["127.0.0.1"] ${bastion.hostKey.public}`,
         `proxy.privateKey <${jumpKeyFile}`,

@@ -23,7 +23,9 @@ for (const [healthCheck, message] of cases)
     assert.throws(
       () =>
         new SmtpStack("smtp", {
-          ...{ connection, ip: "192.0.2.25", cidrNetmask: 24 },
+          connection,
+          ip: "192.0.2.25",
+          cidrNetmask: 24,
           healthCheck: healthCheck as HealthCheckArgs,
         }),
       (error) => error instanceof pulumi.RunError && message.test(error.message),

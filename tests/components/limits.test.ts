@@ -11,8 +11,11 @@ import { ManifestDecoder } from "../../provider/src/manifest/codec";
 test("SmtpStack passes maxDisruption to each child resource, and each child's manifest has the limits of the address, service and group", async () => {
   const { connection, named } = startProgram({ preview: true });
   new SmtpStack("mail", {
-    ...{ connection, ip: "192.0.2.25", cidrNetmask: 24 },
-    ...{ postfix: { main: { myhostname: "mx" } }, maxDisruption: "reload" },
+    connection,
+    ip: "192.0.2.25",
+    cidrNetmask: 24,
+    postfix: { main: { myhostname: "mx" } },
+    maxDisruption: "reload",
   });
   await endProgram();
   const limited = ["mail_ip", "mail_service", "mail-stack"];

@@ -273,9 +273,9 @@ test("individual ids can be overridden, and the address can have its own monitor
   const inputsOf = (name: string, ...inputs: string[]) => inputs.map((input) => named(name).inputs[input]);
   const ofMember = ["resourceId", "group", "monitorInterval"];
   assert.deepEqual(inputsOf("smtp_ip", ...ofMember), ["vip", "mail", "10s"]);
-  assert.deepEqual(inputsOf("smtp_service", ...ofMember), [...["smtp_service", "mail", "60s"]]);
+  assert.deepEqual(inputsOf("smtp_service", ...ofMember), ["smtp_service", "mail", "60s"]);
   assert.deepEqual(inputsOf("smtp-stack", "resourceId", "members"), ["mail", ["vip", "smtp_service"]]);
-  assert.deepEqual(inputsOf("smtp_postfix", "service", "address"), [...["smtp_service", "vip"]]);
+  assert.deepEqual(inputsOf("smtp_postfix", "service", "address"), ["smtp_service", "vip"]);
 });
 
 test("hot standby puts Postfix in a clone and configures the members for it", async () => {

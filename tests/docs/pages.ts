@@ -15,7 +15,11 @@ export const docs = pagesIn("docs");
 export const examples = readdirSync(join(REPO, "examples")).map((name) => `examples/${name}`);
 
 export const pages = [
-  ...["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "lab/README.md", "soak/README.md"],
+  "README.md",
+  "CHANGELOG.md",
+  "CONTRIBUTING.md",
+  "lab/README.md",
+  "soak/README.md",
   ...docs,
   ...pagesIn("docs/decisions"),
   ...examples.map((folder) => `${folder}/README.md`),

@@ -38,7 +38,10 @@ describe("replica.sh", () => {
 
   function node(t: TestContext, stubs: Record<string, string> = {}) {
     const here = sandbox(t, "replica.sh", {
-      ...{ blockdev: 'stat -c %s "$2"', drbdmeta: 'echo "$*" >>written', drbdadm: "", "corosync-cfgtool": "" },
+      blockdev: 'stat -c %s "$2"',
+      drbdmeta: 'echo "$*" >>written',
+      drbdadm: "",
+      "corosync-cfgtool": "",
       ...stubs,
     });
     const disk = here.path("disk");
@@ -132,7 +135,10 @@ describe("fence.sh", () => {
   /** The handler's first pause ends it with the signal TERM, unless the test says what happens in it. */
   function node(t: TestContext, state: string, status: string, stubs: Record<string, string> = {}) {
     const here = sandbox(t, "fence.sh", {
-      ...{ crm_mon: "cat status", crmadmin: "", logger: "", sleep: 'kill "$PPID"' },
+      crm_mon: "cat status",
+      crmadmin: "",
+      logger: "",
+      sleep: 'kill "$PPID"',
       setsid: "",
       drbdadm: 'echo "$*" >>called',
       cibadmin: `case "$*" in

@@ -22,8 +22,10 @@ const journal = `1795713115.361405 node-03 pacemaker-controld[65]:  notice: Stat
 `;
 
 const failover = {
-  ...{ fault: 1795713115.1, served: 1795713120.9 },
-  ...{ address: "smtp_ip", service: "smtp_service" },
+  fault: 1795713115.1,
+  served: 1795713120.9,
+  address: "smtp_ip",
+  service: "smtp_service",
   history: parseFailoverLog(journal),
 };
 
@@ -46,7 +48,8 @@ describe("the phases of a failover", () => {
 1795713115.380000 node-01 pacemaker-controld[65]:  notice: Result of stop operation for milter on node-01: ok
 `;
     const found = computeFailoverPhases({
-      ...{ ...failover, history: parseFailoverLog(milter + journal) },
+      ...failover,
+      history: parseFailoverLog(milter + journal),
       members: ["smtp_ip", "smtp_service", "milter"],
     });
     assert.deepEqual(rounded(found)[0], ["detect", 0.1]);
@@ -77,10 +80,7 @@ describe("the phases of a failover", () => {
 });
 
 const probe = (ended: number, ok = true): ClientProbe => ({ began: ended - 5, ended, ok });
-const probes = [
-  ...[probe(100), probe(120), probe(140), probe(160, false)],
-  ...[probe(180, false), probe(1200), probe(1220)],
-];
+const probes = [probe(100), probe(120), probe(140), probe(160, false), probe(180, false), probe(1200), probe(1220)];
 
 test("an outage is the longest gap between two responses, regardless of when the attempts ended", () => {
   assert.deepEqual(findLongestOutage(probes, 130), { from: 140, to: 1200 });
@@ -93,14 +93,26 @@ test("an outage is the longest gap between two responses, regardless of when the
 });
 
 const report: DrillReport = {
-  ...{ kind: "standby", target: "smtp-stack", address: "192.0.2.25", port: 25 },
-  ...{ from: "node-01", to: "node-02", fault: 1795713115100 },
+  kind: "standby",
+  target: "smtp-stack",
+  address: "192.0.2.25",
+  port: 25,
+  from: "node-01",
+  to: "node-02",
+  fault: 1795713115100,
   outage: { from: 1795713115500, to: 1795713120900 },
   onReturn: { from: 1795713125000, to: 1795713125040 },
   phases: computeFailoverPhases(failover),
-  ...{ probes: 400, failedProbes: 200, sessionsReset: 1 },
+  probes: 400,
+  failedProbes: 200,
+  sessionsReset: 1,
   mail: {
-    ...{ sent: 20, accepted: 9, refused: 1, unanswered: 10, delivered: 7, unread: [] },
+    sent: 20,
+    accepted: 9,
+    refused: 1,
+    unanswered: 10,
+    delivered: 7,
+    unread: [],
     queued: { "node-01": 2 },
   },
   bounds: { monitorIntervalMs: 30_000, tokenMs: 3650, consensusMs: 4380 },
@@ -127,7 +139,7 @@ detected                          at once: the cluster is notified directly
   const json = drillReportToJson(report) as Record<string, unknown>;
   assert.equal(json.outageMs, 5400);
   assert.equal(json.outageBeganMs, 400);
-  assert.deepEqual(json.phases, { ...{ detect: 286, stop: 2488, address: 270, start: 2559, banner: 198 } });
+  assert.deepEqual(json.phases, { detect: 286, stop: 2488, address: 270, start: 2559, banner: 198 });
   assert.match(
     formatDrillReport({ ...report, kind: "cut" }),
     /detected within +8.03 s: corosync's token and consensus/,
@@ -169,7 +181,7 @@ test("a report names what limits the detection of a hang, and of a crash that sy
 });
 
 test("reports a hang without recovery as no failover in each format", () => {
-  const hung: DrillReport = { ...{ ...report, kind: "hang", to: "node-01", phases: [] }, noFailoverWithinMs: 40_000 };
+  const hung: DrillReport = { ...report, kind: "hang", to: "node-01", phases: [], noFailoverWithinMs: 40_000 };
   assert.equal(
     formatDrillReport(hung).split("\n")[0],
     "hang: smtp-stack (192.0.2.25:25) on node-01: no failover within 40 s",

@@ -33,8 +33,8 @@ test("reverting stop-node starts corosync-qdevice only if a quorum device is con
     "start corosync-qdevice.service",
     "start pacemaker.service",
   ];
-  assert.deepEqual(started(t, "quorum.device.model (str) = net"), [...[corosync, device, pacemaker]]);
-  assert.deepEqual(started(t, "quorum.provider (str) = corosync_votequorum"), [...[corosync, pacemaker]]);
+  assert.deepEqual(started(t, "quorum.device.model (str) = net"), [corosync, device, pacemaker]);
+  assert.deepEqual(started(t, "quorum.provider (str) = corosync_votequorum"), [corosync, pacemaker]);
 });
 
 test("reverting a kill cleans up a group member with --force, so that the other members keep their failures", () => {

@@ -99,8 +99,13 @@ async function setting(
   const port = await greeting(t);
   const run = (kind: DrillKind, options: object = {}) =>
     performDrill(sessionFor(connection), {
-      ...{ kind, port, greets: true, seconds: 10, ...options },
-      ...{ tell: () => undefined, signal: AbortSignal.abort() },
+      kind,
+      port,
+      greets: true,
+      seconds: 10,
+      ...options,
+      tell: () => undefined,
+      signal: AbortSignal.abort(),
     });
   return { faults, run };
 }
@@ -137,7 +142,8 @@ test("refuses to kill or hang a service behind a wrapper unit", async (t) => {
 
 test("refuses to kill a service whose failure would fence the node", async (t) => {
   const { run } = await setting(t, {
-    ...{ nodes: 3, policy: "stop" },
+    nodes: 3,
+    policy: "stop",
     fenced: "resource update smtp_service op monitor interval=5s on-fail=fence",
   });
   await assert.rejects(run("kill"), /on-fail=fence: that would power node-01/);
@@ -145,12 +151,14 @@ test("refuses to kill a service whose failure would fence the node", async (t) =
 
 test("refuses to kill a service whose failure no monitor would detect in time", async (t) => {
   const longInterval = await setting(t, {
-    ...{ nodes: 3, policy: "stop" },
+    nodes: 3,
+    policy: "stop",
     fenced: "resource update smtp_service op monitor interval=10min",
   });
   await assert.rejects(longInterval.run("kill"), /runs every 600 s: set --seconds to more/);
   const never = await setting(t, {
-    ...{ nodes: 3, policy: "stop" },
+    nodes: 3,
+    policy: "stop",
     fenced: "resource update smtp_service op monitor interval=0s",
   });
   await assert.rejects(never.run("kill"), /has no enabled monitor/);
@@ -216,7 +224,8 @@ test("a hang is refused for a client that waits for no greeting", async () => {
 test("refuses a kill if on-fail=fence is an operation default, and stop-node if shutdown-lock is set", async (t) => {
   const all = { nodes: 3, policy: "stop" };
   const fatal = await setting(t, {
-    ...{ ...all, onFail: "fence" },
+    ...all,
+    onFail: "fence",
     fenced: "resource update smtp_service op monitor interval=5s",
   });
   await assert.rejects(fatal.run("kill"), /on-fail=fence: that would power/);
@@ -237,7 +246,7 @@ test("refuses a kill whose report may fence the node, or is left to a slow monit
 });
 
 test("refuses to evacuate a node that runs another resource which cannot run elsewhere", async (t) => {
-  const { run } = await setting(t, { ...{ nodes: 3, policy: "stop", besides: "db" } });
+  const { run } = await setting(t, { nodes: 3, policy: "stop", besides: "db" });
   for (const kind of ["standby", "stop-node", "cut"] as const)
     await assert.rejects(run(kind), /db runs on node-01 too, .* would not run without that node/);
   await assert.rejects(run("kill"), /the drill was interrupted/);

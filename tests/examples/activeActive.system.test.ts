@@ -18,10 +18,12 @@ describe("examples/active-active", () => {
     assert.deepEqual(
       [...example.registered.keys()].sort(),
       [
-        ...["nginx", "web"],
+        "nginx",
+        "web",
         ...addresses,
         ...addresses.flatMap((name) => [`${name}-with-web`, `web-then-${name}`]),
-        ...["www2-apart-from-www1", "www3-apart-from-www1"],
+        "www2-apart-from-www1",
+        "www3-apart-from-www1",
         "www3-apart-from-www2",
       ].sort(),
     );

@@ -39,7 +39,8 @@ describe("examples/nfs-mail-spool", () => {
     assert.deepEqual(ids, ["mail_spool", "mail_ip", "mail_postfix", "mail"]);
     assert.deepEqual(inputs("mail-stack").meta, { "resource-stickiness": 100 });
     assert.deepEqual(inputs("mail_spool").operations, {
-      ...{ start: { timeout: "60s" }, stop: { timeout: "60s" } },
+      start: { timeout: "60s" },
+      stop: { timeout: "60s" },
       monitor: { interval: "20s", timeout: "40s" },
     });
   });

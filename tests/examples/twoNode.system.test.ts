@@ -36,7 +36,9 @@ describe("examples/two-node", () => {
       ] as const)
         assert.deepEqual(inputs(`${node}-${level}`), {
           resourceId: `${node}-${level}`,
-          ...{ node, level, devices: [device] },
+          node,
+          level,
+          devices: [device],
         });
     }
   });

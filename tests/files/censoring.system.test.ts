@@ -17,8 +17,14 @@ function shown(content: string, check: string[]): string {
   const { stdout } = spawnSync("/usr/bin/python3", ["-I", "-"], {
     encoding: "utf8",
     input: buildFileScript({
-      ...{ do: "stage", id: "p", isTrial: true, paths: [], builds: [] },
-      ...{ files: [file], checks: [check], reports: [] },
+      do: "stage",
+      id: "p",
+      isTrial: true,
+      paths: [],
+      builds: [],
+      files: [file],
+      checks: [check],
+      reports: [],
     }),
   });
   return JSON.parse(stdout).failed[0].words;

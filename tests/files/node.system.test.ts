@@ -32,9 +32,19 @@ interface Answer {
 function run(request: Record<string, unknown>): Answer {
   const result = spawnSync("/usr/bin/python3", ["-I", "-"], {
     input: buildFileScript({
-      ...{ id: "lab", checks: [], reports: [], builds: [], paths: [] },
-      ...{ files: [], owners: [], activate: [], activateSeconds: 10 },
-      ...{ isTrial: false, seen: {}, ended: [], ...request },
+      id: "lab",
+      checks: [],
+      reports: [],
+      builds: [],
+      paths: [],
+      files: [],
+      owners: [],
+      activate: [],
+      activateSeconds: 10,
+      isTrial: false,
+      seen: {},
+      ended: [],
+      ...request,
     }),
     encoding: "utf8",
   });
@@ -48,7 +58,7 @@ function newFolder(t: { after(done: () => void): void }): string {
   return folder;
 }
 
-const wanted = (path: string, content: string, mode = "0600") => ({ ...{ path, content, mode, owner, group } });
+const wanted = (path: string, content: string, mode = "0600") => ({ path, content, mode, owner, group });
 
 test("stage writes a file next to the old one, commit replaces the old one, and finish removes temporary files", (t) => {
   const folder = newFolder(t);
@@ -79,11 +89,18 @@ def seen(source, target, **more):
 shutil.copytree = seen
 `;
   const request = {
-    ...{ do: "stage", id: "lab", files: [], paths: [], builds: [], reports: [] },
-    ...{ checks: [["/bin/true", `{${folder}}`]], isTrial: true },
+    do: "stage",
+    id: "lab",
+    files: [],
+    paths: [],
+    builds: [],
+    reports: [],
+    checks: [["/bin/true", `{${folder}}`]],
+    isTrial: true,
   };
   const { stderr } = spawnSync("/usr/bin/python3", ["-I", "-"], {
-    ...{ input: spy + buildFileScript(request), encoding: "utf8" },
+    input: spy + buildFileScript(request),
+    encoding: "utf8",
   });
   assert.equal(stderr, "700");
 });
@@ -92,7 +109,7 @@ test("a replaced file keeps its SELinux label", (t) => {
   const path = join(newFolder(t), "aliases");
   writeFileSync(path, "old\n");
   const label = (words: string) =>
-    spawnSync("/usr/bin/python3", [...["-c", `import os, sys\n${words}`, path]]).stdout.toString();
+    spawnSync("/usr/bin/python3", ["-c", `import os, sys\n${words}`, path]).stdout.toString();
   const type = "system_u:object_r:etc_aliases_t:s0";
   const set = `os.setxattr(sys.argv[1], "security.selinux", b"${type}")`;
   const get = `print(os.getxattr(sys.argv[1], "security.selinux").decode(), end="")`;
@@ -155,7 +172,8 @@ test("a check sees the new file together with the rest of its folder, and secret
   const path = join(folder, "a.conf");
   writeFileSync(join(folder, "b.conf"), "beside\n");
   const request = {
-    ...{ do: "stage", paths: [path] },
+    do: "stage",
+    paths: [path],
     files: [wanted(path, "password = canary-1234\n")],
     checks: [["/bin/sh", "-c", 'cat "$1"/*; ls -a "$1"; exit 3', "sh", `{${folder}}`]],
   };
@@ -171,12 +189,17 @@ test("a generated file is staged and committed with its source, and a trial run 
   const folder = newFolder(t);
   const [path, makes] = [join(folder, "map"), join(folder, "map.db")];
   const request = {
-    ...{ do: "stage", paths: [path, makes] },
+    do: "stage",
+    paths: [path, makes],
     files: [wanted(path, "a b\n")],
     builds: [
       {
         argv: ["/bin/sh", "-c", 'tr a-z A-Z <"$1" >"$1.db"', "sh", `{${path}}`],
-        ...{ from: path, makes, owner, group, mode: "0640" },
+        from: path,
+        makes,
+        owner,
+        group,
+        mode: "0640",
       },
     ],
     reports: [["/bin/cat", `{${makes}}`]],
@@ -194,7 +217,8 @@ test("a generated file is staged and committed with its source, and a trial run 
 test("the output of a report command is not redacted, even if a secret file contains the same word", (t) => {
   const path = join(newFolder(t), "clients");
   const { reports } = run({
-    ...{ do: "stage", isTrial: true },
+    do: "stage",
+    isTrial: true,
     files: [wanted(path, "192.0.2.25 OK\n", "0640")],
     reports: [["/bin/echo", "192.0.2.25"]],
   });
@@ -245,7 +269,9 @@ test("a world-readable file in a private folder is also in a private folder duri
   const path = join(folder, "site.pem");
   const check = 'stat -c %a "$(dirname "$1")"; exit 1';
   const { failed } = run({
-    ...{ do: "stage", isTrial: true, paths: [path] },
+    do: "stage",
+    isTrial: true,
+    paths: [path],
     files: [wanted(path, "KEY", "0644")],
     checks: [["/bin/sh", "-c", check, "check", `{${path}}`]],
   });
@@ -254,7 +280,8 @@ test("a world-readable file in a private folder is also in a private folder duri
 
 test("an activate command that leaves a background process running does not time out", () => {
   const { failed } = run({
-    ...{ do: "commit", activateSeconds: 3 },
+    do: "commit",
+    activateSeconds: 3,
     activate: [["/bin/sh", "-c", "sleep 8 & exit 0"]],
   });
   assert.deepEqual(failed, []);

@@ -58,7 +58,10 @@ function edited(
   activate: string[][] = [],
 ): DeclaredFiles {
   return {
-    ...{ session: cluster, resource, active: undefined, checks: [] },
+    session: cluster,
+    resource,
+    active: undefined,
+    checks: [],
     look: { paths: [path], texts: [path], owners: [], reports: [] },
     wanted: ({ inspection: looked }) => {
       const content = edit(looked.files[path]!.text!);
@@ -224,7 +227,9 @@ test("processes a node only once if two addresses refer to it", async () => {
 
 test("does not require the files on a remote node", async () => {
   const nodes = {
-    ...{ n1: `online="true"`, n2: `online="true"`, n3: `online="false"` },
+    n1: `online="true"`,
+    n2: `online="true"`,
+    n3: `online="false"`,
     r1: `online="true" type="remote"`,
   };
   const cluster = newCluster({
@@ -328,7 +333,7 @@ test("does not roll back to older files if each node has its own lines in the fi
   const life = filesLifecycle((_session, { last }: Given) =>
     edited(cluster, "web", path, (text) => text.replace(/\w+\n$/, `${last}\n`), [reload]),
   );
-  const given = (last: string): Given => ({ ...{ connection: cluster.connection, resourceId: "web" }, last });
+  const given = (last: string): Given => ({ connection: cluster.connection, resourceId: "web", last });
   const { outputs } = await life.apply({ session: cluster, inputs: given("second"), previous: undefined });
   assert.equal(outputs?.pendingNodes?.length, 1);
   comesBack();

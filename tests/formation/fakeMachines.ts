@@ -48,7 +48,10 @@ class FakeMachine {
 
   facts(): string[] {
     return [
-      ...[`clock ${Date.now() / 1000}`, `host-name ${this.hostName}`, `address ${this.address}`, "package-manager apt"],
+      `clock ${Date.now() / 1000}`,
+      `host-name ${this.hostName}`,
+      `address ${this.address}`,
+      "package-manager apt",
       ...(this.conf ? [`conf ${toBase64(this.conf)}`, `owner ${toBase64(urn)}`, "key-digest key"] : []),
       ...(this.pending ? [`pending ${this.pending}`] : []),
       ...(this.sbd
@@ -143,7 +146,9 @@ export function formedCluster(count = 3, edit = (conf: CorosyncConf) => conf) {
   });
   const spec = {
     connection: { ...connection, hosts: connection.hosts.slice(0, count) },
-    ...{ clusterName: "mail", startOnBoot: true, trustOnFirstUse: false },
+    clusterName: "mail",
+    startOnBoot: true,
+    trustOnFirstUse: false,
   };
   const record = {
     isCreated: true,

@@ -26,8 +26,12 @@ const connectionTo = (...numbers: number[]) => ({
 });
 const deviceOn = (number: number) => ({ quorumDevice: { connection: connectionTo(number), algorithm: "ffsplit" } });
 const specOf = (numbers: number[], inputs: Partial<ClusterSpec> = {}): ClusterSpec => ({
-  ...{ connection: connectionTo(...numbers), clusterName: "mail", startOnBoot: true, trustOnFirstUse: false },
-  ...{ openFirewall: true, ...inputs },
+  connection: connectionTo(...numbers),
+  clusterName: "mail",
+  startOnBoot: true,
+  trustOnFirstUse: false,
+  openFirewall: true,
+  ...inputs,
 });
 const onPort = (conf: CorosyncConf, port: number): CorosyncConf =>
   conf.withOptions(new Map([["transport.links[0].mcastport", String(port)]]));
@@ -46,15 +50,22 @@ function newSite() {
   );
   const numbersOf = ({ connection }: ClusterSpec): number[] => connection.hosts.map((host) => Number(host.at(-1)));
   const surveyOf = (spec: ClusterSpec, formerSpec?: ClusterSpec): Survey => ({
-    ...{ session: deployment.session(spec.connection), urn: "urn", spec, formerSpec },
+    session: deployment.session(spec.connection),
+    urn: "urn",
+    spec,
+    formerSpec,
     conf: formerSpec && confOf(...numbersOf(formerSpec)),
     members: new Map((formerSpec ? numbersOf(formerSpec) : []).map(nodeOf).map(({ host, name }) => [host, name])),
     machines: new Map(
       [...spec.connection.hosts, ...(formerSpec?.connection.hosts ?? [])].map((host) => [host, at(host)]),
     ),
     deviceMachine: spec.quorumDevice && at(spec.quorumDevice.connection.hosts[0]!),
-    ...{ isOwned: true, leftovers: new Set(), foreign: new Map(), failures: new Map() },
-    ...{ trustedKeys: {}, newHosts: new Set() },
+    isOwned: true,
+    leftovers: new Set(),
+    foreign: new Map(),
+    failures: new Map(),
+    trustedKeys: {},
+    newHosts: new Set(),
   });
   const plan = (spec: ClusterSpec, formerSpec?: ClusterSpec, steps: Step[] = []) => {
     const nodes = numbersOf(spec).map(nodeOf);
@@ -65,7 +76,11 @@ function newSite() {
     });
   };
   return {
-    ...{ machines, warnings, down, surveyOf, plan },
+    machines,
+    warnings,
+    down,
+    surveyOf,
+    plan,
     ports: () => machines.map(({ ports }) => ports),
     open: async (spec: ClusterSpec, formerSpec?: ClusterSpec, steps?: Step[]) =>
       openPorts(surveyOf(spec), await plan(spec, formerSpec, steps)),

@@ -68,8 +68,11 @@ describe("a change of the watchdog", () => {
     const formed = withWatchdog();
     await convergeCluster(formed.declaring({ watchdog: { timeout: "1min" } }));
     assert.deepEqual(orderOf(formed), [
-      ...["stonith-watchdog-timeout=", "sbd enable /dev/watchdog 60 false", ...restart],
-      ...["stonith-timeout=144s", "stonith-watchdog-timeout=120s"],
+      "stonith-watchdog-timeout=",
+      "sbd enable /dev/watchdog 60 false",
+      ...restart,
+      "stonith-timeout=144s",
+      "stonith-watchdog-timeout=120s",
     ]);
   });
 
@@ -182,8 +185,15 @@ describe("the order of the steps", () => {
   const to = (seconds?: number) => ({ watchdog: seconds === undefined ? undefined : of(seconds), restarts: true });
   const stepsTo = (after: number[], more: Partial<StepsRequest>) =>
     planSteps({
-      ...{ clusterName: "mail", conf: confOf(1, 2, 3), online: new Set(["n1", "n2", "n3"]), watchdog: of(15) },
-      ...{ isDeviceVoting: true, isRestartPending: false, device: undefined, options: new Map(), formerOptions: [] },
+      clusterName: "mail",
+      conf: confOf(1, 2, 3),
+      online: new Set(["n1", "n2", "n3"]),
+      watchdog: of(15),
+      isDeviceVoting: true,
+      isRestartPending: false,
+      device: undefined,
+      options: new Map(),
+      formerOptions: [],
       nodes: after.map(nodeOf),
       joining: new Set(after.filter((number) => number > 3).map((number) => `n${number}`)),
       ...more,

@@ -17,7 +17,7 @@ const constraint = (kind: string, attributes: Record<string, string>) =>
 const order = (first: string, then: string, more = {}): string =>
   constraint("order", { id: "o", first, then, ...more });
 const beside = (rsc: string, other: string, more = {}): string =>
-  constraint("colocation", { ...{ id: "c", rsc, "with-rsc": other, score: "INFINITY" }, ...more });
+  constraint("colocation", { id: "c", rsc, "with-rsc": other, score: "INFINITY", ...more });
 const pair = web() + address("ip", "192.0.2.25");
 const own = (ip: string) => ({ addresses: [{ ip, prefix: 24, nic: "eth0" }] });
 const floating = { ip: "192.0.2.25", prefix: 24, nic: "eth0" };
@@ -75,13 +75,11 @@ export function checkedStack({ operations = monitor(), values = {} } = {}): Give
 export const cases: Readonly<Record<string, Case>> = {
   "no-fencing": {
     has: [
-      [
-        ...["cluster", "pcs property set stonith-enabled=true"],
-        { properties: { "stonith-enabled": "false" } },
-      ] as const,
+      ["cluster", "pcs property set stonith-enabled=true", { properties: { "stonith-enabled": "false" } }] as const,
       ["cluster", undefined, { resources: web() }],
       [
-        ...["cluster", "pcs stonith enable power"],
+        "cluster",
+        "pcs stonith enable power",
         { resources: primitive("power", "stonith:fence_lab", { values: { "target-role": "Stopped" } }) },
       ] as const,
     ],
@@ -92,19 +90,16 @@ export const cases: Readonly<Record<string, Case>> = {
     ],
   },
   "unfenced-node": {
-    has: [[...["node-03", undefined], { resources: device({ pcmk_host_list: "node-01,NODE-02" }) }] as const],
+    has: [["node-03", undefined, { resources: device({ pcmk_host_list: "node-01,NODE-02" }) }] as const],
     hasNot: [
       { resources: device({ pcmk_host_map: "node-01:1;node-02:2;node-03:3" }) },
       { resources: device() },
-      { resources: device({ ...{ pcmk_host_list: "node-01", pcmk_host_check: "none" } }) },
+      { resources: device({ pcmk_host_list: "node-01", pcmk_host_check: "none" }) },
     ],
   },
   "quorum-ignored": {
     has: [
-      [
-        ...["cluster", "pcs property set no-quorum-policy=stop"],
-        { properties: { "no-quorum-policy": "ignore" } },
-      ] as const,
+      ["cluster", "pcs property set no-quorum-policy=stop", { properties: { "no-quorum-policy": "ignore" } }] as const,
     ],
     hasNot: [{ properties: { "no-quorum-policy": "freeze" } }],
   },
@@ -127,38 +122,30 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   maintenance: {
     has: [
-      [
-        ...["cluster", "pcs property set maintenance-mode=false"],
-        { properties: { "maintenance-mode": "true" } },
-      ] as const,
-      [...["node-02", "pcs node unmaintenance node-02"], { attributes: { "node-02": { maintenance: "on" } } }] as const,
-      [
-        ...["web", "pcs resource meta web is-managed="],
-        { resources: device() + web({ "is-managed": "false" }) },
-      ] as const,
+      ["cluster", "pcs property set maintenance-mode=false", { properties: { "maintenance-mode": "true" } }] as const,
+      ["node-02", "pcs node unmaintenance node-02", { attributes: { "node-02": { maintenance: "on" } } }] as const,
+      ["web", "pcs resource meta web is-managed=", { resources: device() + web({ "is-managed": "false" }) }] as const,
     ],
     hasNot: [{ resources: device() + web({ "is-managed": "true" }) }],
   },
   standby: {
-    has: [[...["node-03", "pcs node unstandby node-03"], { attributes: { "node-03": { standby: "on" } } }] as const],
+    has: [["node-03", "pcs node unstandby node-03", { attributes: { "node-03": { standby: "on" } } }] as const],
     hasNot: [{ attributes: { "node-03": { standby: "off" } } }],
   },
   "all-stopped": {
     has: [
-      [
-        ...["cluster", "pcs property set stop-all-resources=false"],
-        { properties: { "stop-all-resources": "1" } },
-      ] as const,
+      ["cluster", "pcs property set stop-all-resources=false", { properties: { "stop-all-resources": "1" } }] as const,
     ],
     hasNot: [{ properties: { "stop-all-resources": "false" } }],
   },
 
   "no-stickiness": {
     has: [
-      [...["web", "pcs resource meta web resource-stickiness=100"], { resources: web({}) }] as const,
+      ["web", "pcs resource meta web resource-stickiness=100", { resources: web({}) }] as const,
       // The one that the other follows is named.
       [
-        ...["web", "pcs resource meta web resource-stickiness=100"],
+        "web",
+        "pcs resource meta web resource-stickiness=100",
         {
           resources: primitive("ip", "ocf:heartbeat:IPaddr2", { values: {} }).concat(web({})),
           constraints: beside("ip", "web"),
@@ -179,14 +166,15 @@ export const cases: Readonly<Record<string, Case>> = {
       // Somebody wants it back there.
       {
         resources: web({}),
-        constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "node-01", score: "50" } }),
+        constraints: constraint("location", { id: "l", rsc: "web", node: "node-01", score: "50" }),
       },
     ],
   },
   "failures-kept": {
     has: [
       [
-        ...["web", "pcs resource meta web failure-timeout=10min"],
+        "web",
+        "pcs resource meta web failure-timeout=10min",
         { resources: web({ "migration-threshold": "3" }) },
       ] as const,
       [
@@ -204,7 +192,8 @@ export const cases: Readonly<Record<string, Case>> = {
   "barred-node": {
     has: [
       [
-        ...["web", "pcs resource cleanup web"],
+        "web",
+        "pcs resource cleanup web",
         { resources: web(), failures: { "node-02": { "fail-count-web#start_0": "INFINITY" } } },
       ] as const,
     ],
@@ -219,15 +208,18 @@ export const cases: Readonly<Record<string, Case>> = {
   "no-monitor": {
     has: [
       [
-        ...["web", "pcs resource op add web monitor interval=30s"],
+        "web",
+        "pcs resource op add web monitor interval=30s",
         { resources: primitive("web", "systemd:nginx", { operations: "" }) },
       ] as const,
       [
-        ...["web", "pcs resource update web op monitor interval=30s"],
+        "web",
+        "pcs resource update web op monitor interval=30s",
         { resources: primitive("web", "systemd:nginx", { operations: monitor(' enabled="false"') }) },
       ] as const,
       [
-        ...["web", "pcs resource update web op monitor interval=30s timeout=9s"],
+        "web",
+        "pcs resource update web op monitor interval=30s timeout=9s",
         {
           resources: primitive("web", "systemd:nginx", {
             operations: `<op id="m" name="monitor" interval="0" timeout="9s"/>`,
@@ -280,7 +272,8 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       ],
       [
-        ...["web", "pcs resource update web op monitor interval=10s timeout=20s"],
+        "web",
+        "pcs resource update web op monitor interval=10s timeout=20s",
         {
           longestOutage: 60_000,
           resources: primitive("web", "systemd:nginx", {
@@ -290,7 +283,8 @@ export const cases: Readonly<Record<string, Case>> = {
       ] as const,
       // The default of all operations is its timeout.
       [
-        ...["web", "pcs resource update web op monitor interval=10s timeout=20s"],
+        "web",
+        "pcs resource update web op monitor interval=10s timeout=20s",
         {
           longestOutage: 60_000,
           resources: primitive("web", "systemd:nginx", { operations: monitor() }),
@@ -298,7 +292,8 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       ] as const,
       [
-        ...["db", undefined],
+        "db",
+        undefined,
         {
           resources: primitive("db", "ocf:heartbeat:pgsql", {
             operations: `<op id="m" name="monitor" interval="10s" timeout="600s"/>`,
@@ -307,7 +302,8 @@ export const cases: Readonly<Record<string, Case>> = {
       ] as const,
       // What takes no time need not be waited for.
       [
-        ...["web", "pcs resource update web op monitor interval=10s timeout=60s on-fail=block"],
+        "web",
+        "pcs resource update web op monitor interval=10s timeout=60s on-fail=block",
         {
           resources: primitive("web", "systemd:nginx", {
             operations: `<op id="m" name="monitor" interval="10s" timeout="120s" on-fail="block"/>`,
@@ -316,7 +312,8 @@ export const cases: Readonly<Record<string, Case>> = {
       ] as const,
       // Of the promoted instance, nobody would hear in time.
       [
-        ...["db", undefined],
+        "db",
+        undefined,
         {
           longestOutage: 60_000,
           resources: primitive("db", "ocf:heartbeat:pgsql", {
@@ -355,52 +352,67 @@ export const cases: Readonly<Record<string, Case>> = {
   "leftover-move": {
     has: [
       [
-        ...["fence", "pcs constraint delete cli-ban-fence-on-node-01"],
+        "fence",
+        "pcs constraint delete cli-ban-fence-on-node-01",
         {
           resources: primitive("fence", "stonith:fence_lab"),
           constraints: constraint("location", {
-            ...{ id: "cli-ban-fence-on-node-01", rsc: "fence" },
-            ...{ node: "node-01", score: "-INFINITY" },
-          }),
-        },
-      ] as const,
-      [
-        ...["web", "pcs resource clear web"],
-        {
-          resources: web(),
-          constraints: constraint("location", {
-            ...{ id: "cli-ban-web-on-node-01", rsc: "web", node: "node-01" },
+            id: "cli-ban-fence-on-node-01",
+            rsc: "fence",
+            node: "node-01",
             score: "-INFINITY",
           }),
         },
       ] as const,
       [
-        ...["web", "pcs constraint delete pulumi-deleting-0a1b2c3d-near"],
+        "web",
+        "pcs resource clear web",
         {
           resources: web(),
           constraints: constraint("location", {
-            ...{ id: "pulumi-deleting-0a1b2c3d-near", rsc: "web" },
-            ...{ node: "node-01", score: "INFINITY" },
+            id: "cli-ban-web-on-node-01",
+            rsc: "web",
+            node: "node-01",
+            score: "-INFINITY",
+          }),
+        },
+      ] as const,
+      [
+        "web",
+        "pcs constraint delete pulumi-deleting-0a1b2c3d-near",
+        {
+          resources: web(),
+          constraints: constraint("location", {
+            id: "pulumi-deleting-0a1b2c3d-near",
+            rsc: "web",
+            node: "node-01",
+            score: "INFINITY",
           }),
         },
       ] as const,
       // "pcs resource clear" ends neither of these.
       [
-        ...["web", "pcs constraint delete cli-standby-web"],
+        "web",
+        "pcs constraint delete cli-standby-web",
         {
           resources: web(),
           constraints: constraint("location", {
-            ...{ id: "cli-standby-web", rsc: "web", node: "node-01" },
+            id: "cli-standby-web",
+            rsc: "web",
+            node: "node-01",
             score: "-INFINITY",
           }),
         },
       ] as const,
       [
-        ...["web", "pcs resource relocate clear"],
+        "web",
+        "pcs resource relocate clear",
         {
           resources: web(),
           constraints: constraint("location", {
-            ...{ id: "pcs-relocate-web", rsc: "web", node: "node-01" },
+            id: "pcs-relocate-web",
+            rsc: "web",
+            node: "node-01",
             score: "INFINITY",
           }),
         },
@@ -409,7 +421,7 @@ export const cases: Readonly<Record<string, Case>> = {
     hasNot: [
       {
         resources: web(),
-        constraints: constraint("location", { ...{ id: "never", rsc: "web", node: "node-01", score: "-INFINITY" } }),
+        constraints: constraint("location", { id: "never", rsc: "web", node: "node-01", score: "-INFINITY" }),
       },
       {
         resources: web(),
@@ -422,28 +434,30 @@ export const cases: Readonly<Record<string, Case>> = {
   "dangling-constraint": {
     has: [
       [
-        ...["l", "pcs constraint delete l"],
+        "l",
+        "pcs constraint delete l",
         {
           resources: web(),
-          constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "node-09", score: "5" } }),
+          constraints: constraint("location", { id: "l", rsc: "web", node: "node-09", score: "5" }),
         },
       ] as const,
     ],
     hasNot: [
       {
         resources: web(),
-        constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "NODE-01", score: "5" } }),
+        constraints: constraint("location", { id: "l", rsc: "web", node: "NODE-01", score: "5" }),
       },
       {
         resources: web() + primitive("far", "ocf:pacemaker:remote"),
-        constraints: constraint("location", { ...{ id: "l", rsc: "web", node: "far", score: "5" } }),
+        constraints: constraint("location", { id: "l", rsc: "web", node: "far", score: "5" }),
       },
     ],
   },
   "no-interleave": {
     has: [
       [
-        ...["b", "pcs resource meta b interleave=true"],
+        "b",
+        "pcs resource meta b interleave=true",
         { resources: clone("a", web()) + clone("b", mail), constraints: order("a", "b") },
       ] as const,
     ],
@@ -456,9 +470,10 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   "no-order": {
     has: [
-      [...["c", "pcs constraint order ip then web"], { resources: pair, constraints: beside("web", "ip") }] as const,
+      ["c", "pcs constraint order ip then web", { resources: pair, constraints: beside("web", "ip") }] as const,
       [
-        ...["c", "pcs constraint order all then ip"],
+        "c",
+        "pcs constraint order all then ip",
         { resources: clone("all", web()) + address("ip", "192.0.2.25"), constraints: beside("ip", "all") },
       ] as const,
     ],
@@ -483,10 +498,7 @@ export const cases: Readonly<Record<string, Case>> = {
   },
   "no-colocation": {
     has: [
-      [
-        ...["o", "pcs constraint colocation add web with ip"],
-        { resources: pair, constraints: order("ip", "web") },
-      ] as const,
+      ["o", "pcs constraint colocation add web with ip", { resources: pair, constraints: order("ip", "web") }] as const,
     ],
     hasNot: [
       { resources: pair, constraints: order("ip", "web") + beside("web", "ip") },
@@ -524,17 +536,20 @@ export const cases: Readonly<Record<string, Case>> = {
   "enabled-unit": {
     has: [
       [
-        ...["web", "systemctl disable nginx"],
+        "web",
+        "systemctl disable nginx",
         { resources: web(), nodes: { "node-02": { units: [unit(nginx("enabled"))] } } },
       ] as const,
       // On Debian 12, an empty wrapper starts Postfix.
       [
-        ...["mail", "systemctl disable postfix"],
+        "mail",
+        "systemctl disable postfix",
         { resources: mail, nodes: { "node-02": { units: [wrapper("postfix@-.service")] } } },
       ] as const,
       // It starts another instance too, which is none of the cluster's.
       [
-        ...["mail", "systemctl enable postfix@postfix-out && systemctl disable postfix"],
+        "mail",
+        "systemctl enable postfix@postfix-out && systemctl disable postfix",
         {
           resources: mail,
           nodes: { "node-02": { units: [wrapper("postfix@-.service postfix@postfix-out.service")] } },
@@ -546,14 +561,16 @@ export const cases: Readonly<Record<string, Case>> = {
   "short-stop": {
     has: [
       [
-        ...["web", "pcs resource update web op stop timeout=100s"],
+        "web",
+        "pcs resource update web op stop timeout=100s",
         {
           resources: primitive("web", "systemd:nginx", { operations: monitor() }),
           nodes: { "node-02": { units: [unit(nginx("disabled"))] } },
         },
       ] as const,
       [
-        ...["web", "pcs resource update web op stop timeout=100s on-fail=block"],
+        "web",
+        "pcs resource update web op stop timeout=100s on-fail=block",
         {
           resources: primitive("web", "systemd:nginx", {
             operations: monitor() + `<op id="s" name="stop" interval="0s" timeout="20s" on-fail="block"/>`,
@@ -570,12 +587,14 @@ export const cases: Readonly<Record<string, Case>> = {
   "no-network": {
     has: [
       [
-        ...["ip", undefined],
+        "ip",
+        undefined,
         { resources: address("ip", "198.51.100.25"), nodes: { "node-01": own("192.0.2.11") } },
       ] as const,
       // Its own network is there because it is there.
       [
-        ...["ip", undefined],
+        "ip",
+        undefined,
         { resources: address("ip", "192.0.2.25"), nodes: { "node-01": { addresses: [floating] } } },
       ] as const,
     ],
@@ -591,7 +610,8 @@ export const cases: Readonly<Record<string, Case>> = {
   "address-elsewhere": {
     has: [
       [
-        ...["ip", "ip address delete 192.0.2.25/24 dev eth0"],
+        "ip",
+        "ip address delete 192.0.2.25/24 dev eth0",
         {
           resources: address("ip", "192.0.2.25"),
           active: { ip: ["node-01"] },
@@ -599,7 +619,8 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       ] as const,
       [
-        ...["ip", undefined],
+        "ip",
+        undefined,
         {
           resources: address("ip", "192.0.2.25"),
           active: { ip: [] },
@@ -632,19 +653,22 @@ export const cases: Readonly<Record<string, Case>> = {
   "address-twice": {
     has: [
       [
-        ...["b", "pcs resource delete b"],
+        "b",
+        "pcs resource delete b",
         { resources: address("a", "2001:db8::25") + address("b", "2001:DB8:0::25") },
       ] as const,
       // What serves is not to go.
       [
-        ...["old", "pcs resource delete old"],
+        "old",
+        "pcs resource delete old",
         {
           resources: address("old", "192.0.2.25") + address("mail_ip", "192.0.2.25"),
           active: { old: [], mail_ip: ["node-01"] },
         },
       ] as const,
       [
-        ...["b", "pcs resource delete b"],
+        "b",
+        "pcs resource delete b",
         { resources: address("a", "fe80::1", { nic: "eth1" }) + address("b", "fe80::1", { nic: "eth1" }) },
       ] as const,
     ],
@@ -659,7 +683,8 @@ export const cases: Readonly<Record<string, Case>> = {
   "inet-interfaces": {
     has: [
       [
-        ...["mail", "postconf -e inet_interfaces=all"],
+        "mail",
+        "postconf -e inet_interfaces=all",
         { resources: stack, nodes: { "node-01": { postfix: postfix({ inet_interfaces: "loopback-only" }) } } },
       ] as const,
     ],
@@ -671,7 +696,8 @@ export const cases: Readonly<Record<string, Case>> = {
   "nodes-differ": {
     has: [
       [
-        ...["pacemaker", undefined],
+        "pacemaker",
+        undefined,
         {
           nodes: {
             "node-01": { versions: new Map([["pacemaker", "2.1.5"]]) },
@@ -680,7 +706,8 @@ export const cases: Readonly<Record<string, Case>> = {
         },
       ] as const,
       [
-        ...["mail", undefined],
+        "mail",
+        undefined,
         {
           resources: stack,
           nodes: {
@@ -752,7 +779,8 @@ export const cases: Readonly<Record<string, Case>> = {
         "disk",
         undefined,
         {
-          ...{ resources: spool("/srv/queue") + mail, properties: unfenced },
+          resources: spool("/srv/queue") + mail,
+          properties: unfenced,
           nodes: { "node-01": { postfix: postfix({ queue_directory: "/srv/queue" }) } },
         },
       ],

@@ -11,14 +11,14 @@ async function command(...argv: string[]) {
 
 describe("pulumi-pacemaker lint", () => {
   test("refuses an unknown rule name before it contacts a node", async () => {
-    const { code, err } = await command(...["lint", "--host", "192.0.2.11", "--ignore", "sticky"]);
+    const { code, err } = await command("lint", "--host", "192.0.2.11", "--ignore", "sticky");
     assert.equal(code, 2);
     assert.match(err, /^pulumi-pacemaker: --ignore sticky: there is no such lint rule\. The rules are no-fencing, /);
   });
 
   test("refuses a longest outage that is not a duration", async () => {
     for (const text of ["soon", "0"]) {
-      const { code, err } = await command(...["lint", "--host", "192.0.2.11", "--longest-outage", text]);
+      const { code, err } = await command("lint", "--host", "192.0.2.11", "--longest-outage", text);
       assert.equal(code, 2);
       assert.match(err, new RegExp(`^pulumi-pacemaker: --longest-outage ${text}: must be a duration, such as 60s`));
     }

@@ -118,14 +118,25 @@ const silent: NodeSnapshot = {
 };
 
 const statusOf = (active: NonNullable<Given["active"]>): ClusterStatus => ({
-  ...{ quorate: true, maintenance: false, stopAll: false, fencing: true },
-  ...{ nodes: [], failures: [] },
+  quorate: true,
+  maintenance: false,
+  stopAll: false,
+  fencing: true,
+  nodes: [],
+  failures: [],
   resources: new Map(
     Object.entries(active).map(([id, nodes]) => [
       id,
       {
-        ...{ id, agent: "", orphaned: false, blocked: false, failed: false },
-        ...{ role: "Started", managed: true, active: nodes.length > 0, nodes },
+        id,
+        agent: "",
+        orphaned: false,
+        blocked: false,
+        failed: false,
+        role: "Started",
+        managed: true,
+        active: nodes.length > 0,
+        nodes,
       },
     ]),
   ),
@@ -145,7 +156,7 @@ export const postfix = (parameters: Record<string, string>): ReadonlyMap<string,
       {
         folder: "/etc/postfix",
         settings: { parameters: new Map(Object.entries(parameters)), services: [] },
-        setup: { ...{ version: "3.7.11", names: [], master: {}, files: {} }, main: parameters },
+        setup: { version: "3.7.11", names: [], master: {}, files: {}, main: parameters },
       },
     ],
   ]);

@@ -9,7 +9,7 @@ import {
 import { fixture, unitFixture } from "../model/fixtures";
 import { address, device, evidence, primitive } from "./given";
 
-const commandResult = (stdout: string, code = 0, stderr = "") => ({ ...{ code, stdout, stderr } });
+const commandResult = (stdout: string, code = 0, stderr = "") => ({ code, stdout, stderr });
 
 const subjects = findInspectionTargets(
   evidence({
@@ -44,8 +44,12 @@ describe("lint's inspection of the nodes", () => {
 
   test("records no facts for a missing or failed query", () => {
     assert.deepEqual(look({}), {
-      ...{ units: [], addresses: [], routed: new Set(), answering: new Set() },
-      ...{ versions: new Map(), postfix: new Map() },
+      units: [],
+      addresses: [],
+      routed: new Set(),
+      answering: new Set(),
+      versions: new Map(),
+      postfix: new Map(),
     });
     const refused = commandResult("", 1, "Failed to connect to bus");
     assert.deepEqual(look({ "unit postfix.service": refused, agents: refused }).versions, new Map());

@@ -39,7 +39,7 @@ describe("precedence of attribute sets", () => {
     const text = cibWith(
       `<primitive id="a" class="ocf" provider="pacemaker" type="Dummy">${set("a-1", "Started")}${ruled}</primitive>`,
     );
-    const found = resolveMeta(parsePlacement(text), ...(["a", "target-role", Date.now()] as const));
+    const found = resolveMeta(parsePlacement(text), "a", "target-role", Date.now());
     assert.equal(
       commandToRemoveMeta(found!, "target-role"),
       `cibadmin --delete --force --xpath "//meta_attributes[@id='night']/nvpair[@name='target-role']"`,

@@ -58,8 +58,12 @@ test("ignores a parameter's type if the agent's own default does not match it", 
 test("reports invalid options without their values", () => {
   assert.deepEqual(
     validateAgentOptions(metadata, {
-      ...{ tries: "SECRET", fast: "SECRET", kind: "SECRET" },
-      ...{ devise: "SECRET", old: "SECRET", older: "SECRET" },
+      tries: "SECRET",
+      fast: "SECRET",
+      kind: "SECRET",
+      devise: "SECRET",
+      old: "SECRET",
+      older: "SECRET",
     }),
     [
       "device is missing: the agent requires it",
@@ -132,8 +136,12 @@ test("reads Pacemaker's own options from one or several documents, and validates
     expectedOptionValue(
       name,
       {
-        ...{ isRequired: false, isReloadable: false, isDeprecated: false },
-        ...{ replacedWith: [], type, choices: ["stop", "freeze"] },
+        isRequired: false,
+        isReloadable: false,
+        isDeprecated: false,
+        replacedWith: [],
+        type,
+        choices: ["stop", "freeze"],
       },
       value,
     );

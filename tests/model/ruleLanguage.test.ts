@@ -50,7 +50,7 @@ describe("rules in pcs syntax", () => {
     const rule = withRuleIds(parseRule("defined x and defined y and (a eq 1 or b eq 1)"), "l-rule", free);
     assert.deepEqual(
       [...renderXml(rule).matchAll(/ id="([^"]*)"/g)].map(([, id]) => id),
-      [...["l-rule", "l-rule-expr", "l-rule-expr-1"], ...["l-rule-rule", "l-rule-rule-expr", "l-rule-rule-expr-1"]],
+      ["l-rule", "l-rule-expr", "l-rule-expr-1", "l-rule-rule", "l-rule-rule-expr", "l-rule-rule-expr-1"],
     );
   });
 

@@ -4,8 +4,14 @@ import { containsSecret, isSecretInput, isSecretOption, formatRedactedPairs } fr
 
 test("isSecretOption recognizes secret options by name", () => {
   for (const name of [
-    ...["passwd", "apikey", "api_token", "hexadecimal_kg", "erlang_cookie"],
-    ...["auth_key", "api-key", "credentials"],
+    "passwd",
+    "apikey",
+    "api_token",
+    "hexadecimal_kg",
+    "erlang_cookie",
+    "auth_key",
+    "api-key",
+    "credentials",
   ])
     assert.ok(isSecretOption(name), name);
   for (const name of ["ip", "username", "key_file", "cipher", "erlang_cookie_file"])

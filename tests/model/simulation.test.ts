@@ -23,7 +23,7 @@ for (const suite of suites)
       const actions = parseSimulatedActions(fixture(suite, "sim-forget.xml"));
       assert.deepEqual(
         actions.map(({ action, resource, node }) => [action, resource, node]),
-        ["node-03", "node-02", "node-01"].map((node) => [...["delete", "smtp_ip", node]]),
+        ["node-03", "node-02", "node-01"].map((node) => ["delete", "smtp_ip", node]),
       );
     });
 

@@ -188,7 +188,7 @@ test("an alias is read as the unit that it names", () => {
 test("stops lists the units from every property that propagates a stop, without duplicates", () => {
   const text =
     "RequiredBy=a.service b.service\nRequisiteOf=c.service\nBoundBy=d.service\nConsistsOf=a.service\nPropagatesStopTo=e.mount\n";
-  assert.deepEqual(parseUnit("x", text).stops, [...["a.service", "b.service", "c.service", "d.service", "e.mount"]]);
+  assert.deepEqual(parseUnit("x", text).stops, ["a.service", "b.service", "c.service", "d.service", "e.mount"]);
 });
 
 test("parseUnitIds returns each unit's primary name, or undefined if the unit is not found", () => {

@@ -41,7 +41,9 @@ const withDevice = quorumtoolOutput(3, 2, "Quorate Qdevice", [
 suite("votes", () => {
   test("reads the votes of each node and of a quorum device", () => {
     assert.deepEqual(parseVotes(three), {
-      ...{ total: 3, needed: 2, flags: ["Quorate"] },
+      total: 3,
+      needed: 2,
+      flags: ["Quorate"],
       byNode: new Map([
         ["node-01", 1],
         ["node-02", 1],

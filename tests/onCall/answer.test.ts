@@ -282,8 +282,14 @@ test("prints shared causes once, and keeps the command of each resource separate
   for (const id of ["broken", "second"])
     assert.match(text, new RegExp(`\n${id} does not run as it should:\n[^]*?\n {8}pcs resource cleanup ${id}\n`));
   const stopped = (id: string): Answer => ({
-    ...{ id, kind: "primitive", state: "stopped", isUnderWay: false },
-    ...{ nodes: [], wrong: [id], evidence: [], elsewhere: [] },
+    id,
+    kind: "primitive",
+    state: "stopped",
+    isUnderWay: false,
+    nodes: [],
+    wrong: [id],
+    evidence: [],
+    elsewhere: [],
     causes: [
       { code: "no-quorum", subject: "", text: "no quorum" },
       { code: "no-fencing-device", subject: "", text: "no fencing" },

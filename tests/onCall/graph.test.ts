@@ -23,10 +23,13 @@ for (const suite of suites)
       const places = layout.boxes.map(({ id, column }) => `${id} ${layout.columns[column]!.label}`);
       assert.deepEqual(places, [
         "mail node-02",
-        ...["web-clone node-01", "web-clone node-02"],
-        ...["db-clone node-01", "db-clone node-02"],
+        "web-clone node-01",
+        "web-clone node-02",
+        "db-clone node-01",
+        "db-clone node-02",
         "web_ip node-01",
-        ...["off not running", "banned not running"],
+        "off not running",
+        "banned not running",
         "broken node-02",
       ]);
     });

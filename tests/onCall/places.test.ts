@@ -146,7 +146,10 @@ for (const suite of suites)
         .replaceAll(/<rsc_location id="ban-[^>]*>/g, "")
         .replace("</constraints>", `<rsc_order id="o" first="httpd-bundle" then="banned"/>$&`);
       const situation: ClusterInspection = {
-        ...{ from, status, history: [], cib: parseCib(text) },
+        from,
+        status,
+        history: [],
+        cib: parseCib(text),
         evidence: { ...disabled.evidence, placement: parsePlacement(text) },
       };
       const why = {

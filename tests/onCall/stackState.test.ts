@@ -31,10 +31,12 @@ test("parseClusterResources returns this cluster's resources from a stack state,
   const connection = { hosts: ["192.0.2.12"] };
   assert.deepEqual(await parseClusterResources(text, unreachableSession(connection as never)), [
     {
-      ...{ name: "ours", kind: "primitive" },
+      name: "ours",
+      kind: "primitive",
       state: {
         connection,
-        ...{ resourceId: "ours", activeNode: "node-01" },
+        resourceId: "ours",
+        activeNode: "node-01",
         options: { user: "me", password: "word" },
       },
       secrets: ["connection", "options"],

@@ -18,7 +18,7 @@ test("prints the whole status within 80 columns", () => {
           inputs: [{ input: "monitorInterval", declared: "30s", found: "10s" }, { input: "options" }],
         },
         { name: "gone", resourceId: "gone", isGone: true, inputs: [] },
-        { ...{ name: "mail_service", resourceId: "mail_service" }, ...{ unfinishedOn: ["node-03"], inputs: [] } },
+        { name: "mail_service", resourceId: "mail_service", unfinishedOn: ["node-03"], inputs: [] },
       ],
     }),
   );
@@ -68,7 +68,9 @@ for (const suite of suites)
     test("measures a failover from the detected failure to the start of the last member", () => {
       assert.deepEqual(moves(), [
         {
-          ...{ id: "mail", from: "node-01", to: "node-02" },
+          id: "mail",
+          from: "node-01",
+          to: "node-02",
           at: night - 6000,
           took: 5000,
           cause: "mail_service: not running",
@@ -131,7 +133,7 @@ for (const suite of suites)
       const at = night - 3000;
       const before = night - 3_606_000 - 172_800_000;
       assert.deepEqual(moves(fenced("reboot")), [
-        { ...{ id: "mail", from: "node-01", to: "node-02", at }, cause: "node-01 was fenced" },
+        { id: "mail", from: "node-01", to: "node-02", at, cause: "node-01 was fenced" },
         { id: "mail", from: "node-03", to: "node-01", at: before },
       ]);
       // After a start of the whole cluster, with a fencing in it, nobody knows where anything ran.
@@ -159,7 +161,7 @@ for (const suite of suites)
         (seen) => seen.replaceAll(/(<node name="node-01" id="1" online=")true/g, "$1false"),
       );
       assert.deepEqual(moves(situation), [
-        { ...{ id: "mail", from: "node-01", to: "node-02" }, ...{ at: night - 3000, cause: "node-01 is offline" } },
+        { id: "mail", from: "node-01", to: "node-02", at: night - 3000, cause: "node-01 is offline" },
       ]);
     });
 

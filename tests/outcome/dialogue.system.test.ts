@@ -58,7 +58,8 @@ async function service(t: test.TestContext, behavior: ServerBehavior): Promise<n
         socket.write("220 ready\r\n");
         socket.removeAllListeners("data");
         const wrapped = new TLSSocket(socket, {
-          ...{ isServer: true, ...material },
+          isServer: true,
+          ...material,
           SNICallback(name, done) {
             behavior.asked?.push(name);
             done(null);
@@ -99,8 +100,10 @@ for (const [name, runDialogue] of Object.entries(clients))
       const port = await service(t, {});
       const certificate = { name: "mail.example.org", days: 14 };
       const expected = {
-        ...{ banner: "mail.example.org", ehlo: ["size", "PIPELINING"] },
-        ...{ starttls: true, certificate },
+        banner: "mail.example.org",
+        ehlo: ["size", "PIPELINING"],
+        starttls: true,
+        certificate,
       };
       assert.deepEqual(await look(port, expected), []);
       const { wire, isEncrypted } = await runDialogue("127.0.0.1", { port, ...expected });
@@ -108,10 +111,21 @@ for (const [name, runDialogue] of Object.entries(clients))
       assert.deepEqual(
         wire.map((line) => line.replace(/(EHLO) .*/, "$1")),
         [
-          ...["< 220 mail.example.org ESMTP Postfix", "> EHLO", "< 250-mail.example.org"],
-          ...["< 250-PIPELINING", "< 250-SIZE 1", "< 250 STARTTLS", "> STARTTLS", "< 220 ready"],
-          ...["> EHLO", "< 250-mail.example.org", "< 250-PIPELINING", "< 250-SIZE 1"],
-          ...["< 250 STARTTLS", "> QUIT", "< 221 bye"],
+          "< 220 mail.example.org ESMTP Postfix",
+          "> EHLO",
+          "< 250-mail.example.org",
+          "< 250-PIPELINING",
+          "< 250-SIZE 1",
+          "< 250 STARTTLS",
+          "> STARTTLS",
+          "< 220 ready",
+          "> EHLO",
+          "< 250-mail.example.org",
+          "< 250-PIPELINING",
+          "< 250-SIZE 1",
+          "< 250 STARTTLS",
+          "> QUIT",
+          "< 221 bye",
         ],
       );
     });

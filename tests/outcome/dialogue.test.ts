@@ -1,19 +1,9 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { TLSSocket } from "node:tls";
-import { runLocalSmtpDialogue } from "../../provider/src/postfix/remote/dialogue";
-import {
-  findDialogueProblems,
-  dialogueRequest,
-  smtpDialogueScript,
-  type Dialogue,
-  type SmtpExpectations,
-} from "../../provider/src/postfix/dialogue";
+import { findDialogueProblems, type Dialogue } from "../../provider/src/postfix/dialogue";
 
 /** A certificate for mail.example.org, made for these tests. */
 const [key, cert] = ["key", "cert"].map((what) => readFileSync(join(__dirname, "fixtures", `mail.${what}.pem`)));
@@ -25,7 +15,9 @@ const now = new Date(Date.parse(new X509Certificate(material.cert).validTo) - 30
 describe("the checks of a TLS dialogue", () => {
   /** As Postfix answers the second EHLO: without STARTTLS. */
   const encrypted: Dialogue = {
-    ...{ isConnected: true, isEncrypted: true, wire: [] },
+    isConnected: true,
+    isEncrypted: true,
+    wire: [],
     greeting: ["220 mail.example.org ESMTP"],
     ehlo: ["250-mail.example.org", "250 SIZE 1"],
   };

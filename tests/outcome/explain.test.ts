@@ -50,8 +50,8 @@ for (const suite of suites)
       const lost = { ...status("mon-stopped.xml"), quorate: false };
       for (const [found, policy, effect] of [
         [lost, "stop", "runs nothing"],
-        [{ ...lost, quorumPolicy: "freeze" }, ...["freeze", "starts nothing that ran on the other nodes"]],
-        [{ ...lost, quorumPolicy: "demote" }, ...["demote", "runs only unpromoted instances"]],
+        [{ ...lost, quorumPolicy: "freeze" }, "freeze", "starts nothing that ran on the other nodes"],
+        [{ ...lost, quorumPolicy: "demote" }, "demote", "runs only unpromoted instances"],
       ] as const)
         assert.equal(
           explainNotStarted(found, cib, ["smtp_ip"]),
@@ -75,7 +75,7 @@ for (const suite of suites)
 
     test("does not report a node that has not joined as in standby", () => {
       const seen = status("mon-stopped.xml");
-      const nodes = seen.nodes.map((node) => ({ ...node, ...{ pending: true, standby: true } }));
+      const nodes = seen.nodes.map((node) => ({ ...node, pending: true, standby: true }));
       assert.doesNotMatch(explainNotStarted({ ...seen, nodes }, cib, ["smtp_ip"]), /standby/);
     });
 

@@ -1,4 +1,4 @@
-import { mock, test } from "node:test";
+import { test } from "node:test";
 import assert from "node:assert/strict";
 import { waitUntilStopped } from "../../provider/src/operations/stop";
 import { startTimeoutSeconds, waitForStart } from "../../provider/src/cluster/await/start";
@@ -7,7 +7,6 @@ import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { FakeCluster } from "../transaction/fakeCluster";
 import { sessionFor } from "../support/deployment";
-
 
 test("the start timeout covers the sum of the resources' start timeouts", async () => {
   const fake = new FakeCluster();

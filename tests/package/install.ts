@@ -20,8 +20,13 @@ export async function workingTreeFiles(): Promise<string[]> {
   const listed = await run(
     REPO,
     "git",
-    ...[`--git-dir=${join(REPO, ".git")}`, `--work-tree=${REPO}`],
-    ...["ls-files", "-z", "--cached", "--others", "--exclude-standard"],
+    `--git-dir=${join(REPO, ".git")}`,
+    `--work-tree=${REPO}`,
+    "ls-files",
+    "-z",
+    "--cached",
+    "--others",
+    "--exclude-standard",
   );
   return listed.split("\0").filter((path) => path !== "" && existsSync(join(REPO, path)));
 }
@@ -34,8 +39,15 @@ export async function gitUrl(folder: string): Promise<string> {
   await git("init", "--quiet");
   await git("add", "--all", "--force");
   await git(
-    ...["-c", "user.name=test", "-c", "user.email=test@example.org"],
-    ...["commit", "--quiet", "--no-gpg-sign", "--no-verify", "--message=test"],
+    "-c",
+    "user.name=test",
+    "-c",
+    "user.email=test@example.org",
+    "commit",
+    "--quiet",
+    "--no-gpg-sign",
+    "--no-verify",
+    "--message=test",
   );
   return `git+${pathToFileURL(repository).href}`;
 }
@@ -55,8 +67,15 @@ export async function install(project: string, source: string): Promise<void> {
   await run(
     project,
     "env",
-    ...["CC=false", "CXX=false", "npm"],
-    ...["install", "--prefer-offline", "--no-audit", "--no-fund", source, sdk],
+    "CC=false",
+    "CXX=false",
+    "npm",
+    "install",
+    "--prefer-offline",
+    "--no-audit",
+    "--no-fund",
+    source,
+    sdk,
   );
 }
 

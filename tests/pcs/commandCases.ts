@@ -87,7 +87,9 @@ const guarded = changed(
     `<acl_target id="user-1"><role id="role-1"/></acl_target></acls>`,
 );
 const role = {
-  ...{ id: "role-1", users: ["user-1"], groups: [] },
+  id: "role-1",
+  users: ["user-1"],
+  groups: [],
   permissions: [{ access: "read", xpath: "/cib" }] as const,
 };
 
@@ -139,8 +141,12 @@ const level = (id: string, devices: string[], previous?: string[]) =>
 
 const node = (cib: Cib, attributes: Record<string, string>, utilization: Record<string, string>) =>
   planNodeSettings(cib, {
-    ...{ what: "new-1", node: "node-01", adopts: true },
-    ...{ attributes, utilization, modes: { standby: true } },
+    what: "new-1",
+    node: "node-01",
+    adopts: true,
+    attributes,
+    utilization,
+    modes: { standby: true },
   }).commands;
 
 const properties = (cib: Cib, values: Record<string, string>, gone = {}) =>
@@ -310,8 +316,10 @@ export const commandCases: Readonly<Record<string, CommandCase>> = Object.fromEn
     "a fencing level goes, or gets another node or number": [
       ...level("new-1", ["device-1"], ["device-1"]),
       ...planFencingLevelDeletion(start, {
-        ...{ id: "level-1", target: { node: "node-01" } },
-        ...{ level: 1, devices: [] },
+        id: "level-1",
+        target: { node: "node-01" },
+        level: 1,
+        devices: [],
       }),
     ],
     "a tag is made, or names more": planTag(start, tagged, undefined, true),
@@ -335,11 +343,17 @@ export const commandCases: Readonly<Record<string, CommandCase>> = Object.fromEn
       planAlert(
         alerted,
         {
-          ...{ id: "alert-1", path: "/a", options: { y: "1" }, meta: {} },
+          id: "alert-1",
+          path: "/a",
+          options: { y: "1" },
+          meta: {},
           recipients: [{ value: "b", options: {}, meta: {} }],
         },
         {
-          ...{ id: "alert-1", path: "/a", options: { x: "1" }, meta: {} },
+          id: "alert-1",
+          path: "/a",
+          options: { x: "1" },
+          meta: {},
           recipients: [{ value: "a", options: {}, meta: {} }],
         },
         true,
@@ -348,7 +362,10 @@ export const commandCases: Readonly<Record<string, CommandCase>> = Object.fromEn
     "an alert goes": on(
       alerted,
       planAlertDeletion(alerted, {
-        ...{ id: "alert-1", path: "/a", options: { x: "1" }, meta: {} },
+        id: "alert-1",
+        path: "/a",
+        options: { x: "1" },
+        meta: {},
         recipients: [{ value: "a", options: {}, meta: {} }],
       }).commands,
     ),
@@ -387,8 +404,12 @@ export const commandCases: Readonly<Record<string, CommandCase>> = Object.fromEn
           planNodeSettings(
             twice,
             {
-              ...{ what: "new-1", node: "node-01", adopts: true, modes: {} },
-              ...{ attributes: rack ? { rack } : {}, utilization: {} },
+              what: "new-1",
+              node: "node-01",
+              adopts: true,
+              modes: {},
+              attributes: rack ? { rack } : {},
+              utilization: {},
             },
             { attributes: { values: { rack: "b" }, before: {} }, utilization: { values: {}, before: {} } },
           ).commands,

@@ -70,7 +70,10 @@ test("one cibadmin command removes the marks from all staged resources", () => {
   const stays = `*[not(${going})] or @id=//@id-ref`;
   assert.deepEqual(releaseHeldStoppedCommands(["a", "b.c"]), [
     [
-      ...["cibadmin", "--delete-all", "--force", "--xpath"],
+      "cibadmin",
+      "--delete-all",
+      "--force",
+      "--xpath",
       `${sets}[nvpair[${going}] and not(${stays})] | ${sets}[${stays}]/nvpair[${going}]`,
     ],
   ]);

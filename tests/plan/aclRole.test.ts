@@ -44,7 +44,9 @@ describe("an ACL role", () => {
   test("is created with generated ids and assigned to users and groups", () => {
     assert.deepEqual(
       plan({
-        ...{ id: "new", description: undefined, users: ["alice", "carol"] },
+        id: "new",
+        description: undefined,
+        users: ["alice", "carol"],
         permissions: [read, { access: "read", reference: "a" }, { access: "write", xpath: `//nvpair[@name="x"]` }],
       }),
       [

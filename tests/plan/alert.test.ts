@@ -17,10 +17,13 @@ const cib = parseCib(
   ),
 );
 
-const recipient = (value: string, meta = {}, options = {}) => ({ ...{ value, meta, options } });
+const recipient = (value: string, meta = {}, options = {}) => ({ value, meta, options });
 const declared: DeclaredAlert = {
-  ...{ id: "mail", path: "/opt/mail", description: "on call" },
-  ...{ options: { from: "x" }, meta: {} },
+  id: "mail",
+  path: "/opt/mail",
+  description: "on call",
+  options: { from: "x" },
+  meta: {},
   recipients: [recipient("one@mail.example", { timeout: "10s" })],
 };
 
@@ -53,7 +56,9 @@ describe("an alert", () => {
 
   test("is created with its recipients, without showing any option value", () => {
     const made = commands({
-      ...{ id: "new", options: { password: "canary" }, meta: { timeout: "9s" } },
+      id: "new",
+      options: { password: "canary" },
+      meta: { timeout: "9s" },
       recipients: [recipient("a"), recipient("b", {}, { x: "1" })],
     });
     assert.deepEqual(
@@ -111,7 +116,8 @@ describe("an alert", () => {
 
   test("is refused if it exists and differs, without showing an option value", () => {
     const other = {
-      ...{ path: "/opt/x", options: { from: "canary" } },
+      path: "/opt/x",
+      options: { from: "canary" },
       recipients: [recipient("one@mail.example", { timeout: "1s" }), recipient("z")],
     };
     assert.throws(

@@ -43,7 +43,7 @@ describe("a clone", () => {
     const made = cib(clone(primitive("a")), ticket("a"));
     const isOwn = () => true;
     assert.equal(
-      plan(made, { ...declared, meta: {} }, ...([undefined, [], isOwn] as const))[0],
+      plan(made, { ...declared, meta: {} }, undefined, [], isOwn)[0],
       `cibadmin --replace --force --xpath /cib/configuration/constraints/*[@id="t"] --xml-text ${ticket("all")}`,
     );
     assert.deepEqual(plan(made, { ...declared, meta: {} }, undefined), [], "others' are theirs");

@@ -16,7 +16,7 @@ const plain = cibOf(
   `<cluster_property_set id="cib-bootstrap-options">${pair("a", "batch-limit", "3")}${pair("b", "stonith-enabled", "false")}</cluster_property_set>`,
 );
 
-const declare = (values: Record<string, string>, adopts = false) => ({ ...{ what: "ours", values, adopts } });
+const declare = (values: Record<string, string>, adopts = false) => ({ what: "ours", values, adopts });
 
 const plan = (...given: Parameters<typeof planClusterProperties>) => {
   const { commands, before, left } = planClusterProperties(...given);

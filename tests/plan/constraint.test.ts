@@ -99,7 +99,8 @@ describe("a constraint", () => {
     const found = `<rsc_order id="o" first="a" then="b" kind="Serialize"/>`;
     const attributes = { first: "a", then: "b", kind: "Serialize" };
     const declared = (symmetrical: string): DeclaredConstraint => ({
-      ...{ kind: "order", id: "o" },
+      kind: "order",
+      id: "o",
       attributes: { ...attributes, symmetrical },
     });
     assert.deepEqual(plan(cib(found), declared("false")), []);
@@ -146,7 +147,8 @@ describe("a constraint", () => {
 
   test("is unchanged if the CIB contains default values", () => {
     const beside: DeclaredConstraint = {
-      ...{ kind: "colocation", id: "w" },
+      kind: "colocation",
+      id: "w",
       attributes: { rsc: "a", "with-rsc": "b", score: "INFINITY" },
     };
     const found = (influence: string) =>
@@ -157,7 +159,8 @@ describe("a constraint", () => {
 
   test("uses Pacemaker's defaults for omitted attributes, which depend on the other attributes", () => {
     const promoted: DeclaredConstraint = {
-      ...{ kind: "order", id: "o" },
+      kind: "order",
+      id: "o",
       attributes: { first: "a", then: "b", "first-action": "promote" },
     };
     const start = { ...promoted, attributes: { ...promoted.attributes, "then-action": "start" } };
@@ -169,7 +172,8 @@ describe("a constraint", () => {
     assert.deepEqual(plan(cib(found.replace("promote", "stop")), start, start), [replaced("o", explicit)]);
     assert.equal(readConstraint(cib(found).constraints[0]!, start).attributes["then-action"], "promote");
     const role: DeclaredConstraint = {
-      ...{ kind: "ticket", id: "t" },
+      kind: "ticket",
+      id: "t",
       attributes: { ticket: "x", rsc: "a", "rsc-role": "Promoted" },
     };
     const stop = { ...role, attributes: { ...role.attributes, "loss-policy": "stop" } };
@@ -221,7 +225,9 @@ describe("a constraint", () => {
       `<resource_set id="${id}">${members.map((one) => `<resource_ref id="${one}"/>`).join("")}</resource_set>`;
     const order = (...all: string[]) => `<rsc_order id="sets">${all.join("")}</rsc_order>`;
     const own = (...all: string[][]): DeclaredConstraint => ({
-      ...{ kind: "order", id: "sets", attributes: {} },
+      kind: "order",
+      id: "sets",
+      attributes: {},
       sets: all.map((resources) => ({ resources, attributes: {} })),
     });
     const before = own(["a", "b"]);
@@ -276,7 +282,8 @@ describe("a constraint", () => {
   test("replaces a score with the declared kind, and is unchanged if they are equivalent", () => {
     const found = (more: string) => `<rsc_order id="o" first="a" then="b" ${more}/>`;
     const own = (kind?: string): DeclaredConstraint => ({
-      ...{ kind: "order", id: "o" },
+      kind: "order",
+      id: "o",
       attributes: { first: "a", then: "b", ...(kind ? { kind } : {}) },
     });
     const [always, never] = [`score="INFINITY"`, `score="0"`].map((score) => cib(found(score)));
@@ -378,7 +385,8 @@ describe("a constraint", () => {
 
 describe("an order constraint stops resources in reverse order", () => {
   const order = (attributes: Record<string, string>): DeclaredConstraint => ({
-    ...{ kind: "order", id: "o" },
+    kind: "order",
+    id: "o",
     attributes: { first: "a", then: "b", ...attributes },
   });
 

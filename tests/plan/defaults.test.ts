@@ -91,7 +91,7 @@ describe("a set of defaults", () => {
       kept: ["priority", "theirs"],
     });
     const changed = { ...declared, values: { priority: "5" } };
-    assert.deepEqual(planDefaultsDeletion(cib, changed), { ...{ commands: [], kept: ["priority", "theirs"] } });
+    assert.deepEqual(planDefaultsDeletion(cib, changed), { commands: [], kept: ["priority", "theirs"] });
     assert.deepEqual(plan({ values: {} }, changed), []);
     assert.deepEqual(originalDefaultValues(cib, declared, undefined), { priority: "1" });
     const known = { ...declared, before };

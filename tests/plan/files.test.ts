@@ -4,17 +4,28 @@ import { contentDigest, type ObservedFile } from "../../provider/src/model/files
 import { isFilesPlanEmpty, planFiles } from "../../provider/src/plan/files";
 
 const file = {
-  ...{ path: "/etc/a.conf", content: "secret text\n" },
-  ...{ owner: "root", group: "root", mode: "0640" },
+  path: "/etc/a.conf",
+  content: "secret text\n",
+  owner: "root",
+  group: "root",
+  mode: "0640",
 };
 const build = {
-  ...{ argv: ["/usr/sbin/postmap"], from: "/etc/a.conf", makes: "/etc/a.db" },
-  ...{ owner: "root", group: "root", mode: "0640" },
+  argv: ["/usr/sbin/postmap"],
+  from: "/etc/a.conf",
+  makes: "/etc/a.db",
+  owner: "root",
+  group: "root",
+  mode: "0640",
 };
 
 const there: ObservedFile = {
-  ...{ isUnfinished: false, sha256: contentDigest(file.content) },
-  ...{ owner: "root", group: "root", mode: "0640", changedAt: 100 },
+  isUnfinished: false,
+  sha256: contentDigest(file.content),
+  owner: "root",
+  group: "root",
+  mode: "0640",
+  changedAt: 100,
 };
 
 const plan = (a: Partial<ObservedFile>, b: Partial<ObservedFile> = {}) =>
@@ -25,7 +36,7 @@ test("the plan is empty if all files are as declared", () => {
 });
 
 test("reports differences in content, owner and mode without showing the content", () => {
-  const { paths, differences } = plan({ ...{ sha256: "0123456789abcdef", owner: "adm", mode: "0644" } });
+  const { paths, differences } = plan({ sha256: "0123456789abcdef", owner: "adm", mode: "0644" });
   assert.deepEqual(paths, ["/etc/a.conf", "/etc/a.db"]);
   assert.deepEqual(differences, {
     "/etc/a.conf":
@@ -42,8 +53,12 @@ test("a generated file is rebuilt if its source has changed or is newer", () => 
 
 test("a generated file that is known to be altered is rebuilt even if it is not older than its source", () => {
   const seen = {
-    ...{ isUnfinished: false, owner: "root", group: "root", mode: "0640" },
-    ...{ sha256: contentDigest(file.content), changedAt: 100 },
+    isUnfinished: false,
+    owner: "root",
+    group: "root",
+    mode: "0640",
+    sha256: contentDigest(file.content),
+    changedAt: 100,
   };
   const { builds, differences } = planFiles(
     { files: [file], builds: [{ ...build, isAltered: true }] },

@@ -13,8 +13,12 @@ const cib = parseCib(
 );
 
 const declared: DeclaredNodeSettings = {
-  ...{ what: "ours", node: "b", attributes: {}, utilization: {} },
-  ...{ modes: {}, adopts: false },
+  what: "ours",
+  node: "b",
+  attributes: {},
+  utilization: {},
+  modes: {},
+  adopts: false,
 };
 const plan = (given: Partial<DeclaredNodeSettings>, owned?: Parameters<typeof planNodeSettings>[2]) => {
   const { commands, before } = planNodeSettings(cib, { ...declared, ...given }, owned);
@@ -35,7 +39,7 @@ describe("node attributes", () => {
   test("are set without passing a secret as a command line argument", () => {
     const isSecret = (name: string) => name === "token";
     const given = (node: string, value: string) =>
-      planNodeSettings(cib, { ...{ ...declared, node, isSecret }, attributes: { token: value } }).commands;
+      planNodeSettings(cib, { ...declared, node, isSecret, attributes: { token: value } }).commands;
     const [command] = given("b", "canary");
     assert.equal(
       command?.join(" "),
@@ -47,7 +51,7 @@ describe("node attributes", () => {
 
   test("are compared literally, because rules compare strings", () => {
     const one = parseCib(cib.text.replace('value="x"', 'value="1"'));
-    const wanted = { ...{ ...declared, node: "a", adopts: true }, attributes: { rack: "true" } };
+    const wanted = { ...declared, node: "a", adopts: true, attributes: { rack: "true" } };
     assert.deepEqual(
       planNodeSettings(one, wanted, undefined).commands.map((command) => command.join(" ")),
       ["node attribute a rack=true"],

@@ -17,7 +17,9 @@ const found = parseCib(
 );
 
 const declared: DeclaredPrimitive = {
-  ...{ id: "some", agents: ["ocf:pacemaker:Dummy"], meta: {} },
+  id: "some",
+  agents: ["ocf:pacemaker:Dummy"],
+  meta: {},
   options: { passwd: "SECRET" },
   hidesOptions: true,
   operations: { monitor: { interval: "20s", timeout: "15s" } },
@@ -70,15 +72,21 @@ describe("a primitive with any agent", () => {
       ),
     );
     const own = {
-      ...{ id: "some", agents: ["ocf:pacemaker:Dummy"], meta: {} },
+      id: "some",
+      agents: ["ocf:pacemaker:Dummy"],
+      meta: {},
       options: {},
       operations: { monitor: { interval: "20s" } },
     };
     const before = { ...own, operations: { monitor: { interval: "20s", "on-fail": "fence" } } };
     assert.deepEqual(planPrimitive(deep, own, before), [
       [
-        ...["cibadmin", "--replace", "--force", "--xpath"],
-        ...[`/cib/configuration/resources//op[@id="m"]`, "--xml-text"],
+        "cibadmin",
+        "--replace",
+        "--force",
+        "--xpath",
+        `/cib/configuration/resources//op[@id="m"]`,
+        "--xml-text",
         op(` timeout="15s"`),
       ],
     ]);
@@ -94,7 +102,10 @@ describe("a primitive with any agent", () => {
       ),
     );
     const own = (monitor: Readonly<Record<string, string>>) => ({
-      ...{ id: "some", agents: ["ocf:pacemaker:Dummy"], meta: {}, options: {} },
+      id: "some",
+      agents: ["ocf:pacemaker:Dummy"],
+      meta: {},
+      options: {},
       operations: { monitor: { interval: "20s", ...monitor } },
     });
     const before = own({ OCF_CHECK_LEVEL: "10" });
@@ -116,13 +127,17 @@ describe("a primitive with any agent", () => {
       ),
     );
     const own = {
-      ...{ id: "some", agents: ["ocf:pacemaker:Dummy"], meta: {} },
+      id: "some",
+      agents: ["ocf:pacemaker:Dummy"],
+      meta: {},
       options: {},
       operations: { monitor: { interval: "20s", timeout: "30s" } },
     };
     assert.deepEqual(planPrimitive(templated, own, { ...own, operations: {} }), [
       [
-        ...["cibadmin", "--modify", "--xml-text"],
+        "cibadmin",
+        "--modify",
+        "--xml-text",
         `<primitive id="some"><operations><op id="some-monitor-own" name="monitor" interval="20s" timeout="30s">` +
           `${nested("some-monitor-own-")}</op></operations></primitive>`,
       ],
@@ -138,7 +153,9 @@ describe("a primitive with any agent", () => {
         ).replace(/validate-with="[^"]*"/, `validate-with="${schema}"`),
       );
     const own = (monitor: Record<string, string>) => ({
-      ...{ id: "some", agents: ["ocf:pacemaker:Dummy"], meta: {} },
+      id: "some",
+      agents: ["ocf:pacemaker:Dummy"],
+      meta: {},
       options: {},
       operations: { monitor },
     });

@@ -331,8 +331,12 @@ test("utilization inherited from a template counts as the primitive's own, and c
     ),
   );
   const made = (utilization: Record<string, string>): DeclaredPrimitive => ({
-    ...{ id: "made", agents: ["ocf:pacemaker:Dummy"], options: {} },
-    ...{ operations: {}, meta: {}, utilization },
+    id: "made",
+    agents: ["ocf:pacemaker:Dummy"],
+    options: {},
+    operations: {},
+    meta: {},
+    utilization,
   });
   const both = made({ cpu: "1", memory: "32" });
   assert.deepEqual(plan(cib, both), []);

@@ -128,7 +128,7 @@ describe("switching between cold and hot standby", () => {
     const milter = `<primitive id="m" class="systemd" type="opendkim"/>`;
     const wider = { ...cold, members: ["ip", "s", "m"] };
     assert.equal(
-      plan(cib(ip() + clone() + milter, colocation() + order()), ...([wider, hot] as const)).at(-1),
+      plan(cib(ip() + clone() + milter, colocation() + order()), wider, hot).at(-1),
       "resource meta s multiple-active=stop_unexpected pulumi-leaves-others=g",
     );
     const disabled = `<nvpair id="d" name="target-role" value="Stopped"/>`;
@@ -146,7 +146,9 @@ describe("switching between cold and hot standby", () => {
     const ban = (on: string) => `<rsc_location id="c1" rsc="${on}" node="n3" score="-INFINITY"/>`;
     const commands = plan(
       cib(ip() + clone(), colocation() + order() + ban("s-clone")),
-      ...([cold, hot, (id: string) => id === "c1"] as const),
+      cold,
+      hot,
+      (id: string) => id === "c1",
     );
     const kept = commands.findIndex((one) => one.endsWith(ban("s")));
     const gone = commands.findIndex((one) => one.includes(`@rsc="s-clone"`));
@@ -255,7 +257,10 @@ describe("a group that cannot run in hot standby is refused", () => {
 test("a primitive in a clone is refused, unless that clone is or was declared for it", () => {
   const found = cib(clone());
   const declared = {
-    ...{ id: "s", agents: ["systemd:postfix"], options: {}, meta: {} },
+    id: "s",
+    agents: ["systemd:postfix"],
+    options: {},
+    meta: {},
     operations: { monitor: { interval: "30s" } },
   };
   const own = { ...declared, clone: "s-clone" };

@@ -23,7 +23,7 @@ const cib = parseCib(
     ),
 );
 
-const declared: DeclaredFencingLevel = { ...{ id: "ours", target: { node: "one" }, level: 1, devices: ["a", "b"] } };
+const declared: DeclaredFencingLevel = { id: "ours", target: { node: "one" }, level: 1, devices: ["a", "b"] };
 const plan = (given: Partial<DeclaredFencingLevel>, previous?: DeclaredFencingLevel, adopts = false) =>
   planFencingLevel(cib, { ...declared, ...given }, previous, adopts, (device) => device === "coming").map((command) =>
     command.join(" "),
@@ -36,11 +36,9 @@ describe("a fencing level", () => {
   test("keeps its previous level if another resource now declares it", () => {
     const before = { ...declared, id: "fl-one-1" };
     const planned = (target: string) =>
-      planFencingLevel(
-        cib,
-        { ...before, target: { node: target } },
-        ...([before, false, () => false, true] as const),
-      ).map((command) => command.join(" "));
+      planFencingLevel(cib, { ...before, target: { node: target } }, before, false, () => false, true).map((command) =>
+        command.join(" "),
+      );
     assert.deepEqual(planned("two"), [written("fl-one-1-1", `target="two" index="1" devices="a,b"`)]);
     assert.deepEqual(planned("one"), []);
   });

@@ -56,7 +56,7 @@ test("an imported primitive keeps the operations from pcs if its program declare
   configure(connection);
   const urn = urnOf("Primitive", "spool");
   const { inputs, props } = await provider.read!("spool", urn, {});
-  const program = { ...{ resourceId: "spool", agent: "ocf:heartbeat:Filesystem" }, options: { device: "/dev/sda" } };
+  const program = { resourceId: "spool", agent: "ocf:heartbeat:Filesystem", options: { device: "/dev/sda" } };
   assert.deepEqual(unwrapDeep(inputs), program);
   const { changes } = await provider.diff!("spool", urn, props, { ...program, connection });
   assert.equal(changes, false);
@@ -164,10 +164,15 @@ test("imports values that may be secrets as secrets", async () => {
 test("treats the previous value of a secret as a secret", async () => {
   wholeCluster();
   const urn = urnOf("NodeAttributes", "node-02");
-  const { inputs, failures } = await provider.check!(...([urn, {}] as const), {
-    ...{ node: "node-02", adopt: "update" },
-    attributes: { rack: wrapSecret("canary") },
-  });
+  const { inputs, failures } = await provider.check!(
+    urn,
+    {},
+    {
+      node: "node-02",
+      adopt: "update",
+      attributes: { rack: wrapSecret("canary") },
+    },
+  );
   assert.deepEqual(failures, []);
   const { outs } = await provider.create!(urn, inputs);
   const { before } = outs as Properties;

@@ -36,10 +36,7 @@ const root = join(__dirname, "../..");
 /** By how it is named to Pulumi: what that runs. */
 const ways = {
   "as a program": [join(root, "pulumi-resource-pacemaker")],
-  "through its PulumiPlugin.yaml": [
-    ...[process.execPath, fromPulumi.resolve("./cmd/run-plugin")],
-    join(root, "plugin"),
-  ],
+  "through its PulumiPlugin.yaml": [process.execPath, fromPulumi.resolve("./cmd/run-plugin"), join(root, "plugin")],
 };
 
 for (const [way, [program = "", ...words]] of Object.entries(ways))
@@ -133,13 +130,18 @@ for (const [way, [program = "", ...words]] of Object.entries(ways))
 
     test("accepts Python-style names and empty fields in the configured connection", async () => {
       await configure({
-        ...{ hosts: ["127.0.0.1"], port: 1, private_key: "SECRET", user: null },
+        hosts: ["127.0.0.1"],
+        port: 1,
+        private_key: "SECRET",
+        user: null,
         proxy: { hosts: ["127.0.0.1"], insecure_ignore_host_key: true },
         host_keys: {},
       });
       const { inputs } = await check("FloatingIp", "python", { ip: "none" });
       assert.deepEqual(inputs.connection, {
-        ...{ ...nowhere, privateKey: secret("SECRET"), hostKeys: {} },
+        ...nowhere,
+        privateKey: secret("SECRET"),
+        hostKeys: {},
         proxy: { hosts: ["127.0.0.1"], insecureIgnoreHostKey: true },
       });
       await configure(nowhere);

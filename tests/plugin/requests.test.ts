@@ -84,7 +84,7 @@ test("the manifest lists both addresses of a resourceId that is used in two clus
     plugin.declare(
       `${urn}-${index}`,
       type,
-      { ...{ ip, resourceId: "same_ip" }, connection: { hosts: [`192.0.2.${index + 1}`] } },
+      { ip, resourceId: "same_ip", connection: { hosts: [`192.0.2.${index + 1}`] } },
       true,
       {},
     ),

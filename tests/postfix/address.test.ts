@@ -16,7 +16,8 @@ async function made(interfaces: string, master = "smtp inet n - y - - smtpd") {
   node!.answer = ([program, ...words]) =>
     program === "/usr/sbin/postconf"
       ? {
-          ...{ code: 0, stderr: "" },
+          code: 0,
+          stderr: "",
           stdout: words.includes("-M") ? `${master}\n` : `inet_interfaces = ${interfaces}\n`,
         }
       : undefined;
@@ -89,10 +90,13 @@ async function whyNot(interfaces: string, declared?: string, hold?: (cluster: Fa
     };
     const isNew = request.do !== "look";
     const answer = {
-      ...{ node: "node-01", hostName: "node-01", status },
+      node: "node-01",
+      hostName: "node-01",
+      status,
       files: Object.fromEntries(request.paths.map((path) => [path, file])),
       reports: request.reports.map((argv) => ({ code: 0, words: wordsOf(argv, isNew) })),
-      ...{ problems: [], failed: [] },
+      problems: [],
+      failed: [],
     };
     return { code: 0, stdout: JSON.stringify(answer), stderr: "" };
   };
@@ -100,8 +104,11 @@ async function whyNot(interfaces: string, declared?: string, hold?: (cluster: Fa
   const { failures } = await postfixConfiguration.check(
     {},
     {
-      ...{ connection, resourceId: "mail_postfix", service: "service" },
-      ...{ address: "ip", main: { inet_interfaces: interfaces } },
+      connection,
+      resourceId: "mail_postfix",
+      service: "service",
+      address: "ip",
+      main: { inet_interfaces: interfaces },
     },
   );
   return failures.map(({ reason }) => reason).join("\n");

@@ -52,7 +52,10 @@ case " $* " in
 esac`;
 
 const tools = {
-  ...{ postconf, postfix: "exit 0", smtpd: "exit 0", systemctl: "exit 3" },
+  postconf,
+  postfix: "exit 0",
+  smtpd: "exit 0",
+  systemctl: "exit 3",
   journalctl: `echo "Result of $*"`,
 };
 for (const [name, text] of Object.entries(tools))
@@ -62,7 +65,8 @@ for (const [name, text] of Object.entries(tools))
 function run([program = "", ...words]: readonly string[], input = "") {
   const ours = (text: string) => text.replaceAll("/usr/sbin", bin);
   const { status, stdout, stderr } = spawnSync(ours(program), words.map(ours), {
-    ...{ input: ours(input), encoding: "utf8" },
+    input: ours(input),
+    encoding: "utf8",
   });
   return { code: status ?? 1, stdout, stderr };
 }
@@ -122,7 +126,7 @@ describe("when inet_interfaces names an address that is on another node", () => 
 
   test("the check script reports only the parameter that is really unused", () => {
     const names = ["address", "networks", "typing"];
-    const { code, stdout } = run([...["/bin/sh", "-c", postfixCheckScript(), "check", folder, ...names]]);
+    const { code, stdout } = run(["/bin/sh", "-c", postfixCheckScript(), "check", folder, ...names]);
     assert.equal(
       stdout.replaceAll(ownWords, "").trim(),
       "typing is no parameter of this Postfix, and nothing refers to it: check the spelling",

@@ -103,13 +103,16 @@ describe("master.cf", () => {
 
 const folder = "/etc/postfix";
 const file = {
-  ...{ path: "/etc/postfix/transport", content: "a b\n" },
-  ...{ owner: "root", group: "postfix", mode: "0640" },
+  path: "/etc/postfix/transport",
+  content: "a b\n",
+  owner: "root",
+  group: "postfix",
+  mode: "0640",
 };
 
 describe("maps", () => {
   test("an indexed map type has a database file, and a text type has none", () => {
-    const node = { ...{ name: "node-01", types: ["hash", "lmdb", "cidr"], altered: [] } };
+    const node = { name: "node-01", types: ["hash", "lmdb", "cidr"], altered: [] };
     assert.equal(planTableBuild("x", file, "hash", node, folder)?.makes, `${file.path}.db`);
     assert.equal(planTableBuild("x", file, "lmdb", node, folder)?.makes, `${file.path}.lmdb`);
     assert.equal(planTableBuild("x", file, "lmdb", node, folder)?.mode, "0640");
@@ -144,7 +147,7 @@ describe("the configuration of each node", () => {
   };
 
   test("converts values to strings, and resolves perNode values", () => {
-    assert.deepEqual(mainParametersForNode("x", declared, "node-01"), { ...{ a: "yes", b: "x, y", c: "5", d: "one" } });
+    assert.deepEqual(mainParametersForNode("x", declared, "node-01"), { a: "yes", b: "x, y", c: "5", d: "one" });
     assert.equal(mainParametersForNode("x", declared, "node-02").d, null);
   });
 
@@ -158,15 +161,21 @@ describe("the configuration of each node", () => {
 
   test("allows a different type only for a table that postmap builds", () => {
     const seen = {
-      ...{ isUnfinished: false, sha256: "0", text: "" },
-      ...{ owner: "root", group: "root", mode: "0644" },
+      isUnfinished: false,
+      sha256: "0",
+      text: "",
+      owner: "root",
+      group: "root",
+      mode: "0644",
     };
     const configured = (type: string) =>
       planPostfixFiles(
         "x",
-        { ...{ folder, master: {}, files: {}, maps: {} }, main: { header_checks: `${type}:/etc/postfix/checks` } },
+        { folder, master: {}, files: {}, maps: {}, main: { header_checks: `${type}:/etc/postfix/checks` } },
         {
-          ...{ name: "node-01", defaultType: "lmdb", altered: [] },
+          name: "node-01",
+          defaultType: "lmdb",
+          altered: [],
           types: ["lmdb"],
           seen: { "/etc/postfix/main.cf": seen, "/etc/postfix/master.cf": seen },
         },
@@ -177,19 +186,27 @@ describe("the configuration of each node", () => {
 
   test("refuses an SNI table that is not read as text", () => {
     const seen = (text: string) => ({
-      ...{ isUnfinished: false, sha256: "0", text },
-      ...{ owner: "root", group: "root", mode: "0644" },
+      isUnfinished: false,
+      sha256: "0",
+      text,
+      owner: "root",
+      group: "root",
+      mode: "0644",
     });
     const configured = (type: string) =>
       planPostfixFiles(
         "x",
         {
-          ...{ folder, master: {}, files: {} },
+          folder,
+          master: {},
+          files: {},
           main: { tls_server_sni_maps: `${type}:/etc/postfix/sni` },
           maps: { sni: { ...file, type: undefined as never } },
         },
         {
-          ...{ name: "node-01", defaultType: "hash", altered: [] },
+          name: "node-01",
+          defaultType: "hash",
+          altered: [],
           types: ["hash", "texthash"],
           seen: { "/etc/postfix/main.cf": seen(""), "/etc/postfix/master.cf": seen(master) },
         },
@@ -200,8 +217,12 @@ describe("the configuration of each node", () => {
 
   test("applies the declared values to the node's files, and keeps their owner and mode", () => {
     const seen = (text: string) => ({
-      ...{ isUnfinished: false, sha256: "0", text },
-      ...{ owner: "root", group: "adm", mode: "0640" },
+      isUnfinished: false,
+      sha256: "0",
+      text,
+      owner: "root",
+      group: "adm",
+      mode: "0640",
     });
     const { files, builds } = planPostfixFiles(
       "x",
@@ -214,7 +235,9 @@ describe("the configuration of each node", () => {
         tls: { key: "KEY", cert: "CERT\n" },
       },
       {
-        ...{ name: "node-01", types: ["cdb"], defaultType: "cdb" },
+        name: "node-01",
+        types: ["cdb"],
+        defaultType: "cdb",
         altered: [],
         seen: {
           "/etc/postfix/main.cf": seen("a = b\nsmtpd_tls_chain_files = /etc/old.pem\n"),
@@ -229,7 +252,8 @@ describe("the configuration of each node", () => {
           "/etc/postfix/main.cf",
           "a = b\nsmtpd_tls_key_file = /etc/postfix/smtpd-key.pem\n" +
             "smtpd_tls_cert_file = /etc/postfix/smtpd-cert.pem\nrelayhost = r\n",
-          ...["adm", "0640"],
+          "adm",
+          "0640",
         ],
         ["/etc/postfix/master.cf", master, "adm", "0640"],
         ["/etc/postfix/transport", "a b\n", "postfix", "0640"],

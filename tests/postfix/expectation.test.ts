@@ -8,7 +8,12 @@ import { findServerProviders } from "../../provider/src/resources/files/postfixS
 
 const nodes: Record<string, string[]> = { here: ["node-01"], elsewhere: ["node-02"] };
 const usual: TrialSituation = {
-  ...{ phase: "rollout", node: "node-01", postfix: "clustered", requires: [], others: [], addresses: [] },
+  phase: "rollout",
+  node: "node-01",
+  postfix: "clustered",
+  requires: [],
+  others: [],
+  addresses: [],
   nodesRunning: (id) => nodes[id] ?? [],
 };
 const strict = { servers: "all", serves: true, seconds: 0 };

@@ -43,7 +43,7 @@ describe("main.cf", () => {
   });
 
   test("an edit changes only the declared parameters, and a second one changes nothing", () => {
-    const line = fc.constantFrom(...["a = 1", "b=2", "  a = 3", "\tb = 4", "  more", "# a = 5", "", "a = 6\r"]);
+    const line = fc.constantFrom("a = 1", "b=2", "  a = 3", "\tb = 4", "  more", "# a = 5", "", "a = 6\r");
     const value = fc.constantFrom("1", "", "x  y", "x\u00A0", null);
     fc.assert(
       fc.property(fc.array(line), value, (lines, a) => {

@@ -49,11 +49,11 @@ describe("a file that is declared in two places is refused with both", () => {
       `maps./etc/postfix/transport is the same file as maps.transport: ${one}`,
     ],
     [
-      { ...{ unit: "postfix@mx", main: { biff: "no" } }, files: { "/etc/postfix-mx/main.cf": text } },
+      { unit: "postfix@mx", main: { biff: "no" }, files: { "/etc/postfix-mx/main.cf": text } },
       `files./etc/postfix-mx/main.cf is the same file as main: ${one}`,
     ],
     // Another instance's, one that nothing else writes, and one of which nobody knows yet whether anything does.
-    [{ ...{ unit: "postfix@mx", main: { biff: "no" } }, files: { "/etc/postfix/main.cf": text } }],
+    [{ unit: "postfix@mx", main: { biff: "no" }, files: { "/etc/postfix/main.cf": text } }],
     [{ maps: { transport: text }, files: { "main.cf": text } }],
     [{ main: pulumi.runtime.unknownValue, files: { "main.cf": text } }],
   ];

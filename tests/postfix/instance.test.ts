@@ -17,12 +17,18 @@ import {
 
 test("a Postfix unit and its instance are recognized from the unit name", () => {
   const table: Record<string, string | undefined> = {
-    ...{ postfix: "-", "postfix.service": "-", "postfix@-": "-" },
-    ...{ "postfix@-.service": "-", "postfix@second": "second" },
-    ...{ "postfix@out.service": "out" },
-    ...{ "postfix@postfix-out.service": "postfix-out" },
-    ...{ nginx: undefined, postfixadmin: undefined, "postfix@": undefined },
-    ...{ "postfix@a;b": undefined, "postfix-policyd": undefined },
+    postfix: "-",
+    "postfix.service": "-",
+    "postfix@-": "-",
+    "postfix@-.service": "-",
+    "postfix@second": "second",
+    "postfix@out.service": "out",
+    "postfix@postfix-out.service": "postfix-out",
+    nginx: undefined,
+    postfixadmin: undefined,
+    "postfix@": undefined,
+    "postfix@a;b": undefined,
+    "postfix-policyd": undefined,
   };
   for (const [unit, instance] of Object.entries(table)) assert.equal(postfixInstanceOfUnit(unit), instance, unit);
 });

@@ -34,8 +34,13 @@ describe("the queue count", () => {
     const text =
       "folder /etc/postfix\nqueue /var/spool/postfix\nnow 1000\nrunning 1\nhold 1\nmaildrop 2\ndeferred 30\nincoming 4\noldest 880.25\nend\n";
     assert.deepEqual(parseQueue(text), {
-      ...{ active: 0, deferred: 30, hold: 1, incoming: 6 },
-      ...{ oldestSeconds: 119, runs: true, folder: "/etc/postfix" },
+      active: 0,
+      deferred: 30,
+      hold: 1,
+      incoming: 6,
+      oldestSeconds: 119,
+      runs: true,
+      folder: "/etc/postfix",
     });
   });
 
@@ -114,7 +119,7 @@ test("the table has a row for each node, marks unknown counts, and shows the dra
   ]);
   const error = new PacemakerError("connect", "192.0.2.13: no answer");
   assert.equal(
-    formatQueueTable({ ...{ instance: "-", found }, unknown: [{ address: "192.0.2.13", error }] }),
+    formatQueueTable({ instance: "-", found, unknown: [{ address: "192.0.2.13", error }] }),
     [
       "NODE        POSTFIX  ACTIVE  DEFERRED  HOLD  INCOMING  OLDEST",
       "node-01     stopped       0        12     0         0  3 min",
@@ -149,7 +154,7 @@ test("a drain counts bounced mail separately from the other mail that left the q
   const before = parseDrainOutput("id A1\nid A2\nid A3\nstarted\n");
   const after = parseDrainOutput("ended\nid A3\nid B9\nbounced A2\nnotice B9\nnotice B1\nbounced B1\nend\n");
   assert.ok(before.words.has("started") && after.words.has("ended"));
-  assert.deepEqual(countDrained(before, after), { ...{ delivered: 1, bounced: 1, remaining: 2 } });
+  assert.deepEqual(countDrained(before, after), { delivered: 1, bounced: 1, remaining: 2 });
 });
 
 test("a drain does not count a message as delivered that only has a new queue id", () => {
@@ -248,7 +253,11 @@ test("a drain counts expired mail as bounced", (t) => {
 test("a drain sends from the address that Postfix would send from, of each family", (t) => {
   const boundWhere = (interfaces: string): string[] => {
     const commandLog = onNode(t, startDrainScript("-", 60), {
-      ...{ "main.cf": "", "master.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
+      "main.cf": "",
+      "master.cf": "",
+      postqueue: "",
+      "systemd-run": "",
+      chcon: "",
       systemctl: "echo inactive; exit 3",
       mkdir: 'exec /bin/mkdir -p "$3"',
       postconf: `case "$*" in *" -e "*) echo "$*";; *smtp_bind_address|*smtp_bind_address6) ;;
@@ -260,15 +269,22 @@ test("a drain sends from the address that Postfix would send from, of each famil
   assert.deepEqual(boundWhere("192.0.2.25, [2001:db8::25]"), both);
   assert.deepEqual(boundWhere("2001:db8::25"), both.slice(1));
   for (const several of [
-    ...["all", "loopback-only", "127.0.0.1 ::1"],
-    ...["192.0.2.25 localhost 2001:db8::25", "192.0.2.25 127.0.0.1"],
+    "all",
+    "loopback-only",
+    "127.0.0.1 ::1",
+    "192.0.2.25 localhost 2001:db8::25",
+    "192.0.2.25 127.0.0.1",
   ])
     assert.deepEqual(boundWhere(several), []);
 });
 
 test("a drain configures Postfix to defer mail that it cannot send from the configured address", (t) => {
   const written = onNode(t, startDrainScript("-", 60), {
-    ...{ "main.cf": "", "master.cf": "", postqueue: "", "systemd-run": "", chcon: "" },
+    "main.cf": "",
+    "master.cf": "",
+    postqueue: "",
+    "systemd-run": "",
+    chcon: "",
     systemctl: "echo inactive; exit 3",
     mkdir: 'exec /bin/mkdir -p "$3"',
     postconf: `case "$*" in *" -e "*) shift 3; printf '%s\\n' "$@";; "-d smtp_bind"*) echo "$2 = no";;
@@ -282,7 +298,10 @@ test("a drain configures Postfix to defer mail that it cannot send from the conf
 
 test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Postfix's SELinux type", (t) => {
   const commandLog = onNode(t, startDrainScript("-", 60), {
-    ...{ "main.cf": "", "master.cf": "", postqueue: "", "systemd-run": "" },
+    "main.cf": "",
+    "master.cf": "",
+    postqueue: "",
+    "systemd-run": "",
     systemctl: "echo inactive; exit 3",
     chcon: 'echo "chcon $*"',
     mkdir: 'exec /bin/mkdir -p "$3"',

@@ -42,16 +42,21 @@ async function runOnReturn(...resources: readonly string[]): Promise<readonly (r
     if (request.do === "revert") found = request.activate;
     if (!isInstalled)
       return {
-        ...{ node: "node-01", hostName: "node-01", status: status.stdout },
+        node: "node-01",
+        hostName: "node-01",
+        status: status.stdout,
         files: {},
-        problems: request.paths.map((path) => ({ ...{ kind: "no-folder", path, detail: "/etc/postfix" } })),
+        problems: request.paths.map((path) => ({ kind: "no-folder", path, detail: "/etc/postfix" })),
         reports: reports.map(() => ({ code: 127, words: "postconf: not found" })),
       };
     if (request.do !== "look") return { failed: request.do === "commit" ? failed : [], reports };
     return {
-      ...{ node: "node-01", hostName: "node-01", status: status.stdout },
+      node: "node-01",
+      hostName: "node-01",
+      status: status.stdout,
       files: Object.fromEntries(request.paths.map((path) => [path, file])),
-      ...{ problems: [], reports },
+      problems: [],
+      reports,
     };
   };
   node!.answer = (_, { stdin } = {}) => {
@@ -84,7 +89,7 @@ test("starts Postfix again with the unit that ran it", async () => {
 test("restarts Postfix if its listening addresses change", async (t) => {
   t.after(() => (bound = ["hash", "hash"]));
   bound = ["loopback-only\nall", "all\nall"];
-  assert.deepEqual((await runOnReturn())[0], [...["the restart of Postfix", "/etc/postfix", "postfix@-.service"]]);
+  assert.deepEqual((await runOnReturn())[0], ["the restart of Postfix", "/etc/postfix", "postfix@-.service"]);
 });
 
 test("does not restart Postfix because a warning has disappeared", async (t) => {

@@ -21,11 +21,19 @@ const services = primitive("dkim", "systemd:opendkim") + primitive("smtp", "syst
 const cibOf = (at: string) => parseCib(cibWith(`<group id="mail">${mount(at)}${services}</group>`));
 
 const queue = (mountPoint: string, deferred = 0): QueueStatus => ({
-  ...{ active: 0, deferred, hold: 0, incoming: 0, oldestSeconds: 5 },
-  ...{ runs: mountPoint !== "/", folder: "/etc/postfix", directory, mountPoint },
+  active: 0,
+  deferred,
+  hold: 0,
+  incoming: 0,
+  oldestSeconds: 5,
+  runs: mountPoint !== "/",
+  folder: "/etc/postfix",
+  directory,
+  mountPoint,
 });
 const queuesOf = (...queues: QueueStatus[]) => ({
-  ...{ instance: "-", unknown: [] },
+  instance: "-",
+  unknown: [],
   found: new Map(queues.map((one, index) => [`node-0${index + 1}`, one])),
 });
 

@@ -64,7 +64,7 @@ describe("the moves of Postfix", () => {
     cibWith(`<group id="smtp-stack">${address("smtp_ip", "192.0.2.25")}${service}</group>${other}`),
   );
   const move = (id: string, to: string) => simulated(`action="Move" resource="${id}" source="n1" dest="${to}"`);
-  const found = { ...{ service: "smtp_service", instance: "-", from: "n1" }, addresses: ["192.0.2.25"] };
+  const found = { service: "smtp_service", instance: "-", from: "n1", addresses: ["192.0.2.25"] };
 
   test("are the moves of its address or service that the change causes", () => {
     for (const id of ["smtp_ip", "smtp_service"])

@@ -29,13 +29,19 @@ const placement = parsePlacement(`<cib><configuration>
 </configuration><status/></cib>`);
 
 const node = (name: string, more: object = {}) => ({
-  ...{ name, online: true, pending: false, standby: false },
-  ...{ standbyOnFail: false, maintenance: false, unclean: false },
-  ...{ shutdown: false, ...more },
+  name,
+  online: true,
+  pending: false,
+  standby: false,
+  standbyOnFail: false,
+  maintenance: false,
+  unclean: false,
+  shutdown: false,
+  ...more,
 });
 
 const simulated: SimulatedStatus = {
-  nodes: [...[node("n1"), node("n2"), node("n3")], ...[node("n4", { standby: true }), node("n5", { online: false })]],
+  nodes: [node("n1"), node("n2"), node("n3"), node("n4", { standby: true }), node("n5", { online: false })],
   instances: new Map(),
   scores: new Map([
     ["web_ip", new Map(Object.entries({ n1: 50, n2: 50, n3: 0, n4: 50, n5: 50 })) as ReadonlyMap<string, number>],
@@ -92,7 +98,10 @@ test("alternative nodes are listed, and crm_simulate runs, only if the order of 
       transitions: Array.from({ length: turns }, () => [action]),
     }) as unknown as ShadowCluster;
   const effect = (resource: string, what: Effect["what"]): Effect => ({
-    ...{ resource, what, from: [], to: ["node-01"] },
+    resource,
+    what,
+    from: [],
+    to: ["node-01"],
   });
   const found = async (turns: number, other: Effect["what"]) => {
     const effects = [effect("new", "starts"), effect("other", other)];

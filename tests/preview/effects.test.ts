@@ -15,8 +15,14 @@ const resources = (places: Record<string, string[]>) =>
     Object.entries(places).map(([id, nodes]) => [
       id,
       {
-        ...{ id, agent: "", role: "Started", active: nodes.length > 0 },
-        ...{ orphaned: false, blocked: false, managed: true, failed: false },
+        id,
+        agent: "",
+        role: "Started",
+        active: nodes.length > 0,
+        orphaned: false,
+        blocked: false,
+        managed: true,
+        failed: false,
         nodes,
       } satisfies ResourceStatus,
     ]),
@@ -24,7 +30,7 @@ const resources = (places: Record<string, string[]>) =>
 
 const action = (words: string, more: Partial<SimulatedAction> = {}): SimulatedAction => {
   const [resource = "", name = "", node] = words.split(" ");
-  return { ...{ resource, action: name, blocked: false }, ...(node === undefined ? {} : { node }), ...more };
+  return { resource, action: name, blocked: false, ...(node === undefined ? {} : { node }), ...more };
 };
 
 const effectLines = (
@@ -42,9 +48,12 @@ suite("the effects on each resource", () => {
       effectLines(
         { a: ["one"], b: ["one"], c: ["two"], e: [] },
         { a: ["one"], b: ["two"], d: ["one"], e: [] },
-        ...[action("a stop one"), action("a start one")],
-        ...[action("b stop one"), action("b start two")],
-        ...[action("c stop two"), action("d start one")],
+        action("a stop one"),
+        action("a start one"),
+        action("b stop one"),
+        action("b start two"),
+        action("c stop two"),
+        action("d start one"),
       ),
       ["a restarts on one", "b moves from one to two", "c stops on two", "d starts on one"],
     );
@@ -56,8 +65,10 @@ suite("the effects on each resource", () => {
       effectLines(
         { a: [], b: ["one"], c: ["one"] },
         { a: [], b: ["two"], c: ["one"] },
-        ...[action("a start one", blocked), action("b stop one")],
-        ...[action("b start one", blocked), action("b start two")],
+        action("a start one", blocked),
+        action("b stop one"),
+        action("b start one", blocked),
+        action("b start two"),
         action("c stop one", blocked),
       ),
       ["b moves from one to two", "c is blocked on one"],
@@ -69,8 +80,10 @@ suite("the effects on each resource", () => {
       effectLines(
         { a: ["one"] },
         { a: ["one"] },
-        ...[action("a stop one"), action("a start two")],
-        ...[action("a stop two"), action("a start one")],
+        action("a stop one"),
+        action("a start two"),
+        action("a stop two"),
+        action("a start one"),
       ),
       ["a restarts on one (stopped 2 times during the update)"],
     );
@@ -81,7 +94,8 @@ suite("the effects on each resource", () => {
       effectLines(
         { web: ["one", "two"] },
         { web: ["three", "two"] },
-        ...[action("web stop one"), action("web start three")],
+        action("web stop one"),
+        action("web start three"),
       ),
       ["web stops on one", "web starts on three"],
     );
@@ -89,7 +103,7 @@ suite("the effects on each resource", () => {
       effectLines(
         { web: ["one", "two"] },
         { web: ["one", "two"] },
-        { ...action("web restart"), ...{ source: "two", target: "two" } },
+        { ...action("web restart"), source: "two", target: "two" },
       ),
       ["web restarts on two"],
     );
@@ -135,7 +149,10 @@ suite("the effects on each resource", () => {
 
   test("maps each effect to its disruption level", () => {
     const effect = (what: Parameters<typeof disruptionOf>[0]["what"]) => ({
-      ...{ resource: "a", what, from: ["one"], to: ["one"] },
+      resource: "a",
+      what,
+      from: ["one"],
+      to: ["one"],
     });
     assert.deepEqual(
       (["starts", "reloads", "restarts", "moves", "stops", "is blocked"] as const).map((what) =>
@@ -172,7 +189,7 @@ suite("the effects on each resource", () => {
     );
     assert.equal(formatEffect(effect!), "restarts on one (its last stop and start took 0.1 s)");
     assert.equal(
-      formatEffect({ ...{ resource: "a", what: "moves", from: ["one"], to: ["two"] }, orTo: ["one", "three"] }),
+      formatEffect({ resource: "a", what: "moves", from: ["one"], to: ["two"], orTo: ["one", "three"] }),
       "moves from one to two (or back to one or three)",
     );
     assert.equal(formatEffect({ ...effect!, isStartAlone: true }), "restarts on one (its last start took 0.1 s)");

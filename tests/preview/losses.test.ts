@@ -37,14 +37,7 @@ async function tried(quorumtoolOutput: string): Promise<[string, boolean][]> {
 suite("simulated node losses", () => {
   test("cover each node, then each pair, and never more nodes than exist", () => {
     assert.deepEqual(combinations(["a", "b", "c"], 1), [["a"], ["b"], ["c"]]);
-    assert.deepEqual(combinations(["a", "b", "c"], 2), [
-      ...[["a"], ["b"], ["c"]],
-      ...[
-        ["a", "b"],
-        ["a", "c"],
-        ["b", "c"],
-      ],
-    ]);
+    assert.deepEqual(combinations(["a", "b", "c"], 2), [["a"], ["b"], ["c"], ["a", "b"], ["a", "c"], ["b", "c"]]);
     assert.deepEqual(combinations(["a"], 2), [["a"]]);
     assert.deepEqual(combinations(["a"], 0), []);
   });

@@ -15,17 +15,29 @@ const moment = (places: Record<string, string[]>): ShadowState => ({
   text: "<cib/>",
   crmMonXml: "",
   status: {
-    ...{ quorate: true, maintenance: false, stopAll: false, fencing: false },
+    quorate: true,
+    maintenance: false,
+    stopAll: false,
+    fencing: false,
     nodes: ["one", "two"].map((name) => ({
-      ...{ name, online: true, pending: false },
-      ...{ standby: false, maintenance: false },
+      name,
+      online: true,
+      pending: false,
+      standby: false,
+      maintenance: false,
     })),
     resources: new Map(
       Object.entries(places).map(([id, nodes]) => [
         id,
         {
-          ...{ id, agent: "", role: "Started", active: nodes.length > 0 },
-          ...{ orphaned: false, blocked: false, managed: true, failed: false },
+          id,
+          agent: "",
+          role: "Started",
+          active: nodes.length > 0,
+          orphaned: false,
+          blocked: false,
+          managed: true,
+          failed: false,
           nodes,
         },
       ]),
@@ -36,9 +48,12 @@ const moment = (places: Record<string, string[]>): ShadowState => ({
 
 const result = (resourceId: string, outcome: OperationResult["outcome"], why?: string): OperationResult => ({
   operation: {
-    ...{ urn: `urn::${resourceId}`, name: resourceId },
+    urn: `urn::${resourceId}`,
+    name: resourceId,
     type: resourceTypes.get("primitive")!,
-    ...{ verb: "create", inputs: { resourceId }, isReplacement: false },
+    verb: "create",
+    inputs: { resourceId },
+    isReplacement: false,
     after: [],
   } satisfies Operation,
   outcome,
@@ -55,12 +70,12 @@ const shadow = {
     [],
     [
       { resource: "web", action: "start", node: "one", blocked: false },
-      { ...{ resource: "theirs", action: "move", blocked: false }, ...{ source: "two", target: "one" } },
+      { resource: "theirs", action: "move", blocked: false, source: "two", target: "one" },
     ],
   ],
   skippedCommands: [
     { node: "two", argv: ["/usr/bin/systemctl", "disable", "web.service"] },
-    ...["two", "one"].map((node) => ({ ...{ node, argv: ["/usr/bin/systemctl", "stop", "late.service"] } })),
+    ...["two", "one"].map((node) => ({ node, argv: ["/usr/bin/systemctl", "stop", "late.service"] })),
   ],
 } as unknown as ShadowCluster;
 
@@ -81,7 +96,7 @@ const report = buildPreviewReport(
 
 suite("the preview report", () => {
   test("omits actions that were already blocked", () => {
-    const stuck = { ...{ resource: "kept", action: "stop", node: "two", blocked: true } };
+    const stuck = { resource: "kept", action: "stop", node: "two", blocked: true };
     const effects = shadowEffects({
       ...shadow,
       pending: [stuck],
@@ -103,7 +118,8 @@ suite("the preview report", () => {
       buildPreviewReport(
         ["a"],
         {
-          ...{ shadow: here, stopped: new Map() },
+          shadow: here,
+          stopped: new Map(),
           results: [
             result("web", "changed"),
             { ...theirs, operation: { ...theirs.operation, inputs, cluster: "different" } },
@@ -120,7 +136,7 @@ suite("the preview report", () => {
     assert.equal(report.transitions, 2);
     assert.deepEqual(report.stopped, { late: ["late is Stopped", "in standby: two"] });
     assert.deepEqual(
-      report.effects.map(({ resource, disruption, declared }) => [...[resource, disruption, declared]]),
+      report.effects.map(({ resource, disruption, declared }) => [resource, disruption, declared]),
       [
         ["web", "restart", true],
         ["theirs", "move", false],
@@ -219,7 +235,7 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
         [],
         [
           { lost: ["one"], stopped: new Map(stopped.map((id) => [id, ["so", "it | is"]])) },
-          { ...{ lost: ["one", "two"], noQuorum: "2 are needed" }, stopped: new Map([["all", ["no quorum"]]]) },
+          { lost: ["one", "two"], noQuorum: "2 are needed", stopped: new Map([["all", ["no quorum"]]]) },
         ],
       );
     assert.deepEqual(lost("web").losses?.[0], { lost: ["one"], stopped: { web: ["so", "it | is"] } });

@@ -104,7 +104,7 @@ suite("a shadow cluster", () => {
         `printf '<actions>\\n<rsc_action action="start" resource="b" blocked="true"/>\\n</actions>\\n'`,
     );
     const { stdout } = await runScript(
-      buildSchedulerScript(cib("", `<node_state uname="one"/>`), ...([undefined, "mark"] as const)),
+      buildSchedulerScript(cib("", `<node_state uname="one"/>`), undefined, "mark"),
       folder,
     );
     assert.equal(parseSchedulerOutput(stdout, "mark")?.simulations.length, 1);
@@ -114,7 +114,7 @@ suite("a shadow cluster", () => {
     const shown =
       "Id=a.service\nNames=a.service other.service\nUnitFileState=enabled\nActiveState=active\n\n" +
       "Id=b.service\nNames=b.service\nUnitFileState=enabled\nActiveState=active\n";
-    const off = (...words: string[]) => ({ ...{ node: "one", argv: ["/usr/bin/systemctl", ...words] } });
+    const off = (...words: string[]) => ({ node: "one", argv: ["/usr/bin/systemctl", ...words] });
     assert.equal(
       rewriteSystemctlShow(shown, "one", [off("disable", "--now", "other.service")]),
       shown

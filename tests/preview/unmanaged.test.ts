@@ -16,12 +16,10 @@ const shadow = (before: string, after: string, { managed = false, maintenance = 
     now: () => ({
       text: after,
       status: {
-        ...{ maintenance, nodes: [{ name: "node-02", maintenance: false }] },
+        maintenance,
+        nodes: [{ name: "node-02", maintenance: false }],
         resources: new Map([
-          [
-            "web_ip",
-            { ...{ id: "web_ip", agent: "ocf:heartbeat:IPaddr2", managed }, ...{ active: true, nodes: ["node-02"] } },
-          ],
+          ["web_ip", { id: "web_ip", agent: "ocf:heartbeat:IPaddr2", managed, active: true, nodes: ["node-02"] }],
         ]),
       },
     }),
@@ -30,7 +28,7 @@ const shadow = (before: string, after: string, { managed = false, maintenance = 
 test("a changed ip of an unmanaged address is reported, because its monitor will not find the new address", () => {
   const [one, other] = [address("192.0.2.31"), address("192.0.2.32")];
   assert.deepEqual(unmanagedAddressEffects(shadow(one, other)), [
-    { ...{ resource: "web_ip", what: "is lost from sight" }, ...{ from: ["node-02"], to: [] } },
+    { resource: "web_ip", what: "is lost from sight", from: ["node-02"], to: [] },
   ]);
   const quiet = address("192.0.2.31", `<nvpair id="i-n" name="arp_count" value="3"/>`);
   const named = address("192.0.2.31", `<nvpair id="i-n" name="nic" value="eth0"/>`);

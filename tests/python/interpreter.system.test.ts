@@ -37,7 +37,9 @@ for (const shell of ["/bin/sh", "/bin/bash"])
         .map((word) => word.replace(/\/usr\/libexec|\/usr\/sbin:\/sbin/g, bin));
       const { status, stdout, stderr } = spawnSync(shell, words, {
         argv0: "sh",
-        ...{ env: { PATH: bin }, input: "script\n", encoding: "utf8" },
+        env: { PATH: bin },
+        input: "script\n",
+        encoding: "utf8",
       });
       if (expected) {
         assert.equal(stdout, `${expected}|-I|-|a $b|script|`);

@@ -126,7 +126,10 @@ for (const user of ["root", "pulumi"])
     const { uid, gid } = userInfo();
     const files = [{ path, content: "später\n", mode: "0644", owner: `${uid}`, group: `${gid}` }];
     const staged = await stageFiles(who, "node-01", {
-      ...{ files, paths, builds: [], isTrial: false },
+      files,
+      paths,
+      builds: [],
+      isTrial: false,
       checks: [["grep", "-q", "später", `{${path}}`]],
       reports: [["ls", `{${root}/größe}`]],
     });

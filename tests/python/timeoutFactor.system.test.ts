@@ -19,7 +19,9 @@ test("node.py scales the limit of a command, and names the factor", needsPython3
 test("the Postfix trial scales its limits", needsPython36, async (t) => {
   const { host } = await rhel8Node(t);
   const { staged, live } = postfixTrial({
-    ...{ folder: "/etc/postfix", paths: [], pathsOfOthers: [] },
+    folder: "/etc/postfix",
+    paths: [],
+    pathsOfOthers: [],
     expectation: () => ({ servers: "none", serves: false, seconds: 0, addresses: [] }),
     warn: () => undefined,
     scale: { timeoutFactor: 2.5 },

@@ -171,9 +171,9 @@ test("keeps only the program's constraints on a service that leaves hot standby"
   const { cluster, connection } = newCluster();
   for (const { units } of cluster.nodes) units.set("nginx", {});
   const common = { connection, monitorInterval: "30s", group: "web" };
-  const hot = { ...{ connection, resourceId: "web" }, ...{ members: ["ip", "s"], standby: "hot" } };
+  const hot = { connection, resourceId: "web", members: ["ip", "s"], standby: "hot" };
   await floatingIp.create({ ...common, resourceId: "ip", ip: "192.0.2.31" });
-  await systemdResource.create({ ...{ ...common, resourceId: "s" }, ...{ unit: "nginx", standby: "hot" } });
+  await systemdResource.create({ ...common, resourceId: "s", unit: "nginx", standby: "hot" });
   const { outs } = await resourceGroup.create(hot);
   const ban = (id: string, on: string) => `<rsc_location id="${id}" rsc="${on}" node="node-03" score="-INFINITY"/>`;
   cluster.constraints += ban("own", "s-clone") + ban("theirs", "s-clone");
@@ -291,7 +291,7 @@ describe("a preview without predicted effects", () => {
 test("clears recorded failures in the simulation, as the update will", async () => {
   const { cluster, connection } = newCluster();
   cluster.startFails.add("ip");
-  const inputs = { ...{ connection, monitorInterval: "30s" }, ...{ resourceId: "ip", ip: "192.0.2.31" } };
+  const inputs = { connection, monitorInterval: "30s", resourceId: "ip", ip: "192.0.2.31" };
   const error: unknown = await floatingIp.create(inputs).catch((one) => one);
   assert.ok(error instanceof Error && "properties" in error);
   inputs.connection = { ...connection, user: `${connection.user}-later` };
@@ -307,7 +307,7 @@ test("does not predict a refusal for a constraint that is replaced under the sam
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   cluster.constraints = `<rsc_location id="ban" rsc="a" node="node-01" score="-500"/>`;
-  const olds = { ...{ connection, resourceId: "ban", resource: "a" }, ...{ node: "node-01", score: "-500" } };
+  const olds = { connection, resourceId: "ban", resource: "a", node: "node-01", score: "-500" };
   const news = { ...olds, score: "-INFINITY" };
   await locationConstraint.check(olds, { ...news, __resource: { replaceOnChanges: ["score"] } });
   const { replaces } = await locationConstraint.diff("ban", olds, news);

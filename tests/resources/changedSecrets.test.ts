@@ -23,7 +23,7 @@ function read(olds: Inputs, news: Inputs, changed?: string[]) {
   });
   if (changed) reportChangedInputs(log, urn, changed, olds, news);
   diagnostics.push({ urn, message: "db: something else" });
-  const [oldState, newState] = [olds, news].map((inputs) => ({ ...{ urn, type, inputs: shown(inputs) } }));
+  const [oldState, newState] = [olds, news].map((inputs) => ({ urn, type, inputs: shown(inputs) }));
   const steps = [{ op: "update", urn, oldState, newState }];
   const { operations, hiding } = parsePulumiPreview(JSON.stringify({ steps, diagnostics }));
   return { inputs: operations[0]!.inputs, hiding };

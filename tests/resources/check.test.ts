@@ -246,13 +246,13 @@ test("no failure uses the validation library's default message", async () => {
       failures(resourceGroup, { ...group, listeningPorts: 25 }),
       failures(systemdResource, { ...service, followWrapper: "yes" }),
       ...["node-01 node-02", [], {}, { "node-01": ["1"] }].map((hosts) =>
-        failures(stonithDevice, { ...{ connection, resourceId: "power", agent: "fence_some", hosts } }),
+        failures(stonithDevice, { connection, resourceId: "power", agent: "fence_some", hosts }),
       ),
       ...[
         { master: { submission: "n - y - - smtpd" } },
         { main: { mynetworks: "a\n b" } },
         { main: { "relay host": "x" } },
-      ].map((more) => failures(postfixConfiguration, { ...{ connection, resourceId: "mail", ...more } })),
+      ].map((more) => failures(postfixConfiguration, { connection, resourceId: "mail", ...more })),
       failures(floatingIp, { ...ip, meta: { "resource-stickiness": Infinity } }),
     ])
   ).flat();
@@ -438,7 +438,7 @@ describe("diff", () => {
   // It looks at the cluster, to tell what will come of the change.
   before(() => newCluster());
 
-  const olds = { ...complete.floatingIp, ...{ activeNode: "node-01", __provider: "text" } };
+  const olds = { ...complete.floatingIp, activeNode: "node-01", __provider: "text" };
   const table: [name: string, news: Properties, changes: boolean, replaces: string[]][] = [
     ["nothing", {}, false, []],
     ["the provider's text", { __provider: "other" }, false, []],
@@ -491,6 +491,6 @@ describe("diff", () => {
 
 test("a secret with an undefined value counts as omitted", async () => {
   const nothing = { privateKeyPassword: null, proxy: null };
-  const inputs = { ...{ ...ip, nic: null }, connection: { ...connection, ...nothing } };
+  const inputs = { ...ip, nic: null, connection: { ...connection, ...nothing } };
   assert.deepEqual(await failures(floatingIp, inputs), []);
 });

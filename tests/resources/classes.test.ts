@@ -58,7 +58,7 @@ test("a second program in the same process inherits no declarations from the fir
   const run = async (node: string) => {
     const registered = startProgram(true);
     await pulumi.runtime.runInPulumiStack(async () => {
-      new FloatingIp("again", { connection: { hosts: ["192.0.2.11"] }, ...{ ip: "192.0.2.25", prefers: node } });
+      new FloatingIp("again", { connection: { hosts: ["192.0.2.11"] }, ip: "192.0.2.25", prefers: node });
     });
     await pulumi.runtime.disconnect();
     return registered.get("again")!;
@@ -108,7 +108,9 @@ test("the same host address behind different jump hosts counts as two clusters",
   ] as const)
     new FloatingIp(`${city}-vip`, {
       connection: { hosts: ["10.0.0.11"], proxy: { hosts: [`bastion.${city}.example`] } },
-      ...{ resourceId: "vip", ip: `10.0.0.${last}`, avoids: `${city}-03` },
+      resourceId: "vip",
+      ip: `10.0.0.${last}`,
+      avoids: `${city}-03`,
     });
   await pulumi.runtime.disconnect();
   const manifest = manifestOf(registered.get("paris-vip")!);

@@ -62,7 +62,7 @@ test("refuses to replace a cloned resource, even if the clone's id changes too",
   const web = { connection, resourceId: "web", agent: "ocf:heartbeat:nginx" };
   const __manifest = encodeManifest({ constraints: { web: ["newer"], web2: ["newer"] } });
   for (const change of [{ agent: "ocf:heartbeat:apache" }, { resourceId: "web2" }]) {
-    const { failures } = await primitive.check(web, { ...{ ...web, ...change }, __manifest });
+    const { failures } = await primitive.check(web, { ...web, ...change, __manifest });
     assert.match(
       failures.map(({ reason }) => reason).join("\n"),
       /web is in the clone web-clone, and cannot be replaced while it is cloned/,

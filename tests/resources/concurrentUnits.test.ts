@@ -18,9 +18,12 @@ test("each service of a group is stopped when its unit changes, even if one new 
       units.set(`${id}-new`, { UnitFileState: "enabled", WantedBy: "multi-user.target" });
     }
   const common = { connection, monitorInterval: "30s" };
-  const address = (resourceId: string, ip: string) => ({ ...{ ...common, resourceId, ip } });
+  const address = (resourceId: string, ip: string) => ({ ...common, resourceId, ip });
   const service = (resourceId: string, age: string) => ({
-    ...{ ...common, resourceId, unit: `${resourceId}-${age}`, group: "web" },
+    ...common,
+    resourceId,
+    unit: `${resourceId}-${age}`,
+    group: "web",
   });
   await floatingIp.create({ ...address("ip", "192.0.2.30"), group: "web" });
   const states = await Promise.all(services.map((id) => systemdResource.create(service(id, "old"))));

@@ -15,7 +15,7 @@ function banned() {
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   cluster.constraints = `<rsc_location id="ban" rsc="a" node="node-03" score="-INFINITY"/>`;
-  const state = { ...{ connection, resourceId: "ban", resource: "a" }, ...{ node: "node-03", score: "-INFINITY" } };
+  const state = { connection, resourceId: "ban", resource: "a", node: "node-03", score: "-INFINITY" };
   const resource = { connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" };
   const holds = () =>
     holdsIn(parseCib(cluster.cib())).map(({ purpose, resource, constraint }) => `${purpose} ${resource} ${constraint}`);

@@ -64,7 +64,10 @@ test("on a shadow cluster, a dependency from another process is not waited for",
   await assert.rejects(
     waitForDependencies(
       shadow,
-      () => { reads += 1; return ["b"]; },
+      () => {
+        reads += 1;
+        return ["b"];
+      },
       (missing) => new PacemakerError("conflict", `${missing} is missing`),
     ),
     /b is missing/,

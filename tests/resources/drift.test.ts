@@ -8,14 +8,14 @@ import { sessionFor } from "../support/deployment";
 
 const declared = (kind: string, state: Record<string, unknown>) => ({
   name: String(state.resourceId),
-  ...{ kind, state, secrets: [] },
+  kind,
+  state,
+  secrets: [],
 });
 
 test("unfinished updates are reported with their nodes, also for file resources, which are not compared", async () => {
   const { connection } = newCluster();
-  const tag = resourceTypes
-    .get("tag")!
-    .normalize({ ...{ connection, resourceId: "t", resources: [] } } as never) as object;
+  const tag = resourceTypes.get("tag")!.normalize({ connection, resourceId: "t", resources: [] } as never) as object;
   const files = { connection, resourceId: "files" };
   const found = await detectDrift(sessionFor(connection).deployment, [
     declared("synchronizedFiles", { ...files, pendingNodes: ["node-03"] }),

@@ -24,7 +24,7 @@ function simulatedCluster() {
       if (boundary === undefined) return undefined;
       const { stdout } = await cluster.run(node, ["/usr/sbin/crm_mon"]);
       const sections = [`cib 0\n${cluster.cib()}`, `mon 0\n${stdout}`, "end 0"];
-      return { ...{ code: 0, stderr: "" }, stdout: sections.map((text) => `${boundary} ${text}\n`).join("") };
+      return { code: 0, stderr: "", stdout: sections.map((text) => `${boundary} ${text}\n`).join("") };
     };
   return { cluster, connection, asked };
 }
@@ -37,7 +37,7 @@ const operation = (
 ): Operation => {
   const name = String(inputs.resourceId);
   const type = resourceTypes.get(typeName)!;
-  return { ...{ urn: name, name, type, verb, inputs, isReplacement: false, after: [] }, ...more };
+  return { urn: name, name, type, verb, inputs, isReplacement: false, after: [], ...more };
 };
 
 test("does not check survives for a replaced group", async () => {
@@ -46,7 +46,9 @@ test("does not check survives for a replaced group", async () => {
   const group = { connection, resourceId: "g", members: ["a"], survives: 1 };
   const { outs } = await resourceGroup.create(group);
   const { inputs } = await resourceGroup.check(outs, {
-    ...{ connection, resourceId: "g2", members: ["a"] },
+    connection,
+    resourceId: "g2",
+    members: ["a"],
     __resource: { resourceCount: 1, displayName: `"g"` },
   });
   await resourceGroup.diff("g", outs!, inputs);
@@ -58,14 +60,12 @@ test("does not wait for a dependency that cannot be simulated", async () => {
   const { connection } = simulatedCluster();
   const { results } = await dryRun(sessionFor(connection), [
     operation("create", "floatingIp", {
-      ...{ connection, resourceId: "ip", group: "g" },
+      connection,
+      resourceId: "ip",
+      group: "g",
       ip: "04da6b54-80e4-46f7-96ec-b56ff0331ba9",
     }),
-    operation(
-      ...(["create", "resourceGroup"] as const),
-      { connection, resourceId: "g", members: ["ip"] },
-      { after: ["ip"] },
-    ),
+    operation("create", "resourceGroup", { connection, resourceId: "g", members: ["ip"] }, { after: ["ip"] }),
   ]);
   assert.deepEqual(
     results.map(({ outcome }) => outcome),
@@ -76,7 +76,8 @@ test("does not wait for a dependency that cannot be simulated", async () => {
 test("does not wait for a service whose unit file the program has yet to install", async () => {
   const { connection } = simulatedCluster();
   const files = (...paths: string[]) => ({
-    ...{ connection, resourceId: "files" },
+    connection,
+    resourceId: "files",
     files: Object.fromEntries(paths.map((path) => [path, { content: "" }])),
   });
   const unit = "/etc/systemd/system/app.service";
@@ -84,7 +85,8 @@ test("does not wait for a service whose unit file the program has yet to install
     const { results } = await dryRun(sessionFor(connection), [
       operation("update", "synchronizedFiles", files("/etc/app", unit), given),
       operation(
-        ...(["create", "systemdResource"] as const),
+        "create",
+        "systemdResource",
         { connection, resourceId: "app", unit: "app", monitorInterval: "30s" },
         { after: ["files"] },
       ),
@@ -99,14 +101,17 @@ test("does not wait for a service whose unit file the program has yet to install
 test("a replaced resource does not wait for a constraint that is being deleted", async () => {
   const { cluster, connection } = simulatedCluster();
   cluster.edit("resource create old ocf:heartbeat:Dummy");
-  const primitive = (resourceId: string) => ({ ...{ connection, resourceId, agent: "ocf:heartbeat:Dummy" } });
+  const primitive = (resourceId: string) => ({ connection, resourceId, agent: "ocf:heartbeat:Dummy" });
   const replaced = { urn: "p", isReplacement: true };
   const { results } = await dryRun(sessionFor(connection), [
     operation("delete", "primitive", primitive("old"), { ...replaced, after: ["away"] }),
     operation("create", "primitive", primitive("new"), replaced),
     operation("delete", "locationConstraint", {
-      ...{ connection, resourceId: "away", resource: "old" },
-      ...{ node: "node-01", score: "-INFINITY" },
+      connection,
+      resourceId: "away",
+      resource: "old",
+      node: "node-01",
+      score: "-INFINITY",
     }),
   ]);
   assert.equal(results.length, 3);
@@ -138,7 +143,9 @@ test("does not treat a secret options object as individual options", async () =>
   const { connection, asked } = simulatedCluster();
   const { results } = await dryRun(sessionFor(connection), [
     operation("create", "primitive", {
-      ...{ connection, resourceId: "db", agent: "ocf:heartbeat:pgsql" },
+      connection,
+      resourceId: "db",
+      agent: "ocf:heartbeat:pgsql",
       options: "[secret]",
     }),
   ]);
@@ -170,7 +177,8 @@ test("does not remove a setting that another resource now declares", async () =>
   const { cluster, connection, asked } = simulatedCluster();
   cluster.properties["no-quorum-policy"] = "freeze";
   const given = (resourceId: string) => ({
-    ...{ connection, resourceId },
+    connection,
+    resourceId,
     properties: { "no-quorum-policy": "freeze" },
   });
   await dryRun(sessionFor(connection), [
@@ -185,8 +193,10 @@ test("takes survives from the program, ignoring deleted resources and other clus
   const { connection } = newCluster();
   const group = (verb: Operation["verb"], survives: unknown, hosts = connection.hosts) =>
     operation(verb, "resourceGroup", {
-      ...{ connection: { ...connection, hosts }, resourceId: "g" },
-      ...{ members: ["ip"], survives },
+      connection: { ...connection, hosts },
+      resourceId: "g",
+      members: ["ip"],
+      survives,
     });
   const none = [
     group("create", undefined),
@@ -215,7 +225,7 @@ test("simulates a single change to a resource in one of the program's clones", a
 test("uses the cluster's current address in place of a secret address", async () => {
   const { cluster, connection, asked } = simulatedCluster();
   cluster.edit("resource create vip ocf:heartbeat:IPaddr2 ip=192.0.2.9");
-  const vip = { ...{ connection, resourceId: "vip", ip: "[secret]" }, monitorInterval: "30s" };
+  const vip = { connection, resourceId: "vip", ip: "[secret]", monitorInterval: "30s" };
   const changed = { ...vip, meta: { priority: 1 } };
   const { results } = await dryRun(sessionFor(connection), [
     operation("update", "floatingIp", changed, { previous: vip }),

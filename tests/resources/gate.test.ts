@@ -133,7 +133,7 @@ Nothing was changed. To allow it once, run it with PACEMAKER_MAX_DISRUPTION=move
   test("applies a limit in the program to a change of another resource", async () => {
     const { cluster, connection } = newCluster();
     const given = { connection, resourceId: "a", ip: "192.0.2.9" };
-    const limits = (all: Record<string, string>) => ({ ...{ ...given, __manifest: encodeManifest({ limits: all }) } });
+    const limits = (all: Record<string, string>) => ({ ...given, __manifest: encodeManifest({ limits: all }) });
     const { outs } = await floatingIp.create(given);
     const { epoch } = cluster.version;
     const news = { ...given, ip: "192.0.2.10" };

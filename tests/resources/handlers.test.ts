@@ -791,7 +791,10 @@ test("no secret is in any command line, warning or error", async () => {
 test("retries a failed resource only after it changes", async () => {
   const { cluster, connection } = mailCluster();
   const given = (start: string) => ({
-    ...{ connection, resourceId: "a", unit: "postfix", monitorInterval: "30s" },
+    connection,
+    resourceId: "a",
+    unit: "postfix",
+    monitorInterval: "30s",
     timeouts: { start },
   });
   cluster.startFails.add("a");
@@ -810,7 +813,7 @@ test("retries a failed resource only after it changes", async () => {
 
 test("keeps the recorded failures of a running resource, which exclude it from those nodes", async () => {
   const { cluster, connection } = mailCluster();
-  const given = (monitorInterval: string) => ({ ...{ connection, resourceId: "a", unit: "postfix", monitorInterval } });
+  const given = (monitorInterval: string) => ({ connection, resourceId: "a", unit: "postfix", monitorInterval });
   const { outs } = await systemdResource.create(given("30s"));
   const failure = `<failure op_key="a_start_0" node="node-02" task="start" exitstatus="error" exitcode="1" status="complete"/>`;
   let looks = 0;

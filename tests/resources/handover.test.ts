@@ -1,7 +1,6 @@
 import { newCluster } from "./fakeSsh";
 import test, { afterEach, beforeEach, mock } from "node:test";
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { floatingIp, systemdResource } from "../support/provider";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 
@@ -79,7 +78,10 @@ test("preview refuses a rotation of three units, because each would wait for the
   const units = ["app@1", "app@2", "app@3"];
   for (const node of cluster.nodes) for (const unit of units) node.units.set(unit, {});
   const inputs = (resourceId: string, unit: string) => ({
-    ...{ connection, resourceId, unit, monitorInterval: "30s" },
+    connection,
+    resourceId,
+    unit,
+    monitorInterval: "30s",
   });
   const states = [];
   for (const [index, id] of ["a", "b", "c"].entries())
@@ -96,7 +98,10 @@ test("an instance of a template is handed over like any other unit", async () =>
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes) for (const unit of ["app@1", "app@2", "app@3"]) node.units.set(unit, {});
   const inputs = (resourceId: string, unit: string) => ({
-    ...{ connection, resourceId, unit, monitorInterval: "30s" },
+    connection,
+    resourceId,
+    unit,
+    monitorInterval: "30s",
   });
   const { outs } = await systemdResource.create(inputs("a", "app@1"));
   await systemdResource.create(inputs("b", "app@2"));
@@ -110,7 +115,9 @@ test("an instance of a template is handed over like any other unit", async () =>
 test("two resources that wait for each other fail with a remedy", async () => {
   const { connection } = newCluster();
   const inputs = (resourceId: string, last: number) => ({
-    ...{ connection, resourceId, monitorInterval: "30s" },
+    connection,
+    resourceId,
+    monitorInterval: "30s",
     ip: `192.0.2.${last}`,
   });
   await floatingIp.create(inputs("old", 30));

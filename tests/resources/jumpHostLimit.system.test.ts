@@ -4,17 +4,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { FloatingIp, SmtpStack } from "../../provider/src";
 import { findConnection } from "../../provider/src/commands/connection";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
-import { createProvider } from "../../provider/src/plugin/provider";
-import { wrapSecret } from "../../provider/src/plugin/secrets";
-import { connectionInput } from "../../provider/src/sdk/connection";
 import { chainJson, chainOf, tooDeep } from "../ssh/jumpChain";
 import { makeKey, scratch } from "../ssh/keys";
 import { startSshd } from "../ssh/sshd";
 import { connectionTo } from "../ssh/support";
-import { PluginConfig } from "../../provider/src/plugin/service";
 import { pool, startRun } from "../support/deployment";
 
 const tooMany = [17, 5000];

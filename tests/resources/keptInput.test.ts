@@ -15,7 +15,9 @@ test("outside a preview, a resource's inputs hold its URN, and a group's or clon
       },
       call: () => ({}),
     },
-    ...(["project", "stack", false] as const),
+    "project",
+    "stack",
+    false,
   );
   const connection = { hosts: ["node-01"] };
   const dummy = (id: string, options?: pulumi.CustomResourceOptions) =>

@@ -22,7 +22,10 @@ async function change(ignored?: string[], longestOutage?: string) {
   for (const node of cluster.nodes) node.units.set("nginx", {});
   const group = { connection, resourceId: "web", members: ["web_service"] };
   await systemdResource.create({
-    ...{ connection, resourceId: "web_service", unit: "nginx", group: "web" },
+    connection,
+    resourceId: "web_service",
+    unit: "nginx",
+    group: "web",
     monitorInterval: "30s",
   });
   const { outs } = await resourceGroup.create(group);

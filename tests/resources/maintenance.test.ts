@@ -96,7 +96,9 @@ describe("in maintenance mode", () => {
       await floatingIp.create({ ...member, resourceId: "a", ip: "192.0.2.41" });
       await systemdResource.create({ ...member, resourceId: "s", unit: "nginx" });
       await resourceGroup.create({
-        ...{ connection: common.connection, resourceId: "web", members: ["a", "s"] },
+        connection: common.connection,
+        resourceId: "web",
+        members: ["a", "s"],
         ...(standby && { standby }),
       });
       assert.ok(stderr.text.includes(`web: ${inMaintenanceMode}`), stderr.text);

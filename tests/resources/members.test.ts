@@ -150,8 +150,12 @@ describe("deleting a group", () => {
     await floatingIp.create(here.address("own"));
     const { outs } = await resourceGroup.create(here.group("web", ["own", "alone"]));
     const apart = {
-      ...{ connection, resourceId: "apart", resource: "alone" },
-      ...{ node: "node-03", score: "-INFINITY", __provider: "text" },
+      connection,
+      resourceId: "apart",
+      resource: "alone",
+      node: "node-03",
+      score: "-INFINITY",
+      __provider: "text",
     };
     const { outs: made } = await locationConstraint.create(apart);
     here.cluster.constraints = "";
@@ -195,8 +199,11 @@ describe("deleting a group", () => {
     await resourceGroup.update("web", outs, here.group("web", ["own"]));
     assert.equal(here.cluster.runsOn("alone"), undefined);
     await locationConstraint.create({
-      ...{ connection: inputs.connection, resourceId: "apart" },
-      ...{ resource: "alone", node: "node-03", score: "-INFINITY" },
+      connection: inputs.connection,
+      resourceId: "apart",
+      resource: "alone",
+      node: "node-03",
+      score: "-INFINITY",
     });
     assert.ok(here.cluster.runsOn("alone"));
   });
@@ -538,8 +545,11 @@ test("a recreated resource starts although its constraint was diffed earlier", a
   const a = here.address("a", { group: undefined });
   const { outs } = await floatingIp.create(a);
   const away = {
-    ...{ connection: a.connection, resourceId: "away", resource: "a" },
-    ...{ node: "node-03", score: "-INFINITY" },
+    connection: a.connection,
+    resourceId: "away",
+    resource: "a",
+    node: "node-03",
+    score: "-INFINITY",
   };
   here.cluster.constraints = `<rsc_location id="away" rsc="a" node="node-03" score="-INFINITY"/>`;
   here.cluster.edit("resource meta a priority=1");
@@ -592,8 +602,11 @@ test("a missing constraint is checked only once", async () => {
   await floatingIp.check({}, { ...a, __manifest: encodeManifest({ constraints: { a: ["c1"] } }) });
   let state = (await floatingIp.create(a)).outs!;
   await locationConstraint.create({
-    ...{ connection: a.connection, resourceId: "c1", resource: "a" },
-    ...{ node: "node-01", score: "100" },
+    connection: a.connection,
+    resourceId: "c1",
+    resource: "a",
+    node: "node-01",
+    score: "100",
   });
   for (const run of [1, 2]) {
     const connection = { ...a.connection, user: `${a.connection.user}-${run}` };
@@ -658,7 +671,10 @@ describe("a member that becomes a standalone resource", () => {
     await floatingIp.update("b", members.b!.outs, b);
     await locationConstraint.create({
       connection: members.b!.outs.connection,
-      ...{ resourceId: "c1", resource: "b", node: "node-01", score: "100" },
+      resourceId: "c1",
+      resource: "b",
+      node: "node-01",
+      score: "100",
     });
     assert.ok(here.cluster.runsOn("b"));
   });

@@ -6,8 +6,10 @@ import { resourceTypes } from "../../provider/src/resources/registry";
 
 const failures = (operations: unknown) =>
   schemaFailures(resourceTypes.get("primitive")!.schema, {
-    ...{ connection: { hosts: ["localhost"] }, resourceId: "db" },
-    ...{ agent: "ocf:pacemaker:Stateful", operations },
+    connection: { hosts: ["localhost"] },
+    resourceId: "db",
+    agent: "ocf:pacemaker:Stateful",
+    operations,
   }).map(({ reason }) => reason);
 
 test("operations.monitor accepts a list, including one with unknown values", () => {

@@ -15,7 +15,9 @@ async function setBy(resourceId: string, before: Record<string, string>) {
   const { cluster, connection } = newCluster();
   Object.assign(cluster.properties, before);
   const given = (id: string, value?: string) => ({
-    ...{ connection, resourceId: id, adopt: "update" },
+    connection,
+    resourceId: id,
+    adopt: "update",
     properties: value === undefined ? {} : { [name]: value },
   });
   const declare = (inputs: Properties, olds: Properties = {}) => clusterProperties.check(olds, inputs);
@@ -84,7 +86,10 @@ test("an attribute of a node that moves so gets back what it had, too", async ()
   const { attributes } = cluster.node("node-01");
   attributes.rack = "a";
   const given = (resourceId: string, own: Properties) => ({
-    ...{ connection, resourceId, node: "node-01", adopt: "update" },
+    connection,
+    resourceId,
+    node: "node-01",
+    adopt: "update",
     attributes: own,
   });
   const [one, rest] = [given("one", { rack: "b" }), given("one", {})];
@@ -105,7 +110,9 @@ test("a value that changes together with the resource's id stays owned", async (
   for (const node of cluster.nodes)
     node.answer = (argv) => (argv[1] === "-c" ? { code: 0, stdout: "", stderr: "" } : undefined);
   const given = (resourceId: string, value: string) => ({
-    ...{ connection, resourceId, properties: { [name]: value } },
+    connection,
+    resourceId,
+    properties: { [name]: value },
   });
   const [one, next] = [given("one", "freeze"), given("next", "stop")];
   await clusterProperties.check({}, one);
@@ -126,7 +133,10 @@ test("a value that changes together with the resource's id stays owned", async (
 test("nor is an attribute of a node refused that changes with it", async () => {
   const { cluster, connection } = newCluster();
   const given = (resourceId: string, rack: string) => ({
-    ...{ connection, resourceId, node: "node-01", attributes: { rack } },
+    connection,
+    resourceId,
+    node: "node-01",
+    attributes: { rack },
   });
   const [one, next] = [given("one", "a"), given("next", "b")];
   await nodeAttributes.check({}, one);
@@ -144,7 +154,7 @@ test("nor is an attribute of a node refused that changes with it", async () => {
 
 test("an attribute is deleted even if another resource declares a utilization with its name", async () => {
   const { cluster, connection } = newCluster();
-  const on = (resourceId: string, more: Properties) => ({ ...{ connection, resourceId, node: "node-01", ...more } });
+  const on = (resourceId: string, more: Properties) => ({ connection, resourceId, node: "node-01", ...more });
   const one = on("one", { attributes: { memory: "high" } });
   const rest = on("one", { attributes: {} });
   await nodeAttributes.check({}, one);
@@ -178,7 +188,8 @@ test("of what is replaced on a change, what is the same stays, and what is not c
   for (const node of cluster.nodes)
     node.answer = (argv) => (argv[1] === "-c" ? { code: 0, stdout: "", stderr: "" } : undefined);
   const given = (more: Properties) => ({
-    ...{ connection, resourceId: "one" },
+    connection,
+    resourceId: "one",
     properties: { [name]: "freeze", ...more },
   });
   const [olds, news] = [given({ "cluster-delay": "50s" }), given({ "cluster-delay": "70s" })];
@@ -201,8 +212,12 @@ test("a node stays in standby while the resource that declares this is replaced"
   const { attributes } = cluster.node("node-01");
   attributes.rack = "a";
   const inputs = {
-    ...{ connection, resourceId: "one", node: "node-01", adopt: "update" },
-    ...{ attributes: { rack: "b" }, standby: true },
+    connection,
+    resourceId: "one",
+    node: "node-01",
+    adopt: "update",
+    attributes: { rack: "b" },
+    standby: true,
   };
   await nodeAttributes.check({}, inputs);
   const { outs } = await nodeAttributes.create(inputs);
@@ -223,7 +238,7 @@ test("a set of defaults stays while it is replaced by an identical one", async (
       `<rsc_defaults><meta_attributes id="stay"><nvpair id="stay-1" name="resource-stickiness" value="100"/></meta_attributes>` +
         `</rsc_defaults></configuration>`,
     );
-  const inputs = { ...{ connection, resourceId: "stay" }, values: { "resource-stickiness": 100 } };
+  const inputs = { connection, resourceId: "stay", values: { "resource-stickiness": 100 } };
   await resourceDefaults.check({}, inputs);
   await resourceDefaults.delete("stay", { ...inputs, before: {} });
   const { outs } = await resourceDefaults.create(inputs);

@@ -109,7 +109,8 @@ describe("the agent validates the options on every node", () => {
       node.answer = (argv) =>
         argv.includes("--validate") && argv.includes(`nic=${nic}`) && on.includes(node.name)
           ? {
-              ...{ code: 6, stderr: "" },
+              code: 6,
+              stderr: "",
               stdout: refusal(`Invalid interface name [${nic}]: Device "${nic}" does not exist.`),
             }
           : undefined;
@@ -135,7 +136,7 @@ describe("the agent validates the options on every node", () => {
   test("also when an existing resource changes", async () => {
     const { cluster, connection, validations } = without("eth9", ["node-03"]);
     cluster.edit("resource create web_ip ocf:heartbeat:IPaddr2 ip=192.0.2.80 nic=eth0 op monitor interval=30s");
-    const old = { ...{ connection, ...address, nic: "eth0", monitorInterval: "30s" } };
+    const old = { connection, ...address, nic: "eth0", monitorInterval: "30s" };
     const { failures } = await floatingIp.check(old, { ...old, nic: "eth9" });
     assert.match(failures[0]!.reason, /would not be able to start it on node-03:/);
     assert.ok(validations().length > 0);
@@ -156,8 +157,9 @@ describe("the agent validates the options on every node", () => {
     const refusals = async () => (await floatingIp.check({}, inputs)).failures.length;
     assert.equal(await refusals(), 1);
     declareResource(connection, "primitive", {
-      ...{ resourceId: "vlan", agent: "ocf:heartbeat:iface-vlan" },
-      ...{ options: { vlan_interface: "eth0", vlan_id: 10 } },
+      resourceId: "vlan",
+      agent: "ocf:heartbeat:iface-vlan",
+      options: { vlan_interface: "eth0", vlan_id: 10 },
     });
     assert.equal(await refusals(), 0);
   });
@@ -187,10 +189,7 @@ describe("the agent validates the options on every node", () => {
   test("once for many addresses with the same relevant options", async () => {
     const { connection, validations } = without("eth9", []);
     for (const [index, ip] of ["192.0.2.81", "198.51.100.1"].entries())
-      await floatingIp.check(
-        {},
-        { ...{ connection, resourceId: `ip-${index}`, ip }, ...{ nic: "eth0", cidrNetmask: 24 } },
-      );
+      await floatingIp.check({}, { connection, resourceId: `ip-${index}`, ip, nic: "eth0", cidrNetmask: 24 });
     assert.equal(validations().length, 3);
     await floatingIp.check({}, { connection, resourceId: "ip-3", ip: "192.0.2.90", cidrNetmask: 24 });
     await floatingIp.check({}, { connection, resourceId: "ip-4", ip: "192.0.2.91", cidrNetmask: 24 });
@@ -258,7 +257,7 @@ test("validates all options of a recreated resource, regardless of the cluster's
   const { cluster, connection } = newCluster();
   cluster.edit("resource create old ocf:heartbeat:Some gone=1");
   describeAgents(cluster, `<parameter name="other"/>`);
-  const inputs = { ...{ connection, resourceId: "old", agent: "ocf:heartbeat:Some" }, options: { gone: "1" } };
+  const inputs = { connection, resourceId: "old", agent: "ocf:heartbeat:Some", options: { gone: "1" } };
   const refused = async () => (await primitive.check({}, inputs)).failures.map(({ reason }) => reason);
   assert.deepEqual(await refused(), []);
   sessionFor(connection).journal.replacements.record(inputs, inputs);
@@ -271,7 +270,9 @@ test("a fencing device with several plugs for a node is accepted and adopted", a
   const map = "node-01:1,2;node-02:3,4";
   cluster.edit(`resource create power stonith:fence_some pcmk_host_map=${map}`);
   const inputs = {
-    ...{ connection, resourceId: "power", agent: "fence_some" },
+    connection,
+    resourceId: "power",
+    agent: "fence_some",
     hosts: { "node-01": "1,2", "node-02": "3,4" },
   };
   assert.deepEqual((await stonithDevice.check({}, inputs)).failures, []);
@@ -303,7 +304,7 @@ test("the order of a fencing device's nodes does not matter", async () => {
   cluster.edit(
     "resource create power stonith:fence_some pcmk_host_map=node-9:1;node-10:2 pcmk_host_list=node-9,node-10",
   );
-  const inputs = { ...{ connection, resourceId: "power", agent: "fence_some" }, hosts: { "node-10": 2, "node-9": 1 } };
+  const inputs = { connection, resourceId: "power", agent: "fence_some", hosts: { "node-10": 2, "node-9": 1 } };
   assert.deepEqual((await stonithDevice.check({}, inputs)).failures, []);
   const { outs } = await stonithDevice.create(inputs);
   const { props } = await stonithDevice.read!("power", outs!);
@@ -315,7 +316,7 @@ test("a tag whose new id is in use is refused before the old tag is deleted", as
   cluster.edit("resource create a ocf:heartbeat:Dummy", "resource create b ocf:heartbeat:Dummy");
   cluster.tags.set("old", ["a"]);
   cluster.tags.set("night", ["b"]);
-  const given = (resourceId: string) => ({ ...{ connection, resourceId, resources: ["a"] } });
+  const given = (resourceId: string) => ({ connection, resourceId, resources: ["a"] });
   const { failures } = await tag.check(given("old"), given("night"));
   assert.match(failures[0]?.reason ?? "", /night exists in the cluster and differs/);
 });

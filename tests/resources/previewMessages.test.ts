@@ -15,8 +15,12 @@ const stderr = captureStderr();
 
 const result = (resourceId: string, outcome: Outcome, more: Partial<Operation> = {}): OperationResult => ({
   operation: {
-    ...{ urn: resourceId, name: resourceId, type: resourceTypes.get("primitive")! },
-    ...{ verb: "update", inputs: { resourceId }, isReplacement: false },
+    urn: resourceId,
+    name: resourceId,
+    type: resourceTypes.get("primitive")!,
+    verb: "update",
+    inputs: { resourceId },
+    isReplacement: false,
     after: [],
     ...more,
   },
@@ -27,7 +31,8 @@ const result = (resourceId: string, outcome: Outcome, more: Partial<Operation> =
 const same = (id: string) => result(id, "unchanged", { verb: "same" });
 
 const on = (resource: string, what: Effect["what"], more: Partial<Effect> = {}): Effect => ({
-  ...{ resource, what },
+  resource,
+  what,
   from: what === "starts" ? [] : ["node-01"],
   to: what === "stops" ? [] : [what === "moves" ? "node-02" : "node-01"],
   ...more,
@@ -99,14 +104,20 @@ test("prints one line per resource for several changes, and includes undeclared 
   assert.deepEqual(
     await previewLines(
       [
-        ...[result("a", "changed"), result("b", "changed"), same("c")],
-        ...[same("d"), result("g", "changed", { type: resourceTypes.get("resourceGroup")! })],
+        result("a", "changed"),
+        result("b", "changed"),
+        same("c"),
+        same("d"),
+        result("g", "changed", { type: resourceTypes.get("resourceGroup")! }),
         result("old", "deleted", { ...replaced, verb: "delete" }),
         result("new", "created", { ...replaced, verb: "create" }),
       ],
       [
-        ...[on("a", "restarts", { lastTook: 2100 }), on("c", "moves")],
-        ...[on("old", "stops"), on("new", "starts"), on("theirs", "starts")],
+        on("a", "restarts", { lastTook: 2100 }),
+        on("c", "moves"),
+        on("old", "stops"),
+        on("new", "starts"),
+        on("theirs", "starts"),
       ],
     ),
     [

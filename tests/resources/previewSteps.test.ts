@@ -8,7 +8,9 @@ const type = (kind: string) => `pulumi-nodejs:dynamic/pacemaker:${kind}`;
 const urn = (kind: string, name: string) => `urn:pulumi:test::project::${type(kind)}::${name}`;
 
 const state = (kind: string, name: string, more: Record<string, unknown> = {}) => ({
-  ...{ urn: urn(kind, name), type: type(kind), custom: true },
+  urn: urn(kind, name),
+  type: type(kind),
+  custom: true,
   ...more,
 });
 
@@ -38,14 +40,20 @@ suite("parsing a Pulumi preview", () => {
     ]);
     assert.deepEqual(operations, [
       {
-        ...{ urn: urn("FloatingIp", "ip"), name: "ip", type: resourceTypes.get("floatingIp")! },
-        ...{ verb: "create", inputs: { resourceId: "ip" } },
+        urn: urn("FloatingIp", "ip"),
+        name: "ip",
+        type: resourceTypes.get("floatingIp")!,
+        verb: "create",
+        inputs: { resourceId: "ip" },
         isReplacement: false,
         after: ["other", urn("ResourceGroup", "g")],
       },
       {
-        ...{ urn: urn("ResourceGroup", "g"), name: "g", type: resourceTypes.get("resourceGroup")! },
-        ...{ verb: "same", inputs: { resourceId: "g" } },
+        urn: urn("ResourceGroup", "g"),
+        name: "g",
+        type: resourceTypes.get("resourceGroup")!,
+        verb: "same",
+        inputs: { resourceId: "g" },
         previous: { resourceId: "g", activeNode: "node-01" },
         isReplacement: false,
         after: [],
@@ -74,7 +82,11 @@ suite("parsing a Pulumi preview", () => {
     ]);
     assert.deepEqual(
       operations.map(({ verb, inputs, previous, isReplacement, after }) => [
-        ...[verb, inputs.resourceId, previous, isReplacement, after],
+        verb,
+        inputs.resourceId,
+        previous,
+        isReplacement,
+        after,
       ]),
       [
         ["delete", "g", undefined, false, []],
@@ -117,7 +129,10 @@ suite("parsing a Pulumi preview", () => {
     const step = { op: "replace", urn: urn("Primitive", "a"), ...states };
     const summary = (steps: unknown[]) =>
       read(steps).operations.map(({ verb, inputs, previous, isReplacement }) => [
-        ...[verb, inputs.agent, previous, isReplacement],
+        verb,
+        inputs.agent,
+        previous,
+        isReplacement,
       ]);
     const both = [
       ["delete", "old", undefined, true],
@@ -132,8 +147,10 @@ suite("parsing a Pulumi preview", () => {
     const old = (name: string, more: Record<string, unknown> = {}) =>
       state("Primitive", name, { inputs: { resourceId: name }, ...more });
     const step = (op: string, name: string) => ({
-      ...{ op, urn: urn("Primitive", name) },
-      ...{ oldState: old(name), newState: old(name) },
+      op,
+      urn: urn("Primitive", name),
+      oldState: old(name),
+      newState: old(name),
     });
     const text = JSON.stringify({
       steps: [{ op: "same", urn: root }, step("update", "changed"), step("refresh", "refreshed")],
@@ -170,8 +187,12 @@ suite("parsing a Pulumi preview", () => {
     );
     const inputs = { resourceId: "kept", options: { password: "[secret]" } };
     assert.deepEqual(operations.at(-1), {
-      ...{ urn: urn("Primitive", "kept"), name: "kept", type: resourceTypes.get("primitive")! },
-      ...{ verb: "same", inputs, isReplacement: false },
+      urn: urn("Primitive", "kept"),
+      name: "kept",
+      type: resourceTypes.get("primitive")!,
+      verb: "same",
+      inputs,
+      isReplacement: false,
       previous: { ...inputs, activeNode: "node-01" },
       after: [urn("Primitive", "changed")],
     });
@@ -204,7 +225,7 @@ suite("parsing a Pulumi preview", () => {
     const [before, now] = ["old", "new"].map((name) => state("Primitive", name, { inputs: { resourceId: "a" } }));
     const steps = [
       { op: "same", urn: root },
-      { ...{ op: "update", urn: urn("Primitive", "new") }, ...{ oldState: before, newState: now } },
+      { op: "update", urn: urn("Primitive", "new"), oldState: before, newState: now },
     ];
     const known = parseResourceStates(
       JSON.stringify({ deployment: { resources: [{ urn: root, type: "pulumi:pulumi:Stack" }, before] } }),

@@ -8,15 +8,26 @@ import { join } from "node:path";
 import { repo, userFolder, ways } from "./installed";
 
 const kinds = [
-  ...(["FloatingIp", "SystemdResource"] as const),
-  ...(["ResourceGroup", "SynchronizedFiles"] as const),
-  ...(["PostfixConfiguration", "Primitive"] as const),
-  ...(["ClusterProperties", "ResourceDefaults"] as const),
-  ...(["OperationDefaults", "NodeAttributes"] as const),
-  ...(["LocationConstraint", "ColocationConstraint"] as const),
-  ...(["Clone"] as const),
-  ...(["OrderConstraint", "TicketConstraint"] as const),
-  ...(["StonithDevice", "StonithLevel", "Tag", "AclRole", "Alert"] as const),
+  "FloatingIp",
+  "SystemdResource",
+  "ResourceGroup",
+  "SynchronizedFiles",
+  "PostfixConfiguration",
+  "Primitive",
+  "ClusterProperties",
+  "ResourceDefaults",
+  "OperationDefaults",
+  "NodeAttributes",
+  "LocationConstraint",
+  "ColocationConstraint",
+  "Clone",
+  "OrderConstraint",
+  "TicketConstraint",
+  "StonithDevice",
+  "StonithLevel",
+  "Tag",
+  "AclRole",
+  "Alert",
 ];
 
 /** The `__provider` text that every Pulumi state stores. It must never change: see provider/src/sdk/providerText.ts. */

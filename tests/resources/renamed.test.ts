@@ -13,7 +13,7 @@ const urnOf = (name: string): string => `urn:pulumi:test::infra::pulumi-nodejs:d
 test("a resource that is renamed in the program with the same resourceId survives the delete of its old URN", async () => {
   const { cluster, connection } = newCluster();
   const declared = (name: string) => {
-    const inputs = { ...{ connection, resourceId: "web_ip", ip: "192.0.2.31" }, monitorInterval: "30s" };
+    const inputs = { connection, resourceId: "web_ip", ip: "192.0.2.31", monitorInterval: "30s" };
     setUrn(inputs, urnOf(name));
     return inputs;
   };
@@ -32,7 +32,7 @@ test("a resource that is renamed in the program with the same resourceId survive
 test("a renamed resource survives the delete of its old URN in the run after an interrupted rename", async () => {
   const { cluster, connection } = newCluster();
   const inputs = (name?: string) => {
-    const declared = { ...{ connection, resourceId: "web_ip", ip: "192.0.2.31" }, monitorInterval: "30s" };
+    const declared = { connection, resourceId: "web_ip", ip: "192.0.2.31", monitorInterval: "30s" };
     if (name !== undefined) setUrn(declared, urnOf(name));
     return declared;
   };
@@ -49,7 +49,7 @@ test("a renamed resource survives the delete of its old URN in the run after an 
  */
 async function withoutUrns() {
   const { cluster, connection } = newCluster();
-  const inputs = { ...{ connection, resourceId: `ip_${connection.user}`, ip: "192.0.2.31" }, monitorInterval: "30s" };
+  const inputs = { connection, resourceId: `ip_${connection.user}`, ip: "192.0.2.31", monitorInterval: "30s" };
   const { id, outs } = await floatingIp.create({ ...inputs });
   const check = async (olds: Record<string, unknown>) =>
     (await floatingIp.check(olds, { ...inputs, __resource: { urn: urnOf("new") } })).inputs;
@@ -97,7 +97,7 @@ test("a refresh of the old URN after the new one was created does not make the o
 
 test("a resource that is removed in the run that changes the private key is deleted with the new key", async () => {
   const { cluster, connection } = newCluster();
-  const inputs = (resourceId: string, ip: string) => ({ ...{ connection, resourceId, ip, monitorInterval: "30s" } });
+  const inputs = (resourceId: string, ip: string) => ({ connection, resourceId, ip, monitorInterval: "30s" });
   const kept = inputs("kept", "192.0.2.31");
   const gone = inputs("gone", "192.0.2.32");
   await floatingIp.create(kept);

@@ -263,7 +263,7 @@ test("an object with unchanged inputs has a diff if it refers to a recreated gro
 
 test("a standalone resource that an operator disabled is recreated disabled", async () => {
   const { cluster, connection } = newCluster();
-  const inputs = { ...{ connection, resourceId: "a", ip: "192.0.2.30" }, monitorInterval: "30s" };
+  const inputs = { connection, resourceId: "a", ip: "192.0.2.30", monitorInterval: "30s" };
   await floatingIp.create(inputs);
   cluster.edit("resource meta a target-role=Stopped");
   await floatingIp.delete("a", inputs);
@@ -274,7 +274,7 @@ test("a standalone resource that an operator disabled is recreated disabled", as
 
 test("a disabled resource stays disabled when its id changes", async () => {
   const { cluster, connection } = newCluster();
-  const inputs = { ...{ connection, resourceId: "a", ip: "192.0.2.30" }, monitorInterval: "30s" };
+  const inputs = { connection, resourceId: "a", ip: "192.0.2.30", monitorInterval: "30s" };
   await floatingIp.create(inputs);
   cluster.edit("resource meta a target-role=Stopped");
   const next = { ...inputs, resourceId: "b" };
@@ -320,7 +320,10 @@ test("a constraint whose score changes is never missing during the replacement",
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const inputs = (score: string) => ({
-    ...{ connection, resource: "a", node: "node-01", score },
+    connection,
+    resource: "a",
+    node: "node-01",
+    score,
     resourceId: `location-a-node-01-${score}`,
   });
   const [olds, news] = [inputs("100"), inputs("200")];
@@ -339,8 +342,11 @@ test("a constraint that is recreated under the same id is never missing", async 
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const inputs = (score: string) => ({
-    ...{ connection, resourceId: "ban", resource: "a" },
-    ...{ node: "node-01", score },
+    connection,
+    resourceId: "ban",
+    resource: "a",
+    node: "node-01",
+    score,
   });
   const [olds, news] = [inputs("-INFINITY"), inputs("-500")];
   await locationConstraint.create(olds);
@@ -358,8 +364,11 @@ test("recreating a constraint fails if a running resource then fails to start", 
   const { cluster, connection } = newCluster();
   cluster.edit("resource create a ocf:heartbeat:Dummy");
   const inputs = (score: string) => ({
-    ...{ connection, resourceId: "ban", resource: "a" },
-    ...{ node: "node-01", score },
+    connection,
+    resourceId: "ban",
+    resource: "a",
+    node: "node-01",
+    score,
   });
   const [olds, news] = [inputs("-500"), inputs("-INFINITY")];
   await locationConstraint.create(olds);
@@ -378,7 +387,11 @@ describe("a placement that moves from one constraint to another", () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create a ocf:heartbeat:Dummy");
     const on = (resourceId: string, node: string) => ({
-      ...{ connection, resourceId, resource: "a", node, score: "100" },
+      connection,
+      resourceId,
+      resource: "a",
+      node,
+      score: "100",
     });
     return { cluster, on };
   };
@@ -419,8 +432,11 @@ test("two fencing levels of a node may swap their numbers", async () => {
     node.answer = (argv) =>
       argv[0]?.endsWith("cibadmin") && argv.includes("--query") ? { code: 0, stdout, stderr: "" } : undefined;
   const declared = (id: string, index: number) => ({
-    ...{ connection, resourceId: `${id}-level`, node: "node-01" },
-    ...{ level: index, devices: [id] },
+    connection,
+    resourceId: `${id}-level`,
+    node: "node-01",
+    level: index,
+    devices: [id],
   });
   const __manifest = encodeManifest({ declaredIds: ["ipmi-level", "pdu-level"] });
   const swapped = async (id: string, from: number, to: number) => {
@@ -437,8 +453,11 @@ async function bannedFrom(connection: Connection, { parent = "", name = "a-avoid
   const types = `${parent === "" ? "" : `${type}${parent}$`}${type}LocationConstraint`;
   const resourceId = `location-${resource}-node-01--INFINITY`;
   const { outs } = await locationConstraint.create({
-    ...{ connection, resourceId, resource },
-    ...{ node: "node-01", score: "-INFINITY" },
+    connection,
+    resourceId,
+    resource,
+    node: "node-01",
+    score: "-INFINITY",
   });
   const state = { ...outs, resourceId, ownResources: undefined };
   setUrn(state, `urn:pulumi:test::infra::${types}::${name}`);
@@ -446,7 +465,7 @@ async function bannedFrom(connection: Connection, { parent = "", name = "a-avoid
 }
 
 describe("a constraint that was created with its resource", () => {
-  const own = (connection: Connection) => ({ ...{ connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" } });
+  const own = (connection: Connection) => ({ connection, resourceId: "a", agent: "ocf:heartbeat:Dummy" });
   const withA = () => {
     const { cluster, connection } = newCluster();
     cluster.edit("resource create a ocf:heartbeat:Dummy");
@@ -486,7 +505,7 @@ describe("a constraint that was created with its resource", () => {
     const state = await bannedFrom(connection, group);
     await locationConstraint.delete(state.resourceId, state);
     const members = { members: ["a", "b"] };
-    await resourceGroup.delete("web", { ...{ connection, resourceId: "web", ...members } });
+    await resourceGroup.delete("web", { connection, resourceId: "web", ...members });
     assert.deepEqual(
       cluster.group("web")?.members.map(({ id }) => id),
       ["theirs"],
@@ -501,7 +520,7 @@ test("constraints between an address and an undeclared clone are restored with t
   cluster.edit("resource clone ha");
   const tie = (id: string) =>
     `<rsc_colocation id="colocation-${id}-ha-clone-INFINITY" rsc="${id}" with-rsc="ha-clone" score="INFINITY"/>`;
-  const vip = { ...{ connection, resourceId: "vip", ip: "192.0.2.77" }, monitorInterval: "30s" };
+  const vip = { connection, resourceId: "vip", ip: "192.0.2.77", monitorInterval: "30s" };
   await floatingIp.create(vip);
   cluster.constraints = tie("vip") + tie("a");
   await floatingIp.check({}, vip);
@@ -537,7 +556,9 @@ test("an operator's ban on a resource or its group still applies after a replace
 test("an operator's constraint between two resources is restored if both are replaced concurrently", async () => {
   const { cluster, connection } = newCluster();
   const address = (resourceId: string, last: number) => ({
-    ...{ connection, resourceId, ip: `192.0.2.${last}` },
+    connection,
+    resourceId,
+    ip: `192.0.2.${last}`,
     monitorInterval: "30s",
   });
   const both = [address("a", 41), address("b", 42)];
@@ -587,9 +608,12 @@ describe("a resource with a mandatory colocation", () => {
 
 test("the start of a resource is verified if its constraint was created first", async () => {
   const { cluster, connection } = newCluster();
-  const a = { ...{ connection, resourceId: "a", ip: "192.0.2.41" }, monitorInterval: "30s" };
+  const a = { connection, resourceId: "a", ip: "192.0.2.41", monitorInterval: "30s" };
   const on = (score: string) => ({
-    ...{ connection, resource: "a", node: "node-01", score },
+    connection,
+    resource: "a",
+    node: "node-01",
+    score,
     resourceId: `location-a-node-01-${score}`,
   });
   await floatingIp.create(a);
@@ -607,11 +631,14 @@ for (const atOnce of [true, false])
   test(`a ban on a group outlives all of its members, deleted ${atOnce ? "at once" : "in turn"}`, async () => {
     const { cluster, connection } = newCluster();
     const both = ["a", "b"].map((resourceId, index) => ({
-      ...{ connection, resourceId, ip: `192.0.2.${41 + index}` },
-      ...{ monitorInterval: "30s", group: "web" },
+      connection,
+      resourceId,
+      ip: `192.0.2.${41 + index}`,
+      monitorInterval: "30s",
+      group: "web",
     }));
     for (const one of both) await floatingIp.create(one);
-    await resourceGroup.create({ ...{ connection, resourceId: "web", members: ["a", "b"] } });
+    await resourceGroup.create({ connection, resourceId: "web", members: ["a", "b"] });
     cluster.constraints = `<rsc_location id="cli-ban-web" rsc="web" role="Started" node="node-03" score="-INFINITY"/>`;
     for (const one of both) await floatingIp.check({}, one);
     const gone = (one: (typeof both)[0]) => floatingIp.delete(one.resourceId, one);
@@ -623,7 +650,7 @@ for (const atOnce of [true, false])
 
 test("a change of an input in replaceOnChanges replaces the resource", async () => {
   const { connection } = newCluster();
-  const inputs = { ...{ connection, resourceId: "a", ip: "192.0.2.30" }, monitorInterval: "30s" };
+  const inputs = { connection, resourceId: "a", ip: "192.0.2.30", monitorInterval: "30s" };
   const next = { ...inputs, monitorInterval: "20s" };
   const replaces = async (...paths: string[]) => {
     await floatingIp.check(inputs, { ...next, __resource: { replaceOnChanges: paths } });

@@ -37,11 +37,17 @@ function setting() {
     return facts;
   });
   const spool = {
-    ...{ connection, resourceId: "spool", agent: "ocf:heartbeat:Filesystem" },
-    ...{ options, group: "mail", spoolOf: "postfix" },
+    connection,
+    resourceId: "spool",
+    agent: "ocf:heartbeat:Filesystem",
+    options,
+    group: "mail",
+    spoolOf: "postfix",
   };
   const fencing = (isEnabled: boolean) => ({
-    ...{ connection, resourceId: "fencing", adopt: "update" },
+    connection,
+    resourceId: "fencing",
+    adopt: "update",
     properties: { "stonith-enabled": isEnabled },
   });
   return { cluster, connection, nodes, spool, fencing };

@@ -25,7 +25,7 @@ async function made() {
   const inputs = {
     ip: { ...common, resourceId: "ip", ip: "192.0.2.31" },
     service: { ...common, resourceId: "s", unit: "nginx", standby: "hot" },
-    group: { ...{ connection, resourceId: "web" }, ...{ members: ["ip", "s"], standby: "hot" } },
+    group: { connection, resourceId: "web", members: ["ip", "s"], standby: "hot" },
   };
   const cold = { standby: undefined };
   const ip = await floatingIp.create(inputs.ip);
@@ -48,7 +48,7 @@ describe("a hot standby group", () => {
   test("keeps serving after its service is replaced by another", async () => {
     const { cluster, group, service, inputs } = await made();
     for (const { units } of cluster.nodes) units.set("httpd", {});
-    await systemdResource.create({ ...inputs.service, ...{ resourceId: "t", unit: "httpd" } });
+    await systemdResource.create({ ...inputs.service, resourceId: "t", unit: "httpd" });
     await resourceGroup.update("web", group.outs, { ...inputs.group, members: ["ip", "t"] });
     await systemdResource.delete("s", service.outs);
     assert.deepEqual(cluster.primitive("ip")?.meta, {});
@@ -70,12 +70,17 @@ describe("a hot standby group", () => {
     await floatingIp.check({}, address);
     await floatingIp.create(address);
     await systemdResource.create({
-      ...{ ...common, resourceId: "s", unit: "nginx" },
-      ...{ group: "web", standby: "hot" },
+      ...common,
+      resourceId: "s",
+      unit: "nginx",
+      group: "web",
+      standby: "hot",
     });
     const { outs } = await resourceGroup.create({
-      ...{ connection, resourceId: "web" },
-      ...{ members: ["ip", "s"], standby: "hot" },
+      connection,
+      resourceId: "web",
+      members: ["ip", "s"],
+      standby: "hot",
     });
     await resourceGroup.delete("web", outs);
     assert.ok(cluster.runsOn("ip"));
@@ -104,9 +109,10 @@ describe("a hot standby group", () => {
         assert.match(stdout, /id="vip"/);
         return { ...answer, stdout };
       };
-    await systemdResource.update("s", service.outs, { ...{ ...inputs.service, monitorInterval: "20s" } });
+    await systemdResource.update("s", service.outs, { ...inputs.service, monitorInterval: "20s" });
     await floatingIp.update("ip", ip.outs as object as typeof inputs.ip, {
-      ...{ ...inputs.ip, monitorInterval: "20s" },
+      ...inputs.ip,
+      monitorInterval: "20s",
     });
   });
 
@@ -118,7 +124,7 @@ describe("a hot standby group", () => {
     await systemdResource.diff("s", service.outs, next);
     await systemdResource.delete("s", service.outs);
     await systemdResource.create(next);
-    await resourceGroup.update("web", group.outs, { ...{ ...inputs.group, members: ["ip", "t"] } });
+    await resourceGroup.update("web", group.outs, { ...inputs.group, members: ["ip", "t"] });
     assert.deepEqual(cluster.primitive("vip")?.meta, {});
     assert.ok(cluster.runsOn("ip"));
   });
@@ -262,8 +268,13 @@ describe("a hot standby group", () => {
         ? { code: 0, stderr: "", stdout: "inet_interfaces = 192.0.2.31\n" }
         : undefined;
     const inputs = {
-      ...{ connection, resourceId: "s", unit: "postfix", standby: "hot" },
-      ...{ monitorInterval: "30s", group: "web", addresses: ["192.0.2.31"] },
+      connection,
+      resourceId: "s",
+      unit: "postfix",
+      standby: "hot",
+      monitorInterval: "30s",
+      group: "web",
+      addresses: ["192.0.2.31"],
     };
     const { failures } = await systemdResource.check({}, inputs);
     const refusals = [failures.map(({ reason }) => reason).join(), await messageOf(systemdResource.create(inputs))];

@@ -145,7 +145,7 @@ test("leaves a wrapper running if its helper would not restart with the instance
   const both = "pg@a.service helper.service";
   const { cluster, inputs } = setting(
     {
-      pg: { ...{ ...wrapper, UnitFileState: "enabled" }, ...{ Wants: both, ConsistsOf: both } },
+      pg: { ...wrapper, UnitFileState: "enabled", Wants: both, ConsistsOf: both },
       "pg@a": instance,
       helper: { ActiveState: "active", WantedBy: "pg.service" },
     },
@@ -158,7 +158,7 @@ test("leaves a wrapper running if its helper would not restart with the instance
 
 test("accepts a helper that only the unit starts, because it restarts with the unit", async () => {
   const units = (more = {}) => ({
-    base: { ...{ ActiveState: "active", Requires: "helper.service" }, BoundBy: "helper.service" },
+    base: { ActiveState: "active", Requires: "helper.service", BoundBy: "helper.service" },
     helper: { ActiveState: "active", RequiredBy: "base.service", ...more },
   });
   assert.equal(await setting(units(), "base").refusal(), undefined);

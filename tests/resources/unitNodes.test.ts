@@ -133,10 +133,11 @@ test("does not advise stopping a socket that the service requires", async () => 
     const { cluster, inputs } = setting();
     for (const node of cluster.nodes) {
       node.units.set("postfix", {
-        ...{ ...node.units.get("postfix"), ActiveState: "active" },
+        ...node.units.get("postfix"),
+        ActiveState: "active",
         TriggeredBy: "postfix.socket",
       });
-      node.units.set("postfix.socket", { ...{ ActiveState: "active", UnitFileState }, RequiredBy: "postfix.service" });
+      node.units.set("postfix.socket", { ActiveState: "active", UnitFileState, RequiredBy: "postfix.service" });
     }
     const before = stderr.text.length;
     await systemdResource.create(inputs);

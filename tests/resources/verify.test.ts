@@ -7,9 +7,11 @@ import { floatingIp, resourceGroup } from "../support/provider";
 const stderr = captureStderr();
 
 const dialogue = (greeting: string) => ({
-  ...{ isConnected: true, isEncrypted: false },
+  isConnected: true,
+  isEncrypted: false,
   wire: [`< ${greeting}`, "> EHLO node", "< 250 mail.example.org"],
-  ...{ greeting: [greeting], ehlo: ["250 mail.example.org"] },
+  greeting: [greeting],
+  ehlo: ["250 mail.example.org"],
 });
 
 /** A cluster whose mail service answers the nodes with a greeting, and a group that is looked at. */
@@ -18,15 +20,16 @@ async function setting(greeting: string) {
   const says = { greeting };
   for (const node of cluster.nodes)
     node.answer = (argv) =>
-      argv.includes("python3")
-        ? { ...{ code: 0, stderr: "" }, stdout: JSON.stringify(dialogue(says.greeting)) }
-        : undefined;
+      argv.includes("python3") ? { code: 0, stderr: "", stdout: JSON.stringify(dialogue(says.greeting)) } : undefined;
   const address = {
-    ...{ connection, resourceId: "smtp_ip", ip: "192.0.2.25" },
-    ...{ monitorInterval: "30s", group: "smtp" },
+    connection,
+    resourceId: "smtp_ip",
+    ip: "192.0.2.25",
+    monitorInterval: "30s",
+    group: "smtp",
   };
   const verify = { banner: "mail.example.org", from: ["passive"] };
-  const group = { ...{ connection, resourceId: "smtp", members: ["smtp_ip"], verify } };
+  const group = { connection, resourceId: "smtp", members: ["smtp_ip"], verify };
   await floatingIp.create(address);
   const dialogueCount = () => cluster.log.filter((line) => line.includes("python3")).length;
   return { cluster, says, address, group, dialogueCount };
@@ -42,9 +45,12 @@ describe("verify", () => {
       /^(?<node>\S+): .*python3 - (?<given>.*)$/.exec(dialogueCommand ?? "")?.groups ?? assert.fail(dialogueCommand);
     assert.notEqual(node, cluster.runsOn("smtp_ip"));
     assert.deepEqual(JSON.parse(given!), {
-      ...{ address: "192.0.2.25", port: 25 },
-      ...{ isWrapped: false, wantsTls: false },
-      ...{ answerSeconds: 15, mostLines: 100 },
+      address: "192.0.2.25",
+      port: 25,
+      isWrapped: false,
+      wantsTls: false,
+      answerSeconds: 15,
+      mostLines: 100,
     });
   });
 

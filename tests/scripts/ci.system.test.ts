@@ -32,7 +32,7 @@ function runCi(
   const git = (...args: string[]): unknown => execFileSync("git", ["-C", repo, ...args], { stdio: "ignore" });
   git("init");
   git("add", ".");
-  git(...["-c", "user.name=ci", "-c", "user.email=ci@example.org"], ...["commit", "--message", "one"]);
+  git("-c", "user.name=ci", "-c", "user.email=ci@example.org", "commit", "--message", "one");
   for (const program of ["npm", "npx"]) {
     const cases = Object.entries({ ...allGood, ...change }).map(([words, body]) => `"${words}"*) ${body || ":"} ;;`);
     writeFileSync(join(bin, program), `#!/bin/sh\ncase "${program} $*" in\n${cases.join("\n")}\nesac\n`);

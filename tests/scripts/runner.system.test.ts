@@ -107,8 +107,15 @@ function checkout(t: TestContext, tests: Record<string, string>) {
   const commit = () => {
     git("add", ".");
     git(
-      ...["-c", "user.name=test", "-c", "user.email=test@example.org"],
-      ...["commit", "--quiet", "--allow-empty", "--message", "test"],
+      "-c",
+      "user.name=test",
+      "-c",
+      "user.email=test@example.org",
+      "commit",
+      "--quiet",
+      "--allow-empty",
+      "--message",
+      "test",
     );
   };
   git("init", "--quiet");

@@ -20,9 +20,17 @@ describe("random programs with constraints", () => {
   test("every operation occurs", () => {
     const kinds = rounds.flatMap(({ operations }) => operations.map((one) => one.split(" ")[0]));
     assert.deepEqual([...new Set(kinds)].sort(), [
-      ...["add-constraint", "add-member", "add-service", "change-constraint"],
-      ...["create-all", "delete-constraint", "delete-member", "delete-service"],
-      ...["destroy", "replace-agent", "replace-id"],
+      "add-constraint",
+      "add-member",
+      "add-service",
+      "change-constraint",
+      "create-all",
+      "delete-constraint",
+      "delete-member",
+      "delete-service",
+      "destroy",
+      "replace-agent",
+      "replace-id",
     ]);
   });
 

@@ -63,8 +63,10 @@ describe("the plan of the corosync soak", () => {
     const program: Program = { nodes: [1, 3], device: "lms", options: { "transport.links.0.mcastport": 6000 } };
     assert.match(sourceOf(program), /transport: \{"links":\[\{"mcastport":6000\}\]\},\s+quorumDevice: .*2\.15.*"lms"/);
     assert.deepEqual(describeChanges({ nodes: [1, 2], options: { "totem.join": 100 } }, program), [
-      ...["nodes 1,2 to 1,3", "device lms"],
-      ...["no totem.join", "transport.links.0.mcastport=6000"],
+      "nodes 1,2 to 1,3",
+      "device lms",
+      "no totem.join",
+      "transport.links.0.mcastport=6000",
     ]);
   });
 
@@ -95,7 +97,11 @@ totem.token (u32) = 4000
     votes: { value: votes },
   };
   const good: Evidence = {
-    ...{ validity: "valid", result: "accepted", before: snapshot, after: snapshot, answers: [greeting] },
+    validity: "valid",
+    result: "accepted",
+    before: snapshot,
+    after: snapshot,
+    answers: [greeting],
     inEffect: { nodes: [1, 2], options: { "totem.token": 4000 } },
     cluster: { nodes: [node], pacemaker: { value: pacemaker }, pending: [] },
   };

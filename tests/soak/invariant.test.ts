@@ -59,8 +59,11 @@ for (const suite of ["bookworm", "trixie"])
       const actions = readLogs([log("create")]).actions.map(({ task, id, node }) => `${task} ${id} ${node}`);
       assert.deepEqual(actions.sort(), [
         "promote p_db node-02",
-        ...["start p_db node-01", "start p_db node-02", "start p_db node-03"],
-        ...["start p_fs node-02", "start p_web node-02"],
+        "start p_db node-01",
+        "start p_db node-02",
+        "start p_db node-03",
+        "start p_fs node-02",
+        "start p_web node-02",
       ]);
     });
 

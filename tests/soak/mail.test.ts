@@ -72,7 +72,14 @@ describe("the locations of the messages", () => {
       ],
     );
     assert.deepEqual(verdict, {
-      ...{ sent: 3, accepted: 3, again: 2, unanswered: 1, twice: 1, unfiltered: 0, unsigned: 0, wrong: [] },
+      sent: 3,
+      accepted: 3,
+      again: 2,
+      unanswered: 1,
+      twice: 1,
+      unfiltered: 0,
+      unsigned: 0,
+      wrong: [],
       delivered: { "node-01": 1, "node-02": 1 },
       queued: { "node-01": 1, "node-02": 1 },
     });

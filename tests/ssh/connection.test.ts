@@ -5,7 +5,6 @@ import { portOf, userOf } from "../../provider/src/common/connection";
 import { connectionSchema } from "../../provider/src/common/connectionSchema";
 import { ed25519 as key } from "./publicKeys";
 
-
 /** The problems found, as "path: message". */
 function problems(input: unknown): string[] {
   const result = connectionSchema.safeParse(input);

@@ -235,8 +235,10 @@ describe("login", () => {
     const working = { password: "other", hostKeys: [makeKey()] };
     await withFake({ methods: ["password"] }, async ({ open, fake }) => {
       const second = await startFake({
-        ...{ ...working, methods: ["password"] },
-        ...{ host: "127.0.0.2", port: fake.port },
+        ...working,
+        methods: ["password"],
+        host: "127.0.0.2",
+        port: fake.port,
       });
       const hosts = [address, "127.0.0.2"];
       const hostKeys = { [address]: fake.hostKey.public, "127.0.0.2": second.hostKey.public };

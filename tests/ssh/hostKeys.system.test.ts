@@ -35,7 +35,7 @@ describe("host-keys", () => {
   after(() => sshd.stop());
 
   test("prints keys that a connection then accepts, without logging in", async () => {
-    const { code, stdout, stderr } = await command(...["host-keys", "--port", String(sshd.port), "127.0.0.1"]);
+    const { code, stdout, stderr } = await command("host-keys", "--port", String(sshd.port), "127.0.0.1");
     assert.equal(code, 0);
     const { public: line, fingerprint } = sshd.hostKey;
     assert.equal(
@@ -63,10 +63,7 @@ describe("host-keys", () => {
   });
 
   test("names the hosts that do not answer, and prints the others", async () => {
-    const { code, stdout, stderr } = await command(
-      ...["host-keys", `--port=${sshd.port}`],
-      ...["127.0.0.9", "127.0.0.1", "::1"],
-    );
+    const { code, stdout, stderr } = await command("host-keys", `--port=${sshd.port}`, "127.0.0.9", "127.0.0.1", "::1");
     assert.equal(code, 1);
     assert.deepEqual(Object.keys(pasted(stdout)), ["127.0.0.1"]);
     assert.match(stderr, /^connect: 127\.0\.0\.9:\d+: connection refused \(E/m);
@@ -74,7 +71,7 @@ describe("host-keys", () => {
   });
 
   test("prints nothing to paste when no host answers", async () => {
-    const { code, stdout, stderr } = await command(...["host-keys", "--port", "1", "127.0.0.1"]);
+    const { code, stdout, stderr } = await command("host-keys", "--port", "1", "127.0.0.1");
     assert.deepEqual({ code, stdout }, { code: 1, stdout: "" });
     assert.match(stderr, /^\nconnect: 127\.0\.0\.1:1: connection refused/);
     assert.doesNotMatch(stderr, /NOT VERIFIED/);
@@ -133,12 +130,15 @@ test("reports an invalid command line without contacting any host", async () => 
 
 test("quotes the values in the config commands so that a shell passes them unchanged", async () => {
   const fake = await startFake({ host: "::1" });
-  const { stdout } = await command(...["host-keys", "--port", String(fake.port), "::1"]);
+  const { stdout } = await command("host-keys", "--port", String(fake.port), "::1");
   await fake.stop();
   const line = stdout.split("\n").find((text) => text.startsWith("pulumi "));
   const printed = spawnSync("sh", ["-c", `pulumi() { printf '%s\\n' "$@"; }; ${line}`]);
   assert.deepEqual(printed.stdout.toString().trim().split("\n"), [
-    ...["config", "set", "--path", 'pacemaker:connection.hostKeys["::1"]'],
+    "config",
+    "set",
+    "--path",
+    'pacemaker:connection.hostKeys["::1"]',
     fake.hostKey.public,
   ]);
 });

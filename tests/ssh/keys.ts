@@ -32,7 +32,7 @@ export function makeKey(type: "ed25519" | "rsa" | "ecdsa" = "ed25519", passphras
   const folder = scratch();
   try {
     const file = join(folder.path, "key");
-    run("ssh-keygen", [...["-q", "-t", type, "-N", passphrase, "-C", "", "-f", file], ...more]);
+    run("ssh-keygen", ["-q", "-t", type, "-N", passphrase, "-C", "", "-f", file, ...more]);
     const line = readFileSync(`${file}.pub`, "utf8").trim();
     return {
       private: readFileSync(file, "utf8"),

@@ -5,7 +5,7 @@ import { createHmac, randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { knownHostMatches, knownHostsName, parseKnownHosts } from "../../provider/src/ssh/knownHosts";
+import { knownHostMatches, parseKnownHosts } from "../../provider/src/ssh/knownHosts";
 import { makeKey, scratch } from "./keys";
 
 const key = makeKey().public;
@@ -65,7 +65,7 @@ test("lookup finds the same lines as ssh-keygen -F in generated known_hosts file
   );
   const line = fc
     .tuple(
-      fc.constantFrom(...["", "", "", "@revoked ", "@cert-authority "], ...["@revoked\t", "@revoked  ", " ", "\t"]),
+      fc.constantFrom("", "", "", "@revoked ", "@cert-authority ", "@revoked\t", "@revoked  ", " ", "\t"),
       hosts,
       fc.constantFrom(" ", " ", "\t", "  "),
       fc.constantFrom(...keys),
@@ -74,11 +74,24 @@ test("lookup finds the same lines as ssh-keygen -F in generated known_hosts file
     .map((parts) => parts.join(""));
   const [type = "", base64 = ""] = key.split(" ");
   const malformed = fc.constantFrom(
-    ...["", "# x", "a", "a ssh-ed25519", "@revoked", "@revoked a", "@other a"],
-    ...[`@other a ${key}`, `@revokeda ${key}`, `\u00a0a ${key}`, `\fa ${key}`],
-    ...[`a ${type}`, `a ${base64}`, `a ${type} ${base64.slice(0, -4)}`],
-    ...[`a ssh-rsa ${base64}`, `a ${type} ${base64.slice(0, -1)}`],
-    ...[`a ${type} ${base64}AAAA`, `a ssh-nothing ${base64}`],
+    "",
+    "# x",
+    "a",
+    "a ssh-ed25519",
+    "@revoked",
+    "@revoked a",
+    "@other a",
+    `@other a ${key}`,
+    `@revokeda ${key}`,
+    `\u00a0a ${key}`,
+    `\fa ${key}`,
+    `a ${type}`,
+    `a ${base64}`,
+    `a ${type} ${base64.slice(0, -4)}`,
+    `a ssh-rsa ${base64}`,
+    `a ${type} ${base64.slice(0, -1)}`,
+    `a ${type} ${base64}AAAA`,
+    `a ssh-nothing ${base64}`,
   );
   const file = fc.array(fc.oneof({ weight: 6, arbitrary: line }, { weight: 2, arbitrary: malformed }), {
     maxLength: 8,

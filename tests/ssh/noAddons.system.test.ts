@@ -30,7 +30,7 @@ test("the contract holds without native addons", { timeout: 240_000 }, () => {
   for (const part of ["contractFake.system.test.ts", "contractSshd.system.test.ts"]) {
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
-      [...["-r", file, "--import", "tsx"], join(__dirname, part)],
+      ["-r", file, "--import", "tsx", join(__dirname, part)],
       { env, encoding: "utf8" },
     );
     assert.equal(status, 0, `${part}:\n${stdout}\n${stderr}`);

@@ -21,10 +21,12 @@ export function makeSecurityKey(type: string, passphrase = "") {
   const [plainType = "", base64 = ""] = plain.public.split(" ");
   const fields = Buffer.from(base64, "base64").subarray(4 + plainType.length);
   const blob = Buffer.concat([strings(type), fields, strings("ssh:")]);
-  const secret = Buffer.concat([...[uint32(1), uint32(1), blob, Buffer.from([1])], strings("key handle", "", "")]);
+  const secret = Buffer.concat([uint32(1), uint32(1), blob, Buffer.from([1]), strings("key handle", "", "")]);
   const padding = Buffer.from([1, 2, 3, 4, 5, 6, 7].slice(0, -secret.length & 7));
   const body = Buffer.concat([
-    ...[Buffer.from("openssh-key-v1\0"), strings("none", "none", ""), uint32(1)],
+    Buffer.from("openssh-key-v1\0"),
+    strings("none", "none", ""),
+    uint32(1),
     strings(blob, Buffer.concat([secret, padding])),
   ]);
   const folder = scratch();
@@ -65,7 +67,9 @@ export function makePuttyKey(type: "ssh-rsa" | "ssh-ed25519", format: 2 | 3) {
     .digest("hex");
   return {
     private: [
-      ...[`PuTTY-User-Key-File-${format}: ${type}`, "Encryption: none", "Comment: test"],
+      `PuTTY-User-Key-File-${format}: ${type}`,
+      "Encryption: none",
+      "Comment: test",
       ...section("Public", blob),
       ...section("Private", secret),
       `Private-MAC: ${mac}\r\n`,

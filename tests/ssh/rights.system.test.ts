@@ -2,16 +2,7 @@ import test, { after, before, describe } from "node:test";
 import assert from "node:assert/strict";
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  buildRemoteCommandLine,
-  needsSudo,
-  parseLoginUser,
-  sudoersLines,
-  parseSudoRefusal,
-  wasStoppedByTimeout,
-  LOGIN_USER_COMMAND,
-} from "../../provider/src/ssh/command";
-import type { ExecOptions, Rights } from "../../provider/src/ssh/exec";
+import type { ExecOptions } from "../../provider/src/ssh/exec";
 import { createPool } from "../../provider/src/ssh/pool";
 import { startFake, type Fake } from "./fake";
 import { scratch } from "./keys";

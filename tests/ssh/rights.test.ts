@@ -1,7 +1,5 @@
 import test, { after, before, describe } from "node:test";
 import assert from "node:assert/strict";
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import {
   buildRemoteCommandLine,
   needsSudo,
@@ -11,11 +9,7 @@ import {
   wasStoppedByTimeout,
   LOGIN_USER_COMMAND,
 } from "../../provider/src/ssh/command";
-import type { ExecOptions, Rights } from "../../provider/src/ssh/exec";
-import { createPool } from "../../provider/src/ssh/pool";
-import { startFake, type Fake } from "./fake";
-import { scratch } from "./keys";
-import { connectionTo, refused, SHORT } from "./support";
+import type { Rights } from "../../provider/src/ssh/exec";
 
 test("decides when sudo is needed", () => {
   const root = { uid: 0, groups: ["root"] };

@@ -149,9 +149,13 @@ describe("the command line", () => {
     file(
       "config",
       [
-        ...["Host a", `HostName ${address}`, `Port ${sshd.port}`, ...lines],
+        "Host a",
+        `HostName ${address}`,
+        `Port ${sshd.port}`,
+        ...lines,
         `IdentityFile ${folder.path}/missing`,
-        ...[`UserKnownHostsFile ${knownHosts()}`, "GlobalKnownHostsFile none"],
+        `UserKnownHostsFile ${knownHosts()}`,
+        "GlobalKnownHostsFile none",
       ].join("\n"),
     );
 
@@ -166,8 +170,14 @@ describe("the command line", () => {
 
   test("--identity with a security key is refused as a FIDO security key", async () => {
     const { code, text } = await lint(
-      ...["--host", address, "--port", String(sshd.port)],
-      ...["--known-hosts", knownHosts(), "--identity", securityFile],
+      "--host",
+      address,
+      "--port",
+      String(sshd.port),
+      "--known-hosts",
+      knownHosts(),
+      "--identity",
+      securityFile,
     );
     assert.match(text, /is a FIDO security key/);
     assert.equal(code, 1);

@@ -65,7 +65,10 @@ test("a queued change is committed even if an expected change never starts", asy
     // Later tests use a cluster with the same nodes, and would otherwise wait for this change.
     recordChangeStart(handle(fake), "next");
   }
-  assert.deepEqual(fake.commits, [["resource create one ocf:heartbeat:Dummy"], ["resource create later ocf:heartbeat:Dummy"]]);
+  assert.deepEqual(fake.commits, [
+    ["resource create one ocf:heartbeat:Dummy"],
+    ["resource create later ocf:heartbeat:Dummy"],
+  ]);
 });
 
 /** Marks `count` changes as expected, as if Pulumi had checked all their resources at once, and returns the ids. */

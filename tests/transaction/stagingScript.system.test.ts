@@ -379,10 +379,7 @@ test("a runner that is killed during a later staging does not block the caller",
   const runner = randomBytes(12).toString("hex");
   stub("timeout", `/usr/bin/timeout "$@"; code=$?; [ "$code" -ne 124 ] || : >'${folder}/late'; exit "$code"`);
   for (const words of [["one"], ["gone"]])
-    await runScript(
-      buildStagingScript("<cib/>\n", [words], boundary, runner),
-      ...([folder, { PYTHONPATH: lib }] as const),
-    );
+    await runScript(buildStagingScript("<cib/>\n", [words], boundary, runner), folder, { PYTHONPATH: lib });
   assert.equal(read("new"), "<cib/>\ngone\n");
   assert.equal(existsSync(join(folder, "late")), false);
 });
@@ -627,6 +624,6 @@ test("a runner directory that someone else created is not written to", needsPyth
     await runScript(script, folder, { PYTHONPATH: lib });
     assert.equal(read("victim"), "untouched\n");
   } finally {
-    rmSync(join(tmpdir(), `pacemaker-${runner}`), { ...{ recursive: true, force: true } });
+    rmSync(join(tmpdir(), `pacemaker-${runner}`), { recursive: true, force: true });
   }
 });

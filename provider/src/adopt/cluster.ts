@@ -30,7 +30,11 @@ export async function adoptCluster(
   const startOnBoot = facts.enabledUnits.has("pacemaker");
   const watchdog = declareWatchdog(facts);
   const spec: ClusterSpec = {
-    ...{ connection: session.connection, clusterName, startOnBoot, watchdog, ...options },
+    connection: session.connection,
+    clusterName,
+    startOnBoot,
+    watchdog,
+    ...options,
     trustOnFirstUse: false,
   };
   const survey = await surveyCluster({ session, spec, urn: clusterName });

@@ -116,9 +116,17 @@ function isDefaultValue(attributes: Values, name: string, value: string, default
  * The roles, actions and order kinds as the inputs spell them. Equivalent spellings in the CIB are converted to these.
  */
 const canonicalKeywords = [
-  ...["Started", "Stopped", "Promoted", "Unpromoted"],
-  ...["start", "stop", "promote", "demote"],
-  ...["Mandatory", "Optional", "Serialize"],
+  "Started",
+  "Stopped",
+  "Promoted",
+  "Unpromoted",
+  "start",
+  "stop",
+  "promote",
+  "demote",
+  "Mandatory",
+  "Optional",
+  "Serialize",
 ];
 
 /** Converts the value of an XML attribute to the type and spelling that its input expects. */

@@ -94,7 +94,7 @@ function connectionCommands(
   const path = `pacemaker:connection${".proxy".repeat(depth)}`;
   const { hosts, port, user, sudo, insecureIgnoreHostKey, timeoutFactor, proxy } = connection;
   const setCommand = (name: string, value: unknown) =>
-    quoteArgv([...["pulumi", "config", "set", "--path"], ...[`${path}.${name}`, String(value)]]);
+    quoteArgv(["pulumi", "config", "set", "--path", `${path}.${name}`, String(value)]);
   const scalarSettings = { port, user, sudo, insecureIgnoreHostKey, timeoutFactor };
   return [
     ...hosts.map((host, index) => setCommand(`hosts[${index}]`, host)),
@@ -183,7 +183,7 @@ function setSecretCommand(
   ];
   const destinationAndCommand = quoteArgv([
     ...destination,
-    ...withSudoIfNeeded(connection, [...["/usr/sbin/crm_resource", "--resource", id], ...["--get-parameter", name]]),
+    ...withSudoIfNeeded(connection, ["/usr/sbin/crm_resource", "--resource", id, "--get-parameter", name]),
   ]);
   // Without -n, ssh would consume the commands that the user pasted after this one.
   const ssh = ["ssh -n", ...options, destinationAndCommand].join(" ");

@@ -70,7 +70,8 @@ function convertPrimitive(cib: Cib, primitive: Primitive, agentActions: AgentAct
             kind: specialized.kind,
             inputs: { ...specialized.inputs, ...common },
             left: [
-              ...[...left, ...specialized.left],
+              ...left,
+              ...specialized.left,
               ...Object.keys(utilization.declarable).map((name) => `utilization.${name}`),
             ],
           },
@@ -117,7 +118,7 @@ export function asAddressOrService(
   return {
     kind: "floatingIp",
     ...timing,
-    inputs: { ...{ ip, cidrNetmask, nic, options: toTypedValues(otherOptions) }, ...timing.inputs },
+    inputs: { ip, cidrNetmask, nic, options: toTypedValues(otherOptions), ...timing.inputs },
   };
 }
 
@@ -183,7 +184,9 @@ function convertClone(clone: Clone): ConvertedObject {
   const { promotable, "globally-unique": unique, ...otherMeta } = declarable;
   const trueOrUndefined = (text = "") => parseBoolean(text) === true || undefined;
   const inputs = {
-    ...{ resource: content, promotable: trueOrUndefined(promotable), unique: trueOrUndefined(unique) },
+    resource: content,
+    promotable: trueOrUndefined(promotable),
+    unique: trueOrUndefined(unique),
     meta: toTypedValues(otherMeta),
   };
   return fitDeclaration(id, [{ kind: "clone", inputs, left }]);

@@ -104,7 +104,11 @@ export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmt
     };
     return [
       {
-        ...{ name, address, service, group, required },
+        name,
+        address,
+        service,
+        group,
+        required,
         inputs: {
           ...inputs,
           ...(required.length > 0 && { requires: required.map((part) => toRequiresEntry(part, name, inputs)) }),
@@ -161,9 +165,12 @@ function toSmtpStackInputs(
   ];
   return Object.fromEntries(
     Object.entries({
-      ...{ ip, cidrNetmask, nic },
+      ip,
+      cidrNetmask,
+      nic,
       unit: followWrapper === true ? undefined : unit,
-      ...{ standby, monitorInterval },
+      standby,
+      monitorInterval,
       ipMonitorInterval: addressInterval === monitorInterval ? undefined : (addressInterval ?? defaultMonitorInterval),
       timeouts,
       listeningPorts: isDeepStrictEqual(listeningPorts, defaultPorts) ? undefined : listeningPorts,

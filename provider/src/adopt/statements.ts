@@ -75,7 +75,11 @@ function resourceStatement(declaration: Declaration): Statement {
   const typed = kind === "primitive" && options !== undefined ? makeOptionsCompile(String(agent), options) : undefined;
   const inputs = typed ? { ...declaration.inputs, options: typed.options } : declaration.inputs;
   return {
-    ...{ className: capitalize(kind), name: id, inputs, left, parts: [declaration] },
+    className: capitalize(kind),
+    name: id,
+    inputs,
+    left,
+    parts: [declaration],
     objects: unreferenceableTypes.includes(kind) ? {} : { [id]: "" },
     isAnyAgent: typed?.isAnyAgent ?? false,
   };
@@ -100,7 +104,10 @@ function smtpStackStatement({ name, inputs, parts, address, service, group, requ
     .filter((part) => part.inputs.standby === "hot")
     .map(({ id }) => hotStandbyCloneId(id));
   return {
-    ...{ className: "SmtpStack", name, inputs, parts },
+    className: "SmtpStack",
+    name,
+    inputs,
+    parts,
     objects: { [address.id]: ".floatingIp", [service.id]: ".service", [group.id]: ".group" },
     innerObjects: Object.fromEntries([...requiredIds, ...cloneIds].map((id) => [id, group.id])),
     left: parts.flatMap(({ id, left }) => left.map((note) => `${id}: ${note}`)),
@@ -108,7 +115,7 @@ function smtpStackStatement({ name, inputs, parts, address, service, group, requ
 }
 
 /** The classes that have the inputs `prefers`, `avoids`, `with` and `after`. */
-const placeableClasses = [...["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"]];
+const placeableClasses = ["FloatingIp", "SystemdResource", "Primitive", "ResourceGroup", "Clone"];
 
 /** A value of the input `prefers`, `avoids`, `with` or `after`, and the constraint that it would create. */
 interface Placement {
@@ -196,10 +203,11 @@ function locationPlacements(id: string, { node, score = "INFINITY" }: Inputs): P
   const input = scoreText === magnitude ? "prefers" : "avoids";
   return [
     {
-      ...{ input, target: String(node) },
+      input,
+      target: String(node),
       value: magnitude === "INFINITY" ? node : { node, score: Number(magnitude) },
       id: `location-${id}-${String(node)}-${scoreText}`,
-      inputs: { ...{ resource: id, node }, ...(scoreText === "INFINITY" ? {} : { score }) },
+      inputs: { resource: id, node, ...(scoreText === "INFINITY" ? {} : { score }) },
     },
   ];
 }
@@ -212,11 +220,13 @@ function colocationPlacements(
   const options = { ...(score === "INFINITY" ? {} : { score }), ...(role === undefined ? {} : { role }) };
   return [
     {
-      ...{ input: "with", target: String(withResource) },
+      input: "with",
+      target: String(withResource),
       value: placementValue(withResource, options),
       id: `colocation-${id}-${String(withResource)}-${String(score)}`,
       inputs: {
-        ...{ resource: id, withResource },
+        resource: id,
+        withResource,
         ...(score === "INFINITY" ? {} : { score }),
         ...(role === undefined ? {} : { withResourceRole: role }),
       },
@@ -229,11 +239,13 @@ function orderPlacements(id: string, { first, firstAction: action, kind }: Input
   const options = { ...(action === undefined ? {} : { action }), ...(kind === undefined ? {} : { kind }) };
   return [
     {
-      ...{ input: "after", target: String(first) },
+      input: "after",
+      target: String(first),
       value: placementValue(first, options),
       id: `order-${String(first)}-${id}-${String(kind ?? "mandatory")}`,
       inputs: {
-        ...{ first, then: id },
+        first,
+        then: id,
         ...(action === undefined ? {} : { firstAction: action, thenAction: "start" }),
         ...(kind === undefined ? {} : { kind }),
       },

@@ -48,7 +48,10 @@ export function simulateCommand(
   { program = "crm_simulate", saveGraph, saveOutput, ...options }: ScriptOptions = {},
 ): string {
   return [
-    ...[program, "--xml-file", cibFile, ...simulateFlags(options)],
+    program,
+    "--xml-file",
+    cibFile,
+    ...simulateFlags(options),
     ...(saveGraph === undefined ? [] : ["--save-graph", saveGraph]),
     ...(saveOutput === undefined ? ["--output-as=xml"] : ["--save-output", saveOutput]),
   ].join(" ");

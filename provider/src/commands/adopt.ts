@@ -257,9 +257,13 @@ function toCreateOperations({ sections }: AdoptedProgram): Operation[] {
   return sections
     .flatMap(({ declarations }) => declarations)
     .map((declaration) => ({
-      ...{ urn: urnOf(declaration), name: declaration.id, type: resourceTypes.get(declaration.kind)!, verb: "create" },
+      urn: urnOf(declaration),
+      name: declaration.id,
+      type: resourceTypes.get(declaration.kind)!,
+      verb: "create",
       inputs: resourceTypes.get(declaration.kind)!.normalize({ ...declaration.inputs, resourceId: declaration.id }),
-      ...{ isReplacement: false, after: [] },
+      isReplacement: false,
+      after: [],
     }));
 }
 

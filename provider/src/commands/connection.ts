@@ -199,7 +199,7 @@ function parseJson(text: string, source: string): unknown {
 
 /** Reads the connection from the stack's `pacemaker:connection` setting, or else from the resources in its state. */
 async function readStackConnection(values: ConnectionValues, { withLeavingNodes }: FindOptions): Promise<unknown> {
-  const configured = await runPulumiCli(values, [...["config", "get", "pacemaker:connection", "--json"]]);
+  const configured = await runPulumiCli(values, ["config", "get", "pacemaker:connection", "--json"]);
   const inConfig = configured.problem === undefined ? parseConfigObject(configured.text) : undefined;
   if (inConfig !== undefined && !withLeavingNodes) return inConfig;
   const exported = await runPulumiCli(values, ["stack", "export", "--show-secrets"]);

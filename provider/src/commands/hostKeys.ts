@@ -110,7 +110,10 @@ function formatAsConfigCommands(keys: HostKeyList): string {
     "# Or in the stack's configuration:",
     ...keys.map(({ host, key }) =>
       quoteArgv([
-        ...["pulumi", "config", "set", "--path"],
+        "pulumi",
+        "config",
+        "set",
+        "--path",
         `pacemaker:connection.hostKeys[${JSON.stringify(host)}]`,
         key.line,
       ]),

@@ -120,11 +120,12 @@ export function formatQueueTable(
 ): string {
   const rows = [
     ...sortedEntries(found).map(([node, queue]) => [
-      ...[node, queue.runs ? "runs" : "stopped"],
+      node,
+      queue.runs ? "runs" : "stopped",
       ...[queue.active, queue.deferred, queue.hold, queue.incoming].map(String),
       countQueuedMessages(queue) > 0 ? describeAge(queue.oldestSeconds) : "-",
     ]),
-    ...unknown.map(({ address, node }) => [...[node ?? address, "unknown", "?", "?", "?", "?", "?"]]),
+    ...unknown.map(({ address, node }) => [node ?? address, "unknown", "?", "?", "?", "?", "?"]),
   ];
   const header = ["NODE", "POSTFIX", "ACTIVE", "DEFERRED", "HOLD", "INCOMING"];
   const hints = sortedEntries(found)

@@ -23,7 +23,7 @@ export async function exportClusterResources(
   choice: StackChoice,
   session: ClusterSession,
 ): Promise<{ readonly found: StackResource[]; readonly problem?: string }> {
-  const { text, problem } = await runPulumiCli(choice, [...["stack", "export", "--show-secrets"]]);
+  const { text, problem } = await runPulumiCli(choice, ["stack", "export", "--show-secrets"]);
   return problem === undefined ? { found: await parseClusterResources(text, session) } : { found: [], problem };
 }
 

@@ -34,7 +34,7 @@ export interface ClusterInspection {
  * The error kinds that can mean that no reachable node has quorum. If another host also rejects the login, the error
  * has the kind of that rejection.
  */
-const noQuorumErrorKinds: readonly ErrorKind[] = [...(["quorum", "trust", "auth", "rights"] as const)];
+const noQuorumErrorKinds: readonly ErrorKind[] = ["quorum", "trust", "auth", "rights"];
 
 /**
  * Reads the status, the CIB and the scheduler's scores from one node. If no reachable node has quorum, reads from the
@@ -79,7 +79,10 @@ export function parseInspection(
   now = Date.now(),
 ): ClusterInspection {
   return {
-    ...{ from, status, cib: parseCib(cibXml), history: parseOperationHistory(cibXml) },
+    from,
+    status,
+    cib: parseCib(cibXml),
+    history: parseOperationHistory(cibXml),
     evidence: { placement: parsePlacement(cibXml), simulated: parseSimulatedStatus(simulation), now },
   };
 }

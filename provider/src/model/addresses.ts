@@ -32,10 +32,9 @@ export function isClusterManagedInterface(
     ({ agent, options }) =>
       nic !== undefined &&
       agent.startsWith("ocf:heartbeat:iface-") &&
-      [
-        options.vlan_name ?? `${options.vlan_interface}.${options.vlan_id}`,
-        ...[options.bridge_name, options.name],
-      ].includes(nic),
+      [options.vlan_name ?? `${options.vlan_interface}.${options.vlan_id}`, options.bridge_name, options.name].includes(
+        nic,
+      ),
   );
 }
 

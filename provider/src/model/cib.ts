@@ -335,10 +335,7 @@ function parseOperations(element: XmlElement, { elements }: ConfigurationIndex):
 }
 
 /** The configuration sections that hold cluster settings, as opposed to resources, constraints and tags. */
-const settingsSections = [
-  ...["crm_config", "nodes", "rsc_defaults", "op_defaults"],
-  ...["fencing-topology", "acls", "alerts"],
-];
+const settingsSections = ["crm_config", "nodes", "rsc_defaults", "op_defaults", "fencing-topology", "acls", "alerts"];
 
 /**
  * Returns the XML of the CIB sections that a diff depends on: resources, constraints, tags, and each settings section
@@ -347,7 +344,9 @@ const settingsSections = [
  */
 export function sectionsRelevantToDiff({ text }: Cib, diff: string): string {
   return [
-    ...["resources", "constraints", "tags"],
+    "resources",
+    "constraints",
+    "tags",
     ...settingsSections.filter((section) =>
       // If the diff creates the section, the section appears as an element in the diff and not in a path.
       new RegExp(`/configuration/${section}\\b|<${section}[\\s/>]`).test(diff),

@@ -29,7 +29,9 @@ export function setAttributes(
     ...(toRemove.length > 0
       ? [
           clearAttributes(
-            ...[elementNameOf(resource), id, setName],
+            elementNameOf(resource),
+            id,
+            setName,
             toRemove.map(([name]) => name),
           ),
         ]

@@ -61,8 +61,10 @@ export function parseFirewallFacts(output: string): FirewallFacts {
     sources: bindings("source"),
     listed: all("listed").map(([place = "", zone = "", ports = ""]) => ({ place, zone, ports })),
     routes: all("route").map(([given = "", address = "", ...words]) => ({
-      ...{ given, address },
-      ...{ device: after(words, "dev"), localAddress: after(words, "src") },
+      given,
+      address,
+      device: after(words, "dev"),
+      localAddress: after(words, "src"),
     })),
     recorded: all("recorded").map((words) => parseRecordedRule(words.join(" "))),
   };

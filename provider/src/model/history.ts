@@ -67,7 +67,10 @@ function parseHistoryEntry(node: string, resource: XmlElement, { attributes }: X
   // A probe that finds the resource stopped (exit code 7) is not a failure, even if it is stored as "last_failure".
   const isStoppedProbe = task === "monitor" && interval === 0 && exitCode === 7;
   return {
-    ...{ node, task, exitCode, interval },
+    node,
+    task,
+    exitCode,
+    interval,
     resource: withoutInstanceNumber(resource.attributes.id ?? ""),
     exitReason: attributes["exit-reason"] ?? "",
     began: isRecordedAtEnd ? recordedAtMs - durationMs : recordedAtMs,

@@ -114,8 +114,10 @@ function orderConstraint(resource: string, first: string): StandbyConstraint {
     name: "rsc_order",
     id: `order-${first}-${resource}-mandatory`,
     attributes: {
-      ...{ first, then: resource },
-      ...{ "first-action": "start", "then-action": "start" },
+      first,
+      then: resource,
+      "first-action": "start",
+      "then-action": "start",
       kind: "Mandatory",
     },
   };

@@ -11,7 +11,7 @@ type AttributeTypes = Readonly<Record<string, string | readonly string[]>>;
 const resourceMetaTypes: AttributeTypes = {
   priority: "score",
   critical: "boolean",
-  "target-role": [...["Stopped", "Started", "Promoted", "Unpromoted"], ...["Master", "Slave"]],
+  "target-role": ["Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave"],
   "is-managed": "boolean",
   maintenance: "boolean",
   "resource-stickiness": "score",
@@ -27,7 +27,7 @@ const resourceMetaTypes: AttributeTypes = {
 const operationAttributeTypes: AttributeTypes = {
   timeout: "duration",
   "start-delay": "duration",
-  "on-fail": [...["ignore", "block", "stop", "restart", "standby", "fence"], ...["demote", "restart-container"]],
+  "on-fail": ["ignore", "block", "stop", "restart", "standby", "fence", "demote", "restart-container"],
   enabled: "boolean",
   "record-pending": "boolean",
 };
@@ -48,7 +48,9 @@ const createValidator =
 function toParameter(type: string | readonly string[]): AgentParameter {
   const isChoice = typeof type !== "string";
   return {
-    ...{ isRequired: false, isReloadable: false, isDeprecated: false },
+    isRequired: false,
+    isReloadable: false,
+    isDeprecated: false,
     replacedWith: [],
     type: isChoice ? "select" : type,
     choices: isChoice ? type : [],

@@ -56,8 +56,11 @@ export function banUntilSetUp(cib: Cib, node: string): PcsCommand[] {
         renderXml({
           name: "rsc_location",
           attributes: {
-            ...{ id, "rsc-pattern": ".*", node },
-            ...{ score: "-INFINITY", "resource-discovery": "never" },
+            id,
+            "rsc-pattern": ".*",
+            node,
+            score: "-INFINITY",
+            "resource-discovery": "never",
           },
           children: [],
         }),

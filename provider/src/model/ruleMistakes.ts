@@ -21,7 +21,7 @@ const dateSpecLimits = new Map<string, readonly [number, number]>([
   ["seconds", [0, 59]],
 ]);
 
-const durationFields = [...["years", "months", "weeks", "days"], ...["hours", "minutes", "seconds"]];
+const durationFields = ["years", "months", "weeks", "days", "hours", "minutes", "seconds"];
 
 /** For each value type of an expression: the pattern of valid values, and their description for error messages. */
 const valueFormats = new Map<string, readonly [RegExp, string]>([

@@ -24,7 +24,7 @@ function formatCondition(part: XmlElement): string {
     case "date_expression":
       return formatDateExpression(part);
     case "op_expression":
-      return joinWords(...["op", attributes.name], attributes.interval && `interval=${attributes.interval}`);
+      return joinWords("op", attributes.name, attributes.interval && `interval=${attributes.interval}`);
     case "rsc_expression":
       return `resource ${[attributes.class, attributes.provider, attributes.type].map((field) => field ?? "").join(":")}`;
     default:
@@ -38,7 +38,10 @@ function formatDateExpression(part: XmlElement): string {
   if (operation !== "in_range") return joinWords("date", operation, compactDate(start), compactDate(end));
   const duration = child(part, "duration");
   return joinWords(
-    ...["date in_range", compactDate(start), "to", compactDate(end)],
+    "date in_range",
+    compactDate(start),
+    "to",
+    compactDate(end),
     duration && `duration ${formatPairs(duration)}`,
   );
 }

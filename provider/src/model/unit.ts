@@ -122,9 +122,7 @@ export function parseUnit(requestedName: string, text: string): Unit {
       listProperty(property).map((by) => ({ by, setting: setting as StartSetting })),
     ),
     stops: [
-      ...new Set(
-        [...["RequiredBy", "RequisiteOf", "BoundBy"], ...["ConsistsOf", "PropagatesStopTo"]].flatMap(listProperty),
-      ),
+      ...new Set(["RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"].flatMap(listProperty)),
     ],
     partOf: listProperty("PartOf"),
     conflicts: [...new Set(["Conflicts", "ConflictedBy"].flatMap(listProperty))],

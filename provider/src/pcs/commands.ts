@@ -59,7 +59,7 @@ export function toStonithCommand(command: PcsCommand, isDevice: (id: string) => 
   const { secrets } = command;
   const keepSecrets = (words: readonly string[]): PcsCommand => (secrets ? withSecrets(words, secrets) : words);
   if (verb === "create" && rest[0]?.startsWith(fencingAgentPrefix))
-    return keepSecrets([...["stonith", "create", id, rest[0].slice(fencingAgentPrefix.length)], ...rest.slice(1)]);
+    return keepSecrets(["stonith", "create", id, rest[0].slice(fencingAgentPrefix.length), ...rest.slice(1)]);
   if (!isDevice(id)) return command;
   if (verb === "meta") return keepSecrets(["stonith", "update", id, verb, ...rest]);
   if (verb === "delete")
@@ -89,11 +89,17 @@ export function writeFencingLevel(
         ? [["target-pattern", target.pattern] as const]
         : [["target-attribute", target.attribute] as const, ["target-value", target.value] as const];
   const pairs = [
-    ...[["id", id] as const, [name!, value!] as const, ...otherTargetPairs],
-    ...[["index", `${level}`] as const, ["devices", devices.join(",")] as const],
+    ["id", id] as const,
+    [name!, value!] as const,
+    ...otherTargetPairs,
+    ["index", `${level}`] as const,
+    ["devices", devices.join(",")] as const,
   ].map(([key, text]) => `${key}="${escapeXml(text)}"`);
   return [
-    ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--allow-create",
+    "--xml-text",
     `<configuration><fencing-topology><fencing-level ${pairs.join(" ")}/></fencing-topology></configuration>`,
   ];
 }
@@ -101,7 +107,9 @@ export function writeFencingLevel(
 /** Replaces the device list of a fencing level. */
 export function changeFencingLevel(id: string, devices: readonly string[]): PcsCommand {
   return [
-    ...[cibadminWord, "--modify", "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--xml-text",
     `<configuration><fencing-topology><fencing-level id="${escapeXml(id)}" devices="${escapeXml(devices.join(","))}"/></fencing-topology></configuration>`,
   ];
 }
@@ -172,8 +180,13 @@ export function changeOperation(id: string, attributes: Readonly<Record<string, 
  */
 export function replaceOperation(id: string, xml: string): PcsCommand {
   return [
-    ...[cibadminWord, "--replace", "--force", "--xpath"],
-    ...[`/cib/configuration/resources//op[@id="${id}"]`, "--xml-text", xml],
+    cibadminWord,
+    "--replace",
+    "--force",
+    "--xpath",
+    `/cib/configuration/resources//op[@id="${id}"]`,
+    "--xml-text",
+    xml,
   ];
 }
 
@@ -269,7 +282,11 @@ export function setProperties(values: Readonly<Record<string, string>>): PcsComm
 /** Creates an empty set of cluster properties. */
 export function createPropertySet(id: string): PcsCommand {
   return [
-    ...[cibadminWord, "--create", "--scope", "crm_config", "--xml-text"],
+    cibadminWord,
+    "--create",
+    "--scope",
+    "crm_config",
+    "--xml-text",
     `<cluster_property_set id="${escapeXml(id)}"/>`,
   ];
 }
@@ -285,7 +302,11 @@ export function modifySectionSet(
     (pair) => `<nvpair id="${escapeXml(pair.id)}" name="${escapeXml(pair.name)}" value="${escapeXml(pair.value)}"/>`,
   );
   return [
-    ...[cibadminWord, "--modify", "--scope", section, "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--scope",
+    section,
+    "--xml-text",
     `<${setName} id="${escapeXml(setId)}">${pairs.join("")}</${setName}>`,
   ];
 }
@@ -294,7 +315,10 @@ export function modifySectionSet(
 export function addRemoteNode(node: string): PcsCommand {
   const name = escapeXml(node);
   return [
-    ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--allow-create",
+    "--xml-text",
     `<configuration><nodes><node id="${name}" uname="${name}" type="remote"/></nodes></configuration>`,
   ];
 }
@@ -306,7 +330,7 @@ export function setNodeAttribute(node: string, name: string, value: string): Pcs
 
 /** Changes the value of the `<nvpair>` with the given id, anywhere in the CIB. */
 export function changeNvpair(id: string, value: string): PcsCommand {
-  return [...[cibadminWord, "--modify", "--xml-text"], `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`];
+  return [cibadminWord, "--modify", "--xml-text", `<nvpair id="${escapeXml(id)}" value="${escapeXml(value)}"/>`];
 }
 
 /**
@@ -322,7 +346,8 @@ export type DefaultsScope = "resources" | "operations";
 
 const defaultsSetArgs = (scope: DefaultsScope): string[] => [
   ...(scope === "resources" ? ["resource"] : ["resource", "op"]),
-  ...["defaults", "set"],
+  "defaults",
+  "set",
 ];
 
 export interface NewDefaults {
@@ -338,9 +363,12 @@ export interface NewDefaults {
 export function createDefaults(set: NewDefaults): PcsCommand {
   const { of, id, values, rule, score } = set;
   return [
-    ...[...defaultsSetArgs(of), "create", `id=${id}`],
+    ...defaultsSetArgs(of),
+    "create",
+    `id=${id}`,
     ...(score === undefined ? [] : [`score=${score}`]),
-    ...["meta", ...assignments(values)],
+    "meta",
+    ...assignments(values),
     ...(rule === undefined ? [] : ["rule", rule]),
   ];
 }
@@ -357,7 +385,11 @@ export function deleteDefaults(scope: DefaultsScope, id: string): PcsCommand {
 /** Changes the score of an attribute set. Uses cibadmin, because pcs cannot change the score. */
 export function changeSetScore(section: string, setName: string, id: string, score: string): PcsCommand {
   return [
-    ...[cibadminWord, "--modify", "--scope", section, "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--scope",
+    section,
+    "--xml-text",
     `<${setName} id="${escapeXml(id)}" score="${escapeXml(score)}"/>`,
   ];
 }
@@ -408,19 +440,24 @@ export function createConstraint(
   attributes: Readonly<Record<string, string>>,
 ): PcsCommand {
   const pairs = Object.entries(attributes).map(([key, value]) => `${key}="${escapeXml(value)}"`);
-  return [...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"], `<${name} ${pairs.join(" ")}/>`];
+  return [cibadminWord, "--create", "--scope", "constraints", "--xml-text", `<${name} ${pairs.join(" ")}/>`];
 }
 
 /** Creates any type of constraint from its XML. */
 export function addConstraint(xml: string): PcsCommand {
-  return [...[cibadminWord, "--create", "--scope", "constraints", "--xml-text"], xml];
+  return [cibadminWord, "--create", "--scope", "constraints", "--xml-text", xml];
 }
 
 /** Replaces a constraint's XML in one step. */
 export function replaceConstraint(id: string, xml: string): PcsCommand {
   return [
-    ...[cibadminWord, "--replace", "--force", "--xpath"],
-    ...[`/cib/configuration/constraints/*[@id="${id}"]`, "--xml-text", xml],
+    cibadminWord,
+    "--replace",
+    "--force",
+    "--xpath",
+    `/cib/configuration/constraints/*[@id="${id}"]`,
+    "--xml-text",
+    xml,
   ];
 }
 
@@ -449,7 +486,11 @@ export function clearFailureRecords(id: string): PcsCommand[] {
 /** Creates a Dummy primitive in a copy of the CIB, as a placeholder for a primitive that does not exist yet. */
 export function createPlaceholderPrimitive(id: string): PcsCommand {
   return [
-    ...[cibadminWord, "--create", "--scope", "resources", "--xml-text"],
+    cibadminWord,
+    "--create",
+    "--scope",
+    "resources",
+    "--xml-text",
     `<primitive id="${escapeXml(id)}" class="ocf" provider="pacemaker" type="Dummy"/>`,
   ];
 }
@@ -467,7 +508,7 @@ export function deleteUnreferencedPrimitive(id: string): PcsCommand {
  * resource in the new XML stay valid throughout.
  */
 export function replaceResource(xpath: string, xml: string): PcsCommand {
-  return [...[cibadminWord, "--replace", "--force", "--xpath", xpath], ...["--xml-text", xml]];
+  return [cibadminWord, "--replace", "--force", "--xpath", xpath, "--xml-text", xml];
 }
 
 /**
@@ -477,7 +518,10 @@ export function replaceResource(xpath: string, xml: string): PcsCommand {
 export function writeTag(id: string, resources: readonly string[]): PcsCommand {
   const references = resources.map((resource) => `<obj_ref id="${escapeXml(resource)}"/>`);
   return [
-    ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--allow-create",
+    "--xml-text",
     `<configuration><tags><tag id="${escapeXml(id)}">${references.join("")}</tag></tags></configuration>`,
   ];
 }
@@ -518,7 +562,10 @@ export function writeAlert(alert: AlertElement, recipients: readonly AlertElemen
   const inner = recipients.map((recipient) => renderElement("recipient", recipient)).join("");
   return withSecrets(
     [
-      ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+      cibadminWord,
+      "--modify",
+      "--allow-create",
+      "--xml-text",
       `<configuration><alerts>${renderElement("alert", alert, inner)}</alerts></configuration>`,
     ],
     // Treat all instance attribute values as secrets, because this function cannot tell which of them are.
@@ -559,7 +606,10 @@ export function writeAclRole(
       `<acl_permission${formatAttributes({ id: permissionId, kind: access, xpath, reference })}/>`,
   );
   return [
-    ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--allow-create",
+    "--xml-text",
     `<configuration><acls><acl_role${formatAttributes({ id, description })}>${inner.join("")}</acl_role></acls></configuration>`,
   ];
 }
@@ -567,7 +617,10 @@ export function writeAclRole(
 /** Assigns an ACL role to a user or group, and adds the user or group to the CIB if it is missing. */
 export function assignAclRole(kind: AclSubject, id: string, companion: string): PcsCommand {
   return [
-    ...[cibadminWord, "--modify", "--allow-create", "--xml-text"],
+    cibadminWord,
+    "--modify",
+    "--allow-create",
+    "--xml-text",
     `<configuration><acls><${kind} id="${escapeXml(id)}"><role id="${escapeXml(companion)}"/></${kind}></acls></configuration>`,
   ];
 }

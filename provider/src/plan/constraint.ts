@@ -187,7 +187,8 @@ export function stopOrderPairs({
 }: DeclaredConstraint): [first: string, then: string][] {
   const values: Values = { ...constraintDefaults.order, ...attributes };
   const actions = [
-    ...[values["first-action"], values["then-action"]],
+    values["first-action"],
+    values["then-action"],
     ...sets.map((set) => set.attributes.action ?? "start"),
   ];
   const ordersStops =

@@ -177,7 +177,9 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
     ...groupRemoval,
     ...(clone
       ? setAttributes(
-          ...[cib, clone, "meta_attributes" as const],
+          cib,
+          clone,
+          "meta_attributes" as const,
           diffAttributes(clone.meta, desiredMeta, previousHot && cloneMeta(previousHot)),
         )
       : [cloneResource(service, hotStandbyCloneId(service)), setMeta(hotStandbyCloneId(service), desiredMeta)]),

@@ -115,8 +115,11 @@ export function planNodeSettings(
   const attributes = planOwnedValues(
     actual,
     {
-      ...{ what: `${what} (${node})`, values: desired, adopts },
-      ...{ unset: defaultModeAttributes, comparesAsText: true },
+      what: `${what} (${node})`,
+      values: desired,
+      adopts,
+      unset: defaultModeAttributes,
+      comparesAsText: true,
       ...(declared.isSecret ? { isSecret: declared.isSecret } : {}),
     },
     owned.attributes,

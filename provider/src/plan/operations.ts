@@ -288,7 +288,8 @@ function writeOperationCommand(
       renderXml({
         name: "op",
         attributes: {
-          ...{ id: newOperationId, name },
+          id: newOperationId,
+          name,
           ...withoutEmpty({
             interval: operation?.interval ?? defaultInterval(name),
             ...operation?.attributes,
@@ -297,7 +298,8 @@ function writeOperationCommand(
         },
         children: applyCheckLevel(
           (operation?.nested ?? []).map((element) => copyWithNewIds(cib, element, newOperationId)),
-          ...([newOperationId, level] as const),
+          newOperationId,
+          level,
         ),
       }),
     );
@@ -423,7 +425,7 @@ export function withCheckLevel(nested: readonly XmlElement[], operationId: strin
   });
   if (level === "") return otherSets;
   const id = `${operationId}-${checkLevelAttribute}`;
-  const pair = { ...{ name: "nvpair", children: [] }, attributes: { id, name: checkLevelAttribute, value: level } };
+  const pair = { name: "nvpair", children: [], attributes: { id, name: checkLevelAttribute, value: level } };
   const set = { id: `${operationId}-check-level` };
   return [...otherSets, { name: "instance_attributes", attributes: set, children: [pair] }];
 }

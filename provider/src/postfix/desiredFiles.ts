@@ -77,7 +77,8 @@ export function managedPostfixPaths(declared: DeclaredPostfix): string[] {
   const { main, master } = postfixFilePaths(declared.folder);
   const maps = mapSourcePaths(declared);
   return [
-    ...[main, master],
+    main,
+    master,
     ...maps.flatMap((path) => [path, ...builtTableExtensions.map((extension) => path + extension)]),
     ...declaredPostfixFiles(declared).map(({ path }) => path),
   ];
@@ -161,7 +162,10 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
         );
   const defaultType = expanded.get("default_database_type") ?? node.defaultType;
   const context = {
-    ...{ resource, node, folder, defaultType },
+    resource,
+    node,
+    folder,
+    defaultType,
     configuration: [mainPath, masterPath],
     uses: findTableUses(nextMain, nextMaster, defaults),
     oldUses: findTableUses(main.text, master.text, defaults),
@@ -196,8 +200,22 @@ function isBuiltSniTable(uses: readonly TableUse[], path: string): boolean {
  */
 function isKnownTableType(type: string): boolean {
   return [
-    ...["btree", "cdb", "cidr", "dbm", "hash", "ldap", "lmdb", "memcache"],
-    ...["mysql", "nis", "pcre", "pgsql", "regexp", "sdbm", "sqlite", "texthash"],
+    "btree",
+    "cdb",
+    "cidr",
+    "dbm",
+    "hash",
+    "ldap",
+    "lmdb",
+    "memcache",
+    "mysql",
+    "nis",
+    "pcre",
+    "pgsql",
+    "regexp",
+    "sdbm",
+    "sqlite",
+    "texthash",
   ].includes(type);
 }
 

@@ -133,8 +133,12 @@ export const smtpDialogueScript = (): string => readNodeScript(__dirname, "dialo
 export function dialogueRequest(address: string, expected: SmtpExpectations, scale: TimeoutScale = {}): string {
   const { port } = expected;
   return JSON.stringify({
-    ...{ address, port, answerSeconds: scaleLimit(scale, answerSeconds), mostLines },
-    ...{ isWrapped: usesImplicitTls(port), wantsTls: wantsTls(expected) },
+    address,
+    port,
+    answerSeconds: scaleLimit(scale, answerSeconds),
+    mostLines,
+    isWrapped: usesImplicitTls(port),
+    wantsTls: wantsTls(expected),
     name: tlsServerName(expected),
   });
 }

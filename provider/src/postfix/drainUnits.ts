@@ -69,10 +69,13 @@ export function beginDrainScript(instance: string, seconds: number): string {
   // This is a file, because systemd 252 garbles a transient unit's command with ";" at a daemon-reload.
   const stopFile = `${drainConfigFolder(instance)}/.stop`;
   const systemdRun = quoteArgv([
-    ...["systemd-run", "--quiet", `--unit=${unit}`],
+    "systemd-run",
+    "--quiet",
+    `--unit=${unit}`,
     "--description=Delivers the mail that lies here while Postfix does not run (pulumi-pacemaker)",
     `--property=ExecStopPost=-/bin/sh ${stopFile}`,
-    ...["/bin/sleep", String(seconds)],
+    "/bin/sleep",
+    String(seconds),
   ]);
   return `systemctl reset-failed ${unit} 2>/dev/null || :
 if ! ${systemdRun}; then

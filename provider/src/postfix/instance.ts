@@ -120,7 +120,7 @@ export function ensurePostfixRunningCommand(instance: string, service: string): 
   const script = `/usr/sbin/postfix -c "$1" status >/dev/null 2>&1 && exit
 systemctl reset-failed "$2" 2>/dev/null
 if systemctl is-active --quiet "$2"; then systemctl restart "$2"; else systemctl start "$2"; fi`;
-  return [...["/bin/sh", "-c", script, "the start of Postfix"], ...[postfixConfigFolder(instance), service]];
+  return ["/bin/sh", "-c", script, "the start of Postfix", postfixConfigFolder(instance), service];
 }
 
 /** Returns the command that prints an instance's configuration directory. */

@@ -79,7 +79,9 @@ export function planTableBuild(
     argv: tablesCommand(tool, "build", `{${folder}}`, tool, `${type}:{${path}}`),
     from: path,
     makes: path + extension,
-    ...{ owner, group, mode },
+    owner,
+    group,
+    mode,
     isAltered: node.altered.includes(`${tool} ${type}:${path}`),
   };
 }

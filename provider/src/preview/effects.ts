@@ -74,7 +74,9 @@ export function computeEffects(
       const stops = runnableActions(...stoppingActions).length;
       const time = durations.get(resource);
       return {
-        ...{ resource, what, ...on },
+        resource,
+        what,
+        ...on,
         ...(from.length === 1 && stops > 1 ? { times: stops } : {}),
         ...(["restarts", "moves"].includes(what) && time !== undefined
           ? { lastTook: time.took, ...(time.isStartAlone ? { isStartAlone: true } : {}) }

@@ -177,9 +177,13 @@ async function inferGroupDeletes(session: ClusterSession, operations: readonly O
     if (group || members.length === 0 || !allMembersLeft) return [];
     return [
       {
-        ...{ urn: `group ${String(id)}`, name: String(id) },
-        ...{ type, verb: "delete", isReplacement: false },
-        ...{ inputs: { connection, resourceId: id, members }, after: [] },
+        urn: `group ${String(id)}`,
+        name: String(id),
+        type,
+        verb: "delete",
+        isReplacement: false,
+        inputs: { connection, resourceId: id, members },
+        after: [],
       },
     ];
   });

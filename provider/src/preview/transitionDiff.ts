@@ -95,7 +95,7 @@ export function actionsCausedByChange({ before, after }: TransitionDiff): Simula
 
 function actionKey(action: SimulatedAction): string {
   const { resource, node, source, target, blocked } = action;
-  return JSON.stringify([...[resource, action.action, node, source, target, blocked]]);
+  return JSON.stringify([resource, action.action, node, source, target, blocked]);
 }
 
 function formatAction({ action, node, source, target, blocked }: SimulatedAction): [verb: string, place: string] {

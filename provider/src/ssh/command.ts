@@ -67,7 +67,7 @@ export function buildRemoteCommandLine(
     "sudo timeout": ["sudo", "-n", "--", "/usr/bin/timeout", ...timeoutArgs],
     "timeout sudo": ["timeout", ...timeoutArgs, "sudo", "-n", "--"],
   };
-  return quoteArgv([...["env", ...variables.map((pair) => pair.join("="))], ...prefixes[sudoMode], ...argv]);
+  return quoteArgv(["env", ...variables.map((pair) => pair.join("=")), ...prefixes[sudoMode], ...argv]);
 }
 
 /**

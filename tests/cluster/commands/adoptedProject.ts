@@ -33,7 +33,12 @@ export async function adoptInto(project: Project, ids: readonly string[] = []) {
     ].join("\n"),
   );
   const { code, stdout, stderr } = await oursIn(project, [
-    ...["adopt", "--out", "index.ts", "--force", "--ssh-config", "ssh_config"],
+    "adopt",
+    "--out",
+    "index.ts",
+    "--force",
+    "--ssh-config",
+    "ssh_config",
     ...aliases.flatMap((alias) => ["--host", alias]),
     ...ids,
   ]);

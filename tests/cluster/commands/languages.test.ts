@@ -28,8 +28,13 @@ const goldenProgram = (connection: object) => ({
   web_ip: {
     type: "pacemaker:FloatingIp",
     properties: {
-      ...{ connection, group: "web", ip: "192.0.2.31", cidrNetmask: 24 },
-      ...{ nic: "eth0", monitorInterval: "20s", adopt: "update" },
+      connection,
+      group: "web",
+      ip: "192.0.2.31",
+      cidrNetmask: 24,
+      nic: "eth0",
+      monitorInterval: "20s",
+      adopt: "update",
       options: { arp_count: 3 },
       timeouts: { start: "30s" },
       meta: { "migration-threshold": 5 },
@@ -38,7 +43,9 @@ const goldenProgram = (connection: object) => ({
   web_service: {
     type: "pacemaker:SystemdResource",
     properties: {
-      ...{ connection, group: "web", unit: "nginx.service" },
+      connection,
+      group: "web",
+      unit: "nginx.service",
       timeouts: { stop: "2min" },
       meta: { "failure-timeout": "1h" },
     },
@@ -54,7 +61,7 @@ const goldenProgram = (connection: object) => ({
   },
   alone: {
     type: "pacemaker:FloatingIp",
-    properties: { connection: { "fn::secret": connection }, ...{ resourceId: "alone_ip", ip: "192.0.2.41" } },
+    properties: { connection: { "fn::secret": connection }, resourceId: "alone_ip", ip: "192.0.2.41" },
   },
 });
 
@@ -94,7 +101,7 @@ onLab(oneSuite("trixie"), "a program in YAML, without node_modules", (lab) => {
         night: { type: "pacemaker:Tag", properties: { resources: ["${web_ip.resourceId}"] } },
         web_first: {
           type: "pacemaker:OrderConstraint",
-          properties: { ...{ first: "${web_ip.resourceId}", kind: "Optional" }, then: "${smtp.group.resourceId}" },
+          properties: { first: "${web_ip.resourceId}", kind: "Optional", then: "${smtp.group.resourceId}" },
         },
         pager: { type: "pacemaker:Alert", properties: { path: "/bin/true", options: { level: 2 } } },
       },
@@ -126,8 +133,14 @@ onLab(oneSuite("trixie"), "a program in YAML, without node_modules", (lab) => {
     writeFileSync(file, JSON.stringify({ resources }));
     succeeded(
       await project.pulumi([
-        ...["import", "--yes", "--skip-preview", ...stack],
-        ...["--protect=false", "--generate-code=false", "--file", file],
+        "import",
+        "--yes",
+        "--skip-preview",
+        ...stack,
+        "--protect=false",
+        "--generate-code=false",
+        "--file",
+        file,
       ]),
     );
     nothingChanged(await project.up(["--expect-no-changes"]));
@@ -159,10 +172,7 @@ onLab(oneSuite("trixie"), "a program in YAML, without node_modules", (lab) => {
     const plugin = join(pluginFolder(), "pulumi-resource-pacemaker");
     for (const language of ["python", "nodejs"])
       succeeded(
-        await project.pulumi([
-          ...["package", "gen-sdk", plugin, "--language", language],
-          ...["--out", join(project.dir, "sdk")],
-        ]),
+        await project.pulumi(["package", "gen-sdk", plugin, "--language", language, "--out", join(project.dir, "sdk")]),
       );
     const python = join(project.dir, "sdk/python/pulumi_pacemaker");
     execFileSync("python3", ["-m", "compileall", "-q", python]);

@@ -53,7 +53,7 @@ onLab(oneSuite("trixie"), "the diagnostic commands", (lab) => {
     assert.match(unknown.stderr, /the cluster has no resource "nothing"; it has smtp-stack, /);
 
     // What others change is compared with the stack's state, in its folder.
-    await onNode(lab(), second, ...["pcs", "resource", "update", "smtp_ip"], ...["op", "monitor", "interval=45s"]);
+    await onNode(lab(), second, "pcs", "resource", "update", "smtp_ip", "op", "monitor", "interval=45s");
     const shown = await oursIn(project, ["status"]);
     assert.equal(shown.code, 0, shown.stderr);
     for (const pattern of [
@@ -72,12 +72,23 @@ onLab(oneSuite("trixie"), "the diagnostic commands", (lab) => {
   test("status --watch redraws the screen until it is interrupted", async () => {
     const { hosts, privateKeyPath, knownHostsPath, namespace } = lab();
     const command = [
-      ...[process.execPath, join(__dirname, "../../../bin/pulumi-pacemaker.js")],
-      ...["status", "--watch", ...hosts.flatMap((host) => ["--host", host])],
-      ...["--identity", privateKeyPath, "--known-hosts", knownHostsPath],
+      process.execPath,
+      join(__dirname, "../../../bin/pulumi-pacemaker.js"),
+      "status",
+      "--watch",
+      ...hosts.flatMap((host) => ["--host", host]),
+      "--identity",
+      privateKeyPath,
+      "--known-hosts",
+      knownHostsPath,
     ].join(" ");
     const [program = "", ...argv] = inNamespace(namespace, [
-      ...["script", "--quiet", "--return", "--command", command, "/dev/null"],
+      "script",
+      "--quiet",
+      "--return",
+      "--command",
+      command,
+      "/dev/null",
     ]);
     const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
     let seen = "";

@@ -53,9 +53,7 @@ new pacemaker.SystemdResource("f", { connection, unit: "life-two", monitorInterv
     }
 
     for (const name of ["a", "b", "web", "f"])
-      succeeded(
-        await project.pulumi([...["state", "taint", await urnOf(project, name)], ...["--yes", "--stack", "test"]]),
-      );
+      succeeded(await project.pulumi(["state", "taint", await urnOf(project, name), "--yes", "--stack", "test"]));
     const tainted = succeeded(await project.up());
     assert.equal(tainted.changes.replace, 4, tainted.output);
     await assertRunning("all of them tainted");

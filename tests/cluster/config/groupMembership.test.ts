@@ -49,7 +49,7 @@ onFileCluster(oneSuite("bookworm"), "a group whose members change", (lab) => {
     // Insert one member and append another. The members after the inserted one restart, with a warning.
     const five = ["a", "d", "b", "c", "e"];
     const inserted = await run(a, b, c, d, e, group("web", five), x, other);
-    assert.deepEqual(inserted.tasks, [...["stop c", "stop b"], ...["start d", "start b", "start c", "start e"]]);
+    assert.deepEqual(inserted.tasks, ["stop c", "stop b", "start d", "start b", "start c", "start e"]);
     assert.deepEqual(await membersOf(lab(), "web"), five);
     assert.match(inserted.outcome.output, /web: d is inserted before b, c: Pacemaker restarts the members after it/);
 
@@ -62,7 +62,7 @@ onFileCluster(oneSuite("bookworm"), "a group whose members change", (lab) => {
     // Delete one member and move another to the other group. Only these two stop.
     const moving = address("e", 35, { group: "other" });
     const both = group("other", ["x", "e"]);
-    const left = await run(...[a, b, c, moving, group("web", ["a", "c", "b"]), x, both]);
+    const left = await run(a, b, c, moving, group("web", ["a", "c", "b"]), x, both);
     assert.deepEqual(left.words.toSorted(), [`stop d ${node}`, `stop e ${node}`, `start e ${otherNode}`].toSorted());
     assert.deepEqual(await membersOf(lab(), "web"), ["a", "c", "b"]);
     assert.deepEqual(await membersOf(lab(), "other"), ["x", "e"]);
@@ -73,8 +73,8 @@ onFileCluster(oneSuite("bookworm"), "a group whose members change", (lab) => {
 
     // Change the id of a member in the middle, and then the id of the group.
     const renamed = address("c", 33, { ...web, resourceId: "c2" });
-    const replaced = await run(...[a, b, renamed, moving, group("web", ["a", "c", "b"]), x, both]);
-    assert.deepEqual(replaced.tasks, [...["stop b", "stop c", "start c2", "start b"]]);
+    const replaced = await run(a, b, renamed, moving, group("web", ["a", "c", "b"]), x, both);
+    assert.deepEqual(replaced.tasks, ["stop b", "stop c", "start c2", "start b"]);
     assert.deepEqual(await membersOf(lab(), "web"), ["a", "c2", "b"]);
     const moved = { group: "web2" };
     const regrouped = await run(
@@ -82,14 +82,16 @@ onFileCluster(oneSuite("bookworm"), "a group whose members change", (lab) => {
       address("b", 32, moved),
       address("c", 33, { ...moved, resourceId: "c2" }),
       group("web", ["a", "c", "b"], { resourceId: "web2" }),
-      ...[moving, x, both],
+      moving,
+      x,
+      both,
     );
-    assert.deepEqual(regrouped.tasks, [...["stop b", "stop c2", "stop a"], ...["start a", "start c2", "start b"]]);
+    assert.deepEqual(regrouped.tasks, ["stop b", "stop c2", "stop a", "start a", "start c2", "start b"]);
     assert.equal(await byId(lab(), "web"), undefined);
     assert.deepEqual(await membersOf(lab(), "web2"), ["a", "c2", "b"]);
 
     // Delete the group. Its members run as separate resources.
-    await run(address("a", 31), address("b", 32), address("c", 33, { resourceId: "c2" }), ...[moving, x, both]);
+    await run(address("a", 31), address("b", 32), address("c", 33, { resourceId: "c2" }), moving, x, both);
     assert.equal(await byId(lab(), "web2"), undefined);
     for (const [id, status] of await statuses(lab())) assert.equal(status.role, "Started", id);
 

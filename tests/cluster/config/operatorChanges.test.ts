@@ -216,7 +216,8 @@ onFileCluster(oneSuite("bookworm"), "an operator's manual changes", (lab) => {
     const before = await configuration(lab());
     const project = await makeProject(t, lab(), {
       program: programOf(
-        ...[address("web_ip", 31, web), address("web_last", 32, web)],
+        address("web_ip", 31, web),
+        address("web_last", 32, web),
         group("web", ["web_ip", "web_last"]),
         address("alone", 33),
       ),

@@ -57,10 +57,15 @@ onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) =>
     assert.deepEqual(await up(project, { requires: [dkim] }), ["stop dovecot", "stop amavis"]);
 
     assert.deepEqual(await up(project, { requires: ["opendkim"] }), [
-      ...["stop service", "stop dkim", "start opendkim", "start service"],
+      "stop service",
+      "stop dkim",
+      "start opendkim",
+      "start service",
     ]);
     assert.deepEqual(await tasksOf(async () => succeeded(await project.destroy())), [
-      ...["stop service", "stop opendkim", "stop ip"],
+      "stop service",
+      "stop opendkim",
+      "stop ip",
     ]);
     assert.equal(await configuration(lab()), empty);
   });
@@ -128,7 +133,10 @@ onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) =>
     const project = await makeProject(t, lab(), { program: "" });
     const hot = (...requires: unknown[]) => ({ standby: "hot", requires });
     assert.deepEqual(await up(project, hot("dovecot", "opendkim")), [
-      ...["start dovecot", "start opendkim", "start service", "start ip"],
+      "start dovecot",
+      "start opendkim",
+      "start service",
+      "start ip",
     ]);
     await assertUpToDate(project);
 
@@ -172,7 +180,11 @@ onFileCluster(oneSuite("trixie"), "the services that Postfix requires", (lab) =>
     assert.deepEqual(await up(project, hot("opendkim", "dovecot", "amavis")), ["start amavis"]);
 
     assert.deepEqual(await tasksOf(async () => succeeded(await project.destroy())), [
-      ...["stop ip", "stop service", "stop amavis", "stop dovecot", "stop opendkim"],
+      "stop ip",
+      "stop service",
+      "stop amavis",
+      "stop dovecot",
+      "stop opendkim",
     ]);
     assert.equal(await configuration(lab()), empty);
   });

@@ -249,7 +249,10 @@ onFileCluster(oneSuite("bookworm"), "settings", (lab) => {
     });
     assert.deepEqual(found.node("node-02"), { rack: "b", ssd: "false", theirs: "2", memory: "4096" });
     assert.deepEqual(found.valuesOf("primitive", "power"), {
-      ...{ switch: "three", password, tries: "3", priority: "2" },
+      switch: "three",
+      password,
+      tries: "3",
+      priority: "2",
       pcmk_host_map: "node-01:1;node-02:node-02;node-03:3",
     });
     assert.ok(found.levels.includes("node-02 1 power,spare"), found.levels.join("; "));
@@ -306,15 +309,20 @@ onFileCluster(oneSuite("bookworm"), "settings", (lab) => {
       declare("AclRole", "mine", { permissions: [{ access: "write", xpath: "//tags" }], users: ["alice"], ...more });
     const alert = (more = {}) =>
       declare("Alert", "pager", {
-        ...{ path: "/bin/true", options: { word: "c" }, meta: { timeout: "9s" } },
-        ...{ recipients: [{ value: "someone" }], ...more },
+        path: "/bin/true",
+        options: { word: "c" },
+        meta: { timeout: "9s" },
+        recipients: [{ value: "someone" }],
+        ...more,
       });
     const tag = (more = {}) => declare("Tag", "night", { resources: ["a", "b"], ...more });
     const defaults = (more = {}) => declare("ResourceDefaults", "stay", { ...created.stay, ...more });
     const device = (more = {}) =>
       declare("StonithDevice", "power", {
-        ...{ agent: fenceAgent.name, options: { switch: "two", password } },
-        ...{ hosts: ["node-01", "node-02"], ...more },
+        agent: fenceAgent.name,
+        options: { switch: "two", password },
+        hosts: ["node-01", "node-02"],
+        ...more,
       });
     const level = (id: string) =>
       declare("StonithLevel", "first", `node: "node-01", level: 1, devices: [power.resourceId], resourceId: "${id}"`);

@@ -16,7 +16,7 @@ export async function inLab(lab: Lab, text: string): Promise<string> {
 }
 
 function startInLab(lab: Lab, text: string) {
-  const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", text]]);
+  const [program = "", ...args] = inNamespace(lab.namespace, [process.execPath, "-e", text]);
   return spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
 }
 

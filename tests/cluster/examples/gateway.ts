@@ -55,7 +55,10 @@ export async function testGateway(t: TestContext, lab: Lab): Promise<void> {
       await onNode(
         lab,
         node,
-        ...["/bin/sh", "-c", 'printf %s "$1" >/etc/nginx/nginx.conf; rm -f /etc/nginx/gateway.*', "-"],
+        "/bin/sh",
+        "-c",
+        'printf %s "$1" >/etc/nginx/nginx.conf; rm -f /etc/nginx/gateway.*',
+        "-",
         text,
       );
   });
@@ -64,7 +67,9 @@ export async function testGateway(t: TestContext, lab: Lab): Promise<void> {
     folder: "gateway",
     config: {
       name: "www.example.org",
-      ...{ ip, ip6, nic: "eth0" },
+      ip,
+      ip6,
+      nic: "eth0",
       "backends[0]": first.at,
       certificate: fixture("mail.cert.pem"),
     },
@@ -77,7 +82,7 @@ export async function testGateway(t: TestContext, lab: Lab): Promise<void> {
       // The running nginx reloads a new configuration on every node. One that nginx rejects reaches no node.
       const running = () => Promise.all(lab.nodes.map(({ name }) => processOf(lab, name, "nginx")));
       const before = await running();
-      const backend = (at: string) => [...["--config-path", "--config", `backends[0]=${at}`]];
+      const backend = (at: string) => ["--config-path", "--config", `backends[0]=${at}`];
       succeeded(await project.up(backend(second.at)));
       await eventually("the other backend", () => serves(lab, second.answer));
       failedWith(

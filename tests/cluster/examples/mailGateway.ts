@@ -21,8 +21,16 @@ async function startBackend(t: TestContext, lab: Lab): Promise<() => Promise<str
   await onNode(
     lab,
     name,
-    ...["systemd-run", "--unit=backend", "--collect", "--uid=postfix", "--property=RuntimeDirectory=backend"],
-    ...["/usr/sbin/smtp-sink", "-D", "/run/backend/mail", `${address}:${backendPort}`, "10"],
+    "systemd-run",
+    "--unit=backend",
+    "--collect",
+    "--uid=postfix",
+    "--property=RuntimeDirectory=backend",
+    "/usr/sbin/smtp-sink",
+    "-D",
+    "/run/backend/mail",
+    `${address}:${backendPort}`,
+    "10",
   );
   t.after(() => onNode(lab, name, "systemctl", "stop", "backend"));
   return async () => (await onNode(lab, name, "cat", "/run/backend/mail")).split(/^(?=X-Client-Addr:)/m);

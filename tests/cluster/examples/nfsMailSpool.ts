@@ -65,7 +65,10 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
   await exampleLife(t, lab, {
     folder: "nfs-mail-spool",
     config: {
-      ...{ ip, device, fstype: "none", mountOptions: "bind" },
+      ip,
+      device,
+      fstype: "none",
+      mountOptions: "bind",
       fenceAgent: fenceAgent.name,
       "fenceOptions.switch": "one",
       ...Object.fromEntries(nodes.map((node) => [`plugs.${node}`, node])),
@@ -83,8 +86,15 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
       await onNode(
         lab,
         node,
-        ...["swaks", "--silent", "2", "--server", "127.0.0.1"],
-        ...["--from", "root@lab.example", "--to", recipient],
+        "swaks",
+        "--silent",
+        "2",
+        "--server",
+        "127.0.0.1",
+        "--from",
+        "root@lab.example",
+        "--to",
+        recipient,
       );
       assert.deepEqual(await queued(lab, node), [recipient]);
 

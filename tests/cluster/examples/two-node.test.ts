@@ -36,7 +36,8 @@ describe(`examples/two-node (${suite})`, { concurrency: false }, () => {
       // The lab's own agent in both places. As a node's own controller, it fails.
       config: {
         ip,
-        ...{ bmcAgent: fenceAgent.name, pduAgent: fenceAgent.name },
+        bmcAgent: fenceAgent.name,
+        pduAgent: fenceAgent.name,
         ...Object.fromEntries(
           nodes.flatMap((node) => [
             [`bmc.${node}.switch`, "own"],
@@ -58,19 +59,21 @@ describe(`examples/two-node (${suite})`, { concurrency: false }, () => {
         assert.equal(values(await byId(lab, "stay"))["resource-stickiness"], "100");
 
         await watch.end(lost);
-        await onNode(lab, lost, ...["systemctl", "kill", "-s", "KILL", "corosync"]);
+        await onNode(lab, lost, "systemctl", "kill", "-s", "KILL", "corosync");
         await eventually(
           `the web server on ${other}`,
           async () => ((await serves(lab, other)) === other ? true : undefined),
           60,
         );
         await assert.rejects(async () => execOnNode(lab, lost, ["/bin/true"]), /is down/);
-        const history = await onNode(lab, other, ...["stonith_admin", "--history", lost, "--output-as=xml"]);
+        const history = await onNode(lab, other, "stonith_admin", "--history", lost, "--output-as=xml");
         assert.match(history, /status="success"/);
         const tried = await onNode(
           lab,
           other,
-          ...["grep", "-oE", `using (bmc-${lost}|pdu)`],
+          "grep",
+          "-oE",
+          `using (bmc-${lost}|pdu)`,
           "/var/log/pacemaker/pacemaker.log",
         );
         assert.match(tried, new RegExp(`^using bmc-${lost}\n[^]*using pdu\n`));

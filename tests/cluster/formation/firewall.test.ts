@@ -24,7 +24,8 @@ async function rulesOf(lab: Lab): Promise<Record<string, string>> {
 }
 
 const hostOf = (lab: Lab, node: string): Host => ({
-  ...{ address: node, label: node },
+  address: node,
+  label: node,
   exec: (argv) => execOnNode(lab, node, argv, { timeoutMs: 60_000 }),
 });
 

@@ -62,8 +62,12 @@ export async function configuration(lab: Lab, node?: string): Promise<string> {
 
 /** Sets of name-value pairs and of operations have no order; resources, members and constraints do. */
 const unordered = [
-  ...["crm_config", "cluster_property_set", "nodes"],
-  ...["instance_attributes", "meta_attributes", "operations"],
+  "crm_config",
+  "cluster_property_set",
+  "nodes",
+  "instance_attributes",
+  "meta_attributes",
+  "operations",
 ];
 
 function render(element: Element, margin: string): string {

@@ -35,8 +35,14 @@ function installed(shelf: string, name: string, version: string): string {
     execFileSync(
       "npm",
       [
-        ...["install", "--prefix", aside, "--ignore-scripts", "--no-audit"],
-        ...["--no-fund", "--loglevel=error", `${name}@${version}`],
+        "install",
+        "--prefix",
+        aside,
+        "--ignore-scripts",
+        "--no-audit",
+        "--no-fund",
+        "--loglevel=error",
+        `${name}@${version}`,
       ],
       { stdio: "inherit" },
     );

@@ -26,7 +26,9 @@ async function download(suite: Suite, name: string, folder: string): Promise<voi
       `Dir::State::Lists=${work}/lists`,
       `Dir::State::status=${base}/var/lib/dpkg/status`,
       `Dir::Cache=${work}`,
-      ...["Debug::NoLocking=true", "APT::Sandbox::User=root", "Acquire::Languages=none"],
+      "Debug::NoLocking=true",
+      "APT::Sandbox::User=root",
+      "Acquire::Languages=none",
     ].flatMap((option) => ["-o", option]);
     await run(["apt-get", ...apt, "update"], { timeoutMs });
     const archives = join(work, "packages");

@@ -69,8 +69,12 @@ export class Prober {
 
 function startIn(lab: Lab, pause: number, patience = 500): ChildProcess {
   const [program = "", ...args] = inNamespace(lab.namespace, [
-    ...[process.execPath, join(__dirname, "prober.mjs")],
-    ...[lab.floatingAddress, "25", String(pause), String(patience)],
+    process.execPath,
+    join(__dirname, "prober.mjs"),
+    lab.floatingAddress,
+    "25",
+    String(pause),
+    String(patience),
   ]);
   return spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
 }

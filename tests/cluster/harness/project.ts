@@ -260,7 +260,7 @@ export class Project {
   }
 
   async outputs(): Promise<Record<string, unknown>> {
-    const outcome = await this.pulumi([...["stack", "output", "--json", "--show-secrets", "--stack", stack]]);
+    const outcome = await this.pulumi(["stack", "output", "--json", "--show-secrets", "--stack", stack]);
     return JSON.parse(succeeded(outcome).stdout) as Record<string, unknown>;
   }
 

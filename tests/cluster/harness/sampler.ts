@@ -137,7 +137,10 @@ class NodeSampler {
 
   static start(lab: Lab, node: string, { active, holds }: Watched): NodeSampler {
     const [program = "", ...args] = onNode(lab.name, node, [
-      ...["/usr/bin/python3", "-c", script, JSON.stringify([active, holds])],
+      "/usr/bin/python3",
+      "-c",
+      script,
+      JSON.stringify([active, holds]),
     ]);
     const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
     return new NodeSampler(node, spawn(program, args, { env }));

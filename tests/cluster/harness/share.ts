@@ -45,5 +45,5 @@ export async function mountOnNodes(lab: Lab, folder: string, path: string): Prom
   // Users other than root must be able to read it.
   await run(["chmod", "755", folder]);
   for (const { name } of lab.nodes)
-    await run([...["/usr/bin/python3", "-I", "-c", script], ...[folder, String(leaderOf(lab.name, name)), path]]);
+    await run(["/usr/bin/python3", "-I", "-c", script, folder, String(leaderOf(lab.name, name)), path]);
 }

@@ -113,7 +113,7 @@ test(`fencing devices and other resources with secret options (${suite})`, async
       }
     });
     const history = await eventually("the fencing to appear in the history", async () => {
-      const text = await onNode(lab, "node-01", ...["stonith_admin", "--history", lost, "--output-as=xml"]);
+      const text = await onNode(lab, "node-01", "stonith_admin", "--history", lost, "--output-as=xml");
       return /status="success"/.test(text) ? text : undefined;
     });
     assert.match(history, new RegExp(`target="${lost}"`));

@@ -36,7 +36,7 @@ onLab(oneSuite("bookworm"), "secrets of the stack", (lab) => {
     execFileSync("ssh-keygen", ["-q", "-p", "-N", passphrase, "-f", key]);
     const privateKey = readFileSync(key, "utf8");
     const password = "canary-of-the-password";
-    const canaries = [...[passphrase, password], ...privateKey.split("\n").slice(1, -2)];
+    const canaries = [passphrase, password, ...privateKey.split("\n").slice(1, -2)];
     const { hosts, user, hostKeys } = labConnection(lab());
     const project = await makeProject(t, lab(), {
       program: program("30s"),

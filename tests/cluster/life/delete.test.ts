@@ -145,7 +145,7 @@ onLab(oneSuite("trixie"), "a destroy", (lab) => {
     await pcs("crm_attribute --name transition-delay --update 2s");
     succeeded(await project.destroy());
     await pcs("crm_attribute --name transition-delay --delete");
-    await onNode(lab(), node, ...["/bin/sh", "-c", "! systemctl is-active life-stuck"]);
+    await onNode(lab(), node, "/bin/sh", "-c", "! systemctl is-active life-stuck");
     assert.equal(await configuration(lab()), before);
     assert.deepEqual(await kept(), []);
   });

@@ -122,7 +122,7 @@ export async function watched<Result>(
   onStep: (step: Step) => void,
   run: () => Promise<Result>,
 ): Promise<Result> {
-  const [program = "", ...args] = argvOnNode(lab.name, lab.nodes[0]!.name, [...["/usr/bin/python3", "-c", script]]);
+  const [program = "", ...args] = argvOnNode(lab.name, lab.nodes[0]!.name, ["/usr/bin/python3", "-c", script]);
   const child = spawn(program, args, {
     env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" },
     stdio: ["pipe", "pipe", "inherit"],

@@ -8,7 +8,9 @@ export async function processOf(lab: Lab, node: string, unit: string): Promise<s
   const text = await onNode(
     lab,
     node,
-    ...["systemctl", "show", unit],
+    "systemctl",
+    "show",
+    unit,
     "--property=MainPID,ExecMainStartTimestampMonotonic,ActiveEnterTimestampMonotonic",
   );
   return text.trim();

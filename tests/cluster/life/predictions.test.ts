@@ -285,8 +285,9 @@ onLab(oneSuite("trixie"), "predictions", (lab) => {
     const pinned = { agent, avoids: others.map((node) => ({ node })) };
     const project = await makeProject(t, lab(), {
       program: programOf(
-        ...[dummy("free", { agent }), dummy("pinned", pinned)],
-        ...[address("addr", 41, { group: "served" })],
+        dummy("free", { agent }),
+        dummy("pinned", pinned),
+        address("addr", 41, { group: "served" }),
         group("served", ["addr"]),
       ),
     });

@@ -15,7 +15,7 @@ export function ours(lab: Lab, args: readonly string[], during?: During) {
   const hosts = lab.hosts.flatMap((host) => ["--host", host]);
   return run(
     lab,
-    [...[...args, ...hosts, "--identity", lab.privateKeyPath], ...["--known-hosts", lab.knownHostsPath]],
+    [...args, ...hosts, "--identity", lab.privateKeyPath, "--known-hosts", lab.knownHostsPath],
     {},
     during,
   );
@@ -32,7 +32,7 @@ async function run(
   options: { cwd?: string; env?: Record<string, string> },
   during?: During,
 ) {
-  const [program = "", ...argv] = inNamespace(lab.namespace, [...[process.execPath, command, ...args]]);
+  const [program = "", ...argv] = inNamespace(lab.namespace, [process.execPath, command, ...args]);
   const child = spawn(program, argv, { ...options, stdio: ["ignore", "pipe", "pipe"] });
   let stdout = "";
   let stderr = "";

@@ -297,7 +297,8 @@ describe(`the trial of a Postfix configuration (${suite})`, () => {
     const connection = { hosts: [`${suite}-${++count}.invalid`], user: "root" };
     startRun(
       async (_, address) => ({
-        ...{ address, label: "node-01" },
+        address,
+        label: "node-01",
         exec: (argv, { stdin } = {}) => execOnNode(lab, "node-01", [...prefix, ...argv], { stdin, timeoutMs: 180_000 }),
       }),
       async ({ isWarning, text }) => void (isWarning && warnings.push(text)),

@@ -84,8 +84,27 @@ test("hostile values through a real pcs", async (t) => {
     const kept = hostile.filter((value) => !corrupted.test(value));
     assert.deepEqual(hostile.filter(isInput), kept);
     const pieces = fc.constantFrom(
-      ...["'", '"', "\\", "`", "$(", ")", ";", "&", "|", "<", ">"],
-      ...["--", "-", "=", " ", "#", "!", "{", "}", "*", "?"],
+      "'",
+      '"',
+      "\\",
+      "`",
+      "$(",
+      ")",
+      ";",
+      "&",
+      "|",
+      "<",
+      ">",
+      "--",
+      "-",
+      "=",
+      " ",
+      "#",
+      "!",
+      "{",
+      "}",
+      "*",
+      "?",
       `touch ${canary}`,
     );
     const random = fc.sample(fc.array(pieces, { minLength: 1, maxLength: 12 }), { numRuns: 10, seed: 7 });

@@ -132,7 +132,9 @@ for (const suite of bothSuites("trixie"))
           const printed = await printedBy(lab, script!);
           const staged = parseStagingOutput(
             printed.slice(0, printed.search(/mark (simulation|cib) /)),
-            ...([commands, "staged", "node-01"] as const),
+            commands,
+            "staged",
+            "node-01",
           );
           assert.ok("diff" in staged, printed);
           const made = parseOutcome(printed);
@@ -193,7 +195,7 @@ const advanced = async (lab: Lab, cib: string, edit: (script: string) => string)
   parseOutcome(await printedBy(lab, edit(buildSchedulerScript(cib, undefined, "mark"))));
 
 async function printedBy(lab: Lab, script: string): Promise<string> {
-  const { stdout, stderr } = await execOnNode(...([lab, lab.nodes[0]!.name, ["/bin/sh", "-s"]] as const), {
+  const { stdout, stderr } = await execOnNode(lab, lab.nodes[0]!.name, ["/bin/sh", "-s"], {
     timeoutMs: 60_000,
     stdin: script,
   });

@@ -64,7 +64,7 @@ export async function stageOn(
   const { code, stdout, stderr } = await execOnNode(
     lab,
     node,
-    [...["unshare", "--mount", "--propagation", "private"], ...["/bin/sh", "-c", wrapper, "stage", start]],
+    ["unshare", "--mount", "--propagation", "private", "/bin/sh", "-c", wrapper, "stage", start],
     { stdin: buildStagingScript(cib, commands, boundary, runner), timeoutMs: 240_000 },
   );
   const [printed = "", calls] = stdout.split("calls:\n");

@@ -29,7 +29,11 @@ onLab(oneSuite("bookworm"), "writers at the same time", (lab) => {
     await onNode(
       lab(),
       first!.name,
-      ...["cibadmin", "--create", "--scope", "resources", "--xml-text"],
+      "cibadmin",
+      "--create",
+      "--scope",
+      "resources",
+      "--xml-text",
       `<primitive id="w1" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="w1-meta">` +
         `<nvpair id="w1-role" name="target-role" value="Stopped"/></meta_attributes></primitive>`,
     );
@@ -53,7 +57,8 @@ onLab(oneSuite("bookworm"), "writers at the same time", (lab) => {
       },
     }));
     const traffic = execOnNode(lab(), second!.name, [
-      ...["/bin/sh", "-c"],
+      "/bin/sh",
+      "-c",
       `until [ -e /run/quiet ]; do attrd_updater --name traffic --update "$(date +%N)" --delay 0; sleep 0.1; done; rm /run/quiet`,
     ]);
     let plans = 0;

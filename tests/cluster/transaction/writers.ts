@@ -64,7 +64,9 @@ class Stack {
       hostKeys: lab.hostKeys,
     };
     const [program = "", ...args] = inNamespace(lab.namespace, [
-      ...[process.execPath, "--import", "tsx"],
+      process.execPath,
+      "--import",
+      "tsx",
       join(__dirname, "stackWriter.ts"),
     ]);
     const env = { ...process.env, CONNECTION: JSON.stringify(connection) };
@@ -107,7 +109,7 @@ export class Writers {
     );
     const [first] = lab.nodes;
     for (const xml of primitives)
-      await onNode(lab, first!.name, ...["cibadmin", "--create", "--scope", "resources", "--xml-text", xml]);
+      await onNode(lab, first!.name, "cibadmin", "--create", "--scope", "resources", "--xml-text", xml);
     const stacks = ["stack a", "stack b"].map((name, index) =>
       Stack.start(lab, name, [...lab.hosts.slice(index), ...lab.hosts.slice(0, index)]),
     );
@@ -205,7 +207,7 @@ export class Writers {
           "pcs",
           create,
           one,
-          [...["pcs", "resource", "create", create, "ocf:heartbeat:Dummy"], ...["meta", "target-role=Stopped"]],
+          ["pcs", "resource", "create", create, "ocf:heartbeat:Dummy", "meta", "target-role=Stopped"],
           (cib) => cib.primitives.has(create),
         ),
       () =>
@@ -214,7 +216,11 @@ export class Writers {
           set,
           other,
           [
-            ...["cibadmin", "--create", "--scope", "crm_config", "--xml-text"],
+            "cibadmin",
+            "--create",
+            "--scope",
+            "crm_config",
+            "--xml-text",
             `<cluster_property_set id="${set}"><nvpair id="${set}-a" name="a" value="b"/></cluster_property_set>`,
           ],
           (cib) => cib.ids.has(set),

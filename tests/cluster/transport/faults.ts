@@ -157,7 +157,8 @@ export async function measure(
     served("opens no second session (MaxSessions)", "channel", (host) => {
       let sessions = 0;
       return startFake({
-        ...{ host, port: 22 },
+        host,
+        port: 22,
         onAuth: (context) => context.accept(),
         onSession: () => ++sessions === 1,
         onExec: afterLogin(() => undefined),
@@ -192,7 +193,7 @@ export async function measure(
         await shut(lab, first.name, `!= ${lab.clientAddress}`);
         await eventually("the loss of quorum", async () => {
           // It exits with 106 then.
-          const { stdout } = await execOnNode(lab, first.name, [...["crm_node", "--quorum"]]);
+          const { stdout } = await execOnNode(lab, first.name, ["crm_node", "--quorum"]);
           return stdout.trim() === "0" ? true : undefined;
         });
         return {
@@ -268,12 +269,7 @@ export async function measure(
   /** The first node is in use, and what is asked of it hangs, while its sshd and its Pacemaker are as alive as ever. */
   const hanging = async (): Promise<Row> => {
     const onTools = (script: string) =>
-      onNode(
-        lab,
-        first.name,
-        ...["sh", "-ec"],
-        `for tool in cibadmin crm_mon crm_node; do cd /usr/sbin; ${script}; done`,
-      );
+      onNode(lab, first.name, "sh", "-ec", `for tool in cibadmin crm_mon crm_node; do cd /usr/sbin; ${script}; done`);
     return onFirst(async (cluster, _host, handover) => {
       await onTools(`mv $tool $tool.away; printf '#!/bin/sh\\nexec sleep 600\\n' >$tool; chmod 755 $tool`);
       try {

@@ -44,7 +44,7 @@ export function intoLab(lab: Lab, address: string): Promise<Listener> {
     s.on("error", () => process.exit(1)); s.on("close", () => process.exit(0));
     process.stdin.pipe(s).pipe(process.stdout);`;
   return listen((socket) => {
-    const [program = "", ...args] = inNamespace(lab.namespace, [...[process.execPath, "-e", pipe]]);
+    const [program = "", ...args] = inNamespace(lab.namespace, [process.execPath, "-e", pipe]);
     const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
     child.stdin.on("error", () => undefined);
     child.on("close", () => socket.destroy());

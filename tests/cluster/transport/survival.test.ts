@@ -47,11 +47,17 @@ onLab(oneSuite("bookworm"), "a first host that fails", (lab) => {
     await onNode(
       lab(),
       stale,
-      ...["cibadmin", "--modify", "--node", stale, "--scope", "status"],
-      ...["--xml-text", `<node_state id="1" x="1"/>`],
+      "cibadmin",
+      "--modify",
+      "--node",
+      stale,
+      "--scope",
+      "status",
+      "--xml-text",
+      `<node_state id="1" x="1"/>`,
     );
     const versionOn = async (node: string) => {
-      const text = await onNode(lab(), stale, ...["cibadmin", "--query", "--node", node]);
+      const text = await onNode(lab(), stale, "cibadmin", "--query", "--node", node);
       return /<cib [^>]*>/.exec(text)![0].match(/epoch="\d+"|num_updates="\d+"/g);
     };
     assert.notDeepEqual(await versionOn(stale), await versionOn(controller));
@@ -69,7 +75,8 @@ onLab(oneSuite("bookworm"), "a first host that fails", (lab) => {
     await onNode(
       lab(),
       first!,
-      ...["/bin/sh", "-ec"],
+      "/bin/sh",
+      "-ec",
       `cd /usr/sbin; mv crm_diff crm_diff.real; printf '#!/bin/sh\n%s\n' '${slow}' >crm_diff; chmod 755 crm_diff`,
     );
     t.after(() =>

@@ -31,7 +31,10 @@ async function main(): Promise<void> {
   const lab = requireLab(name);
   if (process.env.PACEMAKER_TRANSPORT_INSIDE === undefined) {
     const [program = "", ...args] = inNamespace(lab.namespace, [
-      ...[process.execPath, ...process.execArgv, __filename, ...words],
+      process.execPath,
+      ...process.execArgv,
+      __filename,
+      ...words,
     ]);
     const child = spawn(program, args, { env: { ...process.env, PACEMAKER_TRANSPORT_INSIDE: "1" }, stdio: "inherit" });
     const [code] = (await once(child, "close")) as [number | null];

@@ -175,7 +175,7 @@ async function readNetworkState(
   if (!member) return undefined;
   // /proc/net/tcp6 does not exist on a node without IPv6.
   const script = `ip -json address show && echo && cat /proc/net/tcp && { cat /proc/net/tcp6 2>/dev/null || true; }`;
-  const output = await runReadOnly(member, [...["/usr/bin/env", pathAssignment, "sh", "-c", script]]);
+  const output = await runReadOnly(member, ["/usr/bin/env", pathAssignment, "sh", "-c", script]);
   const [json = "", ...tables] = output.split("\n");
   return { addresses: parseAddresses(json), socketTables: tables.join("\n") };
 }

@@ -15,9 +15,11 @@ export type MainProcess = "known" | "after-reload" | "unknown" | "never";
 
 /** Returns the `systemctl show` command whose output `parseMainProcess` reads. */
 export const showMainProcessCommand = (unit: string): string[] => [
-  ...[systemctl, "show"],
+  systemctl,
+  "show",
   "--property=Type,RemainAfterExit,GuessMainPID,PIDFile,MainPID,ActiveState",
-  ...["--", fullUnitName(unit)],
+  "--",
+  fullUnitName(unit),
 ];
 
 /** Classifies a unit from the output of `showMainProcessCommand`. */
@@ -53,5 +55,5 @@ mkdir -p "$folder" &&
   systemctl daemon-reload &&
   systemctl reload -- "$unit" || exit
 isKnown || { echo "systemd has not found the master that $queue/pid/master.pid names."; exit 1; }`;
-  return [...["/bin/sh", "-c", script, "the reload of Postfix"], ...[fullUnitName(unit), instance]];
+  return ["/bin/sh", "-c", script, "the reload of Postfix", fullUnitName(unit), instance];
 }

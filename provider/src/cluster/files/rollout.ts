@@ -263,7 +263,12 @@ async function stageOnAllNodes(
   const outcomes = await Promise.allSettled(
     nodes.map(({ at, files, paths, builds, fileChecks = [] }) =>
       stageFiles(at.target, at.node, {
-        ...{ files, paths, folders, builds, reports, isTrial },
+        files,
+        paths,
+        folders,
+        builds,
+        reports,
+        isTrial,
         checks: [...fileChecks, ...checks],
         trial: trial?.staged(at, isTrial),
       }),

@@ -146,7 +146,8 @@ export async function inspectFiles(target: FileScriptTarget, request: FileInspec
   const response = await runFileScript<Partial<FileInspection> & ProblemResponse>(
     target,
     { do: "look", ...request },
-    ...([true, 60] as const),
+    true,
+    60,
   );
   // If the script failed before it could inspect anything, the response contains only `problems`.
   if (response.hostName === undefined)

@@ -92,7 +92,9 @@ function isClosed({ from, to, protocol, port }: NetworkPath, closed: readonly Cl
 
 function listNeededAddresses({ peers, listedNodes = [] }: PortCheck, paths: readonly NetworkPath[]): NeededAddress[] {
   const need = ({ name: node, machine }: Peer, address: string, owner: string | undefined): NeededAddress => ({
-    ...{ node, machine, address },
+    node,
+    machine,
+    address,
     role: owner === undefined ? "the address of the quorum device" : `a corosync address of ${owner}`,
   });
   return [
@@ -128,16 +130,23 @@ function listPaths({ peers, options, deviceAddress }: PortCheck): NetworkPath[] 
       .filter((to) => to !== from && (to.isNew || from.isNew))
       .flatMap((to): NetworkPath[] => [
         ...from.addresses.slice(0, to.addresses.length).map((source, link) => ({
-          ...{ from, source, to, destination: to.addresses[link]! },
-          ...{ port: linkPort(options, link), service: "corosync" },
+          from,
+          source,
+          to,
+          destination: to.addresses[link]!,
+          port: linkPort(options, link),
+          service: "corosync",
           protocol: "UDP" as const,
         })),
-        { ...{ ...tcp, to, destination: to.addresses[0]! }, ...{ port: pcsdPort, service: "pcsd" } },
+        { ...tcp, to, destination: to.addresses[0]!, port: pcsdPort, service: "pcsd" },
       ]);
     if (deviceAddress === undefined) return toPeers;
     return toPeers.concat({
-      ...{ ...tcp, to: undefined, destination: deviceAddress },
-      ...{ port: qnetdPort, service: "corosync-qnetd" },
+      ...tcp,
+      to: undefined,
+      destination: deviceAddress,
+      port: qnetdPort,
+      service: "corosync-qnetd",
     });
   });
 }
@@ -152,7 +161,7 @@ async function probe(peer: Peer, paths: readonly NetworkPath[]): Promise<Network
   const udp = paths.filter(({ from, to, protocol }) => protocol === "UDP" && [from, to].includes(peer));
   const tcp = paths.filter(({ from, protocol }) => protocol === "TCP" && from === peer);
   const request = JSON.stringify({
-    udp: udp.map(({ from, source, destination, port }) => [...[source, destination, port, from === peer]]),
+    udp: udp.map(({ from, source, destination, port }) => [source, destination, port, from === peer]),
     tcp: tcp.map(({ destination, port }) => [destination, port]),
     timeoutFactor: peer.machine.host.timeoutFactor,
   });

@@ -130,8 +130,15 @@ async function runAgentValidation(
 ): Promise<AgentValidation | undefined> {
   const { stdout } = await host.exec(
     [
-      ...[crmResource, "--validate", "--output-as=xml", "--class", "ocf"],
-      ...["--provider", provider, "--agent", type],
+      crmResource,
+      "--validate",
+      "--output-as=xml",
+      "--class",
+      "ocf",
+      "--provider",
+      provider,
+      "--agent",
+      type,
       ...Object.entries(options).flatMap(([name, value]) => ["--option", `${name}=${value}`]),
     ],
     { reads: true, environment: withoutSystemd },

@@ -8,8 +8,14 @@ import type { ClusterSession } from "../../session/clusterSession";
 
 /** The error kinds that mean that the cluster could not be queried. They say nothing about the declared resource. */
 const unreachableErrorKinds: readonly ErrorKind[] = [
-  ...["configuration", "connect", "auth", "trust", "rights"],
-  ...["quorum", "timeout", "unknown-outcome"],
+  "configuration",
+  "connect",
+  "auth",
+  "trust",
+  "rights",
+  "quorum",
+  "timeout",
+  "unknown-outcome",
 ] as ErrorKind[];
 
 /** Whether the error means that the cluster could not be queried. */

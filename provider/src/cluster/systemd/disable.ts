@@ -106,8 +106,11 @@ export async function disableUnit(
           );
       }
       changes.push({
-        ...{ member, name, ...environment },
-        ...{ wasEnabled: before.isEnabled, wasStopped: shouldStop },
+        member,
+        name,
+        ...environment,
+        wasEnabled: before.isEnabled,
+        wasStopped: shouldStop,
       });
       const result = await member.host
         .exec(argv, { rights: "root", timeoutSeconds: stopTimeoutSeconds, ...environment })

@@ -18,8 +18,10 @@ export const systemctl = "/usr/bin/systemctl";
 
 /** The directories in which systemd looks for unit files and drop-ins. */
 const unitFolders = [
-  ...["/etc/systemd/system", "/run/systemd/system"],
-  ...["/usr/local/lib/systemd/system", "/usr/lib/systemd/system"],
+  "/etc/systemd/system",
+  "/run/systemd/system",
+  "/usr/local/lib/systemd/system",
+  "/usr/lib/systemd/system",
   "/lib/systemd/system",
 ];
 
@@ -49,8 +51,12 @@ export async function inspectUnitOrAlias(member: ClusterNode, name: string): Pro
 async function readAliasLines(member: ClusterNode): Promise<string> {
   const { stdout } = await member.host.exec(
     [
-      ...["/bin/grep", "-rHsE", "--include=*.service", "--include=*.conf"],
-      ...["^[[:space:]]*Alias[[:space:]]*=", ...unitFolders],
+      "/bin/grep",
+      "-rHsE",
+      "--include=*.service",
+      "--include=*.conf",
+      "^[[:space:]]*Alias[[:space:]]*=",
+      ...unitFolders,
     ],
     { reads: true },
   );

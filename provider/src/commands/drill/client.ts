@@ -167,9 +167,14 @@ function sendTestMessage(options: DrillClientOptions, messageId: string): Promis
     `RCPT TO:<${mail.to}>`,
     "DATA",
     [
-      ...[`From: <${mail.from}>`, `To: <${mail.to}>`],
-      ...["Subject: failover drill", `Message-ID: ${messageId}`],
-      ...[`Date: ${new Date().toUTCString()}`, "", "A failover drill.", "."],
+      `From: <${mail.from}>`,
+      `To: <${mail.to}>`,
+      "Subject: failover drill",
+      `Message-ID: ${messageId}`,
+      `Date: ${new Date().toUTCString()}`,
+      "",
+      "A failover drill.",
+      ".",
     ].join("\r\n"),
   ];
   return new Promise((resolve) => {
@@ -192,7 +197,7 @@ function sendTestMessage(options: DrillClientOptions, messageId: string): Promis
         if (/^[45]/.test(line) || step >= steps.length) {
           const [, queueId] = /queued as (\w+)/.exec(line) ?? [];
           if (/^2/.test(line))
-            outcome = { ...{ messageId, outcome: "accepted" }, ...(queueId === undefined ? {} : { queueId }) };
+            outcome = { messageId, outcome: "accepted", ...(queueId === undefined ? {} : { queueId }) };
           socket.end("QUIT\r\n");
           return;
         }

@@ -68,7 +68,7 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
     const mail =
       to === undefined || from === undefined
         ? undefined
-        : { ...{ to, from, every: 250 }, count: parseIntegerOption("mails", values.mails ?? "20", 1, 1000) };
+        : { to, from, every: 250, count: parseIntegerOption("mails", values.mails ?? "20", 1, 1000) };
     const port = parseIntegerOption("client-port", values["client-port"] ?? "25", 1, 65_535);
     const givenSeconds =
       values.seconds === undefined ? undefined : parseIntegerOption("seconds", values.seconds, 10, 3600);
@@ -77,7 +77,12 @@ A drill is refused if Pacemaker's simulation shows that the stack would not surv
         cli,
         connection,
         {
-          ...{ kind: kind as DrillKind, group, port, json, svg, mail },
+          kind: kind as DrillKind,
+          group,
+          port,
+          json,
+          svg,
+          mail,
           seconds: givenSeconds ?? scaleLimit(connection, 120),
           greets,
           allowsUncheckedHang: values.seconds !== undefined,

@@ -50,10 +50,7 @@ export function revertFaultCommand(kind: DrillKind, target: FaultTarget): string
   const { node, unit, healthCheck } = target;
   switch (kind) {
     case "standby":
-      return quoteArgv([
-        ...["crm_attribute", "--node", node, "--name", "standby"],
-        ...["--lifetime", "reboot", "--delete"],
-      ]);
+      return quoteArgv(["crm_attribute", "--node", node, "--name", "standby", "--lifetime", "reboot", "--delete"]);
     case "stop-node":
       // corosync-qdevice stops with corosync but does not start with it, so start it explicitly, as "pcs cluster start"
       // does.
@@ -106,12 +103,12 @@ function cleanupFailureCommand({ node, service = "", isMember, timeoutFactor }: 
 
 /** Returns the command that deletes the node attribute with which a health check bans a node. */
 function liftBanCommand(checkId: string, node: string): string {
-  return quoteArgv([...["attrd_updater", "--name", checkId, "--delete"], ...["--node", node]]);
+  return quoteArgv(["attrd_updater", "--name", checkId, "--delete", "--node", node]);
 }
 
 /** Returns the command that sends a signal to all processes of a systemd unit. */
 function signalUnitCommand(signal: string, unit: string | undefined): string {
-  return quoteArgv([...["systemctl", "kill", `--signal=${signal}`], `${unit}.service`]);
+  return quoteArgv(["systemctl", "kill", `--signal=${signal}`, `${unit}.service`]);
 }
 
 /**
@@ -130,10 +127,16 @@ export function injectFaultScript(
 ): string {
   const revertCommand = revertFaultCommand(kind, target);
   const startRevertTimer = quoteArgv([
-    ...["systemd-run", "--quiet", "--collect", `--unit=${drillName}`],
+    "systemd-run",
+    "--quiet",
+    "--collect",
+    `--unit=${drillName}`,
     `--description=Takes the drill "${kind}" back (pulumi-pacemaker)`,
-    ...[`--on-active=${revertAfterSeconds}`, "--timer-property=AccuracySec=1s"],
-    ...["/bin/sh", "-c", revertCommand],
+    `--on-active=${revertAfterSeconds}`,
+    "--timer-property=AccuracySec=1s",
+    "/bin/sh",
+    "-c",
+    revertCommand,
   ]);
   return withDrillLock(
     target,
@@ -159,8 +162,15 @@ function faultCommand(kind: DrillKind, { node, unit, instance }: FaultTarget): s
   switch (kind) {
     case "standby":
       return quoteArgv([
-        ...["crm_attribute", "--node", node, "--name", "standby"],
-        ...["--lifetime", "reboot", "--update", "on"],
+        "crm_attribute",
+        "--node",
+        node,
+        "--name",
+        "standby",
+        "--lifetime",
+        "reboot",
+        "--update",
+        "on",
       ]);
     case "stop-node":
       // Like "pcs cluster stop": stop Pacemaker first, which moves the resources away, then corosync. This is slow, so

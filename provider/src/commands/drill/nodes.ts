@@ -44,7 +44,7 @@ export async function assertUnitIsNotWrapper(
   const { stdout } = await runDrillScript(
     node,
     "query systemd for the unit",
-    quoteArgv([...["systemctl", "show", `--property=${unitProperties.join(",")}`], `${unit}.service`]),
+    quoteArgv(["systemctl", "show", `--property=${unitProperties.join(",")}`, `${unit}.service`]),
   );
   const unitInfo = parseUnit(unit, stdout);
   if (!unitInfo.isWrapper) return;
@@ -71,7 +71,7 @@ export async function hasMainProcess(node: ClusterNode, { unit }: DrillTarget): 
   const { stdout } = await runDrillScript(
     node,
     "query systemd for the main process",
-    quoteArgv([...["systemctl", "show", "--property=MainPID", "--value"], `${unit}.service`]),
+    quoteArgv(["systemctl", "show", "--property=MainPID", "--value", `${unit}.service`]),
   );
   return stdout.trim() !== "0";
 }
@@ -90,7 +90,7 @@ export async function inspectCrashReport(
   const { stdout } = await runDrillScript(
     activeNode,
     "query systemd for the unit's drop-ins",
-    quoteArgv([...["systemctl", "show", "--property=DropInPaths", "--value"], `${unit}.service`]),
+    quoteArgv(["systemctl", "show", "--property=DropInPaths", "--value", `${unit}.service`]),
   );
   if (!stdout.includes(dropInPath(service, unit))) return none;
   const differs = await runDrillScript(activeNode, "read on-fail", quoteArgv(onFailCommand(service, "differs")));
@@ -149,7 +149,10 @@ export async function collectMailReport(
   const count = (outcome: string): number => mails.filter((mail) => mail.outcome === outcome).length;
   const accepted = count("accepted");
   return {
-    ...{ sent: mails.length, accepted, queued, unread },
+    sent: mails.length,
+    accepted,
+    queued,
+    unread,
     refused: count("refused"),
     unanswered: count("unanswered"),
     delivered: accepted - Object.values(queued).reduce((sum, nodeCount) => sum + nodeCount, 0),

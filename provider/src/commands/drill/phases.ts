@@ -34,7 +34,10 @@ export function parseFailoverLog(text: string): FailoverLog {
       /(Requesting local execution|Result) of (\w+) operation for (\S+) on ([^\s:]+)/.exec(message) ?? [];
     if (entryType)
       operations.push({
-        ...{ at, node: operationNode, resource, task },
+        at,
+        node: operationNode,
+        resource,
+        task,
         stage: entryType === "Result" ? "done" : "asked",
       });
   }

@@ -194,16 +194,26 @@ async function buildReport(
   // If the target is not Postfix, ignore Postfix starts in the log: they belong to another stack that moved too.
   const history: FailoverLog = target.instance === undefined ? { ...loggedHistory, daemons: [] } : loggedHistory;
   return {
-    ...{ kind, target: target.id, address: target.ip, port },
-    ...{ from: target.node, to: servingNode ?? target.node, fault: faultAt, outage, bounds },
+    kind,
+    target: target.id,
+    address: target.ip,
+    port,
+    from: target.node,
+    to: servingNode ?? target.node,
+    fault: faultAt,
+    outage,
+    bounds,
     ...(noFailover && { noFailoverWithinMs: seconds * 1000 }),
     ...(refusesMail !== undefined && { refusesMail }),
     onReturn: findLongestOutage(client.probes, recoveryFrom),
     phases:
       outage && !noFailover
         ? computeFailoverPhases({
-            ...{ fault: faultAt / 1000, served: outage.to / 1000, history },
-            ...{ address: target.addressId, service: target.service },
+            fault: faultAt / 1000,
+            served: outage.to / 1000,
+            history,
+            address: target.addressId,
+            service: target.service,
             members: target.members,
           })
         : [],

@@ -8,8 +8,11 @@ const leftMargin = 90;
 const rightMargin = 20;
 
 const phaseColours: Readonly<Record<string, string>> = {
-  ...{ detect: "#8c6d1f", stop: "#a6402f", address: "#3b6ea5" },
-  ...{ start: "#5b7f3a", banner: "#6b5b95" },
+  detect: "#8c6d1f",
+  stop: "#a6402f",
+  address: "#3b6ea5",
+  start: "#5b7f3a",
+  banner: "#6b5b95",
 };
 
 /**

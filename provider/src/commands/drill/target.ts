@@ -98,7 +98,10 @@ export async function findDrillTarget(
   return {
     observation,
     target: {
-      ...{ id: targetId, members, addressId, node },
+      id: targetId,
+      members,
+      addressId,
+      node,
       ip: cib.primitives.get(addressId)!.options.ip!,
       ...(service === undefined ? {} : readServiceDetails(observation, service, node)),
     },
@@ -136,7 +139,9 @@ function readServiceDetails(observation: Observation, service: string, node: str
   const stopTimeout = findOperation(primitive, "stop")?.attributes.timeout;
   const healthCheck = readHealthCheck(observation, service, node);
   return {
-    ...{ service, unit, healthCheck },
+    service,
+    unit,
+    healthCheck,
     stopTimeoutMs: parseDuration(stopTimeout ?? ""),
     ...(instance === undefined ? {} : { instance }),
     ...(monitorIntervalMs === undefined ? {} : { monitorIntervalMs }),

@@ -296,14 +296,18 @@ export function explainResource(inspection: ClusterInspection, id: string, isReq
   const wrong = primitives.filter((primitive) => !isRunningCorrectly(inspection, primitive));
   const state = classifyState(inspection, id, wrong);
   const common = {
-    ...{ id, kind: placement.objects.get(id)!.kind, state, wrong },
+    id,
+    kind: placement.objects.get(id)!.kind,
+    state,
+    wrong,
     nodes: [...new Set(primitives.flatMap((primitive) => onlineLocationsOf(inspection, primitive)))].sort(),
     isUnderWay: primitives.some((primitive) => hasOperationInProgress(status.resources.get(primitive))),
   };
   if (state === "runs")
     return {
       ...common,
-      ...{ causes: [], evidence: [] },
+      causes: [],
+      evidence: [],
       elsewhere: !isRequested
         ? []
         : diagnoseOtherNodes(evidence, id).map(({ node, why }) => ({

@@ -99,7 +99,10 @@ function failoversOf(inspection: ClusterInspection, id: string): Failover[] {
         : inferCauseFromState(inspection, id, departure.node, to);
     return [
       {
-        ...{ id, from: departure.node, to, at: began },
+        id,
+        from: departure.node,
+        to,
+        at: began,
         ...(took === undefined ? {} : { took }),
         ...(cause === undefined ? {} : { cause }),
       },

@@ -59,7 +59,8 @@ export function computeLayout(inspection: ClusterInspection): GraphLayout {
   const contents = answers.flatMap((answer) => boxContentsOf(inspection, answer));
   const usable = usableNodes(inspection.evidence);
   const nodes = inspection.evidence.simulated.nodes.map(({ name }) => ({
-    ...{ node: name, isReady: usable.includes(name) },
+    node: name,
+    isReady: usable.includes(name),
     label: usable.includes(name)
       ? name
       : `${name} (${contents.some(({ node }) => node === name) ? "not ready" : "runs nothing"})`,
@@ -90,7 +91,11 @@ export function computeLayout(inspection: ClusterInspection): GraphLayout {
     nextY[column] = y + height + boxGap;
     return {
       ...rest,
-      ...{ column, x, y, width, height },
+      column,
+      x,
+      y,
+      width,
+      height,
       ...(title === undefined ? {} : { title }),
       lines: lines.map((line, index) => ({
         ...line,
@@ -128,7 +133,9 @@ function boxContentsOf(inspection: ClusterInspection, { id, kind, state, nodes, 
   const resource = evidence.placement.objects.get(id)!;
   const promoted = isCloneOrBundle(resource) ? activeNodesOf(evidence, id, "Promoted") : [];
   const contentOn = (node: string | undefined): BoxContent => ({
-    ...{ id, node, state },
+    id,
+    node,
+    state,
     ...(kind === "primitive" ? {} : { title: id }),
     ...(causes[0] ? { why: formatSummary(causes[0], id) } : {}),
     lines: parts

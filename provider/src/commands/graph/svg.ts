@@ -104,7 +104,7 @@ function drawResourceBox({ title, lines, state, why, ...frame }: ResourceBox): s
 function constraintArrows({ evidence: { placement } }: ClusterInspection): Arrow[] {
   const expandPairs = (kind: Arrow["kind"], constraint: string, from: string, to: string): Arrow[] =>
     resolveResourceIds(placement, from).flatMap((fromId) =>
-      resolveResourceIds(placement, to).map((toId) => ({ ...{ kind, constraint, from: fromId, to: toId } })),
+      resolveResourceIds(placement, to).map((toId) => ({ kind, constraint, from: fromId, to: toId })),
     );
   return [
     ...listMandatoryOrders(placement).flatMap(({ id, first, then }) => expandPairs("order", id, first, then)),

@@ -73,12 +73,7 @@ simulation on that copy. The cluster is not changed.
       output.out(text);
     };
     return withConnection(cli, values, (connection) =>
-      runPreview(
-        cli,
-        connection,
-        { ...{ format, plan, svg, maxDisruption, survives, stack, cwd } },
-        { ...output, out },
-      ),
+      runPreview(cli, connection, { format, plan, svg, maxDisruption, survives, stack, cwd }, { ...output, out }),
     ).catch((error: unknown) => {
       if (!isPrinted) printFailure(format, [(error as Error).message], output);
       throw error;

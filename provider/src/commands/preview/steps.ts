@@ -127,7 +127,10 @@ export function parsePulumiPreview(text: string, stackStates?: readonly Resource
       )
       .map(({ urn }) => urn.split("::").at(-1)!),
     operations: stepsWithInputs.map(({ op, urn, verb, kind, inputs, oldState, newState }) => ({
-      ...{ urn, verb, type: resourceTypes.get(kind) ?? unknownResourceType(kind, urn), inputs },
+      urn,
+      verb,
+      type: resourceTypes.get(kind) ?? unknownResourceType(kind, urn),
+      inputs,
       name: urn.split("::").at(-1)!,
       ...(oldState && verb !== "delete" && op !== "create-replacement" ? { previous: withOutputs(oldState)! } : {}),
       isReplacement: op === "create-replacement" || op === "delete-replaced",

@@ -73,7 +73,10 @@ export async function resolveHost(
   const tokens = { h: host, n: getSetting("host") ?? alias, p: port, r: user };
   const jumps = getSetting("proxyjump");
   return {
-    ...{ alias, host, port: Number(port), user },
+    alias,
+    host,
+    port: Number(port),
+    user,
     identityFiles: await Promise.all(
       (settings.get("identityfile") ?? [])
         .filter((path) => path !== "none")

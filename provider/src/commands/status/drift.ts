@@ -61,7 +61,8 @@ async function compareResource(
   const stored = asInputs(toJson(withoutHiddenInputs(state)));
   const hasUnfinishedWork = isUnfinished(resourceType, stored);
   const summary = {
-    ...{ name, resourceId: String(stored.resourceId) },
+    name,
+    resourceId: String(stored.resourceId),
     ...(hasUnfinishedWork ? { unfinishedOn: unfinishedNodes(stored) } : {}),
   };
   // Files and machines are compared by `pulumi refresh`, which records the differences in the state.

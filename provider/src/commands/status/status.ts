@@ -78,7 +78,10 @@ export function buildStatusReport(
   const nodes = simulated.nodes.map(({ name }) => ({ name, idle: diagnoseIdleNode(evidence, name) }));
   const nodeKeys = new Set(nodes.flatMap((node) => node.idle.map(findingKey)));
   const report: StatusReport = {
-    ...{ at: now, from, controller: status.dc, quorate: status.quorate },
+    at: now,
+    from,
+    controller: status.dc,
+    quorate: status.quorate,
     nodes,
     resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, id, 0)),
     failovers: findFailovers(inspection),
@@ -114,7 +117,11 @@ function buildRows(
   const address = primitive?.options.ip ?? primitive?.options.ipv6addr;
   return [
     {
-      ...{ id, depth, kind, state, nodes },
+      id,
+      depth,
+      kind,
+      state,
+      nodes,
       ...(address === undefined ? {} : { address }),
       ...(primitive ? { agent: primitive.agent } : {}),
       ...(causes[0] ? { why: causes[0] } : {}),

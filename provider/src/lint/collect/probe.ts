@@ -165,7 +165,7 @@ export function parseNodeSnapshot(targets: InspectionTargets, results: JobResult
     ]),
     postfix: new Map(
       postfix.flatMap((instance) => {
-        const [folder, setup, settings] = [...["folder", "setup", "settings"]].map((prefix) =>
+        const [folder, setup, settings] = ["folder", "setup", "settings"].map((prefix) =>
           stdoutOf(`${prefix} ${instance}`),
         );
         if (!folder || !setup || !settings) return [];
@@ -191,7 +191,11 @@ function parseUnits(text: string): UnitSnapshot[] {
 }
 
 const msPerTimeUnit: Readonly<Record<string, number>> = {
-  ...{ ms: 1, s: 1000, min: 60_000, h: 3_600_000, d: 86_400_000 },
+  ms: 1,
+  s: 1000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
 };
 
 /**

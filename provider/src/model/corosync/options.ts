@@ -58,11 +58,22 @@ export const optionGroups = {
     rules: {
       block_unlisted_ips: fixed(["yes", "no"]),
       ...reloadedNumbers(
-        ...["consensus", "downcheck", "fail_recv_const"],
-        ...["heartbeat_failures_allowed", "hold", "join", "max_messages"],
-        ...["max_network_delay", "merge", "miss_count_const", "send_join"],
-        ...["seqno_unchanged_const", "token", "token_coefficient"],
-        ...["token_retransmit", "token_retransmits_before_loss_const"],
+        "consensus",
+        "downcheck",
+        "fail_recv_const",
+        "heartbeat_failures_allowed",
+        "hold",
+        "join",
+        "max_messages",
+        "max_network_delay",
+        "merge",
+        "miss_count_const",
+        "send_join",
+        "seqno_unchanged_const",
+        "token",
+        "token_coefficient",
+        "token_retransmit",
+        "token_retransmits_before_loss_const",
         "window_size",
       ),
     },
@@ -108,7 +119,7 @@ export const optionGroups = {
     section: "interface",
     prefix: "knet_",
     rules: {
-      ...reloadedNumbers(...["link_priority", "ping_interval", "ping_precision"], ...["ping_timeout", "pong_count"]),
+      ...reloadedNumbers("link_priority", "ping_interval", "ping_precision", "ping_timeout", "pong_count"),
       mcastport: { ...fixed("number"), key: "mcastport" },
     },
   },
@@ -140,7 +151,12 @@ export const allOptions: readonly Option[] = (Object.entries(optionGroups) as [O
     const links = group === "links" ? [...Array(maxLinks).keys()] : [undefined];
     return links.flatMap((link) =>
       Object.entries(rules).map(([name, rule]) => ({
-        ...{ key: `${prefix}${name}`, ...rule, group, name, section, link },
+        key: `${prefix}${name}`,
+        ...rule,
+        group,
+        name,
+        section,
+        link,
         path: `${input}${link === undefined ? "" : `[${link}]`}.${name}`,
       })),
     );

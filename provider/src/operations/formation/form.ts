@@ -55,10 +55,7 @@ export async function formCluster(
   await runActionOnAll(
     machines,
     ["configure", "form", toBase64(urn)],
-    [
-      ...[credentials.corosyncKey, credentials.pacemakerKey],
-      ...[withInitialSettings(emptyCib), conf.text].map(toBase64),
-    ],
+    [credentials.corosyncKey, credentials.pacemakerKey, ...[withInitialSettings(emptyCib), conf.text].map(toBase64)],
   );
 
   const watchdog = declaredWatchdog(spec);

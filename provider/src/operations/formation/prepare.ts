@@ -132,7 +132,10 @@ async function planExisting(
   const observation = await observe(session);
   const online = new Set(observation.status.nodes.filter((node) => node.online).map(({ name }) => name));
   const steps = planSteps({
-    ...{ clusterName: spec.clusterName, conf, online, nodes },
+    clusterName: spec.clusterName,
+    conf,
+    online,
+    nodes,
     isDeviceVoting: [...members.values()].some(({ facts }) => facts.hasDeviceVote),
     isRestartPending: [...members.values()].some(({ facts }) => facts.pending === "restart"),
     joining: new Set(joining.map(({ name }) => name)),

@@ -49,8 +49,13 @@ export const deviceServerPackage = "corosync-qnetd";
 /** Returns the packages whose state a Cluster needs to know. */
 const packagesOfInterest = ({ packages = [] }: ClusterSpec): string[] =>
   namesToInspect([
-    ...[...versionedPrograms, "resource-agents", "pacemaker-cli-utils"],
-    ...[devicePackage, deviceServerPackage, "sbd", ...packages],
+    ...versionedPrograms,
+    "resource-agents",
+    "pacemaker-cli-utils",
+    devicePackage,
+    deviceServerPackage,
+    "sbd",
+    ...packages,
   ]);
 
 interface SurveyOptions {
@@ -84,7 +89,9 @@ export async function surveyCluster(
     if (!known) newHosts.add(address);
     try {
       const { host, key } = await reachHost(session, {
-        ...{ connection, address, recordedKey: known?.key },
+        connection,
+        address,
+        recordedKey: known?.key,
         trustOnFirstUse: spec.trustOnFirstUse && isDeclared,
         waitSeconds: waitsForBoot && isDeclared && !known ? bootTimeoutSeconds : 0,
       });
@@ -117,7 +124,11 @@ export async function surveyCluster(
   return {
     ...request,
     ...identifyCluster(spec.clusterName, facts, record, urn),
-    ...{ machines, failures, deviceMachine, trustedKeys, newHosts },
+    machines,
+    failures,
+    deviceMachine,
+    trustedKeys,
+    newHosts,
   };
 }
 

@@ -31,8 +31,11 @@ export async function runLocalSmtpDialogue(
   scale: TimeoutScale = {},
 ): Promise<Dialogue> {
   const record: DialogueRecord = {
-    ...{ isConnected: false, isEncrypted: false },
-    ...{ wire: [], greeting: [], ehlo: [] },
+    isConnected: false,
+    isEncrypted: false,
+    wire: [],
+    greeting: [],
+    ehlo: [],
   };
   let socket: Socket | undefined;
   try {

@@ -168,7 +168,8 @@ async function runSmtpDialogueOnNode(
   const request = dialogueRequest(address, expected, host);
   const argv = pythonCommand("-", request);
   const { code, stdout, stderr } = await host.exec(argv, {
-    ...{ reads: true, stdin: smtpDialogueScript() },
+    reads: true,
+    stdin: smtpDialogueScript(),
     timeoutSeconds: dialogueTimeoutSeconds,
   });
   if (code === 0)

@@ -27,8 +27,15 @@ export function spoolNodeFiles(
   const [prepare, watch] = [`${name}-prepare.service`, `${name}-watch.service`];
   const script = `${unitFolder}/${prepare}.d/spool.sh`;
   const unit = (description: string, dependency: string, type: string, action: string): string[] => [
-    ...["[Unit]", `Description=${description}`, `ConditionPathIsMountPoint=${directory}`, dependency],
-    ...["StartLimitIntervalSec=0", "[Service]", `Type=${type}`, "TimeoutStartSec=60", "RuntimeDirectory=%N"],
+    "[Unit]",
+    `Description=${description}`,
+    `ConditionPathIsMountPoint=${directory}`,
+    dependency,
+    "StartLimitIntervalSec=0",
+    "[Service]",
+    `Type=${type}`,
+    "TimeoutStartSec=60",
+    "RuntimeDirectory=%N",
     `ExecStart=/bin/sh ${script} ${action} ${postfixConfigFolder(instance)} ${directory} ${drainUnit(instance)}.service %t/%N`,
   ];
   const users = [...postfixServiceNames(instance), ...requiredUnits.map(fullUnitName)];

@@ -75,7 +75,10 @@ export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, 
   return {
     staged: (node, isPreflight) => [
       ...trialCommand(scale, "sandbox", "throwaway", "dependencies", "verdict", "staged"),
-      ...[JSON.stringify(expectation(node, isPreflight)), folder, `{${folder}}`, ...paths],
+      JSON.stringify(expectation(node, isPreflight)),
+      folder,
+      `{${folder}}`,
+      ...paths,
     ],
     live: [...trialCommand(scale, "live"), folder],
     refusing: ["fails", "worse", "new-server"],

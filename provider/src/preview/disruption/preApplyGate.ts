@@ -93,8 +93,11 @@ function expectedFinalEffect(
 function toOperations(type: ResourceType, { inputs, previous, replaced, isGone }: ResourceChange): Operation[] {
   const { resourceId } = inputs;
   const common = {
-    ...{ urn: `${type.name} ${resourceId}`, name: resourceId, type },
-    ...{ inputs, after: [] },
+    urn: `${type.name} ${resourceId}`,
+    name: resourceId,
+    type,
+    inputs,
+    after: [],
     isReplacement: replaced !== undefined,
   };
   if (isGone) return [{ ...common, verb: "delete" }];

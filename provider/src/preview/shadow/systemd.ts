@@ -58,7 +58,7 @@ export function stoppedUnitEffects(skippedCommands: readonly SkippedCommand[]): 
     else if (verb === "stop" || words.includes("--now")) stopped.set(key, skipped);
   }
   const units = groupNodesBy([...stopped.values()], ({ argv }) => argv.at(-1)!);
-  return [...units].map(([resource, from]) => ({ ...{ resource, what: "stops", from, to: [], isUnit: true } }));
+  return [...units].map(([resource, from]) => ({ resource, what: "stops", from, to: [], isUnit: true }));
 }
 
 /** Formats each distinct command with its nodes: "systemctl disable --now postfix.service on node-01, node-02". */

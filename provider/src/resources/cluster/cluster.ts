@@ -53,7 +53,9 @@ export const cluster = define<Properties>()({
     const clusterName = inputs.clusterName ?? inputs.resourceId;
     const { connection } = inputs;
     return {
-      ...{ ...inputs, clusterName, resourceId: clusterName },
+      ...inputs,
+      clusterName,
+      resourceId: clusterName,
       ...(typeof connection === "object" && { connection: { membershipId: pendingMembership, ...connection } }),
     };
   },
@@ -125,7 +127,9 @@ function toRequest(
 ): ClusterRequest {
   const spec = specOf(inputs);
   return {
-    ...{ session, spec, urn: urn ?? spec.clusterName },
+    session,
+    spec,
+    urn: urn ?? spec.clusterName,
     formerSpec: previous && specOf(previous),
     record: recordOf(previous),
   };

@@ -101,7 +101,12 @@ ${postconf} -c "$folder" -m; code=$?; rm -r "$folder"; exit "$code"`;
 
 /** Returns the command that prints the parameters which Postfix reads only when it starts. */
 const startupParametersCommand = (folder: string): string[] => [
-  ...[postconf, "-c", folder, emptyMynetworksOption, "-hx", ...restartRequiredParameters],
+  postconf,
+  "-c",
+  folder,
+  emptyMynetworksOption,
+  "-hx",
+  ...restartRequiredParameters,
 ];
 
 /** Returns the commands to run on each node before planning. Their reports are read by position. */
@@ -149,9 +154,7 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
       for (const target of nodes) parseNodePostfix(resourceId, target);
     },
     wanted: (target) => planPostfixFiles(resourceId, postfix, parseNodePostfix(resourceId, target)),
-    checks: [
-      [...["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix"], ...[`{${folder}}`, ...parameterNames]],
-    ],
+    checks: [["/bin/sh", "-c", postfixCheckScript(), "the check of Postfix", `{${folder}}`, ...parameterNames]],
     trial:
       inputs.trial === false
         ? undefined
@@ -283,8 +286,12 @@ systemctl restart "$2" || exit
 ${assertRunningScript}`;
 
 const restartCommand = (instance: string, unit: string): string[] => [
-  ...["/bin/sh", "-c", restartScript, "the restart of Postfix"],
-  ...[postfixConfigFolder(instance), unit],
+  "/bin/sh",
+  "-c",
+  restartScript,
+  "the restart of Postfix",
+  postfixConfigFolder(instance),
+  unit,
 ];
 
 /**
@@ -293,8 +300,13 @@ const restartCommand = (instance: string, unit: string): string[] => [
  *   master.cf, and reports that only in its log.
  */
 const reloadCommand = (instance: string, mustKeepRunning: boolean): string[] => [
-  ...["/bin/sh", "-c", reloadScript, "postfix reload"],
-  ...[postfixConfigFolder(instance), instance, ...(mustKeepRunning ? ["serves"] : [])],
+  "/bin/sh",
+  "-c",
+  reloadScript,
+  "postfix reload",
+  postfixConfigFolder(instance),
+  instance,
+  ...(mustKeepRunning ? ["serves"] : []),
 ];
 
 /** Whether any Pacemaker resource runs this instance. If so, only Pacemaker may start it. */

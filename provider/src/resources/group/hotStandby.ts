@@ -121,8 +121,13 @@ export function restoreHotStandbyCommands(
   const primitives = new Map(cib.primitives);
   for (const id of new Set([...createdMembers, resourceId]))
     primitives.set(id, {
-      ...{ kind: "primitive", id, agent: "", options: {} },
-      ...{ operations: [], isAlone: true, meta: heldStoppedMeta(group) },
+      kind: "primitive",
+      id,
+      agent: "",
+      options: {},
+      operations: [],
+      isAlone: true,
+      meta: heldStoppedMeta(group),
     });
   const clone = hotStandbyCloneId(removedStandby.members.at(-1)!);
   return [

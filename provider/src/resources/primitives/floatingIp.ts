@@ -82,8 +82,11 @@ export const floatingIp = define<FloatingIpOutputs>()({
           session,
           observation,
           {
-            ...{ resource: resourceId, group, options },
-            ...{ provider: "heartbeat", type: "IPaddr2" },
+            resource: resourceId,
+            group,
+            options,
+            provider: "heartbeat",
+            type: "IPaddr2",
             cacheKey: validationCacheKey(options),
           },
           'Correct "ip", "nic", "cidrNetmask" or "options" ("ip address" and "ip route" show what a node has; if no route leads to the address, both nic and cidrNetmask are needed)',

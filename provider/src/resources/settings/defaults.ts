@@ -57,7 +57,10 @@ type Outputs = Partial<DefaultsOutputs>;
 function defineDefaultsType(name: string, scope: DefaultsScope, validateValues: typeof validateResourceMeta) {
   const toDeclared = ({ resourceId, values, rule, score }: Inputs) =>
     ({
-      ...{ of: scope, id: resourceId, values: asStrings(values), rule },
+      of: scope,
+      id: resourceId,
+      values: asStrings(values),
+      rule,
       score: score === undefined ? undefined : String(score),
     }) satisfies DeclaredDefaults;
 

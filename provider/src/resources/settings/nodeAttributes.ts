@@ -265,7 +265,7 @@ function planSettingsRemoval(session: ClusterSession, cib: Cib, state: Inputs & 
   return planSettings(
     session,
     cib,
-    { ...{ connection: state.connection, resourceId: state.resourceId }, node: state.node },
+    { connection: state.connection, resourceId: state.resourceId, node: state.node },
     state,
     claimsKeptByReplacement(session, state),
   );

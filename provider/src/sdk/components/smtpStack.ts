@@ -294,8 +294,14 @@ export class SmtpStack extends pulumi.ComponentResource {
         afterSpool,
       );
     const checkedStack = {
-      ...{ connection, ids, listeningPorts, timeouts: args.timeouts },
-      ...{ adopt: args.adopt, ip: args.ip, floatingIp: this.floatingIp, after: spool?.checked },
+      connection,
+      ids,
+      listeningPorts,
+      timeouts: args.timeouts,
+      adopt: args.adopt,
+      ip: args.ip,
+      floatingIp: this.floatingIp,
+      after: spool?.checked,
     };
     const dependsOn = [
       ...spoolFiles,

@@ -153,7 +153,11 @@ export function declareSpool(
   const mount = new Primitive<string>(
     `${name}_spool`,
     {
-      ...{ connection, adopt, rollback, maxDisruption, strandedMail },
+      connection,
+      adopt,
+      rollback,
+      maxDisruption,
+      strandedMail,
       resourceId: ids.spool,
       group: ids.group,
       agent: filesystemAgent,
