@@ -34,10 +34,19 @@ function isOutputOrPromise(value: unknown): boolean {
 }
 
 /** Returns the paths of the secret Outputs in a value. A dynamic provider is not told which of its inputs are secret. */
-export async function findSecretPaths(value: unknown, path: readonly string[] = []): Promise<(readonly string[])[]> {
+export async function findSecretPaths(value: unknown, path: Path = []): Promise<Path[]> {
+  const paths: Path[] = [];
+  for (const [at, part] of eventualParts(value, path))
+    if (part instanceof Promise) paths.push(...(await findSecretPaths(await part, at)));
+    else if (await pulumi.isSecret(part)) paths.push(at);
+  return paths;
+}
+
+type Path = readonly string[];
+
+/** Returns the Outputs and the promises in a value. It creates no promise itself, because Pulumi tracks each one. */
+function eventualParts(value: unknown, path: Path): [Path, pulumi.Output<unknown> | Promise<unknown>][] {
   if (typeof value !== "object" || value === null || pulumi.Resource.isInstance(value)) return [];
-  if (value instanceof Promise) return findSecretPaths(await value, path);
-  if (pulumi.Output.isInstance(value)) return (await pulumi.isSecret(value)) ? [path] : [];
-  const nested = Object.entries(value).map(([key, item]) => findSecretPaths(item, [...path, key]));
-  return (await Promise.all(nested)).flat();
+  if (value instanceof Promise || pulumi.Output.isInstance(value)) return [[path, value]];
+  return Object.entries(value).flatMap(([key, item]) => eventualParts(item, [...path, key]));
 }
