@@ -8,17 +8,23 @@ function isWaitingForSystem(): boolean {
 
 /** Replaces the timers, `Date` and `performance`. Returns the function that restores them and drops the pending timers. */
 export function startFakeClock(): () => void {
+  const realTimeout = setTimeout;
   const clock = install({
     now: Date.now(),
     toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
   });
-  let turn = setImmediate(advance);
+  let isRunning = true;
   function advance(): void {
-    if (!isWaitingForSystem()) clock.next();
-    turn = setImmediate(advance);
+    if (!isRunning) return;
+    if (isWaitingForSystem() || clock.countTimers() === 0) realTimeout(advance, 1);
+    else {
+      if (!process.getActiveResourcesInfo().includes("Immediate")) clock.next();
+      setImmediate(advance);
+    }
   }
+  advance();
   return () => {
-    clearImmediate(turn);
+    isRunning = false;
     clock.uninstall();
   };
 }

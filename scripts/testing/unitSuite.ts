@@ -3,8 +3,8 @@
  * only once. PACEMAKER_UNIT_FILES has their paths, one in each line.
  */
 import { createRequire } from "node:module";
-import { resolve, sep } from "node:path";
-import { after, before, describe } from "node:test";
+import { resolve } from "node:path";
+import { after, before, describe, mock } from "node:test";
 import { startFakeClock } from "./clock";
 
 /** The limit for one file, in real time. */
@@ -12,19 +12,42 @@ const TIMEOUT = 5 * 60_000;
 
 const load = createRequire(__filename);
 
-/** Gives the next file its own instances of the modules in tests/, some of which have state. */
-function forgetTestModules(): void {
-  const folder = resolve("tests") + sep;
-  for (const path of Object.keys(load.cache)) if (path.startsWith(folder)) delete load.cache[path];
+/** The modules that have state, or that lead to the state of a program. Each file gets its own instances of them. */
+const statefulPaths = [
+  "tests",
+  "provider/src/sdk",
+  "provider/src/components",
+  "provider/src/plugin",
+  "provider/src/index.ts",
+]
+  .map((path) => resolve(path))
+  .concat(load.resolve("@pulumi/pulumi/proto/provider_grpc_pb"));
+
+function forgetStatefulModules(): void {
+  for (const path of Object.keys(load.cache))
+    if (statefulPaths.some((start) => path.startsWith(start))) delete load.cache[path];
+}
+
+/** Gives a file a fake clock and a Pulumi runtime without mocks. Returns the function that cleans up after the file. */
+function isolate(): () => void {
+  const environment = { ...process.env };
+  Reflect.deleteProperty(globalThis, "globalStore");
+  const stopClock = startFakeClock();
+  return () => {
+    mock.reset();
+    stopClock();
+    for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
+    Object.assign(process.env, environment);
+  };
 }
 
 for (const file of process.env.PACEMAKER_UNIT_FILES?.split("\n") ?? [])
   describe(file, { timeout: TIMEOUT }, () => {
-    let stopClock: () => void;
+    let cleanUp: () => void;
     before(() => {
-      stopClock = startFakeClock();
+      cleanUp = isolate();
     });
-    forgetTestModules();
+    forgetStatefulModules();
     load(resolve(file));
-    after(() => stopClock());
+    after(() => cleanUp());
   });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { printProgram } from "../../provider/src/adopt/program";
-import { SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
+import { SmtpStack, type SmtpStackArgs } from "../../provider/src";
 import { adoptCib, mapDeclarations } from "../../provider/src/adopt";
 import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { buildStatements } from "../../provider/src/adopt/statements";

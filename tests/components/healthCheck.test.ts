@@ -2,7 +2,7 @@ import { endProgram, startProgram } from "./mocks";
 import test, { afterEach } from "node:test";
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { SmtpStack, type HealthCheckArgs } from "pulumi-pacemaker";
+import { SmtpStack, type HealthCheckArgs } from "../../provider/src";
 
 afterEach(endProgram);
 

@@ -5,7 +5,7 @@
 import { endProgram, startProgram } from "./mocks";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SmtpStack } from "pulumi-pacemaker";
+import { SmtpStack } from "../../provider/src";
 import { ManifestDecoder } from "../../provider/src/manifest/codec";
 
 test("SmtpStack passes maxDisruption to each child resource, and each child's manifest has the limits of the address, service and group", async () => {

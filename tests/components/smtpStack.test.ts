@@ -2,7 +2,7 @@ import { endProgram, isSecret, startProgram, valueOf } from "./mocks";
 import test, { afterEach, describe } from "node:test";
 import assert from "node:assert/strict";
 import * as pulumi from "@pulumi/pulumi";
-import { FloatingIp, SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
+import { FloatingIp, SmtpStack, type SmtpStackArgs } from "../../provider/src";
 import { resourceInfoOf } from "../../provider/src/manifest/codec";
 
 const address = { ip: "192.0.2.25", cidrNetmask: 24 };

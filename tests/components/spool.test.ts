@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
-import { SmtpStack, type SmtpStackArgs } from "pulumi-pacemaker";
+import { SmtpStack, type SmtpStackArgs } from "../../provider/src";
 
 const stack = { connection: { hosts: ["127.0.0.1"], port: 9 }, ip: "192.0.2.25", cidrNetmask: 24 };
 const spool = { device: "/dev/shared", fstype: "ext4" };

@@ -9,7 +9,7 @@ import {
   withoutFailures,
 } from "../../provider/src/preview/shadow/scheduler";
 import { dropOrphanHistory } from "../../provider/src/model/resourceHistory";
-import { runScript } from "../transaction/fakeCluster";
+import { runScript } from "../transaction/stubShell";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { stopCommandsForEndedUnits, rewriteSystemctlShow } from "../../provider/src/preview/shadow/systemd";
 

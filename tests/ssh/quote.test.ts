@@ -40,15 +40,11 @@ test("a shell reads back every argv unchanged", () => {
     word.map((text) => Buffer.from(text.replaceAll("\0", "")).toString()),
     { minLength: 1, maxLength: 30 },
   );
+  const samples = fc.sample(words, 100);
+  const input = samples.map((argv) => quoteArgv(["printf", "%s\\0", ...argv])).join("\n");
   for (const shell of ["sh", "bash"]) {
-    fc.assert(
-      fc.property(words, (argv) => {
-        const line = quoteArgv(["printf", "%s\\0", ...argv]);
-        const { stdout } = spawnSync(shell, ["-c", line], { encoding: "utf8" });
-        assert.deepEqual(stdout.split("\0").slice(0, -1), argv);
-      }),
-      { numRuns: 100 },
-    );
+    const { stdout } = spawnSync(shell, ["-s"], { input, encoding: "utf8" });
+    assert.deepEqual(stdout.split("\0").slice(0, -1), samples.flat());
   }
 });
 

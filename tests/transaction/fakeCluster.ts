@@ -1,26 +1,12 @@
-import { spawn } from "node:child_process";
-import { randomUUID } from "node:crypto";
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Connection } from "../../provider/src/common/connection";
 import type { PacemakerError } from "../../provider/src/common/errors";
 import { parseXml } from "../../provider/src/model/xml";
 import type { Exec, ExecOptions, ExecResult, Host } from "../../provider/src/ssh/exec";
+import { StubShell } from "./stubShell";
+
+const shell = new StubShell();
 
 type Values = Record<string, string>;
-
-let stubs: string | undefined;
-
-/** One for the process, gone with it. */
-function stubFolder(): string {
-  if (stubs === undefined) {
-    const made = mkdtempSync(join(tmpdir(), "pacemaker-stubs-"));
-    process.on("exit", () => rmSync(made, { recursive: true, force: true }));
-    stubs = made;
-  }
-  return stubs;
-}
 
 export interface FakePrimitive {
   kind: "primitive";
@@ -145,7 +131,6 @@ export class FakeCluster {
 
   private readonly startFailed = new Set<string>();
   private readonly running = new Map<string, string>();
-  private readonly stubs = stubFolder();
 
   constructor(names: readonly string[] = ["node-01", "node-02", "node-03"]) {
     this.nodes = names.map((name, index) => ({
@@ -156,7 +141,6 @@ export class FakeCluster {
       attributes: {},
     }));
     this.dc = names[0];
-    this.writeStubs();
   }
 
   get connection(): Connection {
@@ -577,39 +561,8 @@ export class FakeCluster {
     return undefined;
   }
 
-  private writeStubs(): void {
-    if (existsSync(join(this.stubs, "pcs"))) return;
-    const stub = (name: string, text: string): void => {
-      const path = join(this.stubs, name);
-      writeFileSync(path, `#!/bin/sh\n${text}`);
-      chmodSync(path, 0o755);
-    };
-    const record = `printf '<command argv="%s"/>\\n' "$(printf '%s\\0' "$@" | base64 -w0)" >>"$file"\n`;
-    const refuse = `case "$*" in *"$REFUSED"*) printf '%s\\n' "$REFUSAL" >&2; exit "$REFUSED_CODE";; esac\n`;
-    stub("pcs", `[ "$1" = -f ] || exit 99\nfile=$2; shift 2\n${refuse}${record}`);
-    // What it reads is written down as if it had been an argument.
-    const spelled = `left=$#\nwhile [ "$left" -gt 0 ]; do word=$1; shift; left=$((left - 1)); case $word in --xml-pipe) set -- "$@" --xml-text "$(cat)";; *) set -- "$@" "$word";; esac; done\n`;
-    stub("cibadmin", `file=$CIB_file\n${spelled}set -- cibadmin "$@"\n${refuse}${record}`);
-    stub(
-      "crm_verify",
-      `case "$2" in */old.xml) printf %s "$VERIFY_OLD"; exit "$VERIFY_OLD_CODE";; */reference.xml) printf %s "$VERIFY_REFERENCE"; exit 78;; *) printf %s "$VERIFY_NEW"; exit "$VERIFY_NEW_CODE";; esac\n`,
-    );
-    const simulation = (actions: string): string =>
-      `printf '<pacemaker-result><actions>%s</actions></pacemaker-result>\\n' "${actions}"`;
-    stub(
-      "crm_simulate",
-      `[ "$3 $4" = "--run --output-as=xml" ] || exit 99\ncase "$2" in */old.xml) ${simulation("$ACTIONS_OLD")};; *) cp "$2" "$COPY"; ${simulation("$ACTIONS_NEW")};; esac\necho 'beside the XML' >&2\n`,
-    );
-    stub(
-      "crm_diff",
-      `cmp -s "$2" "$4" && exit 0\necho '<diff format="2">'\ntail -n "+$(($(wc -l <"$2") + 1))" "$4"\necho '</diff>'\nexit 1\n`,
-    );
-  }
-
   private async stage(script: string): Promise<ExecResult> {
-    const copy = join(this.stubs, `copy-${randomUUID()}`);
-    const result = await runScript(script, this.stubs, {
-      COPY: copy,
+    const { result, simulated } = await shell.run(script, {
       ACTIONS_OLD: this.simulatedActions.before,
       ACTIONS_NEW: this.simulatedActions.after,
       REFUSED: this.refuses?.words ?? "no command holds these words",
@@ -621,10 +574,9 @@ export class FakeCluster {
       VERIFY_NEW: this.verify.new.text,
       VERIFY_NEW_CODE: String(this.verify.new.code),
     });
-    if (existsSync(copy)) {
-      const recorded = readFileSync(copy, "utf8").matchAll(/<command argv="([^"]*)"/g);
+    if (simulated !== undefined) {
+      const recorded = simulated.matchAll(/<command argv="([^"]*)"/g);
       this.lookedAt.push([...recorded].map(([, argv]) => decoded(argv!).join(" ")));
-      rmSync(copy);
     }
     return result;
   }
@@ -715,23 +667,6 @@ export class FakeCluster {
       },
     ]);
   }
-}
-
-/** Runs the staging script in a real shell, with the stubs before all else in its PATH. */
-export function runScript(script: string, stubs: string, env: NodeJS.ProcessEnv = {}): Promise<ExecResult> {
-  const line = "PATH=/usr/sbin:/usr/bin:/sbin:/bin\n";
-  if (!script.includes(line)) throw new Error("the script sets no PATH");
-  const child = spawn("/bin/sh", ["-s"], { env: { PATH: process.env.PATH, TMPDIR: tmpdir(), ...env } });
-  child.stdin.on("error", () => undefined);
-  child.stdin.end(script.replace(line, () => `PATH='${stubs}':/usr/sbin:/usr/bin:/sbin:/bin\n`));
-  let stdout = "";
-  let stderr = "";
-  child.stdout.setEncoding("utf8").on("data", (text) => (stdout += text));
-  child.stderr.setEncoding("utf8").on("data", (text) => (stderr += text));
-  return new Promise((resolve, reject) => {
-    child.on("error", reject);
-    child.on("close", (code) => resolve({ code: code ?? 1, stdout, stderr }));
-  });
 }
 
 /** The words of a command, as the stubs write them down. */

@@ -18,7 +18,7 @@ import fc from "fast-check";
 import { parseStagingOutput, buildStagingScript } from "../../provider/src/cluster/transaction/stage";
 import { addConstraint, withSecrets, type PcsCommand } from "../../provider/src/pcs/commands";
 import { fixture, suites } from "../model/fixtures";
-import { runScript } from "./fakeCluster";
+import { runScript } from "./stubShell";
 
 const boundary = `stage-${randomBytes(12).toString("hex")}`;
 let folder: string;
