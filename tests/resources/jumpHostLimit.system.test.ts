@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import test, { after, before, describe } from "node:test";
-import * as pulumi from "@pulumi/pulumi";
+import test, { after, describe } from "node:test";
 import { findConnection } from "../../provider/src/commands/connection";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
 import { chainJson, chainOf, tooDeep } from "../ssh/jumpChain";

@@ -1,6 +1,6 @@
 /** The limit on the length of a `proxy` chain, in each place that accepts a connection. */
 import assert from "node:assert/strict";
-import test, { after, before, describe } from "node:test";
+import test, { before, describe } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { FloatingIp, SmtpStack } from "../../provider/src";
 import { createProvider } from "../../provider/src/plugin/provider";

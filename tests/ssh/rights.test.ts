@@ -1,4 +1,4 @@
-import test, { after, before, describe } from "node:test";
+import test from "node:test";
 import assert from "node:assert/strict";
 import {
   buildRemoteCommandLine,
