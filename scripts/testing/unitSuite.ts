@@ -41,13 +41,17 @@ function isolate(): () => void {
   };
 }
 
-for (const file of process.env.PACEMAKER_UNIT_FILES?.split("\n") ?? [])
-  describe(file, { timeout: TIMEOUT }, () => {
-    let cleanUp: () => void;
-    before(() => {
-      cleanUp = isolate();
+describe("unit tests", () => {
+  // The runner may skip the `after` hooks of a file that fails, so the next file or this suite cleans up after it.
+  let cleanUp: (() => void) | undefined;
+  after(() => cleanUp?.());
+  for (const file of process.env.PACEMAKER_UNIT_FILES?.split("\n") ?? [])
+    describe(file, { timeout: TIMEOUT }, () => {
+      before(() => {
+        cleanUp?.();
+        cleanUp = isolate();
+      });
+      forgetStatefulModules();
+      load(resolve(file));
     });
-    forgetStatefulModules();
-    load(resolve(file));
-    after(() => cleanUp());
-  });
+});

@@ -142,6 +142,17 @@ function checkout(t: TestContext, tests: Record<string, string>) {
 }
 
 suite("npm test", () => {
+  test("fails for a unit test file that does not load, and runs the next one on the fake clock", async (t) => {
+    const { repo, run } = checkout(t, {});
+    writeFileSync(join(repo, "tests/a.test.ts"), 'throw new Error("broken");');
+    writeFileSync(
+      join(repo, "tests/b.test.ts"),
+      'require("node:test")("waits", () => new Promise((resolve) => setTimeout(resolve, 3_600_000)));',
+    );
+    const { code, closing } = await run(["fast"]);
+    assert.deepEqual([code, closing], [1, "1 passed, 1 failed"]);
+  });
+
   test("counts tests and not suites, and fails for a skipped test in CI only", async (t) => {
     const { run } = checkout(t, {
       one: `describe("s", () => { test("a", () => {}); test("b", () => {}); });

@@ -1,23 +1,16 @@
 import test, { after } from "node:test";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { createHmac, randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { knownHostMatches, parseKnownHosts } from "../../provider/src/ssh/knownHosts";
 import { makeKey, scratch } from "./keys";
+import { foundByUs, hashed } from "./knownHostsLookup";
 
 const key = makeKey().public;
 const keys = [key, makeKey("rsa").public, makeKey("ecdsa").public, makeKey("ecdsa", "", ["-b", "521"]).public];
 const folder = scratch();
 after(() => folder.remove());
-
-const hashed = (name: string): string => {
-  const salt = randomBytes(20);
-  const hash = createHmac("sha1", salt).update(name).digest("base64");
-  return `|1|${salt.toString("base64")}|${hash}`;
-};
 
 /** Returns the numbers and markers of the known_hosts lines that ssh-keygen finds for a name. */
 function foundBySsh(text: string, name: string): string[] {
@@ -30,18 +23,18 @@ function foundBySsh(text: string, name: string): string[] {
   );
 }
 
-function foundByUs(text: string, name: string): string[] {
-  const marks = { none: "", revoked: "REVOKED", "cert-authority": "CA" };
-  return parseKnownHosts(text)
-    .filter((entry) => knownHostMatches(entry.hosts, name))
-    .map((entry) => `${entry.line} ${marks[entry.marker]}`.trim());
-}
-
 /**
  * Works around an intended difference from OpenSSH, which ends a marker at the first space of the line. With a tab
  * after the marker, OpenSSH skips the line and so accepts a revoked key.
  */
 const withSpaces = (text: string) => text.replace(/^(\s*@\S+)\t/gm, "$1 ");
+
+test("a tab after a marker is accepted as a separator, unlike in OpenSSH", () => {
+  const text = `@revoked\ta ${key}\n`;
+  assert.deepEqual(foundByUs(text, "a"), ["1 REVOKED"]);
+  assert.deepEqual(foundBySsh(text, "a"), []);
+  assert.deepEqual(foundBySsh(withSpaces(text), "a"), ["1 REVOKED"]);
+});
 
 test("lookup finds the same lines as ssh-keygen -F in generated known_hosts files", () => {
   const label = fc.constantFrom("a", "b", "ab", "a-1", "1", "A", "aB");
