@@ -37,10 +37,11 @@ async function serves(lab: Lab): Promise<string> {
 /** The recipients in the queue of a node's Postfix. */
 async function queued(lab: Lab, node: string): Promise<string[]> {
   const lines = (await onNode(lab, node, "postqueue", "-j")).split("\n");
-  return lines.filter(Boolean).flatMap((line) => {
-    const { recipients } = JSON.parse(line) as { recipients: { address: string }[] };
-    return recipients.map(({ address }) => address);
-  });
+  // postqueue reads one queue after the other, so it lists a message twice if that moves on meanwhile.
+  const byId = new Map<string, { address: string }[]>();
+  for (const { queue_id, recipients } of lines.filter(Boolean).map((line) => JSON.parse(line)))
+    byId.set(queue_id, recipients);
+  return [...byId.values()].flat().map(({ address }) => address);
 }
 
 /** A message for the node's own user root, as cron hands it in. */
