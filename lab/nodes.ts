@@ -30,7 +30,10 @@ export function execOnNode(
 
 /** Kills the node without a shutdown, and keeps its disk. */
 export async function stopNode(lab: Lab, node: string): Promise<void> {
-  await powerOff(lab.name, planOf(lab, node).name);
+  const plan = planOf(lab, node);
+  await powerOff(lab.name, plan.name);
+  // The namespace of a container outlives it, and would still answer ARP requests for a floating address.
+  if (!plan.isVirtual) await resetAddresses(plan);
 }
 
 /** Boots a node that is off. Does not wait: see waitOnline. */
