@@ -142,12 +142,14 @@ export function contract(name: string, start: (authorized: string[]) => Promise<
 
     test("stops a command on the node at its timeout", async () => {
       const host = await open();
-      const error = await refused(host.exec(["sleep", "7.25"], { timeoutSeconds: 0.3 }), "timeout");
+      // pgrep sees the whole machine, on which other test files run this contract at the same time.
+      const seconds = `70.${process.pid}`;
+      const error = await refused(host.exec(["sleep", seconds], { timeoutSeconds: 0.3 }), "timeout");
       assert.equal(
         error.message,
-        `127.0.0.1:${wire.port}: sleep 7.25 did not finish within 0.3 s and was stopped on the node. Is the node overloaded? ${timeoutAdvice}`,
+        `127.0.0.1:${wire.port}: sleep ${seconds} did not finish within 0.3 s and was stopped on the node. Is the node overloaded? ${timeoutAdvice}`,
       );
-      assert.equal((await host.exec(["pgrep", "-f", "^sleep 7.25"])).code, 1);
+      assert.equal((await host.exec(["pgrep", "-fx", `sleep ${seconds}`])).code, 1);
     });
 
     test("returns a command's own exit code 124, which Pacemaker uses for a timeout, as a result", async () => {

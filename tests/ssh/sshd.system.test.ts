@@ -177,7 +177,7 @@ describe("behaviour that needs a real sshd", () => {
 
   test("a command with endless output is stopped on the node", async () => {
     const host = await pool.openHost(to("plain"), address);
-    const argv = ["yes", "flood-of-the-test"];
+    const argv = ["yes", `flood-of-${process.pid}`];
     await refused(host.exec(argv), "unknown-outcome");
     await until("it has ended", () => spawnSync("pgrep", ["-fx", argv.join(" ")]).status === 1);
   });
@@ -240,8 +240,9 @@ describe("behaviour that needs a real sshd", () => {
     const way = await relay(server("plain").port);
     t.after(() => way.stop());
     const host = await pool.openHost({ ...to("plain"), port: way.port }, address);
-    const runs = () => spawnSync("pgrep", ["-f", "^sleep 90.125"]).status === 0;
-    const lost = refused(host.exec(["sleep", "90.125"], { timeoutSeconds: 6 }), "unknown-outcome");
+    const argv = ["sleep", `90.${process.pid}`];
+    const runs = () => spawnSync("pgrep", ["-fx", argv.join(" ")]).status === 0;
+    const lost = refused(host.exec(argv, { timeoutSeconds: 6 }), "unknown-outcome");
     await until("it runs", runs);
     await way.stop();
     await lost;
