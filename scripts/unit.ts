@@ -4,6 +4,9 @@ import { parseArgs } from "node:util";
 import { REPO } from "./cli/places";
 import { filesNamedBy, findTests, isUnitTest, UNIT_SUITE } from "./testing/select";
 
+/** Node.js starts one process for each test file, so each lane has a file. */
+const LANES = ["scripts/testing/unitLanes/first.ts", "scripts/testing/unitLanes/second.ts"];
+
 function main(): number {
   const { values, positionals } = parseArgs({
     options: { watch: { type: "boolean" }, coverage: { type: "boolean" }, title: { type: "string" } },
@@ -18,7 +21,7 @@ function main(): number {
     ...(values.title === undefined ? [] : [`--test-name-pattern=${values.title}`]),
     "--require=tsx/cjs",
     "--test-reporter=spec",
-    UNIT_SUITE,
+    ...(values.watch || files.length === 1 ? [UNIT_SUITE] : ["--test", `--test-concurrency=${LANES.length}`, ...LANES]),
   ];
   const env = { ...process.env, PACEMAKER_UNIT_FILES: files.join("\n") };
   return spawnSync(process.execPath, args, { cwd: REPO, env, stdio: "inherit" }).status ?? 1;

@@ -1,0 +1,4 @@
+/** Runs one half of the selected unit test files. */
+import { declareUnitTests } from "../declareUnitTests";
+
+declareUnitTests({ lane: 0, lanes: 2 });
