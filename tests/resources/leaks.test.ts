@@ -6,6 +6,7 @@ import { run } from "../../provider/src/commands/run";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { handlersOf, pool, startRun } from "../support/deployment";
 import { FakeCluster } from "../transaction/fakeCluster";
+import { StubShell } from "../transaction/stubShell";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { inspectCluster } from "../../provider/src/diagnosis/inspectCluster";
 
@@ -44,9 +45,10 @@ function stagingFailures(script: string, text: string): string[] {
 /** Runs the scenario until each of its distinct commands has failed in each way, and returns all that was printed. */
 async function failEachCommand(scenario: Scenario, plainSecret: string): Promise<string> {
   const done = new Set<string>();
+  const shell = new StubShell();
   let printed = "";
   for (const { dump, code, hasStderr } of fc.sample(failures, { seed: 1, numRuns: 100 })) {
-    const cluster = new FakeCluster(["node-01"]);
+    const cluster = new FakeCluster(["node-01"], shell);
     cluster.edit(
       `resource create other ${dummy} fake=PLANTED-in-the-cib password=PLANTED-by-its-name`,
       `resource create second ${dummy}`,

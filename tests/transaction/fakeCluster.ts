@@ -4,8 +4,6 @@ import { parseXml } from "../../provider/src/model/xml";
 import type { Exec, ExecOptions, ExecResult, Host } from "../../provider/src/ssh/exec";
 import { StubShell } from "./stubShell";
 
-const shell = new StubShell();
-
 type Values = Record<string, string>;
 
 export interface FakePrimitive {
@@ -132,7 +130,11 @@ export class FakeCluster {
   private readonly startFailed = new Set<string>();
   private readonly running = new Map<string, string>();
 
-  constructor(names: readonly string[] = ["node-01", "node-02", "node-03"]) {
+  /** @param shell can be shared by clusters that run the same scripts, so that each script runs once */
+  constructor(
+    names: readonly string[] = ["node-01", "node-02", "node-03"],
+    private readonly shell = new StubShell(),
+  ) {
     this.nodes = names.map((name, index) => ({
       name,
       address: `192.0.2.${11 + index}`,
@@ -562,7 +564,7 @@ export class FakeCluster {
   }
 
   private async stage(script: string): Promise<ExecResult> {
-    const { result, simulated } = await shell.run(script, {
+    const { result, simulated } = await this.shell.run(script, {
       ACTIONS_OLD: this.simulatedActions.before,
       ACTIONS_NEW: this.simulatedActions.after,
       REFUSED: this.refuses?.words ?? "no command holds these words",

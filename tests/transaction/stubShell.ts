@@ -14,7 +14,6 @@ interface StubRun {
 
 /** The stubs depend only on the script and its variables, so each combination of the two runs once. */
 export class StubShell {
-  private folder: string | undefined;
   private readonly runs = new Map<string, Promise<StubRun>>();
 
   async run(script: string, env: Record<string, string>): Promise<StubRun> {
@@ -23,23 +22,25 @@ export class StubShell {
     const ids = [...new Set(script.match(randomId))];
     const numbered = script.replace(randomId, (id) => String(ids.indexOf(id)).padStart(24, "0"));
     const key = createHash("sha1").update(numbered).update(JSON.stringify(env)).digest("hex");
-    if (!this.runs.has(key)) this.runs.set(key, this.execute(numbered, env, key));
+    if (!this.runs.has(key)) this.runs.set(key, runWithStubs(numbered, env));
     const { result, simulated } = await this.runs.get(key)!;
     return { result: { ...result, stdout: result.stdout.replace(randomId, (id) => ids[Number(id)] ?? id) }, simulated };
   }
+}
 
-  private async execute(script: string, env: Record<string, string>, key: string): Promise<StubRun> {
-    this.folder ??= writeStubs();
-    const copy = join(this.folder, `copy-${key}`);
-    const result = await runScript(script, this.folder, { ...env, COPY: copy });
+async function runWithStubs(script: string, env: Record<string, string>): Promise<StubRun> {
+  const folder = mkdtempSync(join(tmpdir(), "pacemaker-stubs-"));
+  try {
+    writeStubs(folder);
+    const copy = join(folder, "copy");
+    const result = await runScript(script, folder, { ...env, COPY: copy });
     return { result, simulated: existsSync(copy) ? readFileSync(copy, "utf8") : undefined };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
   }
 }
 
-/** Returns a folder with the stubs, which is removed when the process exits. */
-function writeStubs(): string {
-  const folder = mkdtempSync(join(tmpdir(), "pacemaker-stubs-"));
-  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+function writeStubs(folder: string): void {
   const stub = (name: string, text: string): void => {
     const path = join(folder, name);
     writeFileSync(path, `#!/bin/sh\n${text}`);
@@ -65,7 +66,6 @@ function writeStubs(): string {
     "crm_diff",
     `cmp -s "$2" "$4" && exit 0\necho '<diff format="2">'\ntail -n "+$(($(wc -l <"$2") + 1))" "$4"\necho '</diff>'\nexit 1\n`,
   );
-  return folder;
 }
 
 /** Runs the staging script in a real shell, with the stubs before all else in its PATH. */
