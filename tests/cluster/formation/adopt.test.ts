@@ -1,5 +1,6 @@
 /** A cluster that was made with pcs is adopted, gets a quorum device, and outlives a destroy. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { startNode, stopNode, waitBooted, type Lab } from "../../../lab";
 import { adoptInto, configure, newProject } from "../commands/adoptedProject";
@@ -94,6 +95,9 @@ test(`a cluster that was made with pcs (${suite})`, async (t) => {
     // Without stickiness, the service could move back when the node returns.
     await shell(lab, left, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
     await stopNode(lab, lost);
+    const { namespace } = lab.nodes.find(({ name }) => name === lost)!;
+    const addresses = execFileSync("ip", ["-netns", namespace, "-brief", "address"], { encoding: "utf8" });
+    assert.ok(!addresses.includes(`${lab.floatingAddress}/`), `${lost} is off and still has the floating address`);
     await waitForVotes(lab, left, 2);
     assert.match(await banner(lab, 60), new RegExp(`^220 ${left}`));
 
