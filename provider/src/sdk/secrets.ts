@@ -44,7 +44,7 @@ export async function findSecretPaths(value: unknown, path: Path = []): Promise<
 
 type Path = readonly string[];
 
-/** Returns the Outputs and the promises in a value. It creates no promise itself, because Pulumi tracks each one. */
+/** Returns each Output and promise in a value, with its path. */
 function eventualParts(value: unknown, path: Path): [Path, pulumi.Output<unknown> | Promise<unknown>][] {
   if (typeof value !== "object" || value === null || pulumi.Resource.isInstance(value)) return [];
   if (value instanceof Promise || pulumi.Output.isInstance(value)) return [[path, value]];
