@@ -107,14 +107,15 @@ async function assertScriptsAreReplaced(
   assert.deepEqual((await activity(lab, recording)).processes, before.processes);
 }
 
-/** For a hot standby with required services. */
+/** For a stack with required services, in hot or cold standby. */
 async function upgradeRequires(t: TestContext, recording: Recording) {
   const lab = await freshLab(t, recording.cluster.suite);
   await restoreCluster(t, lab, recording);
   const project = await importStack(t, lab, recording);
+  const results = recording.program.includes(`standby: "hot"`) ? everywhere(lab, "passed") : { "node-01": "passed" };
 
   await t.test("the agent is replaced, and nothing restarts", () =>
-    assertScriptsAreReplaced(project, recording, ["update smtp-smtp_check_agent"], everywhere(lab, "passed")),
+    assertScriptsAreReplaced(project, recording, ["update smtp-smtp_check_agent"], results),
   );
   await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
   await t.test("destroy removes everything", () => assertDestroysEverything(project, recording));

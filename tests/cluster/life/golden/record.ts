@@ -3,12 +3,13 @@
  * default is this checkout. It never overwrites a recording.
  *
  *     npm run lab -- up --name record --suite bookworm --stage installed --nodes 2
- *     node scripts/start.mjs tests/cluster/life/golden/record.ts record NAME [CHECKOUT [requires]]
+ *     node scripts/start.mjs tests/cluster/life/golden/record.ts record NAME [CHECKOUT [VARIANT]]
  *     npm run lab -- down --name record
  *
  * Machines without a cluster, as above, get the program with a Cluster (format 3). A lab that is a cluster of three nodes
- * gets the program with every other resource type (format 2), and is reset before and afterwards. With `requires`, it
- * gets a hot standby with required services instead (format 4). Add the name to `recordings` in recording.ts.
+ * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
+ * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
+ * with a service on every node (format 5). Add the name to `recordings` in recording.ts.
  *
  * A lab with `--stage bare --nodes 3 --virtual 2` gets a watchdog and a replicated spool (format 4). Its disks and
  * certificates are not recorded: tests/cluster/formation/replicated.test.ts opens that state.
@@ -77,6 +78,19 @@ new pacemaker.LocationConstraint("smtp-location", {
   connection, resource: smtp.floatingIp, node: "node-01", score: 100,
 });
 `;
+
+const withAcceptsMail = `
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection, ip, cidrNetmask, healthCheck: { acceptsMail: true },
+  requires: [{ unit: "opendkim", everyNode: true }, "dovecot"],
+  postfix: { main: { smtpd_banner: pulumi.secret("$myhostname recorded") } },
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection, resource: smtp.group, node: "node-01", score: 100,
+});
+`;
+
+const variants: Readonly<Record<string, string>> = { requires: withRequires, acceptsMail: withAcceptsMail };
 
 /** Files that are newer than this one were written while the program ran. */
 const stamp = "/run/recording-started";
@@ -153,8 +167,8 @@ function modulesOf(t: TestContext, checkout: string): string {
 }
 
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
-if (!labName || !name || !/^[\w-]+$/.test(name) || ![undefined, "requires"].includes(variant)) {
-  console.error("Usage: record.ts LAB NAME [CHECKOUT [requires]], with a NAME such as format-3");
+if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
+  console.error("Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail]], with a NAME such as format-3");
   process.exit(2);
 }
 const files = recordingFiles(name);
@@ -169,7 +183,7 @@ const commit = execFileSync("git", ["-C", checkout, "rev-parse", "HEAD"], { enco
 const isCluster = lab.stage === undefined;
 const isVirtual = lab.nodes[0]!.isVirtual;
 const replicated = sourceOf({ device: {}, stack: { healthCheck: {} } });
-const program = isVirtual ? replicated : !isCluster ? withCluster : variant ? withRequires : everyType;
+const program = isVirtual ? replicated : !isCluster ? withCluster : variant ? variants[variant]! : everyType;
 if (isCluster) after(() => labReset(lab));
 
 // The test runner is used for the clean-up that the harness registers.
