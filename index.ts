@@ -8,6 +8,8 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
   healthCheck: { acceptsMail: true },
+  gracePeriod: "10s",
+  autoDrain: true,
   nic: config.get("nic"),
   unit: config.get("unit"),
   monitorInterval: config.get("monitorInterval"),

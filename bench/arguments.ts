@@ -8,6 +8,7 @@ export const parts = [
   "drill",
   "requires",
   "intake",
+  "moves",
   "smtp",
   "scale",
   "clusters",
@@ -28,7 +29,7 @@ export interface BenchOptions {
   suite: Suite;
   /** How often each thing is measured. */
   rounds: number;
-  /** The same for the parts "drill", "intake" and "replication", whose rounds are long. */
+  /** The same for the parts "drill", "intake", "moves" and "replication", whose rounds are long. */
   drillRounds: number;
   only: Part[];
   /** How many primitives, in groups of five. */
@@ -53,6 +54,7 @@ results.svg and the tables of docs/measurements.md.
                      drill            every kind of fault, cold and hot, with and without healthCheck (slow)
                      requires         a planned failover with and without required services, cold and hot
                      intake           a full queue and a hung policy server, beside a hung Postfix (slow)
+                     moves            a planned move, a kill and a hang under load, without and with gracePeriod (slow)
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
@@ -63,7 +65,7 @@ results.svg and the tables of docs/measurements.md.
                      preview          a preview of new addresses
                      preview-changes  a preview of changed addresses (slow)
                      size             lint, status, graph and adopt of 300 and 3000 primitives (needs no lab)
-  --rounds N       how often each is measured (5; "drill", "intake" and "replication": 3)
+  --rounds N       how often each is measured (5; "drill", "intake", "moves" and "replication": 3)
   --sizes LIST     numbers of addresses, in groups of five (10,100,300). The previews take the largest. Above 100,
                    "scale" creates them once, and with Pulumi alone
   --clusters N     for "clusters" (10)

@@ -13,7 +13,7 @@ import { intakeFaults, intakeFigure, type IntakeFault } from "./intakeFigures";
 import { runInterleaved, type Figures } from "./measure";
 import { BenchProject } from "./project";
 
-interface IntakeRun {
+export interface IntakeRun {
   readonly lab: Lab;
   readonly rounds: number;
   readonly figures: Figures;
@@ -28,7 +28,7 @@ const conditions: Readonly<Record<IntakeFault, Condition>> = {
 };
 
 /** Each fault comes right after a check, so that all wait equally long for the next one. */
-const awaitEndOfCheck = `timeout 60 sh -c 'until pidwait -f "[s]mtp_check monitor"; do sleep 0.05; done'`;
+export const awaitEndOfCheck = `timeout 60 sh -c 'until pidwait -f "[s]mtp_check monitor"; do sleep 0.05; done'`;
 
 /** Returns what could not be measured, and why. */
 export async function measureIntake({ lab, rounds, figures, cleanUp, say }: IntakeRun): Promise<string[]> {

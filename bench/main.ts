@@ -10,6 +10,7 @@ import { formationBenchmarks } from "./formation";
 import { measureIntake } from "./intake";
 import { describeMachine, thisMachine } from "./machine";
 import { runInterleaved, load, type Figures } from "./measure";
+import { measureMoves } from "./moves";
 import { placementBenchmarks } from "./placement";
 import { changeBenchmarks, previewBenchmarks } from "./preview";
 import { publish } from "./publish";
@@ -69,6 +70,7 @@ const work: Record<
     measureOutages({ ...bench, rounds: options.drillRounds, chartFile: join(options.out, "failover.svg"), say }),
   requires: ({ options, ...bench }) => measureRequires({ ...bench, rounds: options.rounds, say }),
   intake: ({ options, ...bench }) => measureIntake({ ...bench, rounds: options.drillRounds, say }),
+  moves: ({ options, ...bench }) => measureMoves({ ...bench, rounds: options.drillRounds, say }),
   writers: ({ options, lab, figures }) => measureWriters(lab, options.writerRounds, figures, say),
 };
 
@@ -122,7 +124,7 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
 
 function roundsOf(part: Part, options: BenchOptions): number {
   if (part === "writers") return options.writerRounds;
-  return part === "drill" || part === "intake" ? options.drillRounds : options.rounds;
+  return ["drill", "intake", "moves"].includes(part) ? options.drillRounds : options.rounds;
 }
 
 function needsLab({ only }: BenchOptions): boolean {

@@ -7,8 +7,9 @@ import { formationFigures } from "./formationFigures";
 import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "./machine";
 import { shown, type Figures } from "./measure";
+import { moveFigure, moveMeasures } from "./movesFigures";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
-import { intakeRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
+import { intakeRatios, moveRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
@@ -51,6 +52,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
     ),
     requires: requiresTable(figures),
     intake: intakeTables(figures),
+    moves: movesTables(figures),
     replication: replicationTables(figures),
     smtp: smtpTables(figures),
     formation: formationTables(all),
@@ -97,6 +99,17 @@ function requiresTable(figures: Figures): string {
       ["outage with `everyNode`", cold.everyNode, undefined],
     ],
   );
+}
+
+function movesTables(figures: Figures): string {
+  const rows = moveMeasures.map((measure): Row => [
+    measure,
+    ...(["cold", "hot"] as const).flatMap((standby) =>
+      [false, true].map((isGraceful) => moveFigure(standby, isGraceful, measure)),
+    ),
+  ]);
+  const head = ["seconds, or a count of errors", "cold", "cold with gracePeriod", "hot", "hot with gracePeriod"];
+  return [mediansTable(figures, head, rows), ratiosTable(figures, moveRatios)].join("\n\n");
 }
 
 function intakeTables(figures: Figures): string {

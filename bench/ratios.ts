@@ -2,6 +2,7 @@
 import { formationFigures } from "./formationFigures";
 import { intakeFigure } from "./intakeFigures";
 import type { Figures } from "./measure";
+import { moveFigure } from "./movesFigures";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
@@ -77,6 +78,21 @@ export const ratios = {
   ),
 } as const;
 
+export const moveRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap((standby) => [
+  ratio(
+    `longest wait with \`gracePeriod\`, ${standby} standby, over the plain cold move`,
+    moveFigure(standby, true, "planned move, longest wait"),
+    moveFigure("cold", false, "planned move, outage without load"),
+  ),
+  ...(["kill", "hang"] as const).map((fault) =>
+    ratio(
+      `outage of a ${fault} with \`gracePeriod\` over one without, ${standby} standby`,
+      moveFigure(standby, true, `${fault}, outage`),
+      moveFigure(standby, false, `${fault}, outage`),
+    ),
+  ),
+]);
+
 export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
   ratio(
     `CPU time of \`${command}\`, ${largeSize} primitives over ${smallSize}`,
@@ -89,6 +105,7 @@ export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
 export const comparisons: readonly Derived[] = [
   ...Object.values(ratios),
   ...intakeRatios,
+  ...moveRatios,
   ...replicationRatios,
   ...sizeRatios,
 ];

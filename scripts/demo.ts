@@ -2,10 +2,11 @@
 import { cacheRoot, ensurePulumi } from "./cli";
 import { parseDemo, usage, UsageError } from "./demo/arguments";
 import { showOnNode } from "./demo/cluster";
+import { plannedMove } from "./demo/move";
 import { Interrupted } from "./demo/program";
 import { heading, say, seconds, stopwatch } from "./demo/screen";
 import { configure, pulumiArgv, stackExists, stackName, stackOn } from "./demo/stack";
-import { activeNode, again, endStandby, failover, look, pulumi, seconds2 } from "./demo/tour";
+import { activeNode, again, endStandby, look, pulumi, seconds2 } from "./demo/tour";
 import { describeLab, labDown, labObstacles, labUp, ObstaclesError, type Lab, type Stage, type Suite } from "../lab";
 import { passThrough } from "../lab/command";
 import { labDir } from "../lab/paths";
@@ -61,10 +62,13 @@ async function tour(wanted: Suite | undefined, stage: Stage): Promise<void> {
     begin(`It works, on ${await activeNode(lab, signal)}`);
     await look(lab, signal);
 
-    begin("Failover");
-    const { outage, onReturn } = await failover(lab, signal);
-    figures.push(["outage of the failover, as a client saw it", seconds2(outage)]);
-    if (onReturn > 0) figures.push(["outage of the way back", seconds2(onReturn)]);
+    begin("A planned move under load");
+    const { accepted, refused, broken, longestWaitSeconds } = await plannedMove(lab, signal);
+    figures.push(
+      ["errors that clients saw in the move", String(refused + broken)],
+      ["longest wait for a greeting", seconds2(longestWaitSeconds * 1000)],
+      ["messages accepted and delivered", String(accepted.length)],
+    );
 
     begin("The second pulumi up changes nothing");
     await again(stack, signal);

@@ -26,8 +26,8 @@ const exempt = [
   "provider/src/ssh/session.py",
 ];
 
-/** On a node, the modules of these folders are loaded together with those of the health check. */
-const sharedModuleFolders = ["provider/src/postfix/trial", "provider/src/postfix/intake"];
+/** On a node, the modules of these folders are loaded together with those of other folders. */
+const sharedModuleFolders = ["trial", "intake", "agent", "delivery"].map((name) => `provider/src/postfix/${name}`);
 
 /** Includes new files that git does not ignore. */
 function filesMatching(pattern: string): string[] {

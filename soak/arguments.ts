@@ -9,12 +9,16 @@ export type Part = (typeof parts)[number];
 const standbys = ["cold", "hot"] as const;
 export type Standby = (typeof standbys)[number];
 
+const mailHalves = ["intake", "delivery"] as const;
+
 export interface SoakOptions {
   readonly help: boolean;
   readonly part: Part;
   /** The requested suite, or the default suites of this soak. */
   readonly suites: readonly Suite[];
   readonly standbys: readonly Standby[];
+  /** The kinds of round of "mail". */
+  readonly halves: readonly (typeof mailHalves)[number][];
   readonly seed: number;
   readonly messages: number;
   readonly from: number;
@@ -38,7 +42,9 @@ preview      changes a random program at random, after an operator has changed t
              "npx pulumi-pacemaker preview" predicts with what Pacemaker then does. Both chaos and preview check in Pacemaker's
              log that no resource starts where the programs forbid it
 mail         draws faults of the queue, rspamd, postgrey, Dovecot and a table, and harmless conditions, cold and then hot. "explain
-             --check" must agree with a remote client, nothing harmless may move the address, and no message may be lost
+             --check" must agree with a remote client, nothing harmless may move the address, and no message may be lost.
+             Its delivery rounds draw planned moves, power cuts and faults of the delivery under ten clients. No client may
+             see an error in a planned move, and each accepted message must reach a relay
 gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
@@ -52,6 +58,7 @@ scenarios    runs the test files of soak/scenarios, which are too long or too he
   --from K       the first round: with --rounds 1, only that round is repeated (1)
   --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway, machines: both)
   --standby KIND mail, gateway: only cold or only hot (both)
+  --only KIND    mail: only the intake or only the delivery rounds (both)
   --messages N   gateway: the minimum number of messages for each fault (200)
   --path PATH    properties: the path that fast-check printed for a failed case
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
@@ -72,6 +79,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
       from: { type: "string" },
       suite: { type: "string" },
       standby: { type: "string" },
+      only: { type: "string" },
       messages: { type: "string", default: "200" },
       fault: { type: "string", multiple: true },
       quick: { type: "boolean", default: false },
@@ -92,6 +100,8 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   const standby = standbys.find((name) => name === values.standby);
   if (values.standby !== undefined && !standby)
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
+  const half = mailHalves.find((name) => name === values.only);
+  if (values.only !== undefined && !half) throw new Error(`--only takes intake or delivery, not "${values.only}".`);
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
     if (!kind) throw new Error(`"${word}" is not one of ${faultKinds.join(", ")}.`);
@@ -106,6 +116,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
         ? suites
         : ["bookworm"],
     standbys: standby ? [standby] : standbys,
+    halves: half ? [half] : mailHalves,
     messages: parseInteger("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : parseInteger("--seed", values.seed, 0),
     from: parseInteger("--from", values.from ?? "1"),

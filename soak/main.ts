@@ -18,6 +18,7 @@ import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";
+import { deliveryRounds } from "./delivery/run";
 import { intakeRounds } from "./intake/run";
 import { machineRounds } from "./machines/run";
 import { columns, mailThroughFailovers, row } from "./mail/run";
@@ -152,11 +153,17 @@ async function gatewayRuns(lab: Lab, options: SoakOptions): Promise<number> {
 
 const mailRows: string[][] = [];
 
+/** The delivery rounds come first, because the others leave the queue on a file system that a power cut empties. */
+async function mailRounds(lab: Lab, options: SoakOptions): Promise<number> {
+  const code = options.halves.includes("delivery") ? await deliveryRounds(lab, options, say) : 0;
+  return (options.halves.includes("intake") ? await intakeRounds(lab, options, say) : 0) || code;
+}
+
 const work = {
   chaos: chaosRounds,
   properties: propertyCases,
   preview: previewRounds,
-  mail: (lab: Lab, options: SoakOptions): Promise<number> => intakeRounds(lab, options, say),
+  mail: mailRounds,
   gateway: gatewayRuns,
 };
 

@@ -16,7 +16,7 @@ const device = config.getBoolean("withoutFencing") ? undefined : config.requireO
 // The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
-  packages: ["postfix", ...(device ? [device.package] : [])],
+  packages: ["postfix", "nftables", ...(device ? [device.package] : [])],
 });
 const { connection } = cluster;
 
@@ -39,6 +39,8 @@ const smtp = new pacemaker.SmtpStack(
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
     healthCheck: { acceptsMail: true },
+    gracePeriod: "10s",
+    autoDrain: true,
   },
   { dependsOn: fencing },
 );

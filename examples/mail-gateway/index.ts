@@ -79,6 +79,8 @@ const smtp = new pacemaker.SmtpStack(
     postfix,
     listeningPorts: [25, 587],
     healthCheck: { acceptsMail: true },
+    gracePeriod: "10s",
+    autoDrain: true,
   },
   { dependsOn: files },
 );

@@ -24,6 +24,8 @@ const mail = new pacemaker.SmtpStack(
   {
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
+    gracePeriod: "10s",
+    autoDrain: true,
     spool: {
       device: config.require("device"),
       fstype: config.require("fstype"),

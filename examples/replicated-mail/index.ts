@@ -8,7 +8,7 @@ const login = new pulumi.Config("pacemaker").requireSecretObject<pacemaker.Conne
 
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
-  packages: ["postfix", "drbd-utils"],
+  packages: ["postfix", "drbd-utils", "nftables"],
   quorumDevice: {
     connection: { hosts: [config.require("quorumDevice")], privateKey: login.privateKey },
     // The watchdog's timeout follows these, and is 8 s instead of 35 s.
@@ -23,6 +23,8 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
   healthCheck: { acceptsMail: true },
+  gracePeriod: "10s",
+  autoDrain: true,
   spool: { replicate: config.require("disk") },
 });
 

@@ -9,6 +9,10 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   cidrNetmask: config.requireNumber("cidrNetmask"),
   // The cluster itself notices when Postfix crashes or hangs.
   healthCheck: { acceptsMail: true },
+  // In a planned move, open sessions get this long to finish, and new connections wait.
+  gracePeriod: "10s",
+  // The cluster delivers the mail that waits on a passive node.
+  autoDrain: true,
 });
 
 export const activeNode = smtp.activeNode;

@@ -60,7 +60,7 @@ async function runRounds(
     for (const line of current.wrong) say(`  FAILED: ${line}`);
     if (current.wrong.length > 0)
       say(
-        `  to repeat: npm run soak -- mail --suite ${lab.suite} --standby ${standby} --seed ${seed} --from ${number} --rounds 1`,
+        `  to repeat: npm run soak -- mail --only intake --suite ${lab.suite} --standby ${standby} --seed ${seed} --from ${number} --rounds 1`,
       );
   }
   const messages = [...(await sender.finish()), ...runners.flatMap(({ accepted }) => accepted)];

@@ -1,25 +1,19 @@
 /** The mail of the soak on virtual machines: a client, and a relay that is down until it is started. */
-import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { basePath, inNamespace, type Lab } from "../../lab";
+import type { Lab } from "../../lab";
 import { clientAddress } from "../../lab/plan";
 import { waitUntil } from "../../lab/wait";
+import { relayHost, startRelay } from "../mail/relay";
 import { startClient } from "../mail/sender";
 import { query, waitOn } from "./observe";
-
-const relayPort = 2525;
 
 /** Makes a node accept the client's mail with STARTTLS and for any domain, and pass it to the relay. */
 export async function useRelay(lab: Lab, node: string): Promise<void> {
   await query(
     lab,
     node,
-    `postconf -e 'relayhost = [${clientAddress}]:${relayPort}' 'mynetworks = 127.0.0.0/8 ${clientAddress}'
+    `postconf -e 'relayhost = ${relayHost}' 'mynetworks = 127.0.0.0/8 ${clientAddress}'
     if postfix tls all-default-server; then postfix tls enable-server; fi`,
   );
 }
@@ -86,56 +80,4 @@ export async function deliver(lab: Lab, node: string, accepted: readonly string[
   } finally {
     await relay.stop();
   }
-}
-
-interface Relay {
-  /** Returns the Message-ID of each whole message that has arrived. */
-  arrived(): string[];
-  stop(): Promise<void>;
-}
-
-/** Starts Postfix's smtp-sink at the client's address, which writes each message into a file. */
-async function startRelay(lab: Lab): Promise<Relay> {
-  const folder = mkdtempSync(join(tmpdir(), "soak-relay-"));
-  chmodSync(folder, 0o777);
-  const sink = `/usr/sbin/smtp-sink -u nobody -d /mnt/message. ${clientAddress}:${relayPort} 100`;
-  const [program = "", ...args] = inNamespace(lab.namespace, [
-    "unshare",
-    "--mount",
-    "sh",
-    "-c",
-    `mount --bind "$1" "$2/mnt" && exec chroot "$2" ${sink}`,
-    "sh",
-    folder,
-    basePath(lab.suite),
-  ]);
-  const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"] });
-  const closed = once(child, "close");
-  const relay: Relay = {
-    arrived: () =>
-      readdirSync(folder).flatMap(
-        (name) =>
-          /^Message-ID: (\S+)$[^]*^A test message\.$/m.exec(readFileSync(join(folder, name), "utf8"))?.[1] ?? [],
-      ),
-    async stop() {
-      child.kill();
-      await closed;
-      rmSync(folder, { recursive: true });
-    },
-  };
-  const listens = (): Promise<string | undefined> =>
-    Promise.resolve(
-      readFileSync(`/proc/${String(child.pid)}/net/tcp`, "utf8").includes(
-        `:${relayPort.toString(16).toUpperCase().padStart(4, "0")} 00000000:0000 0A`,
-      )
-        ? undefined
-        : "it does not listen",
-    );
-  await waitUntil("the relay to start", listens, { timeoutMs: 30_000, intervalMs: 100 }).catch(
-    async (error: unknown) => {
-      await relay.stop();
-      throw error;
-    },
-  );
-  return relay;
 }

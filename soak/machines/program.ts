@@ -16,7 +16,7 @@ export interface Variant {
   readonly stack?: object | false;
 }
 
-/** Without a variant, this is the example with softdog as its watchdog. */
+/** Without a variant, this is the example with softdog as its watchdog, and without `gracePeriod` and `autoDrain`. */
 export function sourceOf({ nodes = [1, 2], device = shortTimeouts, cluster = {}, stack = {} }: Variant = {}): string {
   const fields = (inputs: object): string => JSON.stringify(inputs).slice(1, -1);
   const connection = (...numbers: number[]): string =>

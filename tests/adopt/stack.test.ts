@@ -21,6 +21,29 @@ const ip = address("smtp_ip", "192.0.2.25");
 const service = (agent: string, monitor = "30s", meta = {}) => primitive("smtp_service", agent, { monitor, meta });
 const group = (...members: string[]) => `<group id="smtp-stack">${members.join("")}</group>`;
 
+function agent(task: string, interval: string, options = {}, stopTimeout = "60s", meta = {}): string {
+  const id = `smtp_${task}`;
+  return primitive(id, `ocf:pulumi-pacemaker:${id}`, {
+    options: { task, service: "smtp_service", ...options },
+    meta,
+  }).replace(
+    "</primitive>",
+    `<operations><op id="${id}-m" name="monitor" interval="${interval}" timeout="60s" on-fail="restart"/>
+      <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="restart"/>
+      <op id="${id}-o" name="stop" interval="0s" timeout="${stopTimeout}" on-fail="ignore"/></operations></primitive>`,
+  );
+}
+
+const drain = { resources: `<clone id="smtp_drain-clone">${agent("drain", "10s")}</clone>`, constraints: "" };
+
+const grace = (first: string, ports = "25") => ({
+  resources:
+    agent("grace", "30s", { ports, seconds: "10" }, "70s", { critical: "false", "resource-stickiness": "0" }) +
+    `<clone id="smtp_noreset-clone">${agent("noreset", "5s", { ports })}</clone>`,
+  constraints: `<rsc_colocation id="colocation-smtp_grace" rsc="smtp_grace" with-rsc="smtp_ip" score="INFINITY"/>
+    <rsc_order id="order-smtp_grace" first="${first}" then="smtp_grace"/>`,
+});
+
 /** As an SmtpStack makes it with `standby: "hot"`. */
 const hot = {
   resources: `${ip}<clone id="smtp_service-clone"><meta_attributes id="cm"><nvpair id="cm-i" name="interleave" value="true"/></meta_attributes>${service(
@@ -208,6 +231,18 @@ const cases: Record<
   "with one other id": {
     resources: `<group id="smtp-stack">${ip}${primitive("postfix", "systemd:postfix", { monitor: "30s" })}</group>`,
     args: { ids: { service: "postfix" } },
+  },
+  "with gracePeriod and autoDrain": {
+    ...joined(cold, joined(grace("smtp_service"), drain)),
+    args: { gracePeriod: "10s", autoDrain: true },
+  },
+  "a hot standby with gracePeriod on two ports": {
+    ...joined(hot, grace("smtp_ip", "25,587")),
+    args: { standby: "hot", listeningPorts: [25, 587], gracePeriod: "10s" },
+  },
+  "with a gracePeriod that lacks its constraints": {
+    ...joined(cold, { ...grace("smtp_service"), constraints: "" }),
+    args: {},
   },
   "with a health check": { ...joined(check(), cold), args: { healthCheck: {} } },
   "a hot standby whose health check has custom values and a custom id": {

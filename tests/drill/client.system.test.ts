@@ -4,6 +4,11 @@ import test from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startDrillClient } from "../../provider/src/commands/drill/client";
 
+async function reaches(condition: () => boolean) {
+  for (let tries = 0; tries < 600 && !condition(); tries++) await sleep(50);
+  assert.ok(condition(), String(condition));
+}
+
 /** Sends one message to an SMTP server that replies `verdict` to the message data, and 221 to QUIT like Postfix. */
 async function send(t: test.TestContext, verdict: string) {
   const server = createServer((socket) => {
@@ -38,6 +43,24 @@ test("the outcome of a drill message comes from the reply to its data, not from 
   assert.deepEqual(await send(t, "451 4.3.0 queue file write error"), [{ messageId, outcome: "refused" }]);
 });
 
+test("the client counts refused connections, and waits for a late greeting", async (t) => {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => void sockets.push(socket.on("error", () => undefined).resume()));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const client = startDrillClient(
+    { ip: "127.0.0.1", port: (server.address() as AddressInfo).port, greets: true },
+    "run",
+  );
+  t.after(() => client.stop());
+  // The probes have given up by then, and the patient connections have not.
+  await reaches(() => client.probes.length > 20);
+  assert.deepEqual([client.refusals(), client.longestWaitMs()], [0, 0]);
+  for (const socket of sockets) socket.end("220 mail.example.org ESMTP\r\n");
+  await reaches(() => client.longestWaitMs() > 0);
+  server.close();
+  await reaches(() => client.refusals() > 0);
+});
+
 test("when the service hangs, probes and the held session fail, and the client closes its earlier connections", async (t) => {
   const sockets: Socket[] = [];
   let isHung = false;
@@ -55,10 +78,6 @@ test("when the service hangs, probes and the held session fail, and the client c
     for (const socket of sockets) socket.destroy();
     server.close();
   });
-  const reaches = async (condition: () => boolean) => {
-    for (let tries = 0; tries < 600 && !condition(); tries++) await sleep(50);
-    assert.ok(condition(), String(condition));
-  };
   await reaches(() => client.served(0) >= 5);
   isHung = true;
   const [greeted, hung] = [[...sockets], Date.now() + 1];

@@ -106,6 +106,8 @@ const report: DrillReport = {
   probes: 400,
   failedProbes: 200,
   sessionsReset: 1,
+  connectionsRefused: 140,
+  longestWaitMs: 20,
   mail: {
     sent: 20,
     accepted: 9,
@@ -129,7 +131,9 @@ outage seen by the client         5.40 s
   start                           2.56 s
   banner                          0.20 s
 outage after reverting the fault  0.04 s
+connections refused               140
 sessions reset                    1
+longest wait of a client          0.02 s
 mail                              20 sent, 9 accepted, 1 refused, 10 without an answer
   delivered or in transit         7
   in the queue of node-01         2

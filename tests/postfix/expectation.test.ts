@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { FilesNode } from "../../provider/src/cluster/files/inspect";
 import { KnownProgram } from "../../provider/src/manifest/knownProgram";
-import { healthCheckAgent } from "../../provider/src/model/healthCheck";
+import { packageAgent } from "../../provider/src/model/healthCheck";
 import { expectServers, type TrialSituation } from "../../provider/src/postfix/trial/expectation";
 import { findServerProviders } from "../../provider/src/resources/files/postfixServers";
 
@@ -47,7 +47,7 @@ test("declared and existing primitives may be servers, unless they are known to 
     ip: "ocf:heartbeat:IPaddr2",
     service: "systemd:postfix@-",
     fence: "stonith:fence_ipmilan",
-    check: healthCheckAgent("check"),
+    check: packageAgent("check"),
     database: "ocf:heartbeat:mysql",
   };
   const node: Partial<FilesNode> = { resources: Object.entries(agents).map(([id, agent]) => ({ id, agent })) };

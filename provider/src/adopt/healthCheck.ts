@@ -1,7 +1,7 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
-import { healthCheckBanConstraint, healthCheckAgent, healthCheckDefaults } from "../model/healthCheck";
+import { healthCheckBanConstraint, packageAgent, healthCheckDefaults } from "../model/healthCheck";
 import { healthCheckOperations, intakeCheckLevel } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
@@ -18,9 +18,13 @@ export interface AdoptedHealthCheck {
 
 const defaults: Inputs = { ...healthCheckDefaults, port: 25 };
 
-/** Whether the declaration is the primitive that runs our health check agent. */
-export function isHealthCheckDeclaration({ kind, id, inputs }: Declaration): boolean {
-  return kind === "primitive" && inputs.agent === healthCheckAgent(id);
+/** Whether the declaration is a primitive that runs one of our agents. */
+function isAgentDeclaration({ kind, id, inputs }: Declaration): boolean {
+  return kind === "primitive" && inputs.agent === packageAgent(id);
+}
+
+export function isHealthCheckDeclaration(declaration: Declaration): boolean {
+  return isAgentDeclaration(declaration) && (declaration.inputs.options as Inputs | undefined)?.task === undefined;
 }
 
 /** Returns the id of the service that a health check monitors. */
@@ -49,7 +53,7 @@ export function asHealthCheck(
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
   const expected: Record<string, Inputs> = {
     [check.id]: {
-      agent: healthCheckAgent(check.id),
+      agent: packageAgent(check.id),
       options: {
         service: checkedServiceId(check),
         address: address.id,
@@ -78,12 +82,12 @@ function areValidSettings(settings: Inputs): boolean {
   }
 }
 
-/** The start and stop timeout in the metadata of the health check agent. */
+/** The start and stop timeout in the metadata of our agents. */
 const advisedTimeout = "60s";
 
 /**
  * Returns a function that adjusts a declaration for health checks, whether or not it later becomes part of an
- * SmtpStack. A monitored service gets `reportCrashes`, and a check loses the start and stop timeouts that its agent
+ * SmtpStack. A monitored service gets `reportCrashes`, and each of our agents loses the start and stop timeouts that it
  * advises anyway.
  */
 export function createHealthCheckAdjuster(
@@ -93,7 +97,7 @@ export function createHealthCheckAdjuster(
   return (declaration) => {
     if (declaration.kind === "systemdResource" && checkedServiceIds.has(declaration.id))
       return { ...declaration, inputs: { ...declaration.inputs, reportCrashes: true } };
-    if (!isHealthCheckDeclaration(declaration) || declaration.inputs.operations === undefined) return declaration;
+    if (!isAgentDeclaration(declaration) || declaration.inputs.operations === undefined) return declaration;
     const operations = Object.entries(declaration.inputs.operations as Record<string, Inputs>).map(
       ([name, operation]) => [
         name,
@@ -105,10 +109,10 @@ export function createHealthCheckAdjuster(
 }
 
 /**
- * Adds a note to a health check that is declared outside an SmtpStack: only an SmtpStack installs its agent's files.
+ * Adds a note to one of our agents that is declared outside an SmtpStack: only an SmtpStack installs its files.
  */
 export function withAgentFilesNote(declaration: Declaration): Declaration {
-  const note =
-    "its agent's files on the nodes, which are installed and removed only by the healthCheck input of an SmtpStack";
-  return isHealthCheckDeclaration(declaration) ? { ...declaration, left: [...declaration.left, note] } : declaration;
+  const installer = isHealthCheckDeclaration(declaration) ? "the healthCheck input of an SmtpStack" : "an SmtpStack";
+  const note = `its agent's files on the nodes, which are installed and removed only by ${installer}`;
+  return isAgentDeclaration(declaration) ? { ...declaration, left: [...declaration.left, note] } : declaration;
 }

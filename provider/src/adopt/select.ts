@@ -1,6 +1,6 @@
 /** Narrows an adopted program to the ids given on the command line, and to the objects that belong with them. */
 import { clonedPrimitives, type Cib, type Constraint, type Reference } from "../model/cib";
-import { isHealthCheck } from "../model/healthCheck";
+import { isPackageAgent } from "../model/healthCheck";
 import { indexBy, indexById } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import type { AdoptedProgram } from "./index";
@@ -38,8 +38,8 @@ export function existsInCluster(cib: Cib, id: string): boolean {
 }
 
 /**
- * Keeps the objects named by `ids`, the groups and clones that contain them with all their members, and their health
- * checks. A constraint or fencing level is kept if it refers to selected resources only. An undeclarable constraint is
+ * Keeps the objects named by `ids`, the groups and clones that contain them with all their members, and the agents
+ * that an SmtpStack has given them. A constraint or fencing level is kept if it refers to selected resources only. An undeclarable constraint is
  * listed if it refers to any selected resource, because no other program will declare it.
  */
 export function selectObjects(
@@ -55,7 +55,7 @@ export function selectObjects(
   const relatedIds = (id: string): readonly string[] => clonedStacksById([id])[0] ?? resourceTreeIds(cib, id);
   const requestedIds = ids.flatMap(relatedIds);
   const checkedStacks = [...cib.primitives.values()]
-    .filter(isHealthCheck)
+    .filter(isPackageAgent)
     .map(({ id, options: { service = id } }) => [id, service].flatMap(relatedIds));
   const selectedIds = new Set([
     ...requestedIds,

@@ -6,6 +6,7 @@ import { defaultMonitorInterval } from "../resources/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
 import { asHealthCheck, checkedServiceId, isHealthCheckDeclaration, type AdoptedHealthCheck } from "./healthCheck";
 import { toRequiresEntry, trailingServices } from "./requiredServices";
+import { asStackAgents, type AdoptedAgents } from "./stackAgents";
 
 /** An SmtpStack, and the separate declarations that it replaces. */
 export interface AdoptedSmtpStack {
@@ -18,7 +19,7 @@ export interface AdoptedSmtpStack {
   readonly group: Declaration;
   /** The services in `requires`. */
   readonly required: readonly Declaration[];
-  /** All replaced declarations: the address, the services, the group, and the objects of the health check. */
+  /** All replaced declarations: the address, the services, the group, and the objects of our agents. */
   readonly parts: readonly Declaration[];
 }
 
@@ -38,12 +39,12 @@ export function createSmtpStackAdjuster(
 ): (declaration: Declaration) => Declaration {
   const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
   const adjustedById = new Map(
-    findStackCandidates(declarations).flatMap(({ address, service, group, required, check }) => {
+    findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents }) => {
       // If the cluster has several Postfix instances, each stack must name its unit.
       const usesDefaultUnit = hasSinglePostfix && ["postfix", "postfix@-"].includes(String(service.inputs.unit));
       const parts = [
         withInputs(service, usesDefaultUnit ? defaultServiceInputs : { followWrapper: false }),
-        withInputs(group, { listeningPorts: defaultPorts, ...requiresInput(required) }),
+        withInputs(group, { listeningPorts: agents.ports ?? defaultPorts, ...requiresInput(required) }),
       ] as const;
       if (!toSmtpStackInputs(address, ...parts, required, check)) return [];
       const services = required.map((part) => withInputs(part, { requiredBy: service.id }));
@@ -70,6 +71,7 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
   "address" | "service" | "group" | "required"
 > & {
   readonly check: AdoptedHealthCheck | undefined;
+  readonly agents: AdoptedAgents;
 })[] {
   const lookUpById = indexById(declarations);
   const checksByService = indexBy(declarations.filter(isHealthCheckDeclaration), (check) => [checkedServiceId(check)]);
@@ -84,16 +86,21 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
     const [checkPrimitive] = checksByService([service.id]);
     const check = checkPrimitive && asHealthCheck(checkPrimitive, address, lookUpById);
     const required = trailingServices(members.slice(0, members.indexOf(service)));
-    return [{ address, service, group, required, check }];
+    const ownIds = [address, service, ...required].map(({ id }) => id);
+    const furtherMembers = (group.inputs.members as string[]).filter((id) => !ownIds.includes(id));
+    const isHot = group.inputs.standby === "hot";
+    const agents = asStackAgents({ address: address.id, service: service.id, isHot, furtherMembers }, lookUpById);
+    return [{ address, service, group, required, check, agents }];
   });
 }
 
 /** Returns an SmtpStack for each group whose declarations are exactly what that component would create. */
 export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmtpStack[] {
   const groupIds = new Set(declarations.filter(({ kind }) => kind === "resourceGroup").map(({ id }) => id));
-  return findStackCandidates(declarations).flatMap(({ address, service, group, required, check }) => {
+  return findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents }) => {
     const inputs = toSmtpStackInputs(address, service, group, required, check);
-    if (!inputs) return [];
+    // An SmtpStack gives its `listeningPorts` to the agents too.
+    if (!inputs || (agents.ports && !isDeepStrictEqual(agents.ports, group.inputs.listeningPorts))) return [];
     const baseName = group.id.replace(/(?<=.)-stack$/, "");
     const name = groupIds.has(baseName) ? group.id : baseName;
     const ids = {
@@ -111,10 +118,11 @@ export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmt
         required,
         inputs: {
           ...inputs,
+          ...agents.inputs,
           ...(required.length > 0 && { requires: required.map((part) => toRequiresEntry(part, name, inputs)) }),
           ...(Object.keys(ids).length > 0 && { ids }),
         },
-        parts: [address, ...required, service, group, ...(check?.parts ?? [])],
+        parts: [address, ...required, service, group, ...(check?.parts ?? []), ...agents.parts],
       },
     ];
   });

@@ -65,6 +65,10 @@ export type DiagnosticCode =
   | "health-check-result"
   | "smtp-fault"
   | "smtp-remark"
+  | "connections-paused"
+  | "mail-waits"
+  | "mail-stalls"
+  | "certificate-expiry"
   // No specific cause was found.
   | "node-allowed"
   | "unknown-reason";

@@ -115,7 +115,7 @@ function adviseOn(cib: Cib, probe: SmtpProbe): { advice: string; command: string
 }
 
 /** Without the name of the node, pcs would restart all instances of a clone at once. */
-function restartCommand(cib: Cib, id: string, node: string): string {
+export function restartCommand(cib: Cib, id: string, node: string): string {
   const { parent, group = "" } = cib.primitives.get(id) ?? {};
   const clone = parent ?? cib.groups.get(group)?.parent;
   return `pcs resource restart ${clone ? `${clone.id} ${node}` : id}`;

@@ -27,10 +27,11 @@ export function diagnoseSpools(cib: Cib, queuesByService: ReadonlyMap<string, Qu
       }));
     if (spool.node === undefined)
       remarks.push({
-        code: "smtp-remark",
+        code: "mail-waits",
         subject: spool.id,
         details: ["not mounted"],
-        text: `no node that answered has mounted ${spool.id}, which holds the queue of ${service}: its mail waits until both run`,
+        text: `no node that answered has mounted ${spool.id}, which holds the queue of ${service}: its mail waits until both run. Find out why`,
+        remedy: commandRemedy(`npx pulumi-pacemaker explain ${spool.id}`, ""),
       });
     return remarks;
   });

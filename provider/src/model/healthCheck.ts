@@ -2,8 +2,7 @@
 import type { Cib, Primitive } from "./cib";
 
 /**
- * The OCF provider name of the agents that this package installs. Each health check has its own agent, named after the
- * check's id.
+ * The OCF provider name of the agents that this package installs. Each resource has its own agent, named after its id.
  */
 export const ocfProviderName = "pulumi-pacemaker";
 
@@ -15,9 +14,9 @@ export const healthCheckDefaults = { interval: "5s", timeout: "3s", failures: 3,
  */
 export type HealthCheckResult = "passed" | "failing" | "failed" | "banned";
 
-/** Returns the resource agent of the health check with the id `check`. */
-export function healthCheckAgent(check: string): string {
-  return `ocf:${ocfProviderName}:${check}`;
+/** Returns the agent that this package installs for the resource with this id, such as a health check. */
+export function packageAgent(id: string): string {
+  return `ocf:${ocfProviderName}:${id}`;
 }
 
 /** Returns the location constraint that keeps the floating IP off a node that the health check has banned. */
@@ -29,8 +28,13 @@ export function healthCheckBanConstraint(check: string): {
   return { id: `location-${check}-banned`, rule: `${check} eq banned`, score: "-INFINITY" };
 }
 
-export function isHealthCheck({ id, agent }: Pick<Primitive, "id" | "agent">): boolean {
-  return agent === healthCheckAgent(id);
+/** Whether the primitive is a health check, or one of the resources in stackAgents.ts. */
+export function isPackageAgent({ id, agent }: Pick<Primitive, "id" | "agent">): boolean {
+  return agent === packageAgent(id);
+}
+
+export function isHealthCheck(primitive: Pick<Primitive, "id" | "agent" | "options">): boolean {
+  return isPackageAgent(primitive) && primitive.options.task === undefined;
 }
 
 /** Returns the health check primitive of a service, if the service has one. */

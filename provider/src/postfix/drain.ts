@@ -30,14 +30,18 @@ cd "$queue"
 find incoming maildrop active deferred hold -type f -printf 'id %f\\n' 2>/dev/null || :
 `;
 
-/** Returns shell code that sets `$postfixUnits` and `$services` to the names that the cluster's units have on the node. */
-const findUnitsScript = (instance: string, services: readonly string[]): string => `postfixUnits= services=
+/**
+ * Returns shell code that sets `$postfixUnits` and `$services` to the names that the cluster's units have on the node.
+ * The services are the given ones, or else the arguments of the script.
+ */
+const findUnitsScript = (instance: string, services?: readonly string[]): string => `postfixUnits= services=
 for one in ${postfixServiceNames(instance).join(" ")}; do
   [ "$(propertyOf $one LoadState)" = loaded ] || continue
   # Skip oneshot wrappers, such as Debian 12's postfix.service: they count as active without running anything.
   [ "$(propertyOf $one Type)" = oneshot ] || postfixUnits="$postfixUnits $one"
 done
-${services.map((unit) => `services="$services $(${quoteArgv(["propertyOf", unit, "Id"])})"`).join("\n")}`;
+${services ? quoteArgv(["set", "--", ...services]) : ""}
+for one; do services="$services $(propertyOf "$one" Id)"; done`;
 
 /**
  * Returns the script that starts a drain. The drain runs Postfix on its usual queue, with a copy of its configuration.
@@ -69,6 +73,28 @@ ${configureDrainScript(instance)}
 ${startPartsScript(instance, scale)}
 ${releasesHold ? `postsuper -c ${drainConfigFolder(instance)} -H ALL` : ""}
 postqueue -c ${drainConfigFolder(instance)} -f || fail ${drainPostfixUnit(instance)}
+trap - EXIT
+echo started
+`;
+}
+
+/** After this time, an automatic drain ends even if it is still delivering. The next one goes on. */
+const automaticDrainSeconds = 3600;
+
+/**
+ * Like `startDrainScript`, for the drain that the cluster starts. The script's arguments are the units that Postfix
+ * needs. The queue is not flushed, so Postfix tries only the messages that are due.
+ *
+ * @param supervisor the unit that runs the script, and with which the drain ends
+ */
+export function startAutomaticDrainScript(instance: string, supervisor: string): string {
+  return `${prelude}
+${findUnitsScript(instance)}
+config=$(configOf ${instance})
+queue=$(queueOf ${instance})
+${beginDrainScript(instance, automaticDrainSeconds, supervisor)}
+${configureDrainScript(instance)}
+${startPartsScript(instance, {})}
 trap - EXIT
 echo started
 `;

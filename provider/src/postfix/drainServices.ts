@@ -15,8 +15,25 @@ const instanceOf = (primitive: Primitive): string | undefined => postfixInstance
 const isService = (one: Primitive): boolean =>
   unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
 
-const isCommonServer = (primitive: Primitive): boolean =>
-  Object.values(unitsByRole).some((pattern) => pattern.test(shortUnitName(unitOf(primitive) ?? "")));
+export interface DrainChoice<Service> {
+  /** The services that the drain runs beside Postfix. */
+  readonly copied: readonly Service[];
+  /** Those among them that must not run on a second node without the user's consent. */
+  readonly doubtful: readonly Service[];
+}
+
+/**
+ * Chooses among the services before Postfix. Common milters, filters, policy servers and Dovecot may run on a second
+ * node, and so may a service that is cloned. If there is no such service, the drain runs Postfix alone.
+ */
+export function chooseDrainServices<Service extends { readonly unit: string; readonly isCloned: boolean }>(
+  services: readonly Service[],
+): DrainChoice<Service> {
+  const isCommon = (unit: string): boolean =>
+    Object.values(unitsByRole).some((pattern) => pattern.test(shortUnitName(unit)));
+  const doubtful = services.filter(({ unit, isCloned }) => !isCloned && !isCommon(unit));
+  return doubtful.length === services.length ? { copied: [], doubtful: [] } : { copied: services, doubtful };
+}
 
 /**
  * Returns the systemd services that the cluster starts before this Postfix instance, in start order.
@@ -62,9 +79,11 @@ export function findDrainServices(
     .flatMap((id) => cib.primitives.get(id) ?? [])
     .filter((one) => managedIpAddress(one) === undefined && instanceOf(one) === undefined)
     .filter((one) => one !== spool || mountDirectoryOf(one) !== queueDirectory);
-  const services = earlier.filter(isService);
-  const unfamiliar = allowsAll ? [] : services.filter((one) => !cloned.includes(one.id) && !isCommonServer(one));
-  if (unfamiliar.length === services.length) return [];
+  const services = earlier
+    .filter(isService)
+    .map((one) => ({ id: one.id, unit: unitOf(one)!, isCloned: cloned.includes(one.id) }));
+  const { copied, doubtful } = allowsAll ? { copied: services, doubtful: [] } : chooseDrainServices(services);
+  if (copied.length === 0) return [];
   // Such a member may be the storage of the services after it, which must not run without it.
   const other = earlier.find((one) => !isService(one));
   const dependent = other && earlier.slice(earlier.indexOf(other)).find(isService);
@@ -74,11 +93,11 @@ export function findDrainServices(
       `Postfix needs ${dependent.id}, which starts after ${other.id} (${other.agent}), and a drain can run only systemd services`,
     );
   // A filter may let mail pass unchecked without another service, as amavis does without its virus scanner.
-  if (unfamiliar.length > 0)
+  if (doubtful.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${node}: Postfix's milters and filters may need ${unfamiliar.map(({ id }) => id).join(", ")}, which the cluster runs on one node only. ` +
+      `${node}: Postfix's milters and filters may need ${doubtful.map(({ id }) => id).join(", ")}, which the cluster runs on one node only. ` +
         `If a second instance on ${node} does no harm, add --all-services. Otherwise let the cluster run ${postfix.id} on ${node}. Nothing was changed.`,
     );
-  return services.map((one) => fullUnitName(unitOf(one)!));
+  return copied.map(({ unit }) => fullUnitName(unit));
 }

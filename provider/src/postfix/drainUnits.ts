@@ -63,8 +63,10 @@ isStopped() { case "$(systemctl is-active -- "$1" || :)" in inactive|failed|unkn
 /**
  * Returns shell code that starts the drain's unit and creates its folder, or prints "busy" and exits. From then on, an
  * exit of the script ends the drain, until the script resets its EXIT trap.
+ *
+ * @param supervisor a unit with which the drain ends at the latest
  */
-export function beginDrainScript(instance: string, seconds: number): string {
+export function beginDrainScript(instance: string, seconds: number, supervisor?: string): string {
   const unit = `${drainUnit(instance)}.service`;
   // This is a file, because systemd 252 garbles a transient unit's command with ";" at a daemon-reload.
   const stopFile = `${drainConfigFolder(instance)}/.stop`;
@@ -74,6 +76,7 @@ export function beginDrainScript(instance: string, seconds: number): string {
     `--unit=${unit}`,
     "--description=Delivers the mail that lies here while Postfix does not run (pulumi-pacemaker)",
     `--property=ExecStopPost=-/bin/sh ${stopFile}`,
+    ...(supervisor === undefined ? [] : [`--property=BindsTo=${supervisor}`, `--property=After=${supervisor}`]),
     "/bin/sleep",
     String(seconds),
   ]);

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { TestContext } from "node:test";
 import { inNamespace, type Lab } from "../../../lab";
+import { run } from "../../../lab/command";
 
 /** Runs a JavaScript text in the lab's network; its standard output. */
 export async function inLab(lab: Lab, text: string): Promise<string> {
@@ -47,4 +48,11 @@ process.stdin.on("end", () => process.exit()).resume();`,
     await closed;
   });
   await Promise.race([once(child.stdout, "data"), closed.then(() => assert.fail(`no server on port ${port}`))]);
+}
+
+/** The client's own address in the lab's IPv6 network: it lives in the lab's namespace. */
+export async function addClientIp6(t: TestContext, lab: Lab): Promise<void> {
+  const address = ["2001:db8::1/64", "dev", "lab0"];
+  await run(["ip", "-netns", lab.namespace, "address", "replace", ...address, "nodad"]);
+  t.after(() => run(["ip", "-netns", lab.namespace, "address", "delete", ...address]));
 }

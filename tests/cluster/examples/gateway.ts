@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { run } from "../../../lab/command";
 import type { Lab } from "../../../lab";
 import { REPO } from "../../../scripts/cli/places";
 import {
@@ -18,7 +17,7 @@ import {
   type Watched,
 } from "../harness";
 import { processOf } from "../life/observe";
-import { fetched, serveInLab } from "./client";
+import { addClientIp6, fetched, serveInLab } from "./client";
 import { exampleLife } from "./life";
 
 const ip = "192.0.2.80";
@@ -28,13 +27,6 @@ const members = ["gateway_ip", "gateway_ip6"];
 const backends = [8080, 8081].map((port) => ({ port, at: `192.0.2.1:${port}`, answer: `from ${port}` }));
 
 const fixture = (name: string) => readFileSync(join(REPO, "tests/outcome/fixtures", name), "utf8");
-
-/** The client's own address in the gateway's IPv6 network: it lives in the lab's namespace. */
-async function addClientIp6(t: TestContext, lab: Lab): Promise<void> {
-  const address = ["2001:db8::1/64", "dev", "lab0"];
-  await run(["ip", "-netns", lab.namespace, "address", "replace", ...address, "nodad"]);
-  t.after(() => run(["ip", "-netns", lab.namespace, "address", "delete", ...address]));
-}
 
 /** The node that holds both addresses, once the gateway answers at each with the answer of a backend. */
 async function serves(lab: Lab, answer: string): Promise<string> {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab, Suite } from "../../../lab";
+import { underLoad } from "../../../soak/delivery/load";
 import {
   activeUnits,
   bothSuites,
@@ -44,6 +45,7 @@ function stackOf(suite: Suite, name: "smtp" | "mx", inputs: object, main = {}): 
     main: {
       myhostname: `${name}.example.org`,
       mydestination: ["localhost", `${name}.example.org`],
+      relay_domains: `${name}.example`,
       myorigin: "localhost",
       defer_transports: "local",
       master_service_disable: "",
@@ -83,7 +85,7 @@ for (const suite of bothSuites("trixie"))
     const instance = mx.replace("postfix@", "");
     // The releases differ in their units. Health checks and queues are tested on one of them.
     const isComplete = suite === oneSuite("trixie");
-    const inputs = isComplete ? { healthCheck } : {};
+    const inputs = isComplete ? { healthCheck } : { gracePeriod: "10s" };
     const smtpStack = stackOf(suite, "smtp", inputs);
     const project = await makeProject(t, lab, { program: smtpStack + stackOf(suite, "mx", inputs) });
     const nodeOf = (stack: string) => whereAre(lab, [`${stack}_ip`, `${stack}_service`]);
@@ -190,14 +192,23 @@ for (const suite of bothSuites("trixie"))
       );
 
     if (!isComplete)
-      await t.test("the default instance moves, and the other one keeps running", async () => {
-        const pid = await master("postfix-mx");
-        await sh(lab, home, `crm_resource --ban --resource smtp-stack --node ${home}`);
-        await eventually(`smtp to leave ${home}`, async () => (await nodeOf("smtp")) !== home || undefined);
-        assert.equal(await nodeOf("mx"), home);
-        assert.deepEqual((await activeUnits(lab, [smtp, mx]))[home], [mx]);
-        assert.equal(await master("postfix-mx"), pid);
-      });
+      await t.test(
+        "the default instance moves, the other one keeps running, and no client of either sees an error",
+        async () => {
+          const pid = await master("postfix-mx");
+          const other = await underLoad(lab, { recipient: "a@mx.example", host: mxAddress }, async () => {
+            const moved = await underLoad(lab, { recipient: "a@smtp.example" }, async () => {
+              await sh(lab, home, `crm_resource --ban --resource smtp-stack --node ${home}`);
+              await eventually(`smtp to leave ${home}`, async () => (await nodeOf("smtp")) !== home || undefined);
+            });
+            assert.deepEqual(moved.errors, []);
+          });
+          assert.deepEqual(other.errors, []);
+          assert.equal(await nodeOf("mx"), home);
+          assert.deepEqual((await activeUnits(lab, [smtp, mx]))[home], [mx]);
+          assert.equal(await master("postfix-mx"), pid);
+        },
+      );
 
     await t.test("one stack is removed, whatever the other one has in its queue, and the other one stays", async () => {
       project.writeProgram(smtpStack);

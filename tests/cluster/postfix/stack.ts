@@ -1,5 +1,6 @@
 /** What the tests of Postfix share. */
 import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -86,17 +87,27 @@ export const unblockCheck = "nft delete table inet block 2>/dev/null || :";
 export const installedFiles = (lab: Lab) =>
   onEveryNode(
     lab,
-    `find /usr/lib/ocf /run/resource-agents -path '*pulumi-pacemaker*' -o -name 'smtp_check*'
+    `find /usr/lib/ocf /run/resource-agents -path '*pulumi-pacemaker*' -o -name 'smtp_*'
     find /etc/systemd/system -path '/etc/systemd/system/postfix*.d*'`,
   );
 
-/** Like `freshLab`, and also removes the files of health checks, which the lab's reset leaves. */
+/** By node: the nftables tables of this package. */
+export const ourTables = (lab: Lab) => onEveryNode(lab, "nft list tables | grep pulumi-pacemaker || :");
+
+/** Hands a message in on a node, as cron does. Returns its Message-ID. */
+export async function handIn(lab: Lab, node: string, recipient: string): Promise<string> {
+  const messageId = `<${randomUUID()}@lab.example>`;
+  await sh(lab, node, `printf 'Message-ID: ${messageId}\\n\\nA test message.\\n' | sendmail -f '<>' ${recipient}`);
+  return messageId;
+}
+
+/** Like `freshLab`, and also removes the files of our agents, which the lab's reset leaves. */
 export async function freshLabForChecks(t: TestContext, suite: Suite): Promise<Lab> {
   const lab = await freshLab(t, suite);
   const removeFiles = () =>
     onEveryNode(
       lab,
-      "rm -rf /usr/lib/ocf/*/pulumi-pacemaker /run/resource-agents/smtp_check* /etc/systemd/system/postfix*.d",
+      "rm -rf /usr/lib/ocf/*/pulumi-pacemaker /run/resource-agents/smtp_* /etc/systemd/system/postfix*.d",
     );
   await removeFiles();
   t.after(removeFiles);
@@ -108,6 +119,8 @@ export interface DrillReport {
   to: string;
   outageMs: number;
   sessionsReset: number;
+  connectionsRefused: number;
+  longestWaitMs: number;
   phases: Record<string, number>;
   mail?: Record<"sent" | "accepted" | "refused" | "unanswered" | "delivered", number> & {
     queued: Record<string, number>;

@@ -7,6 +7,8 @@ import { enableResourceCommand, explainNotStarted, diagnoseNotStarted } from "..
 import { tolerateStartIfHeld, warnIfHeld } from "./operatorHold";
 import { reportIfKeptStopped } from "./keptStopped";
 import { isDisabled, hasStagedMark } from "../../marks/staged";
+import { findHotStandby } from "../../model/hotStandby";
+import { isStackAgent } from "../../model/stackAgents";
 import type { ClusterStatus } from "../../model/status";
 import { observe, observeRecent, type Observation } from "../cibReader";
 import { waitFor } from "./wait";
@@ -48,10 +50,13 @@ export async function waitForStart(
   selection: readonly string[] | ((cib: Cib) => readonly string[]),
 ): Promise<StartedResources | undefined> {
   const startedAt = Date.now();
-  const selectResources = typeof selection === "function" ? selection : () => selection;
+  const selectResources = ({ cib, status }: Observation): string[] =>
+    (typeof selection === "function" ? selection(cib) : selection).filter(
+      (id) => !followsStoppedStack(cib, status, id),
+    );
   const seen = await observeRecent(session);
   const { cib: initialCib, status: before } = seen;
-  const resources = selectResources(initialCib);
+  const resources = selectResources(seen);
   warnIfHeld(session, label, seen, resources);
   // A running resource that the change restarts still appears as started at first, so the scheduler must be checked
   // too. If all the resources are stopped now, any start is the result of the change.
@@ -89,8 +94,9 @@ export async function waitForStart(
       warnOfIgnoredStartFailures(session, label, started.status, awaitedIds);
       return started;
     } catch (error) {
-      ({ cib } = await observe(session));
-      const stillExpected = takeUntilDisabled(cib, selectResources(cib));
+      const current = await observe(session);
+      ({ cib } = current);
+      const stillExpected = takeUntilDisabled(cib, selectResources(current));
       expected = awaitedIds.filter((id) => stillExpected.includes(id));
       // Retry if the configuration has changed during the wait: another handler may have stopped a resource and started
       // it again.
@@ -102,6 +108,17 @@ export async function waitForStart(
     }
   }
   return undefined;
+}
+
+/**
+ * Whether the resource is an agent of an SmtpStack that starts after Postfix and its address, and one of these does not
+ * run. Their group starts them later, and reports it if they fail.
+ */
+function followsStoppedStack(cib: Cib, status: ClusterStatus, id: string): boolean {
+  const primitive = cib.primitives.get(id);
+  if (!primitive || !isStackAgent(primitive)) return false;
+  const { service = "" } = primitive.options;
+  return [service, ...(findHotStandby(cib, service)?.addresses ?? [])].some((one) => !isUp(status, one));
 }
 
 /** Warns about resources whose start failed, but which Pacemaker reports as started because of on-fail=ignore. */

@@ -20,6 +20,11 @@ const replyTimeoutMs = 2000;
  */
 const heldSessionMs = 3000;
 
+/** The time between two of the connections that wait for their answer, as those of a real client do. */
+const patientIntervalMs = 200;
+/** How long a sending Postfix waits for a connection (smtp_connect_timeout). */
+const patienceMs = 30_000;
+
 export interface SentMail {
   readonly messageId: string;
   /** The id of the message in the server's queue, if it was accepted. */
@@ -46,6 +51,10 @@ export interface DrillClient {
   readonly mails: readonly SentMail[];
   /** Returns how many held sessions were broken off or went silent. */
   resets(): number;
+  /** Returns how many attempts were refused. */
+  refusals(): number;
+  /** Returns the longest time that a patient connection has waited for its answer, or for its failure. */
+  longestWaitMs(): number;
   /** Returns how many attempts succeeded that began at or after `since`, in milliseconds since the epoch. */
   served(since: number): number;
   stop(): Promise<void>;
@@ -58,6 +67,8 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
   const probes: ClientProbe[] = [];
   const mails: SentMail[] = [];
   let resets = 0;
+  let refusals = 0;
+  let longestWaitMs = 0;
   let isStopped = false;
   const sockets = new Set<Socket>();
   const openSocket = (): Socket => {
@@ -67,6 +78,13 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
     socket.on("error", () => socket.destroy());
     socket.on("close", () => sockets.delete(socket));
     return socket;
+  };
+  const onAnswer = (socket: Socket, listener: () => void): void => {
+    if (options.greets)
+      socket.on("data", (text: string) => {
+        if (text.startsWith("220")) listener();
+      });
+    else socket.on("connect", listener);
   };
   const probe = (): void => {
     const began = Date.now();
@@ -80,14 +98,31 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
     };
     // The timeout also closes a connection whose service hangs after its greeting.
     const deadline = setTimeout(() => socket.destroy(), replyTimeoutMs);
-    if (options.greets)
-      socket.on("data", (text: string) => {
-        if (text.startsWith("220")) recordResult(true);
-      });
-    else socket.on("connect", () => recordResult(true));
+    onAnswer(socket, () => recordResult(true));
+    socket.on("error", ({ code }: NodeJS.ErrnoException) => {
+      if (code === "ECONNREFUSED") refusals += 1;
+    });
     socket.on("close", () => {
       clearTimeout(deadline);
       recordResult(false);
+    });
+  };
+  const waitPatiently = (): void => {
+    const began = Date.now();
+    const socket = openSocket();
+    let isWaiting = true;
+    const endWait = (): void => {
+      if (isWaiting) longestWaitMs = Math.max(longestWaitMs, Date.now() - began);
+      isWaiting = false;
+    };
+    const deadline = setTimeout(() => socket.destroy(), patienceMs);
+    onAnswer(socket, () => {
+      endWait();
+      socket.end(options.greets ? "QUIT\r\n" : "");
+    });
+    socket.on("close", () => {
+      clearTimeout(deadline);
+      endWait();
     });
   };
   // Keeps one SMTP session open with NOOP commands, and counts a reset if the server drops it or stops replying.
@@ -128,16 +163,20 @@ export function startDrillClient(options: DrillClientOptions, drillId: string): 
     });
   };
   const probeTimer = setInterval(probe, probeIntervalMs);
+  const patientTimer = setInterval(waitPatiently, patientIntervalMs);
   if (options.greets) holdSession();
   const sending = options.mail && sendTestMessages(options, drillId, mails, () => isStopped);
   return {
     probes,
     mails,
     resets: () => resets,
+    refusals: () => refusals,
+    longestWaitMs: () => longestWaitMs,
     served: (since) => probes.filter(({ ok, began }) => ok && began >= since).length,
     async stop() {
       isStopped = true;
       clearInterval(probeTimer);
+      clearInterval(patientTimer);
       await sending;
       for (const socket of sockets) socket.destroy();
     },
@@ -183,7 +222,7 @@ function sendTestMessage(options: DrillClientOptions, messageId: string): Promis
     let step = 0;
     let outcome: SentMail | undefined;
     socket.setEncoding("utf8");
-    socket.setTimeout(10_000, () => socket.destroy());
+    socket.setTimeout(patienceMs, () => socket.destroy());
     socket.on("error", () => socket.destroy());
     socket.on("close", () => resolve(outcome ?? { messageId, outcome: "unanswered" }));
     socket.on("data", (text: string) => {

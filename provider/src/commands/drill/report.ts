@@ -71,6 +71,10 @@ export interface DrillReport {
   readonly probes: number;
   readonly failedProbes: number;
   readonly sessionsReset: number;
+  /** The attempts that were answered with a reset. The client makes 50 in a second. */
+  readonly connectionsRefused: number;
+  /** The longest time that a client which does not give up has waited for its answer, or for its failure. */
+  readonly longestWaitMs: number;
   readonly mail?: MailReport | undefined;
   /** The settings of this cluster that limit how long it takes to detect each kind of fault. */
   readonly bounds: {
@@ -120,7 +124,9 @@ export function formatDrillReport(report: DrillReport): string {
     ...report.phases.map(({ name, from: begin, to: end }) => [`  ${name}`, formatSeconds((end - begin) * 1000)]),
     ...(report.refusesMail === undefined ? [] : [["mail is still refused", report.refusesMail]]),
     ["outage after reverting the fault", formatSeconds(outageDurationMs(report.onReturn))],
+    ["connections refused", String(report.connectionsRefused)],
     ["sessions reset", String(report.sessionsReset)],
+    ["longest wait of a client", formatSeconds(report.longestWaitMs)],
     ...(mail ? mailRows(mail) : []),
     ...detectionRows(report),
   ];

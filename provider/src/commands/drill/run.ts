@@ -220,6 +220,8 @@ async function buildReport(
     probes: client.probes.length,
     failedProbes: client.probes.filter(({ ok }) => !ok).length,
     sessionsReset: client.resets(),
+    connectionsRefused: client.refusals(),
+    longestWaitMs: client.longestWaitMs(),
     ...(options.mail && { mail: await collectMailReport(session, target, client) }),
   };
 }

@@ -13,6 +13,9 @@ import { poll } from "../../common/poll";
 /** How many of the client's connection attempts must succeed before the drill takes its next step. */
 export const requiredAnswerCount = 25;
 
+/** With `gracePeriod`, an attempt in a short outage does not fail: its request is repeated after this time. */
+const repeatedRequestMs = 1000;
+
 interface WaitOptions {
   readonly kind: DrillKind;
   readonly seconds: number;
@@ -55,7 +58,9 @@ export async function waitForFailover(
   { kind, seconds, signal }: WaitOptions,
 ): Promise<string | undefined> {
   const failureTimes = (): number[] =>
-    client.probes.filter(({ ok, began }) => !ok && began >= faultAt).map(({ ended }) => ended);
+    client.probes
+      .filter(({ ok, began, ended }) => began >= faultAt && (!ok || ended - began >= repeatedRequestMs))
+      .map(({ ended }) => ended);
   const isServed = (): boolean => client.served(failureTimes().at(-1) ?? faultAt) >= requiredAnswerCount;
   let servingNode = target.node;
   const isInTime = await pollDrillCondition(seconds, signal, async () => {

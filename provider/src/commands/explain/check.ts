@@ -1,10 +1,10 @@
 /** Decides the result of `explain --check`, by the convention of the Monitoring Plugins. */
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
-import { formatSummary } from "../../diagnosis/diagnostic";
+import { formatDiagnostic, formatSummary, type DiagnosticCode } from "../../diagnosis/diagnostic";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { collectSmtpRemarks, describeSmtpFault } from "../../diagnosis/smtp";
 import { isFencingDevice } from "../../model/cib";
-import { healthCheckOf, isHealthCheck } from "../../model/healthCheck";
+import { isHealthCheck, isPackageAgent } from "../../model/healthCheck";
 import { stableNodesOf } from "../../postfix/remote/intake";
 import { findPostfixStacks } from "../../postfix/stacks";
 import { explainResource, type Explanation } from "./answer";
@@ -56,7 +56,11 @@ export async function judge(
   if (outages.length > 0) return checkResult("CRITICAL", outages);
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
   if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
-  const weaknesses = [...describeStopped(inspection, guards), ...(await findWeaknesses(services))];
+  const weaknesses = [
+    ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry"),
+    ...describeStopped(inspection, guards),
+    ...(await findWeaknesses(services)),
+  ];
   if (weaknesses.length > 0) return checkResult("WARNING", weaknesses);
   const served =
     explanation.smtp.length > 0
@@ -77,12 +81,14 @@ function classifyPrimitives({ inspection: { cib }, requested }: CheckSubject): R
     .map(({ service, addresses }) => [service, ...addresses].map(({ id }) => id))
     .filter((ids) => ids.some((id) => requested.has(id)))
     .flat();
-  const checkIds = stackIds.flatMap((id) => healthCheckOf(cib, id)?.id ?? []);
+  const agentIds = [...cib.primitives.values()]
+    .filter((primitive) => isPackageAgent(primitive) && stackIds.includes(primitive.options.service ?? ""))
+    .map(({ id }) => id);
   const isGuard = (id: string): boolean => {
     const primitive = cib.primitives.get(id);
-    return primitive !== undefined && (isFencingDevice(primitive) || isHealthCheck(primitive));
+    return primitive !== undefined && (isFencingDevice(primitive) || isPackageAgent(primitive));
   };
-  const ids = [...new Set([...requested, ...stackIds, ...checkIds])];
+  const ids = [...new Set([...requested, ...stackIds, ...agentIds])];
   return { services: ids.filter((id) => !isGuard(id)), guards: ids.filter(isGuard) };
 }
 
@@ -107,10 +113,16 @@ function findOutages({ inspection, explanation, requested, missing }: CheckSubje
     ...(cib.primitives.size === 0 ? ["the cluster has no resources"] : []),
     ...explanation.smtp.flatMap((probe) => describeSmtpFault(probe) ?? []),
     ...describeOutcomes(explanation, "not configured"),
+    ...describeRemarks(explanation, "connections-paused"),
     ...stranded,
     ...describeStopped(inspection, ids),
     ...explanation.answers.filter(({ state }) => state === "not promoted").map(({ id }) => `${id} is not promoted`),
   ];
+}
+
+/** Each text has its command, because the line is all that a monitoring system shows. */
+function describeRemarks({ remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
+  return codes.flatMap((wanted) => remarks.filter(({ code }) => code === wanted)).map(formatDiagnostic);
 }
 
 function describeOutcomes({ smtp }: Explanation, wanted: "unknown" | "not configured"): string[] {

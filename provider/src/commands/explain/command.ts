@@ -1,8 +1,10 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
 import { probeSmtp, probeStandbys, findSmtpTargets } from "../../postfix/remote/intake";
+import { readDeliveries } from "../../postfix/remote/delivery";
 import { readSpoolReplicas } from "../../postfix/remote/replicas";
 import { findUnmanagedServices, readServiceQueues } from "../../postfix/remote/unmanaged";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
+import { diagnoseDeliveries } from "../../diagnosis/delivery";
 import { inspectMembership } from "../../diagnosis/membership";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
@@ -22,13 +24,14 @@ export const explainCommand = defineCommand({
   usage: "[RESOURCE...] [--check] [--json] [CONNECTION]",
   help: `explain shows why a resource is not running: the cause, related observations, and the
 commands that fix it. For a running resource, it shows why it is on its node. It also
-tests on the nodes whether each Postfix stack takes mail.
+tests on the nodes whether each Postfix stack takes mail, and whether that mail leaves.
 
   RESOURCE             the id of a resource, group, clone, fencing device or tag
                        (default: all resources)
   --check              print one line for a monitoring system, and exit with 0 (served,
-                       with a standby), 1 (served, but the next failure is an outage),
-                       2 (not served, or a resource is missing) or 3 (could not ask)
+                       with a standby), 1 (served, but the next failure is an outage,
+                       mail does not leave, or a certificate expires), 2 (not served,
+                       or a resource is missing) or 3 (could not ask)
   --json               print the result as JSON
 `,
   options: { ...connectionOptions, check: { type: "boolean" }, json: { type: "boolean" } },
@@ -107,8 +110,12 @@ async function collectExplanation(
     readServiceQueues(session, inspection, (id) => requested.has(id)),
     inspectMembership(session, inspection.from),
   ]);
-  const unmanaged = await findUnmanagedServices(session, inspection, queues);
+  const [unmanaged, deliveries] = await Promise.all([
+    findUnmanagedServices(session, inspection, queues),
+    readDeliveries(session, queues),
+  ]);
   const nodeRemarks = [
+    ...diagnoseDeliveries(inspection, queues, deliveries),
     ...membership,
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),
     ...diagnoseSpools(inspection.cib, queues),

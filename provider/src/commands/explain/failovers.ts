@@ -10,6 +10,7 @@ import { formatSummary } from "../../diagnosis/diagnostic";
 import { listedFailuresOf, pastOperationsOf } from "../../diagnosis/operationHistory";
 import { findLostNode, reactionWindowMs } from "../../diagnosis/lostNodes";
 import { readHealthVerdicts } from "../../diagnosis/smtp";
+import { isStackAgent } from "../../model/stackAgents";
 
 export interface Failover {
   /** The ID of the group or top-level primitive. */
@@ -36,11 +37,16 @@ export interface Failover {
  */
 export function findFailovers(inspection: ClusterInspection): Failover[] {
   const { placement } = inspection.evidence;
+  const followsItsStack = (id: string): boolean => {
+    const primitive = inspection.cib.primitives.get(id);
+    return primitive !== undefined && isStackAgent(primitive);
+  };
   return [...placement.objects.values()]
     .filter(
       ({ id, parent, kind }) =>
         parent === undefined && kind !== "clone" && !resourceAndAncestors(placement, id).some(isCloneOrBundle),
     )
+    .filter(({ id }) => !followsItsStack(id))
     .flatMap(({ id }) => failoversOf(inspection, id))
     .sort((a, b) => b.at - a.at);
 }

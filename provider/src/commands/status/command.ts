@@ -1,6 +1,7 @@
 /** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { queueOfNode, type Queues } from "../../postfix/remote/queues";
+import { readDeliveries } from "../../postfix/remote/delivery";
 import { readSpoolReplicas } from "../../postfix/remote/replicas";
 import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../postfix/remote/unmanaged";
 import { probeSmtp, probeStandbys, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/intake";
@@ -12,6 +13,8 @@ import { buildStatusReport, type StatusReport } from "./status";
 import { formatStatusReport } from "./text";
 import { toQueueCounts } from "../../postfix/queues";
 import { locateSpool } from "../../postfix/spool/locate";
+import { diagnoseDeliveries } from "../../diagnosis/delivery";
+import type { Diagnostic } from "../../diagnosis/diagnostic";
 import { inspectMembership } from "../../diagnosis/membership";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
@@ -102,7 +105,9 @@ export function createStatusReader(
   // Start the first stack export now, so that it runs while the cluster is queried.
   let firstExport = exportStack();
   let drift: { epoch: number; at: number; found: StatusReport["drift"] } | undefined;
-  let queues: { at: number; of: string; byService: Map<string, Queues>; unmanaged: UnmanagedService[] } | undefined;
+  let queues:
+    | { at: number; of: string; byService: Map<string, Queues>; unmanaged: UnmanagedService[]; remarks: Diagnostic[] }
+    | undefined;
   let probes: { at: number; of: string; found: Promise<SmtpProbe[]>; standbys: Promise<SmtpProbe[]> } | undefined;
   return async () => {
     const inspection = await inspectCluster(session);
@@ -123,8 +128,12 @@ export function createStatusReader(
     if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
     if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {
       const byService = await readServiceQueues(session, inspection);
-      const unmanaged = await findUnmanagedServices(session, inspection, byService);
-      queues = { at: Date.now(), of: targetsKey, byService, unmanaged };
+      const [unmanaged, deliveries] = await Promise.all([
+        findUnmanagedServices(session, inspection, byService),
+        readDeliveries(session, byService),
+      ]);
+      const remarks = diagnoseDeliveries(inspection, byService, deliveries);
+      queues = { at: Date.now(), of: targetsKey, byService, unmanaged, remarks };
     }
     const [first] = queues.byService.values();
     const spool = first && locateSpool(inspection.cib, first);
@@ -144,7 +153,12 @@ export function createStatusReader(
         standbys: await probes.standbys,
       },
       queues.unmanaged,
-      [...membership, ...diagnoseReplicas(replicasBySpool), ...diagnoseSpools(inspection.cib, queues.byService)],
+      [
+        ...queues.remarks,
+        ...membership,
+        ...diagnoseReplicas(replicasBySpool),
+        ...diagnoseSpools(inspection.cib, queues.byService),
+      ],
     );
   };
 }

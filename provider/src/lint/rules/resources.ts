@@ -4,7 +4,7 @@ import type { ConfiguredOperation, Primitive } from "../../model/cib";
 import { parseDuration } from "../../model/duration";
 import { failedStopDiagnostic, findFailedUnitStops } from "../../diagnosis/causes/failedStop";
 import { failCount } from "../../model/failures";
-import { isHealthCheck } from "../../model/healthCheck";
+import { isPackageAgent } from "../../model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
 import { resourceAndAncestors, isFalse, isTrue, primitivesIn } from "../../model/placement";
 import { evaluateRule, type RuleContext } from "../../model/rule";
@@ -153,8 +153,8 @@ export const resourceRules = {
 
   "slow-monitor": (evidence) =>
     servicePrimitives(evidence).flatMap((service): LintProblem[] => {
-      // A health check resource is evaluated together with the service that it checks.
-      if (isHealthCheck(service)) return [];
+      // A health check is evaluated together with the service that it checks. Our other agents detect no failure.
+      if (isPackageAgent(service)) return [];
       const checkDetectionMs = healthCheckDetectionMs(evidence, service);
       if (checkDetectionMs !== undefined) return findSlowHealthCheck(evidence, service, checkDetectionMs);
       const timeout = defaultOperationTimeout(evidence) ?? "20s";

@@ -20,40 +20,25 @@ OCF_SUCCESS = 0
 OCF_ERR_UNIMPLEMENTED = 3
 OCF_NOT_RUNNING = 7
 
-METADATA = """<?xml version="1.0"?>
-<resource-agent name="{name}" version="1.0">
-<version>1.1</version>
-<longdesc lang="en">Holds an SMTP dialogue with the local Postfix, and moves its address if that fails repeatedly.
-It is installed by the healthCheck input of pulumi-pacemaker's SmtpStack.</longdesc>
-<shortdesc lang="en">SMTP health check</shortdesc>
-<parameters>
-{parameters}
-</parameters>
-<actions>
-<action name="start" timeout="60s"/>
-<action name="stop" timeout="60s"/>
-<action name="monitor" timeout="120s" interval="5s"/>
-<action name="meta-data" timeout="5s"/>
-</actions>
-</resource-agent>"""
-
-PARAMETER = """<parameter name="{0}" required="1">
-<longdesc lang="en">{2}</longdesc><shortdesc lang="en">{2}</shortdesc><content type="{1}"/>
-</parameter>"""
+DESCRIPTION = """Holds an SMTP dialogue with the local Postfix, and moves its address if that fails repeatedly.
+It is installed by the healthCheck input of pulumi-pacemaker's SmtpStack."""
 
 PARAMETERS = (
-    ("service", "string", "The id of the resource that runs Postfix"),
-    ("address", "string", "The id of the resource that holds the floating address"),
-    ("ip", "string", "The floating address"),
-    ("port", "integer", "The TCP port of the dialogue"),
-    ("timeout", "integer", "The seconds to wait for each reply"),
-    ("failures", "integer", "How many dialogues must fail in a row"),
+    ("service", "string", "The id of the resource that runs Postfix", True),
+    ("address", "string", "The id of the resource that holds the floating address", True),
+    ("ip", "string", "The floating address", True),
+    ("port", "integer", "The TCP port of the dialogue", True),
+    ("timeout", "integer", "The seconds to wait for each reply", True),
+    ("failures", "integer", "How many dialogues must fail in a row", True),
 )
 
 
 def act(action: str, check: str) -> int:
     if action == "meta-data":
-        print(METADATA.format(name=check, parameters="\n".join(PARAMETER.format(*one) for one in PARAMETERS)))
+        # An upgrade may install this module after this file, and a monitor must not fail in between.
+        from ocf import metadata
+
+        print(metadata(check, "SMTP health check", DESCRIPTION, PARAMETERS))
         return OCF_SUCCESS
     if action == "validate-all":
         return OCF_SUCCESS

@@ -14,6 +14,8 @@ MAX_WAIT_SECONDS = 120
 # How often the check tries one remedy without a pass in between, and how long it then pauses.
 MOST_TRIES = 3
 TRY_PAUSE_SECONDS = 600
+# The pause between two looks at the deliveries.
+REVIEW_SECONDS = 20
 
 
 def age(file: Path) -> float:
@@ -27,6 +29,15 @@ def remove(*files: Path) -> None:
     for file in files:
         if file.exists():
             file.unlink()
+
+
+def count_try(file: Path) -> bool:
+    """Counts a try of a remedy, unless it has not helped several times in a row."""
+    earlier = "" if age(file) > TRY_PAUSE_SECONDS else file.read_text()
+    if earlier.count("\n") >= MOST_TRIES:
+        return False
+    file.write_text(earlier + "tried\n")
+    return True
 
 
 class Memory:
@@ -43,18 +54,26 @@ class Memory:
         self.unfit = folder / f"{check}.unfit"
         # These files have a line for each try of a remedy since the last pass.
         self.tries = {remedy: folder / f"{check}.{remedy}" for remedy in ("restarts", "retries")}
+        # This file has a line for each restart that was to get deliveries going. A passed dialogue does not reset it.
+        self.unblocks = folder / f"{check}.unblocks"
+        # This file is as old as the last look at the deliveries.
+        self.review = folder / f"{check}.review"
 
     def clear(self) -> None:
         remove(self.ban, self.expired, self.recovery, self.waits, self.unfit, *self.tries.values())
+        remove(self.unblocks, self.review)
 
     def may_try(self, remedy: str) -> bool:
-        """Counts a try, unless the remedy has not helped several times in a row."""
-        file = self.tries[remedy]
-        earlier = "" if age(file) > TRY_PAUSE_SECONDS else file.read_text()
-        if earlier.count("\n") >= MOST_TRIES:
-            return False
-        file.write_text(earlier + "tried\n")
-        return True
+        return count_try(self.tries[remedy])
+
+    def may_unblock(self) -> bool:
+        return count_try(self.unblocks)
+
+    def is_review_due(self) -> bool:
+        is_due = age(self.review) >= REVIEW_SECONDS
+        if is_due:
+            self.review.touch()
+        return is_due
 
     def forget_faults(self) -> None:
         remove(self.unfit, *self.tries.values())

@@ -9,7 +9,9 @@ from typing import List, Optional
 import cluster
 import companions
 import recovery
+import unblock
 from memory import Memory
+from ocf import option
 from probe import Problem, probe_greeting, probe_intake
 from visit import Request
 
@@ -18,10 +20,6 @@ SLOW_NODE_SECONDS = 20
 POLL_SECONDS = 0.2
 # The OCF_CHECK_LEVEL of the monitor with acceptsMail.
 INTAKE_LEVEL = "10"
-
-
-def option(name: str) -> str:
-    return os.environ["OCF_RESKEY_" + name]
 
 
 class HealthCheck:
@@ -80,6 +78,8 @@ class HealthCheck:
     def record_pass(self) -> None:
         self.memory.record_pass()
         self.publish("passed")
+        if self.tests_intake:
+            unblock.review_deliveries(self.status, self.service, self.node, self.memory, self.timeout)
 
     def is_banned_hot(self) -> bool:
         return self.status.is_cloned and self.result() == "banned"

@@ -1,14 +1,12 @@
 """Runs the intake test for the health check, and reduces its result to what the agent decides by."""
 
-import os
-import re
 import subprocess
 import syslog
 from typing import List, NamedTuple, Optional
 
 from bounded import HUNG
+from instance import folder_of
 from intake import Plan, examine, examine_greeting, is_below, make_plan
-from owners import output_of
 from parts import Defect, start_tests
 from visit import Request, Result
 
@@ -32,12 +30,11 @@ class Problem(NamedTuple):
 
 def plan_for(request: Request, unit: str) -> Optional[Plan]:
     """Returns None if the configuration of this unit's Postfix is unknown, or has no service at the address."""
-    named = re.fullmatch(r"postfix(?:@(.+?))?(?:\.service)?", unit)
-    if not named:
-        return None
-    library = os.path.join(os.path.dirname(__file__), "instance.sh")
     try:
-        plan = make_plan(request, output_of("sh", "-c", '. "$0" && configOf "$1"', library, named.group(1) or "-")[-1])
+        folder = folder_of(unit)
+        if folder is None:
+            return None
+        plan = make_plan(request, folder)
     except subprocess.SubprocessError as error:
         syslog.syslog(syslog.LOG_WARNING, f"the configuration of {unit} cannot be read: {error}")
         return None

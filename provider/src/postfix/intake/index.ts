@@ -1,7 +1,7 @@
 /** Builds the intake test, which answers on a node whether that node takes mail. intake.py has its steps. */
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { findConfigFolderCommand, postfixServiceNames } from "../instance";
-import { moduleLoader, readModules, sharedModules, type PythonModule } from "../trial/modules";
+import { programOf, readModules, sharedModules, type PythonModule } from "../trial/modules";
 
 export interface IntakeRequest {
   readonly address: string;
@@ -73,7 +73,7 @@ export function intakeModules(scale?: TimeoutScale): PythonModule[] {
   return [...sharedModules(scale), ...readModules(__dirname, names)];
 }
 
-/** Returns the Python program that prints an `Intake` as JSON. It has its arguments in it, for the sake of sudoers. */
+/** Returns the Python program that prints an `Intake` as JSON. */
 export function intakeProgram({ instance, ...request }: IntakeRequest, scale: TimeoutScale = {}): string {
   const requestJson = JSON.stringify({
     ...request,
@@ -81,7 +81,5 @@ export function intakeProgram({ instance, ...request }: IntakeRequest, scale: Ti
     accept_seconds: scaleLimit(scale, acceptSeconds),
     reply_seconds: scaleLimit(scale, replySeconds),
   });
-  const argv = [JSON.stringify(intakeModules(scale)), requestJson, ...findConfigFolderCommand(instance)];
-  // A JSON list of strings is a Python literal too.
-  return `import sys\nsys.argv[1:] = ${JSON.stringify(argv)}\n${moduleLoader}\n`;
+  return programOf(intakeModules(scale), [requestJson, ...findConfigFolderCommand(instance)]);
 }

@@ -1,7 +1,6 @@
 /** Runs the intake test on the nodes of each Postfix stack. */
-import { asPacemakerError, findNodeByName, parseToolOutput, type ClusterNode } from "../../cluster/nodes/nodeSet";
+import { findNodeByName, type ClusterNode } from "../../cluster/nodes/nodeSet";
 import { withTimeoutFallback } from "../../common/deferred";
-import { findPythonForSudo, pythonCommand } from "../../common/python";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { managedIpAddress, isInNetworkNamespace } from "../../model/addresses";
 import type { Cib, Primitive } from "../../model/cib";
@@ -12,7 +11,7 @@ import type { ClusterSession } from "../../session/clusterSession";
 import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "../intake";
 import { mountDirectoryOf } from "../spool/locate";
 import { findPostfixStacks } from "../stacks";
-import { printable, withPrintable } from "../../common/toolOutput";
+import { runNodeProgram } from "./python";
 
 /** An address of a Postfix stack, and a node to test for it. */
 export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port"> {
@@ -125,32 +124,11 @@ function mountsOf(cib: Cib, service: string): string[] {
 }
 
 async function runIntakeTest(session: ClusterSession, member: ClusterNode, request: IntakeRequest): Promise<Intake> {
-  try {
-    const asRoot = await findSudoCommand(session, member);
-    const { code, stdout, stderr } = await member.host.exec(asRoot ?? pythonCommand("-"), {
-      stdin: intakeProgram(request, member.host),
-      rights: asRoot ? "root" : "none",
-      reads: true,
-      timeoutSeconds: intakeTimeoutSeconds,
-    });
-    if (code === 0)
-      return parseToolOutput(member, "the intake test", stdout, (text) =>
-        withPrintable(member.host, JSON.parse(text) as Intake, ["text", "error", "reply"]),
-      );
-    return { outcome: "unknown", error: printable(member.host, stderr).split("\n").at(-1) || `exit code ${code}` };
-  } catch (error) {
-    return { outcome: "unknown", error: asPacemakerError(error).message };
-  }
-}
-
-/**
- * Returns the Python command that a user other than root may run by sudo without a password, if there is one. The rules
- * are listed instead of tried, because sudo reports each refused command to root by mail.
- */
-async function findSudoCommand({ connection }: ClusterSession, { host }: ClusterNode): Promise<string[] | undefined> {
-  if ((connection.user ?? "root") === "root" || connection.sudo === false) return undefined;
-  const stdin = `python=$(\n${findPythonForSudo}\n)
-COLUMNS=10000 sudo -n -l | grep -Eq "NOPASSWD:(.*,)? (ALL|$python( -I -)?)(,|\\$)" && echo "$python"\n`;
-  const { code, stdout } = await host.exec(["/bin/sh", "-s"], { stdin, reads: true });
-  return code === 0 ? [stdout.trim(), "-I", "-"] : undefined;
+  const result = await runNodeProgram<Intake>(session, member, {
+    name: "the intake test",
+    source: intakeProgram(request, member.host),
+    timeoutSeconds: intakeTimeoutSeconds,
+    shownFields: ["text", "error", "reply"],
+  });
+  return "output" in result ? result.output : { outcome: "unknown", error: result.error };
 }

@@ -27,6 +27,8 @@ export interface Queues {
   readonly instance: string;
   readonly found: ReadonlyMap<string, QueueStatus>;
   readonly unknown: readonly UnknownQueue[];
+  /** The nodes that have answered, for further queries. */
+  readonly members?: readonly ClusterNode[];
 }
 
 /** How long to wait for a host to answer before treating it as down. */
@@ -54,6 +56,7 @@ export async function readQueues(
 
   const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
+  const members: ClusterNode[] = [];
   const answeredNodes = new Set<string>();
   await onEachHost(session, async (address) => {
     const reach = await Promise.race([connectToHost(session, address), waitEnded.then(() => undefined)]);
@@ -65,6 +68,7 @@ export async function readQueues(
     }
     const { node } = member;
     answeredNodes.add(node);
+    members.push(member);
     if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
       setTimeout(() => stopWaiting.abort(), scaleLimit(session.connection, remainingHostsGraceMs)).unref();
     try {
@@ -74,7 +78,7 @@ export async function readQueues(
     }
   });
   clearTimeout(timer);
-  return { instance, found, unknown };
+  return { instance, found, unknown, members };
 }
 
 /** Reads the mail queues of nodes that are already connected. Like `readQueues`, it never throws. */

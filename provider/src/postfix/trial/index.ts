@@ -44,6 +44,10 @@ function describeFinding({ kind, subject }: TrialFinding): string {
       return "the new configuration was not tested, because Linux namespaces are not permitted";
     case "incomplete":
       return "the trial of the new configuration could not be completed";
+    case "new-transport":
+      return `${subject} names a transport that does not exist, so Postfix would defer its mail`;
+    case "transport":
+      return `${subject} names a transport that does not exist, as before the change, so Postfix defers its mail`;
     case "new-server":
       return `the change makes Postfix depend on ${server} that it cannot reach`;
     case "awaited-server":
@@ -74,14 +78,14 @@ export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, 
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: (node, isPreflight) => [
-      ...trialCommand(scale, "sandbox", "throwaway", "dependencies", "verdict", "staged"),
+      ...trialCommand(scale, "sandbox", "throwaway", "dependencies", "verdict", "transports", "staged"),
       JSON.stringify(expectation(node, isPreflight)),
       folder,
       `{${folder}}`,
       ...paths,
     ],
     live: [...trialCommand(scale, "live"), folder],
-    refusing: ["fails", "worse", "new-server"],
+    refusing: ["fails", "worse", "new-server", "new-transport"],
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.
       if (finding.kind === "new-server") return { ...finding, kind: "awaited-server" };

@@ -24,9 +24,17 @@ export function readModules(folder: string, names: readonly string[]): PythonMod
  * @param scale Undefined for modules that are installed on a node, where no connection sets the time limits.
  */
 export function sharedModules(scale: TimeoutScale | undefined): PythonModule[] {
+  return [limitsModule(scale), ...readModules(__dirname, ["findings", "configuration", "session", "servers", "reach"])];
+}
+
+/** Returns the module that scales time limits. `sharedModules` describes the parameter. */
+export function limitsModule(scale?: TimeoutScale): PythonModule {
   const settings = scale ? `FACTOR = ${scale.timeoutFactor ?? 1}\nADVICE = ${JSON.stringify(timeoutAdvice)}\n` : "";
-  return [
-    ["limits", readNodeScript(__dirname, "limits.py") + settings],
-    ...readModules(__dirname, ["findings", "configuration", "session", "servers", "reach"]),
-  ];
+  return ["limits", readNodeScript(__dirname, "limits.py") + settings];
+}
+
+/** Returns a Python program that runs the modules. It has its arguments in it, for the sake of sudoers. */
+export function programOf(modules: readonly PythonModule[], args: readonly string[]): string {
+  // A JSON list of strings is a Python literal too.
+  return `import sys\nsys.argv[1:] = ${JSON.stringify([JSON.stringify(modules), ...args])}\n${moduleLoader}\n`;
 }

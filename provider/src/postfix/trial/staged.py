@@ -24,6 +24,7 @@ from reach import ATTEMPT_SECONDS, Origin
 from servers import Server, is_new, is_same, named_servers, sockets_of
 from session import REPLY_SECONDS, Address, Session
 from throwaway import ThrowawayPostfix, is_fatal
+from transports import judge_transports, missing_transports
 from verdict import Expectation, judge_servers
 
 # The wait for servers comes before this. node.py ends the whole command after 130 s, which it also scales.
@@ -39,6 +40,7 @@ class Change(NamedTuple):
     servers: List[Server]
     old_servers: List[Server]
     expectation: Expectation
+    transport_findings: List[Finding]
 
 
 def failure(subject: str, log: List[str], replies: List[str]) -> Finding:
@@ -161,14 +163,16 @@ def run_trial(change: Change, origin: Origin, old_root: str, scratch: str) -> Li
 def read_change(expectation: str, folder: str, copy: str, *paths: str) -> Change:
     new = read_configuration(folder, copy)
     try:
-        old_servers = named_servers(read_configuration(folder))
+        old = read_configuration(folder)
+        old_servers, missing_before = named_servers(old), missing_transports(old)
     except subprocess.CalledProcessError:
         # The change may be the repair of a configuration that postconf cannot read.
-        old_servers = []
+        old_servers, missing_before = [], set()
     root = copy[: -len(folder)]
     expected = Expectation(**json.loads(expectation))
     expected = expected._replace(seconds=scaled(expected.seconds))
-    return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected)
+    transports = judge_transports(missing_transports(new, root), missing_before)
+    return Change(folder, root, list(paths), new, named_servers(new), old_servers, expected, transports)
 
 
 def main() -> None:
@@ -182,6 +186,7 @@ def main() -> None:
     queue = "/proc/self/fd/%d" % os.open(settings["queue_directory"], os.O_RDONLY)
     origin = Origin(settings["mail_owner"], queue, scratch, expectation.addresses)
     findings = judge(change, list(filter(sockets_of, change.servers)), origin, expectation.seconds)
+    findings += change.transport_findings
     try:
         child = sandbox.fork_into_namespaces()
     except OSError as error:

@@ -10,6 +10,7 @@ import { missingPostfixInstanceError } from "../../postfix/remote/instance";
 import { PacemakerError } from "../../common/errors";
 import { ownWords } from "../../model/files";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
+import { describeExpiry } from "../../postfix/certificates";
 import { postfixCheckScript } from "../../postfix/check";
 import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "../../postfix/effective";
 import { parseInterfaceAddresses, addressChangeAdvice } from "../../postfix/hotStandby";
@@ -77,6 +78,8 @@ const instanceOfUnit = (unit: string | undefined): string =>
 const isSecondaryInstance = (unit: unknown): boolean =>
   typeof unit === "string" ? instanceOfUnit(unit) !== defaultPostfixInstance : unit !== undefined;
 
+const lifecycle = filesLifecycle(declareFiles, estimateDisruption);
+
 export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",
   schema,
@@ -88,7 +91,13 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
     ...(maps === undefined ? {} : { maps: withPaddedModes(maps) }),
     ...(files === undefined ? {} : { files: withPaddedModes(files) }),
   }),
-  ...filesLifecycle(declareFiles, estimateDisruption),
+  ...lifecycle,
+  async preflight(request) {
+    const { session, inputs } = request;
+    const expiry = inputs.tls && describeExpiry(inputs.tls.cert, Date.now());
+    if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
+    await lifecycle.preflight(request);
+  },
   // The trial run of Postfix waits up to 20 s for the SMTP greeting, and ends after at most 50 s.
   preflightSeconds: 120,
 });
@@ -276,7 +285,8 @@ fresh=/usr/lib/postfix/configure-instance.sh
 if [ -x "$fresh" ]; then
   if grep -q "internal script" "$fresh"; then /usr/sbin/postfix -c "$1" check || exit; else "$fresh" "$2" || exit; fi
 fi
-/usr/sbin/postfix -c "$1" reload || exit
+# A drain may end at any moment.
+/usr/sbin/postfix -c "$1" reload || { [ "$3" != serves ] && ! /usr/sbin/postfix -c "$1" status >/dev/null 2>&1; } || exit
 [ "$3" = serves ] || exit 0
 ${assertRunningScript}`;
 

@@ -4,11 +4,11 @@ import type { FilesNode } from "../../cluster/files/inspect";
 import type { KnownProgram } from "../../manifest/knownProgram";
 import { primitivesDeclared } from "../../manifest/queries";
 import { isAddressAgent } from "../../model/addresses";
-import { isHealthCheck } from "../../model/healthCheck";
+import { isPackageAgent } from "../../model/healthCheck";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import type { TrialSituation } from "../../postfix/trial/expectation";
 
-/** Returns the program's addresses, and each primitive that is not an address, a fence device, Postfix or its check. */
+/** Returns the program's addresses, and each primitive that is not an address, a fence device, Postfix or our agent. */
 export function findServerProviders(
   program: KnownProgram,
   { resources }: FilesNode,
@@ -31,5 +31,5 @@ function mayBeServer({ id, agent: reported }: { readonly id: string; readonly ag
   // crm_mon of Pacemaker 2.0 writes "ocf::heartbeat:IPaddr2".
   const agent = reported.replace("::", ":");
   const isPostfix = postfixInstanceOfUnit(agent.replace(/^.*:/, "")) !== undefined;
-  return !isPostfix && !isAddressAgent(agent) && !agent.startsWith("stonith:") && !isHealthCheck({ id, agent });
+  return !isPostfix && !isAddressAgent(agent) && !agent.startsWith("stonith:") && !isPackageAgent({ id, agent });
 }

@@ -26,7 +26,6 @@ import type { Plan } from "../../cluster/transaction/changes";
 import { transact } from "../../cluster/transaction/transact";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
 import { assertPostfixSupportsHotStandby, assertPostfixInstanceExists } from "../../postfix/remote/instance";
-import { warnOfPostfixDifferences } from "../../postfix/remote/configDifferences";
 import { assertNewNodesCanShareSpool } from "../../postfix/remote/spool";
 import { findUnit, type UnitOnNodes } from "../../cluster/systemd/findUnit";
 import {
@@ -39,7 +38,6 @@ import { withLaterGroupMembers } from "../../model/cib";
 import { hotStandbyCloneId, isInHotStandbyClone } from "../../model/hotStandby";
 import { holdStoppedCommands } from "../../marks/staged";
 import type { ClusterStatus } from "../../model/status";
-import { defaultPostfixInstance } from "../../postfix/instance";
 import { fullUnitName, shortUnitName } from "../../model/unit";
 import type { SystemdResourceArgs, SystemdResourceOutputs } from "../../sdk/systemdResource";
 import { maxDisruptionSchema, memberSchema } from "../commonSchema";
@@ -95,6 +93,7 @@ import type { Applied, Properties } from "../../lifecycle/resourceType";
 import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
+import { warnIfNodesDiffer, warnOfPostfixSetup } from "./postfixWarnings";
 import { readUnitDrift } from "./unitDrift";
 
 const schema = inputsOf<SystemdResourceArgs>()({
@@ -169,8 +168,9 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     );
     if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
     await checkPostfix(session, status, inputs, units.unit);
-    // For an existing resource, `previewWarnings` makes this comparison.
-    if (!previous) await warnIfNodesDiffer(session, inputs);
+    // Otherwise `previewWarnings` looks at the nodes, with the inputs in the state.
+    if (!previous) await warnOfPostfixSetup(session, inputs);
+    else if (previous.verifySync !== true) await warnIfNodesDiffer(session, inputs);
     const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
     const agent = cibWithoutReplaced.primitives.get(resourceId)?.agent ?? "";
     const baseline = previousOfSameObject
@@ -215,7 +215,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
   async previewWarnings({ session, state, mayQueryNodes }) {
     if (postfixInstanceOfResource(state) !== undefined) await warnIfServedNowhere(session, state.resourceId);
     await previewStrandedMail(session, state, mayQueryNodes);
-    if (mayQueryNodes) await warnIfNodesDiffer(session, state);
+    if (mayQueryNodes) await warnOfPostfixSetup(session, state);
   },
 
   isUnfinished: (state) => (state.pendingNodes ?? []).length > 0 || state.drift !== undefined,
@@ -249,7 +249,7 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
       warnOfStrandedMail(session, state.resourceId, queues);
       await warnIfServedNowhere(session, state.resourceId);
     }
-    await warnIfNodesDiffer(session, state);
+    await warnOfPostfixSetup(session, state);
     return {
       ...state,
       ...toOptionalQueuesOutput(queues),
@@ -288,18 +288,6 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
       await warnOfMailLeftBehind(session, resourceId, unit);
   },
 });
-
-/**
- * If `verifySync` is set, warns about differences between the Postfix configurations of the nodes. An unreachable
- * cluster is reported elsewhere.
- */
-async function warnIfNodesDiffer(session: ClusterSession, inputs: Inputs & Outputs): Promise<void> {
-  const { resourceId, verifySync } = inputs;
-  if (verifySync !== true) return;
-  const instance = postfixInstanceOfResource(inputs) ?? defaultPostfixInstance;
-  const observation = await observeShared(session).catch(() => undefined);
-  if (observation) await warnOfPostfixDifferences(session, observation.status, resourceId, instance);
-}
 
 /** Returns the unit of an agent such as "systemd:postfix". */
 function unitOfAgent(agent: string): string {

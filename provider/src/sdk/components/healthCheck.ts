@@ -1,17 +1,13 @@
 /** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
-import { healthCheckBanConstraint, healthCheckAgent, healthCheckDefaults } from "../../model/healthCheck";
+import { healthCheckBanConstraint, packageAgent, healthCheckDefaults } from "../../model/healthCheck";
 import { healthCheckOperations } from "../../model/healthCheckOperations";
-import { hotStandbyCloneId } from "../../model/hotStandby";
-import { healthCheckAgentFiles, reprobeHealthCheckCommand } from "../../postfix/healthCheck/agentFiles";
+import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
 import type { TimeoutsArgs } from "../args";
-import { Clone } from "../clone";
-import type { ConnectionArgs } from "../connection";
 import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
-import { Primitive } from "../primitive";
-import { SynchronizedFiles } from "../synchronizedFiles";
+import { declareAgentFiles, declareClonedAgent, identifyAgent, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 
@@ -38,15 +34,11 @@ export interface HealthCheckArgs {
 
 /** The inputs and children of an SmtpStack that its health check needs. */
 export interface CheckedStack {
-  readonly connection: pulumi.Input<ConnectionArgs>;
-  readonly adopt: pulumi.Input<"update" | undefined>;
   readonly ids: Readonly<Record<"check" | "service" | "ip", pulumi.Input<string>>>;
   readonly ip: pulumi.Input<string>;
   readonly listeningPorts: pulumi.Input<number[]>;
   readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
   readonly floatingIp: FloatingIp;
-  /** The resources before which nothing may be installed. */
-  readonly after: pulumi.Resource[] | undefined;
 }
 
 const smtpPort = 25;
@@ -143,56 +135,21 @@ function resolveSettings(
  * @returns The resources that the Postfix service must depend on. Pulumi then deletes them after the stack's group, so
  *   they stay in place if the group refuses the destroy.
  */
-export function declareHealthCheck(
-  name: string,
-  args: HealthCheckArgs,
-  stack: CheckedStack,
-  parent: pulumi.Resource,
-): pulumi.Resource[] {
-  const { connection, adopt, ids, ip, floatingIp, after } = stack;
+export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, stack: CheckedStack): pulumi.Resource[] {
+  const { name, connection, adopt, parent } = owner;
+  const { ids, ip, floatingIp } = stack;
   const settings = resolveSettings(name, args, stack);
-  // A primitive cannot be replaced inside its clone. The Pulumi names therefore contain the id, so that a new id
-  // creates a new check beside the old one.
-  const prefix = `${name}-${typeof ids.check === "string" ? ids.check : "check"}`;
-  const agentInstallation = new SynchronizedFiles(
-    `${prefix}_agent`,
-    {
-      connection,
-      resourceId: deriveFromId(ids.check, (id) => `${id}_agent`),
-      // As one secret, the files take one line of a diff. Otherwise each takes six, and its content is hidden anyway.
-      files: pulumi.secret(deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).files)),
-      folders: deriveFromId(ids.check, (id) => healthCheckAgentFiles(id).folders),
-      activate: deriveFromId(ids.check, reprobeHealthCheckCommand),
-      removeOnDelete: true,
-    },
-    { parent, ...(after && { dependsOn: after }) },
-  );
-  const check = new Primitive<string>(
-    prefix,
-    {
-      connection,
-      adopt,
-      resourceId: ids.check,
-      agent: deriveFromId(ids.check, healthCheckAgent),
-      options: {
-        service: ids.service,
-        address: ids.ip,
-        ip,
-        port: settings.port,
-        timeout: settings.timeout,
-        failures: settings.failures,
-      },
-      operations: settings.apply(healthCheckOperations),
-    },
-    { parent, dependsOn: [agentInstallation] },
-  );
-  const clone = new Clone(
-    `${prefix}-clone`,
-    { connection, adopt, resourceId: deriveFromId(ids.check, hotStandbyCloneId), resource: check },
-    { parent },
-  );
+  const check = identifyAgent(owner, ids.check, "check");
+  const files = declareAgentFiles(owner, [check], deriveFromId(ids.check, healthCheckAgentFiles));
+  const { port, timeout, failures } = settings;
+  const inputs = {
+    agent: deriveFromId(ids.check, packageAgent),
+    options: { service: ids.service, address: ids.ip, ip, port, timeout, failures },
+    operations: settings.apply(healthCheckOperations),
+  };
+  const clone = declareClonedAgent(owner, check, inputs, files);
   const ban = new LocationConstraint(
-    `${prefix}-banned`,
+    `${check.name}-banned`,
     {
       connection,
       adopt,

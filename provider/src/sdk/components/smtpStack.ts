@@ -11,6 +11,8 @@ import { PostfixConfiguration, type PostfixArgs } from "../postfixConfiguration"
 import { ResourceGroup } from "../resourceGroup";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
 import type { StandbyKind, TimeoutsArgs } from "../args";
+import { declareAutoDrain, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
+import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
 import { declareHealthCheck, validateHealthCheck, type HealthCheckArgs } from "./healthCheck";
 import { declareRequiredServices, parseRequires, type RequiredServiceArgs } from "./requiredServices";
 import { orderMembers } from "./members";
@@ -47,6 +49,22 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * healthCheck: { acceptsMail: true }
    */
   healthCheck?: HealthCheckArgs | undefined;
+  /**
+   * Makes a planned move or restart cost no client an error. New connections wait until Postfix takes mail again. Open
+   * sessions, and the delivery of their mail, get at most this time to finish: whole seconds, up to "2min". Recovery
+   * from a failure does not wait. This installs a resource agent on every node, and needs nftables there. Default: a
+   * move breaks open sessions, and new connections are refused meanwhile.
+   *
+   * @example
+   * gracePeriod: "10s"
+   */
+  gracePeriod?: pulumi.Input<string> | undefined;
+  /**
+   * Whether the cluster delivers the mail that waits on a node where Postfix does not run, as `queues --drain` does.
+   * This installs a resource agent on every node. It has no effect in hot standby, and cannot be an Output. Default
+   * false: such mail waits until Postfix runs on that node again.
+   */
+  autoDrain?: boolean | undefined;
   /**
    * The systemd services that Postfix needs, such as a milter, a content filter or Dovecot. They start before Postfix,
    * in this order, and stop after it. In hot standby or with `everyNode` they run on every node, and the address is
@@ -220,6 +238,8 @@ export class SmtpStack extends pulumi.ComponentResource {
     if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
     if (args.spool !== undefined) validateSpool(name, args.spool, args.standby);
     const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);
+    if (args.gracePeriod !== undefined) validateGracePeriod(name, args.gracePeriod);
+    validateAutoDrain(name, args, requiredEntries);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
@@ -293,21 +313,18 @@ export class SmtpStack extends pulumi.ComponentResource {
         },
         afterSpool,
       );
-    const checkedStack = {
-      connection,
-      ids,
-      listeningPorts,
-      timeouts: args.timeouts,
-      adopt: args.adopt,
-      ip: args.ip,
-      floatingIp: this.floatingIp,
-      after: spool?.checked,
-    };
+    const owner = { name, parent: this, connection, adopt: args.adopt, after: spool?.checked };
+    const checkedStack = { ids, listeningPorts, timeouts: args.timeouts, ip: args.ip, floatingIp: this.floatingIp };
+    const drainedStack = { ids, unit: args.unit, required: requiredEntries, requiredIds };
+    const grace =
+      args.gracePeriod === undefined ? undefined : declareGracePeriod(owner, args, ids.service, listeningPorts);
     const dependsOn = [
       ...spoolFiles,
       ...required,
       ...(this.configuration ? [this.configuration] : []),
-      ...(args.healthCheck ? declareHealthCheck(name, args.healthCheck, checkedStack, this) : []),
+      ...(args.healthCheck ? declareHealthCheck(owner, args.healthCheck, checkedStack) : []),
+      ...(grace?.beforeService ?? []),
+      ...(wantsAutoDrain(args) ? declareAutoDrain(owner, drainedStack) : []),
     ];
     this.service = new SystemdResource(
       `${name}_service`,
@@ -325,6 +342,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       },
       { ...parent, dependsOn },
     );
+    const constraints = [...(spool?.constraints ?? []), ...(grace?.bindTo(this.floatingIp, this.service) ?? [])];
     this.group = new ResourceGroup(
       `${name}-stack`,
       {
@@ -348,7 +366,7 @@ export class SmtpStack extends pulumi.ComponentResource {
         survives: args.survives,
         strandedMail,
       },
-      spool ? { ...parent, dependsOn: spool.constraints } : parent,
+      { ...parent, dependsOn: constraints },
     );
 
     this.ip = this.floatingIp.ip;

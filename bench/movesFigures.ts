@@ -1,0 +1,13 @@
+/** The names of the figures of the part "moves". */
+
+export const moveMeasures = [
+  "planned move, longest wait",
+  "planned move, errors",
+  "planned move, outage without load",
+  "kill, outage",
+  "hang, outage",
+] as const;
+export type MoveMeasure = (typeof moveMeasures)[number];
+
+export const moveFigure = (standby: "cold" | "hot", isGraceful: boolean, measure: MoveMeasure): string =>
+  `moves: ${standby} ${isGraceful ? "with" : "without"} gracePeriod, ${measure}`;

@@ -1,0 +1,73 @@
+/** Recognizes the CIB objects of `gracePeriod` and `autoDrain`, and converts them to these inputs of an SmtpStack. */
+import { isDeepStrictEqual } from "node:util";
+import { hotStandbyCloneId } from "../model/hotStandby";
+import type { Lookup } from "../model/lookup";
+import {
+  drainInputs,
+  graceConstraintIds,
+  graceInputs,
+  maxGraceSeconds,
+  noresetInputs,
+  stackAgentId,
+  type StackAgentInputs,
+} from "../model/stackAgents";
+import type { Declaration, Inputs } from "./declaration";
+
+export interface AdoptedAgents {
+  /** `gracePeriod` and `autoDrain`, as far as the stack has them. */
+  readonly inputs: Inputs;
+  /** The `listeningPorts` that `gracePeriod` has been declared with. */
+  readonly ports?: readonly number[];
+  /** The declarations that the inputs replace. */
+  readonly parts: readonly Declaration[];
+}
+
+export interface AgentsOwner {
+  readonly address: string;
+  readonly service: string;
+  readonly isHot: boolean;
+  /** The ids in the stack's input `members`. */
+  readonly furtherMembers: readonly string[];
+}
+
+/** An input is set only if all its objects are exactly what an SmtpStack would declare. */
+export function asStackAgents(owner: AgentsOwner, lookUpById: Lookup<Declaration>): AdoptedAgents {
+  const { service, isHot } = owner;
+  const findAll = (expected: Readonly<Record<string, object>>): Declaration[] | undefined => {
+    const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) => isDeepStrictEqual(inputs, expected[id]));
+    return parts.length === Object.keys(expected).length ? parts : undefined;
+  };
+  const drain = isHot ? undefined : findAll(cloned(stackAgentId(service, "drain"), drainInputs(service)));
+  const [primitive] = lookUpById([stackAgentId(service, "grace")]);
+  const options = (primitive?.inputs.options ?? {}) as { seconds?: number; ports?: string | number };
+  const seconds = options.seconds ?? 0;
+  const ports = String(options.ports).split(",").map(Number);
+  const isValid = Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds;
+  const grace = isValid ? findAll(graceObjects(owner, seconds, ports)) : undefined;
+  return {
+    inputs: { ...(grace && { gracePeriod: `${seconds}s` }), ...(drain && { autoDrain: true }) },
+    ...(grace && { ports }),
+    parts: [...(grace ?? []), ...(drain ?? [])],
+  };
+}
+
+function cloned(id: string, inputs: StackAgentInputs): Record<string, object> {
+  return { [id]: inputs, [hotStandbyCloneId(id)]: { resource: id } };
+}
+
+function graceObjects(
+  { address, service, isHot, furtherMembers }: AgentsOwner,
+  seconds: number,
+  ports: readonly number[],
+): Record<string, object> {
+  const id = stackAgentId(service, "grace");
+  const ids = graceConstraintIds(service);
+  const sets = [{ resources: [address, ...furtherMembers.toSorted()], sequential: false }, { resources: [id] }];
+  return {
+    [id]: graceInputs(service, { seconds, ports }),
+    ...cloned(stackAgentId(service, "noreset"), noresetInputs(service, { seconds, ports })),
+    [ids.colocation]: { resource: id, withResource: address },
+    [ids.order]: { first: isHot ? address : service, then: id },
+    ...(furtherMembers.length > 0 && { [ids.members]: { kind: "Optional", sets } }),
+  };
+}

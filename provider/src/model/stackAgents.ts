@@ -1,0 +1,90 @@
+/** The objects in the CIB that make up `gracePeriod` and `autoDrain` of an SmtpStack. */
+import type { Cib, Primitive } from "./cib";
+import { isPackageAgent, packageAgent } from "./healthCheck";
+
+/**
+ * - `grace`: runs with the address, and delays a planned stop until the sessions have ended.
+ * - `noreset`: runs on every node, and keeps the kernel from refusing clients while Postfix does not listen.
+ * - `drain`: runs on every node, and delivers the mail of a node where Postfix does not run.
+ */
+export type StackAgentTask = "grace" | "noreset" | "drain";
+
+/** Returns the id of a task's resource, such as "smtp_grace" for the service "smtp_service". */
+export function stackAgentId(service: string, task: StackAgentTask): string {
+  return `${service.replace(/(?<=.)_service$/, "")}_${task}`;
+}
+
+export function isStackAgent(primitive: Pick<Primitive, "id" | "agent" | "options">): boolean {
+  return isPackageAgent(primitive) && primitive.options.task !== undefined;
+}
+
+/** Returns the primitive that does a task for a service, if the service has one. */
+export function stackAgentOf(cib: Cib, service: string, task: StackAgentTask): Primitive | undefined {
+  const primitive = cib.primitives.get(stackAgentId(service, task));
+  return primitive && isStackAgent(primitive) && primitive.options.service === service ? primitive : undefined;
+}
+
+/** Linux gives up a connection request after about two minutes. */
+export const maxGraceSeconds = 120;
+
+export interface GraceSettings {
+  readonly seconds: number;
+  readonly ports: readonly number[];
+}
+
+type Values = Record<string, string | number | boolean>;
+
+/** The inputs of a task's Primitive. */
+export interface StackAgentInputs {
+  readonly agent: string;
+  readonly options: Values;
+  readonly operations: Record<string, Values>;
+  readonly meta?: Values;
+}
+
+/** What an operation may take besides its own wait. It is also the timeout that the agent advises. */
+const marginSeconds = 60;
+
+/** Sets `on-fail` explicitly, so that neither the operation defaults nor a failed stop can fence a node. */
+function inputsOf(
+  service: string,
+  task: StackAgentTask,
+  interval: string,
+  options: Values,
+  waitSeconds = 0,
+): StackAgentInputs {
+  return {
+    agent: packageAgent(stackAgentId(service, task)),
+    options: { task, service, ...options },
+    operations: {
+      monitor: { interval, timeout: `${marginSeconds}s`, "on-fail": "restart" },
+      start: { "on-fail": "restart" },
+      stop: { "on-fail": "ignore", ...(waitSeconds > 0 && { timeout: `${waitSeconds + marginSeconds}s` }) },
+    },
+  };
+}
+
+/** A single port is a number, as `adopt` reads it. */
+const portsOption = (ports: readonly number[]): string | number => (ports.length === 1 ? ports[0]! : ports.join());
+
+/** With these meta attributes, the resource neither moves the stack nor makes it stickier. */
+export function graceInputs(service: string, { seconds, ports }: GraceSettings): StackAgentInputs {
+  return {
+    ...inputsOf(service, "grace", "30s", { ports: portsOption(ports), seconds }, seconds),
+    meta: { critical: false, "resource-stickiness": 0 },
+  };
+}
+
+export function noresetInputs(service: string, { ports }: GraceSettings): StackAgentInputs {
+  return inputsOf(service, "noreset", "5s", { ports: portsOption(ports) });
+}
+
+export function drainInputs(service: string): StackAgentInputs {
+  return inputsOf(service, "drain", "10s", {});
+}
+
+/** Returns the ids of the constraints that put the task "grace" with the address, and after the stack's members. */
+export function graceConstraintIds(service: string): Record<"colocation" | "order" | "members", string> {
+  const id = stackAgentId(service, "grace");
+  return { colocation: `colocation-${id}`, order: `order-${id}`, members: `order-${id}-members` };
+}

@@ -1,0 +1,63 @@
+/** The files of this package's OCF agents, as they are installed on the nodes. */
+import { runPython } from "../../common/python";
+import { ocfProviderName } from "../../model/healthCheck";
+import { instanceShellFunctions } from "../instance";
+import { readModules, type PythonModule } from "../trial/modules";
+
+const agentFolder = `/usr/lib/ocf/resource.d/${ocfProviderName}`;
+const libraryRoot = `/usr/lib/ocf/lib/${ocfProviderName}`;
+
+/** Returns the folder of the modules of the agent with this id. */
+export const libraryFolderOf = (id: string): string => `${libraryRoot}/${id}`;
+
+export const agentModule = (name: string): PythonModule => readModules(__dirname, [name])[0]!;
+
+export interface AgentFiles {
+  readonly folders: string[];
+  readonly files: Record<string, { content: string; mode: string }>;
+}
+
+export interface AgentSources {
+  /** The modules besides those of this folder. One of them is `__main__`. */
+  readonly modules: readonly PythonModule[];
+  /** Further files for the folder of the modules, by name. */
+  readonly others?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Returns the directories and files of the agents of the resources with these ids, which share one library. Each stack
+ * has its own copy, so that stacks can be upgraded and destroyed independently.
+ */
+export function agentFiles(ids: readonly [string, ...string[]], { modules, others }: AgentSources): AgentFiles {
+  const libraryFolder = libraryFolderOf(ids[0]);
+  const launcher = [
+    "#!/bin/sh",
+    "# The agent is named after its resource. -B keeps Python from writing byte code into the folder.",
+    `exec ${runPython} -B "${libraryFolder}" "\${0##*/}" "$@"\n`,
+  ].join("\n");
+  const allModules = [...["ocf", "cluster", "companions", "instance"].map(agentModule), ...modules];
+  const library = {
+    ...Object.fromEntries(allModules.map(([name, content]) => [`${name}.py`, content])),
+    "instance.sh": `${instanceShellFunctions}\n`,
+    ...others,
+  };
+  return {
+    folders: [agentFolder, libraryRoot, libraryFolder],
+    files: {
+      ...Object.fromEntries(
+        Object.entries(library).map(([name, content]) => [`${libraryFolder}/${name}`, { content, mode: "0644" }]),
+      ),
+      ...Object.fromEntries(ids.map((id) => [`${agentFolder}/${id}`, { content: launcher, mode: "0755" }])),
+    },
+  };
+}
+
+/**
+ * Returns the command that makes Pacemaker probe resources again on a node that has just received their agent. If the
+ * node joined the cluster without the agent, Pacemaker has recorded it as not installed. The command does nothing for a
+ * resource that does not exist yet.
+ */
+export function reprobeCommand(ids: readonly string[]): string[] {
+  const script = `node=$(crm_node --name) && for id; do crm_resource --refresh --resource "$id" --node "$node"; done; exit 0`;
+  return ["/bin/sh", "-c", script, "the probe of the agent", ...ids];
+}

@@ -1,0 +1,45 @@
+/** Finds the certificates of Postfix that have expired or will expire soon. */
+import { X509Certificate } from "node:crypto";
+import type { ServerCertificate } from "./delivery";
+
+const warningDays = 7;
+const dayMs = 86_400_000;
+
+/** Returns "has expired on DATE" or "expires on DATE". Returns undefined if the PEM text is valid for long enough. */
+export function describeExpiry(pem: string, now: number): string | undefined {
+  let end: number;
+  try {
+    end = Date.parse(new X509Certificate(pem).validTo);
+  } catch {
+    // The intake test reports a certificate that Postfix cannot load.
+    return undefined;
+  }
+  if (!(end < now + warningDays * dayMs)) return undefined;
+  return `${end < now ? "has expired" : "expires"} on ${new Date(end).toISOString().slice(0, 16).replace("T", " at ")} UTC`;
+}
+
+export interface ExpiringCertificate {
+  readonly path: string;
+  readonly nodes: readonly string[];
+  readonly text: string;
+}
+
+/** Returns one entry for each file and date, with the nodes that have it. */
+export function findExpiringCertificates(
+  byNode: ReadonlyMap<string, readonly ServerCertificate[]>,
+  now: number,
+): ExpiringCertificate[] {
+  const found = new Map<string, { path: string; expiry: string; nodes: Set<string> }>();
+  for (const node of [...byNode.keys()].sort())
+    for (const { path, pem } of byNode.get(node)!) {
+      const expiry = describeExpiry(pem, now);
+      if (expiry === undefined) continue;
+      const key = JSON.stringify([path, expiry]);
+      found.set(key, { path, expiry, nodes: (found.get(key)?.nodes ?? new Set<string>()).add(node) });
+    }
+  return [...found.values()].map(({ path, expiry, nodes }) => ({
+    path,
+    nodes: [...nodes],
+    text: `the certificate ${path} on ${[...nodes].join(", ")} ${expiry}`,
+  }));
+}

@@ -1,0 +1,69 @@
+/** Builds the programs that tell on a node whether its mail leaves, and which certificates its Postfix presents. */
+import type { TimeoutScale } from "../../common/timeoutFactor";
+import { agentModule } from "../agent/files";
+import { findConfigFolderCommand } from "../instance";
+import { intakeModules } from "../intake";
+import { programOf, readModules, sharedModules, type PythonModule } from "../trial/modules";
+
+/** How long a message may wait before that is reported. */
+export const patienceSeconds = 120;
+
+/** Mail that Postfix should have delivered. stalls.py has the rules. */
+export interface Stall {
+  /**
+   * - `qmgr`, `pickup`: that daemon does not take the messages from its queue.
+   * - `hop`: a transport, a filter, a mail store or a relay takes no message.
+   * - `everywhere`: much mail has been deferred, and none has been delivered since.
+   */
+  readonly cause: "qmgr" | "pickup" | "hop" | "everywhere";
+  readonly messages: number;
+  /** How long the oldest of them has waited. */
+  readonly seconds: number;
+  /** Postfix's reason for the latest attempt, or what that attempt still waits for. Empty if there was none. */
+  readonly reason: string;
+}
+
+/** The messages of a queue that are not on hold. */
+export interface WaitingMail extends Omit<Stall, "cause"> {
+  /** How long ago a running Postfix would have tried one of them. */
+  readonly overdueSeconds: number;
+}
+
+export interface ServerCertificate {
+  readonly path: string;
+  readonly pem: string;
+}
+
+export interface DeliveryReport {
+  readonly certificates: readonly ServerCertificate[];
+  /** Undefined if the program could not read the queue, which needs root. */
+  readonly queue?: { readonly waiting: WaitingMail | null; readonly stall: Stall | null };
+  /** The nftables table of `gracePeriod`, if it pauses new connections although no move is under way. */
+  readonly pauseTable?: string | null;
+}
+
+export const deliveryModules = (...names: string[]): PythonModule[] => readModules(__dirname, names);
+
+/** Returns stalls.py and what it needs besides the modules of the intake test, in dependency order. */
+export const stallModules = (): PythonModule[] => deliveryModules("queued", "maillog", "hops", "attempts", "stalls");
+
+/** Returns the Python program that prints a `DeliveryReport` as JSON. */
+export function deliveryProgram(
+  service: string,
+  instance: string,
+  scale: TimeoutScale,
+  patience = patienceSeconds,
+): string {
+  const modules = [
+    ...intakeModules(scale),
+    ...stallModules(),
+    agentModule("ocf"),
+    ...deliveryModules("pauses", "certificates", "report"),
+  ];
+  return programOf(modules, [service, String(patience), ...findConfigFolderCommand(instance)]);
+}
+
+/** Returns the Python program that prints only the certificates. */
+export function certificatesProgram(instance: string, scale: TimeoutScale): string {
+  return programOf([...sharedModules(scale), ...deliveryModules("certificates")], findConfigFolderCommand(instance));
+}

@@ -1,0 +1,74 @@
+"""Lists the messages in Postfix's queues by their files, so that it also works if Postfix is stopped or hangs."""
+
+import itertools
+import os
+import re
+import stat
+from typing import Iterator, List, NamedTuple
+
+# A message passes through these queues in this order, unless it is deferred or on hold.
+FLOWING = ("maildrop", "incoming", "active")
+# A longer queue is sampled.
+MOST_FILES = 20000
+
+
+class Message(NamedTuple):
+    queue: str
+    path: str
+    # When it has entered this queue.
+    entered: float
+    # When Postfix will try a deferred message again.
+    due: float
+
+
+def files_below(folder: str) -> Iterator[str]:
+    return (os.path.join(parent, name) for parent, _, names in os.walk(folder) for name in names)
+
+
+def messages(directory: str, *queues: str, is_complete: bool = True) -> Iterator[Message]:
+    """Postfix sets the owner's execute bit when it has received all of a message."""
+    for queue in queues:
+        for path in itertools.islice(files_below(os.path.join(directory, queue)), MOST_FILES):
+            try:
+                found = os.lstat(path)
+            except FileNotFoundError:
+                continue
+            if stat.S_ISREG(found.st_mode) and bool(found.st_mode & stat.S_IXUSR) == is_complete:
+                yield Message(queue, path, found.st_ctime, found.st_mtime)
+
+
+def read_start(path: str) -> bytes:
+    """Returns nothing if Postfix has moved or removed the file meanwhile."""
+    try:
+        with open(path, "rb") as file:
+            return file.read(65536)
+    except OSError:
+        return b""
+
+
+def arrival_of(message: Message) -> float:
+    """The first record of the type T has the time at which the message arrived."""
+    record = re.search(rb"(?s)T.(\d{10}) \d", read_start(message.path))
+    return min(float(record.group(1)), message.entered) if record else message.entered
+
+
+class Deferral(NamedTuple):
+    recipient: str
+    reason: str
+
+
+def deferrals_of(directory: str, message: Message) -> List[Deferral]:
+    """Why the last attempt has failed, for each recipient. Postfix keeps that in the folder "defer"."""
+    name = os.path.basename(message.path)
+    # Both folders are hashed by default, and then in the same way.
+    hashed = os.path.relpath(message.path, os.path.join(directory, message.queue))
+    text = b"".join(read_start(os.path.join(directory, "defer", one)) for one in {hashed, name, f"{name[0]}/{name}"})
+    records = re.findall(r"(?ms)^recipient=(.*?)$.*?^reason=(.*?)$", text.decode("utf-8", "replace"))
+    suspended = "delivery temporarily suspended: "
+    return [Deferral(recipient, reason.replace(suspended, "", 1)) for recipient, reason in records]
+
+
+def seconds_of(value: str) -> int:
+    """Converts a time of main.cf whose default unit is seconds."""
+    units = dict(s=1, m=60, h=3600, d=86400, w=604800)
+    return int(value[:-1]) * units[value[-1]] if value[-1] in units else int(value)

@@ -1,0 +1,161 @@
+"""Decides whether mail does not leave this node, as opposed to some destinations that defer theirs.
+
+It goes by what Postfix has recorded: the queue files, the reasons for deferred mail, and the deliveries in its log.
+"""
+
+import heapq
+import os
+import re
+import time
+from typing import Dict, Iterator, List, NamedTuple, Optional
+
+import queued
+from attempts import Attempt, attempts_under_way, daemons_of
+from configuration import Configuration
+from hops import Hop, Routes, hop_in
+from maillog import read_log
+
+# Of a longer queue, only the messages with the latest attempts are read.
+MOST_MESSAGES = 500
+# Without a shared hop, a stall needs this many domains that defer, or this many messages.
+MANY_DOMAINS = 5
+MANY_MESSAGES = 20
+
+# These reasons are about one message or one recipient, unless the server has closed the session with 421.
+ABOUT_MESSAGE = re.compile(r"^(?!.* said: 421).*(\(in reply to (MAIL|RCPT|DATA|end of)|while sending (message|end of))")
+# Postfix gives these reasons if one of its own services is missing or has crashed.
+ABOUT_TRANSPORT = re.compile(r"mail transport unavailable|unknown mail transport error|address resolver failure")
+
+
+class Stall(NamedTuple):
+    """`Stall` in index.ts describes the fields."""
+
+    cause: str
+    messages: int
+    seconds: int
+    reason: str
+    hop: Optional[Hop] = None
+
+
+class Delay(NamedTuple):
+    """A message that has been tried, or is being tried."""
+
+    id: str
+    since: float
+    # When its last attempt has failed, or the present one has begun.
+    tried: float
+    reason: str
+    hop: Optional[Hop]
+    domain: str = ""
+
+
+class Delivery(NamedTuple):
+    time: float
+    hop: Optional[Hop]
+    # The server, or for a delivery on this node the service of master.cf.
+    relay: str
+    domain: str
+
+
+class Survey:
+    def __init__(self, configuration: Configuration, patience: float) -> None:
+        """A message counts once it has waited for `patience` seconds."""
+        self.settings = configuration.settings
+        self.queue = self.settings["queue_directory"]
+        self.routes = Routes(configuration)
+        self.daemons = daemons_of(self.queue)
+        self.now = time.time()
+        self.limit = self.now - patience
+
+    def stalls(self) -> Iterator[Stall]:
+        """The most fundamental one comes first."""
+        yield from self.untouched("incoming", "qmgr")
+        deferred = list(self.deferred())
+        under_way = self.under_way()
+        waiting = [one.since for one in deferred if one.since <= self.limit]
+        if waiting or under_way:
+            log = read_log(self.settings["maillog_file"], min([self.limit, *waiting]))
+            deliveries = [one for line in log for one in deliveries_in(line.time, line.text)]
+            yield from self.at_shared_hops(deferred + list(self.slow(under_way)), deliveries)
+            yield from self.at_local_agents(under_way, deliveries)
+            if log:
+                yield from self.everywhere(deferred, deliveries)
+        yield from self.untouched("maildrop", "pickup")
+
+    def stall(self, cause: str, delays: List[Delay]) -> Stall:
+        latest = max(delays, key=lambda one: (bool(one.domain), one.tried))
+        seconds = int(self.now - min(one.since for one in delays))
+        return Stall(cause, len({one.id for one in delays}), seconds, latest.reason, latest.hop)
+
+    def untouched(self, queue: str, daemon: str) -> Iterator[Stall]:
+        """A running Postfix takes a message from these queues at once."""
+        if not self.daemons or os.path.getmtime(os.path.join(self.queue, "pid/master.pid")) > self.limit:
+            return
+        entered = [one.entered for one in queued.messages(self.queue, queue)]
+        if entered and min(entered) <= self.limit:
+            yield Stall(daemon, len(entered), int(self.now - min(entered)), "")
+
+    def deferred(self) -> Iterator[Delay]:
+        messages = queued.messages(self.queue, "deferred")
+        for message in heapq.nlargest(MOST_MESSAGES, messages, key=lambda one: one.entered):
+            name, since = os.path.basename(message.path), queued.arrival_of(message)
+            for recipient, reason in queued.deferrals_of(self.queue, message):
+                yield Delay(name, since, message.entered, reason, hop_in(reason), domain_of(recipient))
+
+    def under_way(self) -> Dict[queued.Message, Attempt]:
+        """The attempts that have taken longer than the patience."""
+        old = [one for one in queued.messages(self.queue, "active") if one.entered <= self.limit]
+        attempts = attempts_under_way(self.daemons, self.routes) if old else {}
+        return {one: attempts[os.path.basename(one.path)] for one in old if os.path.basename(one.path) in attempts}
+
+    def slow(self, under_way: Dict[queued.Message, Attempt]) -> Iterator[Delay]:
+        for message, attempt in under_way.items():
+            if attempt.hop:
+                server = attempt.hop.address + (f" port {attempt.hop.port}" if attempt.hop.port else "")
+                reason = f"{attempt.transport} is still waiting for {server}"
+                yield Delay(os.path.basename(message.path), message.entered, message.entered, reason, attempt.hop)
+
+    def at_shared_hops(self, delays: List[Delay], deliveries: List[Delivery]) -> Iterator[Stall]:
+        """A filter, a mail store or a relay has taken no message since it has failed for one."""
+        by_hop: Dict[Optional[Hop], List[Delay]] = {}
+        for delay in delays:
+            if ABOUT_TRANSPORT.match(delay.reason) or (delay.hop and not ABOUT_MESSAGE.match(delay.reason)):
+                by_hop.setdefault(delay.hop, []).append(delay)
+        for hop, failed in by_hop.items():
+            passed = max((one.time for one in deliveries if hop and one.hop and hop.is_same(one.hop)), default=0)
+            later = [one for one in failed if one.tried > passed]
+            if passed <= self.limit and any(one.since <= self.limit for one in later):
+                if hop is None or self.routes.is_shared(hop):
+                    yield self.stall("hop", later)
+
+    def at_local_agents(self, under_way: Dict[queued.Message, Attempt], deliveries: List[Delivery]) -> Iterator[Stall]:
+        """A command or a mailbox blocks a transport. Without a connection, smtp waits for a destination's DNS."""
+        working = {one.relay for one in deliveries if one.time > self.limit}
+        delays = [
+            Delay(message.path, message.entered, message.entered, f"{one.transport} has not ended its delivery", None)
+            for message, one in under_way.items()
+            if one.hop is None and one.program != "smtp" and one.transport not in working
+        ]
+        if delays:
+            yield self.stall("hop", delays)
+
+    def everywhere(self, deferred: List[Delay], deliveries: List[Delivery]) -> Iterator[Stall]:
+        """Much mail has been deferred since the last delivery, and not only for a destination that had none before."""
+        hops = {one.hop for one in deliveries if one.hop}
+        filters = {hop for hop in hops if "content_filter" in self.routes.parameters_of(hop)}
+        last = next((one for one in reversed(deliveries) if one.hop not in filters), None)
+        later = [one for one in deferred if last is None or one.since > last.time]
+        domains = {one.domain for one in later}
+        is_usual_mail = len({one.id for one in later}) >= MANY_MESSAGES and (last is None or last.domain in domains)
+        if (is_usual_mail or len(domains) >= MANY_DOMAINS) and any(one.since <= self.limit for one in later):
+            yield self.stall("everywhere", later)
+
+
+def domain_of(recipient: str) -> str:
+    return recipient.rpartition("@")[2].lower()
+
+
+def deliveries_in(moment: float, line: str) -> List[Delivery]:
+    # The anchors keep a client from forging a delivery, with an address or a header that Postfix logs.
+    fields = r"^[^\]]*\]: \w+: to=<([^\s>]*)>, (?:orig_to=<[^\s>]*>, )?relay=([^\s,]+), [^()]*status=sent \("
+    return [Delivery(moment, hop_in(relay), relay, domain_of(to)) for to, relay in re.findall(fields, line)]

@@ -1,0 +1,90 @@
+"""Restarts a hung qmgr or required service, which keeps mail from leaving a Postfix that accepts it.
+
+A restart needs two proofs: mail has waited for that part, and the part does not answer the check either.
+"""
+
+import os
+import signal
+import socket
+import syslog
+from typing import Optional
+
+import cluster
+import queued
+import recovery
+from bounded import HUNG, Step
+from configuration import read_configuration
+from hops import Hop
+from instance import folder_of, setting
+from memory import Memory
+from owners import listeners_at, listeners_of_path, sockets_on, unit_of
+from stalls import Survey
+
+# This is shorter than the wait before "explain" warns, so that a restart which helps causes no warning.
+PATIENCE_SECONDS = 60
+# A part that is only busy gets at least this long to answer.
+ANSWER_SECONDS = 10
+
+
+def review_deliveries(status: cluster.Status, service: str, node: str, memory: Memory, timeout: float) -> None:
+    folder = folder_of(status.unit_of(service)) if memory.is_review_due() else None
+    if folder is None or not any(queued.messages(setting(folder, "queue_directory"), "incoming", "active", "deferred")):
+        return
+    survey, seconds = Survey(read_configuration(folder), PATIENCE_SECONDS), max(timeout, ANSWER_SECONDS)
+    for stall in survey.stalls():
+        if stall.cause == "qmgr":
+            restart_qmgr(survey, memory, seconds)
+        elif stall.cause == "hop" and stall.hop and stall.hop.is_local():
+            hop = survey.routes.with_port(stall.hop)
+            unit = unit_at(hop, survey.queue)
+            resources = recovery.running_units(status, service, node, [unit] if unit else [])
+            if resources and hangs(hop, survey.queue, seconds) and memory.may_unblock():
+                syslog.syslog(syslog.LOG_ERR, f"{service} delivers no mail: {stall.reason}")
+                for resource in resources:
+                    recovery.request(resource, node)
+
+
+def restart_qmgr(survey: Survey, memory: Memory, seconds: float) -> None:
+    """The master starts a new qmgr, as it does after its own watchdog has ended one. No session is affected."""
+
+    def ask_for_scan() -> None:
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.connect(os.path.join(survey.queue, "public/qmgr"))
+            connection.sendall(b"I\0")
+            # qmgr closes the connection when it has read the request.
+            connection.recv(1)
+
+    managers = [one for one in survey.daemons if one.name in ("qmgr", "oqmgr")]
+    is_hung = any(one.is_stopped for one in managers) or Step(ask_for_scan, seconds).result() == HUNG
+    if managers and is_hung and memory.may_unblock():
+        syslog.syslog(syslog.LOG_ERR, "restarting qmgr: it does not answer, and mail waits in the incoming queue")
+        for manager in managers:
+            os.kill(manager.pid, signal.SIGKILL)
+
+
+def path_of(hop: Hop, queue: str) -> str:
+    """The client may run in a chroot."""
+    inside = os.path.join(queue, hop.address.lstrip("/"))
+    return inside if os.path.exists(inside) else hop.address
+
+
+def unit_at(hop: Hop, queue: str) -> Optional[str]:
+    if hop.is_socket_file():
+        listeners = listeners_of_path(path_of(hop, queue))
+    else:
+        listeners = listeners_at(sockets_on(hop.port), [hop.address]) if hop.port else []
+    return next(filter(None, (unit_of(one) for one in listeners if one.pid != 1)), None)
+
+
+def hangs(hop: Hop, queue: str, seconds: float) -> bool:
+    def await_greeting() -> None:
+        if hop.is_socket_file():
+            connection = socket.socket(socket.AF_UNIX)
+            connection.connect(path_of(hop, queue))
+        else:
+            connection = socket.create_connection((hop.address, hop.port))
+        with connection:
+            connection.recv(4096)
+            connection.sendall(b"QUIT\r\n")
+
+    return bool(Step(await_greeting, seconds).result() == HUNG)

@@ -1,0 +1,81 @@
+"""Asks Pacemaker which addresses belong to a Postfix, and what is about to happen to them on this node."""
+
+import ipaddress
+from typing import Dict, List, Set
+from xml.etree import ElementTree
+
+import cluster
+import companions
+import ocf
+
+HEALTH_CHECK = ".//primitive[@provider='pulumi-pacemaker']"
+
+
+def ports() -> List[int]:
+    return [int(one) for one in ocf.option("ports").split(",")]
+
+
+def options_of(primitive: ElementTree.Element) -> Dict[str, str]:
+    return {pair.get("name", ""): pair.get("value", "") for pair in primitive.findall("instance_attributes/nvpair")}
+
+
+def addresses_of(cib: ElementTree.Element, service: str) -> Dict[str, str]:
+    """By the id of its resource, each address in the service's group, or in hot standby colocated with its clone."""
+    ids: Set[str] = set()
+    for parent in cib.findall(f"configuration/resources//primitive[@id='{service}']/.."):
+        if parent.tag == "group":
+            ids |= {one.get("id", "") for one in parent.findall("primitive")}
+        else:
+            followers = cib.findall(f".//rsc_colocation[@with-rsc='{parent.get('id')}'][@score='INFINITY']")
+            ids |= {one.get("rsc", "") for one in followers}
+    found = {one.get("id", ""): options_of(one).get("ip") for one in cib.findall(".//primitive[@type='IPaddr2']")}
+    return {resource: str(ipaddress.ip_address(ip)) for resource, ip in found.items() if resource in ids and ip}
+
+
+class Stack:
+    """The state of the stack at one moment."""
+
+    def __init__(self) -> None:
+        self.node = ocf.option("CRM_meta_on_node")
+        self.service = ocf.option("service")
+        self.status = cluster.Status("", self.service)
+        self.addresses = addresses_of(self.status.cib, self.service)
+
+    def has_fault(self) -> bool:
+        """Whether a stop on this node is a recovery, which must not wait for anything."""
+        status, node = self.status, self.node
+        parts = {self.service, *self.addresses, *companions.find(status.cib, self.service)}
+        verdicts = [
+            status.attributes(node).get(one.get("id", ""))
+            for one in status.cib.findall(HEALTH_CHECK)
+            if options_of(one).get("service") == self.service
+        ]
+        # Without quorum, another node may already have the address.
+        lacks_quorum = status.root.find("summary/current_dc[@with_quorum='true']") is None
+        ignores_quorum = status.root.find("summary/cluster_options[@no-quorum-policy='ignore']") is not None
+        return (
+            (lacks_quorum and not ignores_quorum)
+            or any(one.get("failed") == "true" for part in parts for one in status.on_node(part, node))
+            or any(verdict in ("failing", "failed", "banned") for verdict in verdicts)
+        )
+
+    def stopping(self) -> Set[str]:
+        """Those of Postfix and its addresses that the scheduler will stop on this node, or that are stopping."""
+        plan = ElementTree.fromstring(cluster.run(["crm_simulate", "--live-check", "--run", "--output-as=xml"]))
+        planned = {
+            one.get("resource", "").partition(":")[0]
+            for one in plan.findall("actions/rsc_action")
+            if one.get("action", "").lower() in ("stop", "move", "restart", "recover")
+            and one.get("source", one.get("node")) == self.node
+            and one.get("blocked") != "true"
+        }
+        under_way = {
+            one.get("id", "").partition(":")[0]
+            for one in plan.findall("cluster_status//resource")
+            if "Stopping" in (one.get("role"), one.get("pending")) and self.node in cluster.nodes_of([one])
+        }
+        return (planned | under_way) & {self.service, *self.addresses}
+
+    def stays(self) -> bool:
+        """Whether Postfix is active on this node, and nothing is going to stop it or take its address."""
+        return not self.stopping() and bool(self.status.on_node(self.service, self.node))

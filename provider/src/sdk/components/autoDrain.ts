@@ -1,0 +1,74 @@
+/** Validates the `autoDrain` input of an SmtpStack, and declares the resources that implement it. */
+import * as pulumi from "@pulumi/pulumi";
+import { packageAgent } from "../../model/healthCheck";
+import { drainInputs } from "../../model/stackAgents";
+import { chooseDrainServices, type DrainChoice } from "../../postfix/drainServices";
+import { postfixInstanceOfUnit } from "../../postfix/instance";
+import { autoDrainFiles } from "../../postfix/stackAgents/files";
+import { declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
+import { deriveFromId } from "./deriveFromId";
+import { withoutStackTrace } from "./errorWithoutStack";
+import type { RequiredServiceArgs } from "./requiredServices";
+import type { SmtpStackArgs } from "./smtpStack";
+
+const refusal = (name: string, problem: string): Error =>
+  withoutStackTrace(new pulumi.RunError(`${name}: autoDrain ${problem}.`));
+
+function chooseAmong(
+  required: readonly RequiredServiceArgs[],
+): DrainChoice<{ unit: string; isCloned: boolean; index: number }> {
+  return chooseDrainServices(
+    required.map(({ unit, everyNode }, index) => ({ unit, isCloned: everyNode === true, index })),
+  );
+}
+
+/** Whether the stack gets the task "drain". In hot standby, each node's own Postfix delivers its mail. */
+export const wantsAutoDrain = ({ autoDrain, standby }: SmtpStackArgs): boolean =>
+  autoDrain === true && standby !== "hot";
+
+/** @throws RunError if the input is invalid, or if a drain could not run the required services. */
+export function validateAutoDrain(name: string, args: SmtpStackArgs, required: readonly RequiredServiceArgs[]): void {
+  if (typeof (args.autoDrain ?? false) !== "boolean")
+    throw refusal(name, "must be true or false, and cannot be an Output");
+  const doubtful = wantsAutoDrain(args) ? chooseAmong(required).doubtful.map(({ unit }) => `"${unit}"`) : [];
+  if (doubtful.length > 0)
+    throw refusal(
+      name,
+      `would run Postfix's milters and filters without ${doubtful.join(", ")}, which they may need, and which runs on one ` +
+        `node only. Set everyNode for it in requires, or remove autoDrain`,
+    );
+}
+
+/** What the drain takes from its SmtpStack. */
+export interface DrainedStack {
+  readonly ids: Readonly<Record<"service" | "spool", pulumi.Input<string>>>;
+  readonly unit: pulumi.Input<string> | undefined;
+  readonly required: readonly RequiredServiceArgs[];
+  /** The id of each entry of `required`. */
+  readonly requiredIds: readonly pulumi.Input<string>[];
+}
+
+/** @returns The resources that the Postfix service must depend on, so that they stay if a destroy is refused. */
+export function declareAutoDrain(
+  owner: AgentOwner,
+  { ids, unit = "postfix", required, requiredIds }: DrainedStack,
+): pulumi.Resource[] {
+  const drain = identifyTask(owner, ids.service, "drain");
+  const installed = pulumi
+    .all([ids.service, ids.spool, unit, pulumi.all([...requiredIds])])
+    .apply(([service, spool, unitName, serviceIds]) => {
+      const instance = postfixInstanceOfUnit(unitName);
+      if (instance === undefined)
+        throw refusal(
+          owner.name,
+          `needs a unit of Postfix, such as "postfix" or "postfix@mx", but unit is ${JSON.stringify(unitName)}`,
+        );
+      const services = chooseAmong(required).copied.map(({ index }) => serviceIds[index]!);
+      return autoDrainFiles({ service, instance, services, known: [spool, ...serviceIds] });
+    });
+  const { options, operations } = pulumi.output(ids.service).apply(drainInputs);
+  const files = declareAgentFiles(owner, [drain], installed);
+  return [
+    declareClonedAgent(owner, drain, { agent: deriveFromId(drain.id, packageAgent), options, operations }, files),
+  ];
+}

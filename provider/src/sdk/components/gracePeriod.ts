@@ -1,0 +1,111 @@
+/** Validates the `gracePeriod` input of an SmtpStack, and declares the resources that implement it. */
+import * as pulumi from "@pulumi/pulumi";
+import { isPcsDuration, parseDuration } from "../../model/duration";
+import { packageAgent } from "../../model/healthCheck";
+import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs } from "../../model/stackAgents";
+import { graceCheckCommand, graceFiles } from "../../postfix/stackAgents/files";
+import { ColocationConstraint } from "../colocationConstraint";
+import type { FloatingIp } from "../floatingIp";
+import { OrderConstraint } from "../orderConstraint";
+import type { SystemdResource } from "../systemdResource";
+import { declareAgent, declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
+import { deriveFromId } from "./deriveFromId";
+import { withoutStackTrace } from "./errorWithoutStack";
+import type { SmtpStackArgs } from "./smtpStack";
+
+/**
+ * Returns the seconds of a `gracePeriod`.
+ *
+ * @throws RunError if it is invalid.
+ */
+export function parseGracePeriod(name: string, given: unknown): number {
+  const seconds = typeof given === "string" && isPcsDuration(given) ? parseDuration(given)! / 1000 : NaN;
+  if (Number.isInteger(seconds) && seconds >= 1 && seconds <= maxGraceSeconds) return seconds;
+  throw withoutStackTrace(
+    new pulumi.RunError(
+      `${name}: gracePeriod is ${JSON.stringify(given)}, but must be a time in whole seconds from "1s" to "2min", or be left out.`,
+    ),
+  );
+}
+
+/** Validates the input, unless it is an Output or a Promise. Those are validated once they resolve. */
+export function validateGracePeriod(name: string, given: unknown): void {
+  if (!pulumi.Output.isInstance(given) && !(given instanceof Promise)) parseGracePeriod(name, given);
+}
+
+export interface GraceAgents {
+  /** Postfix must depend on these, so that a node which lacks nftables is refused before Postfix is taken over. */
+  readonly beforeService: pulumi.Resource[];
+  /** Declares the constraints. The group must depend on them, so that they exist for as long as it does. */
+  readonly bindTo: (floatingIp: FloatingIp, service: SystemdResource) => pulumi.Resource[];
+}
+
+/**
+ * Declares the tasks "grace" and "noreset". Neither is a member of the group, and nothing depends on them in the
+ * cluster, so that adding or removing them restarts nothing.
+ */
+export function declareGracePeriod(
+  owner: AgentOwner,
+  { gracePeriod, standby, members }: SmtpStackArgs,
+  serviceId: pulumi.Input<string>,
+  ports: pulumi.Input<number[]>,
+): GraceAgents {
+  const { name, connection, adopt, parent } = owner;
+  const grace = identifyTask(owner, serviceId, "grace");
+  const noreset = identifyTask(owner, serviceId, "noreset");
+  const files = declareAgentFiles(
+    owner,
+    [grace, noreset],
+    deriveFromId(serviceId, graceFiles),
+    deriveFromId(serviceId, graceCheckCommand),
+  );
+  const settings = pulumi.all([gracePeriod, ports]).apply(([period, resolved]) => {
+    if (resolved.length === 0)
+      throw withoutStackTrace(new pulumi.RunError(`${name}: gracePeriod needs at least one port in listeningPorts.`));
+    return { seconds: parseGracePeriod(name, period), ports: resolved };
+  });
+  const inputsOf = (id: pulumi.Input<string>, derive: typeof graceInputs) => {
+    const inputs = pulumi.all([serviceId, settings]).apply(([service, resolved]) => derive(service, resolved));
+    return {
+      agent: deriveFromId(id, packageAgent),
+      options: inputs.options,
+      operations: inputs.operations,
+      meta: inputs.meta,
+    };
+  };
+  const clone = declareClonedAgent(owner, noreset, inputsOf(noreset.id, noresetInputs), files);
+  const resource = declareAgent(owner, grace, inputsOf(grace.id, graceInputs), files);
+  const common = (kind: keyof ReturnType<typeof graceConstraintIds>) => ({
+    connection,
+    adopt,
+    resourceId: deriveFromId(serviceId, (id) => graceConstraintIds(id)[kind]),
+  });
+  const bindTo: GraceAgents["bindTo"] = (floatingIp, service) => {
+    // This is the one of the two that Pacemaker stops first.
+    const first = pulumi
+      .all([standby, floatingIp.resourceId, service.resourceId])
+      .apply(([kind, address, postfix]) => (kind === "hot" ? address : postfix));
+    const constraints = [
+      new ColocationConstraint(
+        `${grace.name}-colocation`,
+        { ...common("colocation"), resource, withResource: floatingIp },
+        { parent },
+      ),
+      new OrderConstraint(`${grace.name}-order`, { ...common("order"), first, then: resource }, { parent }),
+    ];
+    if (members === undefined) return constraints;
+    // A further member, such as a second address, also waits for the sessions. The task runs without it too.
+    const resources = pulumi
+      .all([floatingIp.resourceId, members])
+      .apply(([address, others = []]) => [
+        address,
+        ...others.map((one) => (typeof one === "string" ? one : one.id)).sort(),
+      ]);
+    const sets = [{ resources, sequential: false }, { resources: [resource] }];
+    return [
+      ...constraints,
+      new OrderConstraint(`${grace.name}-members`, { ...common("members"), sets, kind: "Optional" }, { parent }),
+    ];
+  };
+  return { beforeService: [clone], bindTo };
+}

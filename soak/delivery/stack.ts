@@ -1,0 +1,27 @@
+/** The stack that the delivery rounds, their test and their bench deploy: the README's, with a relay. */
+import { relayHost } from "../mail/relay";
+
+export const recipient = "someone@dest.test";
+
+/** Postfix's own retry times are shortened, so that deferred mail arrives within a round. */
+export const relayingParameters = {
+  relay_domains: "dest.test",
+  relayhost: relayHost,
+  mynetworks: "127.0.0.0/8 [::1]/128",
+  queue_run_delay: "5s",
+  minimal_backoff_time: "5s",
+  maximal_backoff_time: "10s",
+};
+
+export interface DeliveryInputs {
+  readonly [input: string]: unknown;
+  readonly postfix: { readonly main: object };
+}
+
+export const deliveryInputs = (standby: "cold" | "hot", main: object = {}): DeliveryInputs => ({
+  standby,
+  healthCheck: { acceptsMail: true },
+  gracePeriod: "10s",
+  autoDrain: true,
+  postfix: { main: { ...relayingParameters, ...main } },
+});

@@ -1,0 +1,62 @@
+/** The README's program under load: nobody notices a planned move, and every message arrives. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { underLoad } from "../../../soak/delivery/load";
+import { deliveryInputs, recipient } from "../../../soak/delivery/stack";
+import { makeSticky } from "../../../soak/intake/stack";
+import { missingAfter, startRelay } from "../../../soak/mail/relay";
+import { makeProject, nothingChanged, oneSuite, succeeded } from "../harness";
+import { Operations } from "../life/operations";
+import { checkLine } from "./command";
+import {
+  addressLeaves,
+  addressNode,
+  everywhere,
+  freshLabForChecks,
+  handIn,
+  installedFiles,
+  ourTables,
+  program,
+  sh,
+} from "./stack";
+
+const suite = oneSuite("bookworm");
+
+test(`gracePeriod and autoDrain (${suite})`, async (t) => {
+  const lab = await freshLabForChecks(t, suite);
+  await makeSticky(lab);
+  const relay = await startRelay(lab);
+  t.after(() => relay.stop());
+  const project = await makeProject(t, lab, { program: program(deliveryInputs("cold")) });
+  succeeded(await project.up());
+  const first = await addressNode(lab);
+
+  await t.test("a second up changes nothing", async () => void nothingChanged(await project.up()));
+
+  await t.test("no client sees an error in a standby, and no mail is left behind", async () => {
+    const { errors, accepted } = await underLoad(lab, { recipient }, async () => {
+      await sh(lab, first, `pcs node standby ${first}`);
+      await addressLeaves(lab, first);
+    });
+    assert.deepEqual(errors, []);
+    assert.deepEqual(await missingAfter(relay, accepted, 60_000), []);
+  });
+
+  await t.test("mail that is handed in on a passive node is delivered", async () => {
+    const messageId = await handIn(lab, first, recipient);
+    const operations = await Operations.watch(lab);
+    await sh(lab, first, `pcs node unstandby ${first}`);
+    assert.deepEqual(await missingAfter(relay, [messageId], 90_000), []);
+    assert.deepEqual(
+      (await operations.tasks()).filter((task) => task.startsWith("stop")),
+      [],
+    );
+    assert.match(await checkLine(lab), /^0 PACEMAKER OK/);
+  });
+
+  await t.test("destroy leaves no rule and no file", async () => {
+    succeeded(await project.destroy());
+    assert.deepEqual(await ourTables(lab), everywhere(lab, ""));
+    assert.deepEqual(await installedFiles(lab), everywhere(lab, ""));
+  });
+});

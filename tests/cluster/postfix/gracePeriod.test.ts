@@ -1,0 +1,242 @@
+/** `gracePeriod` under faults, beside firewalls, and through changes of the program. delivery.test.ts has the main case. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { test, type TestContext } from "node:test";
+import { inNamespace, type Lab } from "../../../lab";
+import { startLoad, summarize, underLoad } from "../../../soak/delivery/load";
+import { deliveryInputs, recipient } from "../../../soak/delivery/stack";
+import { awaitIdle, makeSticky, restore } from "../../../soak/intake/stack";
+import { startRelay } from "../../../soak/mail/relay";
+import { addClientIp6 } from "../examples/client";
+import { installFirewall } from "../formation/firewallPackages";
+import {
+  banner,
+  eventually,
+  failedWith,
+  makeProject,
+  nothingChanged,
+  oneSuite,
+  onEveryNode,
+  succeeded,
+} from "../harness";
+import { Operations } from "../life/operations";
+import { checkLine, ours } from "./command";
+import {
+  addressLeaves,
+  addressNode,
+  drill,
+  everywhere,
+  freshLabForChecks,
+  masters,
+  ourTables,
+  program,
+  sh,
+} from "./stack";
+
+const suite = oneSuite("trixie");
+const pauseTable = "pulumi-pacemaker-smtp_service-pause";
+const ip6 = "2001:db8::25";
+
+/** Opens a session that says nothing, until the test ends. */
+async function openIdleSession(t: TestContext, lab: Lab): Promise<void> {
+  const [file = "", ...args] = inNamespace(lab.namespace, [
+    "bash",
+    "-c",
+    `exec cat </dev/tcp/${lab.floatingAddress}/25`,
+  ]);
+  const child = spawn(file, args, { stdio: ["ignore", "pipe", "ignore"] });
+  t.after(() => child.kill());
+  await once(child.stdout, "data");
+}
+
+/** How often a stop on the node has waited for the whole grace period. */
+const expiries = async (lab: Lab, node: string) =>
+  Number(await sh(lab, node, "journalctl --sync; journalctl -qb -t smtp_grace | grep -c 'sessions are open' || :"));
+
+/** Begins a move that waits for an idle session. */
+async function beginSlowMove(t: TestContext, lab: Lab, node: string): Promise<void> {
+  await openIdleSession(t, lab);
+  await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
+  await eventually("the pause", () => sh(lab, node, `nft list table inet ${pauseTable}`));
+}
+
+async function liftBan(lab: Lab, standby: "cold" | "hot"): Promise<void> {
+  await sh(lab, "node-01", "crm_resource --clear --resource smtp_ip");
+  await restore(lab, standby);
+}
+
+test(`gracePeriod (${suite})`, async (t) => {
+  const lab = await freshLabForChecks(t, suite);
+  await makeSticky(lab);
+  const relay = await startRelay(lab);
+  t.after(() => relay.stop());
+  const plain = { ...deliveryInputs("cold"), gracePeriod: undefined, autoDrain: undefined, strandedMail: "leave" };
+  const graceful = { ...plain, gracePeriod: "8s", autoDrain: true };
+  const project = await makeProject(t, lab, { program: program(plain) });
+  const up = async (text: string) => {
+    project.writeProgram(text);
+    return succeeded(await project.up());
+  };
+  succeeded(await project.up());
+
+  /** Changes the program while a session is idle, for which a pause would wait. */
+  async function assertRestartsNothing(t: TestContext, inputs: object) {
+    const node = await addressNode(lab);
+    const [operations, before, waits] = [await Operations.watch(lab), await masters(lab), await expiries(lab, node)];
+    await openIdleSession(t, lab);
+    await up(program(inputs));
+    await awaitIdle(lab);
+    assert.deepEqual(
+      (await operations.words()).filter((one) => one.includes("smtp_ip") || one.includes(`smtp_service ${node}`)),
+      [],
+    );
+    assert.equal((await masters(lab))[node], before[node]);
+    assert.equal(await expiries(lab, node), waits);
+  }
+
+  await t.test("without it, a drill counts refused connections and a broken session", async () => {
+    const report = await drill(lab);
+    assert.ok(report.connectionsRefused > 0 && report.sessionsReset > 0, JSON.stringify(report));
+  });
+
+  await t.test("a node without nft is refused in the preview", async (t) => {
+    await sh(lab, "node-02", "mv /usr/sbin/nft /root");
+    t.after(() => sh(lab, "node-02", "mv /root/nft /usr/sbin"));
+    project.writeProgram(program(graceful));
+    failedWith(await project.preview(), "node-02", "gracePeriod needs the program nft: install the package nftables");
+  });
+
+  await t.test("turning it on restarts nothing", (t) => assertRestartsNothing(t, graceful));
+
+  await t.test("adopt recognizes both inputs", async () => {
+    const { stdout, stderr } = await ours(lab, ["adopt"]);
+    assert.match(stdout, /gracePeriod: "8s",\s+autoDrain: true/, stderr);
+    assert.doesNotMatch(stdout, /Primitive|Constraint/);
+  });
+
+  await t.test("a drill counts no error, and the wait", async () => {
+    const report = await drill(lab);
+    assert.deepEqual([report.connectionsRefused, report.sessionsReset], [0, 0]);
+    assert.ok(report.longestWaitMs > 0);
+  });
+
+  await t.test("an idle session delays a move only by the bound, also across a reload of the firewall", async (t) => {
+    const node = await addressNode(lab);
+    const before = await expiries(lab, node);
+    await beginSlowMove(t, lab, node);
+    await onEveryNode(lab, "nft flush ruleset");
+    await eventually("the pause to be restored", () => sh(lab, node, `nft list table inet ${pauseTable}`));
+    const next = await addressLeaves(lab, node);
+    assert.equal(await expiries(lab, node), before + 1);
+    await liftBan(lab, "cold");
+    assert.match((await ourTables(lab))[next]!, /^table inet \S+-noreset\n$/);
+  });
+
+  await t.test("recovery from a crash waits for no session", async (t) => {
+    const node = await addressNode(lab);
+    const [before, operations] = [await expiries(lab, node), await Operations.watch(lab)];
+    await openIdleSession(t, lab);
+    await sh(lab, node, "pkill -KILL -x master");
+    await eventually(
+      "the restart",
+      async () => (await operations.tasks()).includes("start smtp_grace") || undefined,
+      90,
+    );
+    assert.equal(await expiries(lab, node), before);
+    await restore(lab, "cold");
+  });
+
+  for (const [title, script] of [
+    ["maintenance mode", ":"],
+    ["a killed agent", "pkill -KILL -f '[s]mtp_grace stop'"],
+  ])
+    await t.test(`${title} in the middle of a move leaves Postfix reachable`, async (t) => {
+      const node = await addressNode(lab);
+      await beginSlowMove(t, lab, node);
+      await sh(lab, node, `crm_attribute --name maintenance-mode --update true; ${script}`);
+      assert.match(await eventually("a greeting", () => banner(lab)), new RegExp(`^220 ${node}`));
+      await sh(lab, node, "crm_resource --clear --resource smtp_ip; crm_attribute --name maintenance-mode --delete");
+      await restore(lab, "cold");
+      assert.match(await checkLine(lab), /^0 /);
+    });
+
+  await t.test("explain names a rule that pauses connections without a move", async () => {
+    const node = await addressNode(lab);
+    await sh(lab, node, "crm_attribute --name maintenance-mode --update true");
+    await awaitIdle(lab);
+    await sh(lab, node, `nft 'table inet ${pauseTable} { set ports { type inet_service; elements = { 25 }; }; }'`);
+    assert.match(
+      await checkLine(lab),
+      new RegExp(`^2 .*the nftables table ${pauseTable} on ${node} drops new connections`),
+    );
+    await sh(lab, node, "crm_attribute --name maintenance-mode --delete");
+    await eventually(
+      "the cluster to remove it",
+      async () => !(await ourTables(lab))[node]!.includes("pause") || undefined,
+    );
+  });
+
+  const hot = { ...graceful, standby: "hot" };
+  await t.test("a change to hot standby restarts nothing", async (t) => {
+    await assertRestartsNothing(t, hot);
+    nothingChanged(await project.up(["--refresh"]));
+  });
+
+  await t.test("a drill notices a crash in hot standby, although no connection is refused", async () => {
+    await restore(lab, "hot");
+    assert.equal((await drill(lab, "--kind", "kill")).connectionsRefused, 0);
+    await restore(lab, "hot");
+  });
+
+  await t.test("a change back, and another grace period, restart nothing", async (t) => {
+    await assertRestartsNothing(t, { ...graceful, gracePeriod: "9s" });
+    nothingChanged(await project.up(["--refresh"]));
+  });
+
+  await t.test("turning it off restarts nothing, and leaves no rule", async (t) => {
+    await assertRestartsNothing(t, plain);
+    assert.deepEqual(await ourTables(lab), everywhere(lab, ""));
+  });
+
+  await t.test("it works for a second address with IPv6 and a second port, beside firewalld and ufw", async (t) => {
+    // A reset of the lab does not remove the firewalls.
+    t.after(() => onEveryNode(lab, "systemctl disable --now firewalld || :; ufw --force disable || :"));
+    await addClientIp6(t, lab);
+    const postfix = { ...deliveryInputs("cold").postfix, master: { "587/inet": "n - y - - smtpd" } };
+    await up(`const six = new pacemaker.FloatingIp("six", { connection, ip: "${ip6}", cidrNetmask: 64, nic: "eth0", group: "smtp-stack" });
+      new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, members: [{ id: six.resourceId, place: "before" }],
+        ...${JSON.stringify({ ...graceful, postfix, listeningPorts: [25, 587] })} });`);
+    await sh(lab, "node-01", "crm_attribute --name maintenance-mode --update true");
+    const firewalld =
+      "firewall-cmd --permanent --add-service={high-availability,smtp,smtp-submission}; firewall-cmd --reload";
+    await installFirewall(lab, "node-01", "firewalld");
+    await sh(lab, "node-01", `bash -ec '${firewalld}'`);
+    await installFirewall(lab, "node-02", "ufw");
+    await sh(lab, "node-02", "ufw allow proto udp to any; ufw allow 25,587/tcp");
+    await sh(
+      lab,
+      "node-03",
+      "crm_attribute --name maintenance-mode --delete; crm_resource --ban --resource smtp_ip --node node-03",
+    );
+    await awaitIdle(lab);
+    const node = await addressNode(lab);
+    const second = startLoad(lab, { recipient, host: ip6, port: 587 });
+    t.after(() => second.stop());
+    await second.served();
+    const { errors } = await underLoad(lab, { recipient }, async (load) => {
+      await sh(lab, node, `pcs node standby ${node}`);
+      const other = await addressLeaves(lab, node);
+      await Promise.all([load.served(), second.served()]);
+      await sh(lab, node, `pcs node unstandby ${node}; pcs node standby ${other}`);
+      await addressLeaves(lab, other);
+      await second.served();
+    });
+    assert.deepEqual([...errors, ...summarize(await second.stop()).errors], []);
+  });
+
+  await t.test("destroy leaves no rule", async () => {
+    succeeded(await project.destroy());
+    assert.deepEqual(await ourTables(lab), everywhere(lab, ""));
+  });
+});
