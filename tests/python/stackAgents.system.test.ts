@@ -25,11 +25,11 @@ const check = primitive("check", "ocf:pulumi-pacemaker:check", { options: { serv
 const cold = `<resources><group id="g">${address}${primitive("milter", "systemd:opendkim")}${postfix}</group>${check}</resources>`;
 const hot = `<resources>${address}<clone id="c">${postfix}</clone></resources>
   <constraints><rsc_colocation rsc="ip" with-rsc="c" score="INFINITY"/></constraints>`;
-const move = (id: string, source = "a") => `<rsc_action action="move" resource="${id}" source="${source}" dest="c"/>`;
+const stop = (id: string, node = "a") => `<rsc_action resource="${id}" op="stop" node="${node}"/>`;
 
 function cluster({
   configuration = cold,
-  actions = move("ip") + move("mx"),
+  actions = stop("mx") + stop("ip"),
   failed = "",
   verdict = "passed",
   quorum = true,
@@ -39,7 +39,7 @@ function cluster({
   );
   return {
     crm_mon: `<r><summary><current_dc with_quorum="${quorum}"/></summary>${resources.join("")}</r>`,
-    crm_simulate: `<r><actions>${actions}</actions></r>`,
+    crm_simulate: `<r><transition>${actions}</transition></r>`,
     cibadmin: `<cib><configuration>${configuration}</configuration><status><node_state uname="a"><transient_attributes>
       <instance_attributes><nvpair name="check" value="${verdict}"/></instance_attributes></transient_attributes></node_state></status></cib>`,
   };
@@ -47,14 +47,10 @@ function cluster({
 
 for (const [title, facts, expected] of [
   ["a move", {}, ["ip", "mx"]],
-  ["a restart of Postfix", { actions: `<rsc_action action="restart" resource="mx" source="a"/>` }, ["mx"]],
-  [
-    "a move in hot standby",
-    { configuration: hot, actions: `${move("ip")}<rsc_action action="stop" resource="mx:1" node="b"/>` },
-    ["ip"],
-  ],
-  ["the agent's own stop", { actions: `<rsc_action action="stop" resource="grace" node="a"/>` }, []],
-  ["a blocked stop", { actions: `<rsc_action action="stop" resource="mx" node="a" blocked="true"/>` }, []],
+  ["a restart of Postfix", { actions: stop("mx") }, ["mx"]],
+  ["a move in hot standby", { configuration: hot, actions: stop("ip") + stop("mx:1", "b") }, ["ip"]],
+  ["the agent's own stop", { actions: stop("grace") }, []],
+  ["a change from hot to cold standby", { actions: stop("grace") + stop("mx", "b") }, []],
   ["a crash", { failed: "mx" }, []],
   ["a failed milter", { failed: "milter" }, []],
   ["a ban by the health check", { verdict: "banned" }, []],

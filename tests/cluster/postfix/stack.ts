@@ -133,7 +133,7 @@ export async function drillLeftovers(lab: Lab): Promise<string> {
   const left = await onEveryNode(
     lab,
     `systemctl list-units --all --plain --no-legend 'pulumi-pacemaker-drill*'
-    nft list tables | grep pulumi || :
+    nft list tables | grep pulumi_pacemaker_drill || :
     crm_attribute --node "$(uname -n)" --name standby --lifetime reboot --query --quiet 2>/dev/null || :
     ps -eo stat=,comm= | grep '^T' || :`,
   );

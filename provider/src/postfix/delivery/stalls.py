@@ -13,7 +13,7 @@ import queued
 from attempts import Attempt, attempts_under_way, daemons_of
 from configuration import Configuration
 from hops import Hop, Routes, hop_in
-from maillog import read_log
+from maillog import Line, read_log
 
 # Of a longer queue, only the messages with the latest attempts are read.
 MOST_MESSAGES = 500
@@ -75,12 +75,21 @@ class Survey:
         waiting = [one.since for one in deferred if one.since <= self.limit]
         if waiting or under_way:
             log = read_log(self.settings["maillog_file"], min([self.limit, *waiting]))
-            deliveries = [one for line in log for one in deliveries_in(line.time, line.text)]
+            deliveries = deliveries_in(log)
             yield from self.at_shared_hops(deferred + list(self.slow(under_way)), deliveries)
             yield from self.at_local_agents(under_way, deliveries)
             if log:
                 yield from self.everywhere(deferred, deliveries)
         yield from self.untouched("maildrop", "pickup")
+
+    def restartable_stalls(self) -> Iterator[Stall]:
+        """Those of qmgr and of the servers on this node. The log is read only if such a server has failed."""
+        yield from self.untouched("incoming", "qmgr")
+        delays = [*self.deferred(), *self.slow(self.under_way())]
+        local = [one for one in delays if one.hop and one.hop.is_local() and not ABOUT_MESSAGE.match(one.reason)]
+        if local:
+            log = read_log(self.settings["maillog_file"], min(self.limit, *(one.tried for one in local)))
+            yield from self.at_shared_hops(local, deliveries_in(log))
 
     def stall(self, cause: str, delays: List[Delay]) -> Stall:
         latest = max(delays, key=lambda one: (bool(one.domain), one.tried))
@@ -155,7 +164,11 @@ def domain_of(recipient: str) -> str:
     return recipient.rpartition("@")[2].lower()
 
 
-def deliveries_in(moment: float, line: str) -> List[Delivery]:
+def deliveries_in(log: List[Line]) -> List[Delivery]:
     # The anchors keep a client from forging a delivery, with an address or a header that Postfix logs.
     fields = r"^[^\]]*\]: \w+: to=<([^\s>]*)>, (?:orig_to=<[^\s>]*>, )?relay=([^\s,]+), [^()]*status=sent \("
-    return [Delivery(moment, hop_in(relay), relay, domain_of(to)) for to, relay in re.findall(fields, line)]
+    return [
+        Delivery(line.time, hop_in(relay), relay, domain_of(recipient))
+        for line in log
+        for recipient, relay in re.findall(fields, line.text)
+    ]

@@ -31,10 +31,10 @@ def review_deliveries(status: cluster.Status, service: str, node: str, memory: M
     if folder is None or not any(queued.messages(setting(folder, "queue_directory"), "incoming", "active", "deferred")):
         return
     survey, seconds = Survey(read_configuration(folder), PATIENCE_SECONDS), max(timeout, ANSWER_SECONDS)
-    for stall in survey.stalls():
+    for stall in survey.restartable_stalls():
         if stall.cause == "qmgr":
             restart_qmgr(survey, memory, seconds)
-        elif stall.cause == "hop" and stall.hop and stall.hop.is_local():
+        elif stall.hop:
             hop = survey.routes.with_port(stall.hop)
             unit = unit_at(hop, survey.queue)
             resources = recovery.running_units(status, service, node, [unit] if unit else [])

@@ -61,13 +61,12 @@ class Stack:
 
     def stopping(self) -> Set[str]:
         """Those of Postfix and its addresses that the scheduler will stop on this node, or that are stopping."""
-        plan = ElementTree.fromstring(cluster.run(["crm_simulate", "--live-check", "--run", "--output-as=xml"]))
+        plan = ElementTree.fromstring(cluster.run(["crm_simulate", "--live-check", "--simulate", "--output-as=xml"]))
+        # The summary of the actions also calls it a restart if Postfix stops on the other nodes only.
         planned = {
             one.get("resource", "").partition(":")[0]
-            for one in plan.findall("actions/rsc_action")
-            if one.get("action", "").lower() in ("stop", "move", "restart", "recover")
-            and one.get("source", one.get("node")) == self.node
-            and one.get("blocked") != "true"
+            for one in plan.findall("transition/rsc_action[@op='stop']")
+            if one.get("node") == self.node
         }
         under_way = {
             one.get("id", "").partition(":")[0]
