@@ -1,15 +1,19 @@
 """The pause of new connections on the node that Postfix is about to leave."""
 
 import contextlib
-import math
 import os
 import time
-from typing import List, Set
+from typing import Set
 
 import pauses
 import rules
+import sockets
+from stack import Stack, ports
 
+POLL_SECONDS = 0.2
 RENEWAL_SECONDS = 1
+# How long a pause may outlast the grace period.
+MAX_STOP_SECONDS = 120
 
 
 def end(service: str) -> None:
@@ -24,27 +28,51 @@ def end_if_abandoned(service: str) -> None:
         end(service)
 
 
-class Pause:
-    def __init__(self, service: str, addresses: Set[str], ports: List[int]) -> None:
-        self.service = service
-        self.content = rules.pause_table(addresses, ports)
-        self.renewed = -math.inf
+def begin(service: str, addresses: Set[str], end_of_grace: float) -> None:
+    """Pauses new connections, and starts the process that keeps up the pause and ends it."""
+    table = rules.pause_table(addresses, ports())
+    pauses.owner_file(service).write_text(str(os.getpid()))
+    rules.replace(pauses.table_name(service), table)
+    reader, writer = os.pipe()
+    child = os.fork()
+    if child != 0:
+        pauses.owner_file(service).write_text(str(child))
+        os.close(writer)
+        return
+    try:
+        detach()
+        os.close(writer)
+        # This returns once the parent has written the file.
+        os.read(reader, 1)
+        keep_up(service, addresses, table, end_of_grace + MAX_STOP_SECONDS)
+    finally:
+        with contextlib.suppress(Exception):
+            # A later stop may have begun another pause.
+            if pauses.owner_of(service) in (None, os.getpid()):
+                end(service)
+        os._exit(0)
 
-    def assign_to(self, pid: int) -> None:
-        pauses.owner_file(self.service).write_text(str(pid))
 
-    def is_mine(self) -> bool:
-        return pauses.owner_of(self.service) == os.getpid()
+def detach() -> None:
+    """Pacemaker goes on as soon as the agent has ended and its output is closed."""
+    os.setsid()
+    nothing = os.open(os.devnull, os.O_RDWR)
+    for descriptor in (0, 1, 2):
+        os.dup2(nothing, descriptor)
 
-    def renew_if_due(self) -> bool:
-        """Writes the whole table, so a reload of the firewall interrupts the pause only until then."""
-        if time.monotonic() < self.renewed + RENEWAL_SECONDS:
-            return False
-        rules.replace(pauses.table_name(self.service), self.content)
-        self.renewed = time.monotonic()
-        return True
 
-    def release(self) -> None:
-        """Ends the pause, unless a later stop has taken it over."""
-        if pauses.owner_of(self.service) in (None, os.getpid()):
-            end(self.service)
+def keep_up(service: str, addresses: Set[str], table: str, deadline: float) -> None:
+    """Returns when the address has left, when Postfix listens here again, or when the planned stop is off."""
+    renewed, has_stopped = time.monotonic(), False
+    while pauses.owner_of(service) == os.getpid() and time.monotonic() < deadline:
+        is_listening = sockets.is_listening(ports(), addresses)
+        if (is_listening and has_stopped) or not addresses & sockets.local_addresses():
+            return
+        has_stopped = not is_listening
+        if time.monotonic() >= renewed + RENEWAL_SECONDS:
+            if is_listening and not Stack().is_leaving_as_planned():
+                return
+            # The whole table is written, so a reload of the firewall interrupts the pause only until now.
+            rules.replace(pauses.table_name(service), table)
+            renewed = time.monotonic()
+        time.sleep(POLL_SECONDS)

@@ -75,6 +75,7 @@ class Stack:
         }
         return (planned | under_way) & {self.service, *self.addresses}
 
-    def stays(self) -> bool:
-        """Whether Postfix is active on this node, and nothing is going to stop it or take its address."""
-        return not self.stopping() and bool(self.status.on_node(self.service, self.node))
+    def is_leaving_as_planned(self) -> bool:
+        """Whether the stop is still to come or under way, or has ended. The daemons of a stopped master may linger."""
+        has_stopped = not self.status.on_node(self.service, self.node)
+        return not self.has_fault() and (has_stopped or bool(self.stopping()))
