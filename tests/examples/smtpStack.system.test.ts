@@ -9,13 +9,22 @@ describe("examples/smtp-stack", () => {
     example = await runExample("smtp-stack", "mail", { "mail:ip": "192.0.2.25", "mail:cidrNetmask": "24" });
   });
 
-  test("registers the component and its three resources and its health check, and nothing else", () => {
+  test("registers the component and its three resources and its agents, and nothing else", () => {
     assert.deepEqual([...example.registered].map(([name, { type }]) => [name, type]).sort(), [
       ["smtp", "pacemaker:index:SmtpStack"],
       ["smtp-smtp_check", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
       ["smtp-smtp_check-banned", "pulumi-nodejs:dynamic/pacemaker:LocationConstraint"],
       ["smtp-smtp_check-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
       ["smtp-smtp_check_agent", "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles"],
+      ["smtp-smtp_drain", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
+      ["smtp-smtp_drain-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
+      ["smtp-smtp_drain_agent", "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles"],
+      ["smtp-smtp_grace", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
+      ["smtp-smtp_grace-colocation", "pulumi-nodejs:dynamic/pacemaker:ColocationConstraint"],
+      ["smtp-smtp_grace-order", "pulumi-nodejs:dynamic/pacemaker:OrderConstraint"],
+      ["smtp-smtp_grace_agent", "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles"],
+      ["smtp-smtp_noreset", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
+      ["smtp-smtp_noreset-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
       ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
       ["smtp_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
       ["smtp_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
@@ -52,6 +61,15 @@ describe("examples/smtp-stack", () => {
       "smtp-smtp_check-banned",
       "smtp-smtp_check-clone",
       "smtp-smtp_check_agent",
+      "smtp-smtp_drain",
+      "smtp-smtp_drain-clone",
+      "smtp-smtp_drain_agent",
+      "smtp-smtp_grace",
+      "smtp-smtp_grace-colocation",
+      "smtp-smtp_grace-order",
+      "smtp-smtp_grace_agent",
+      "smtp-smtp_noreset",
+      "smtp-smtp_noreset-clone",
       "smtp_ip",
       "smtp_service",
     ]);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { explainResources, requestedPrimitives } from "../../provider/src/commands/explain/answer";
 import { judge } from "../../provider/src/commands/explain/check";
+import { PacemakerError } from "../../provider/src/common/errors";
 import { diagnoseDeliveries } from "../../provider/src/diagnosis/delivery";
 import { diagnoseSpools } from "../../provider/src/diagnosis/spool";
 import type { Diagnostic } from "../../provider/src/diagnosis/diagnostic";
@@ -83,6 +84,13 @@ test("a spool that is not mounted is a warning", async () => {
     await line(diagnoseSpools(parseCib(cibWith(spool)), queuesOf({}))),
     /^WARNING - .*"npx pulumi-pacemaker explain spool"$/,
   );
+});
+
+test("a spool that a node without a readable queue may have mounted is no warning", async () => {
+  const spool = primitive("spool", "ocf:heartbeat:Filesystem", { options: { directory: "/var/spool/postfix" } });
+  const unknown = [{ address: "node-02", error: new PacemakerError("rights", "denied") }];
+  const queues = new Map([["mail_service", { instance: "-", found: new Map(), unknown }]]);
+  assert.equal(await line(diagnoseSpools(parseCib(cibWith(spool)), queues)), "OK");
 });
 
 test("a rule that pauses connections without a move is critical", async () => {

@@ -27,7 +27,8 @@ export function diagnoseSpools(cib: Cib, queuesByService: ReadonlyMap<string, Qu
       }));
     if (spool.node === undefined)
       remarks.push({
-        code: "mail-waits",
+        // A node whose queue could not be read may have mounted it.
+        code: queues.unknown.length === 0 ? "mail-waits" : "smtp-remark",
         subject: spool.id,
         details: ["not mounted"],
         text: `no node that answered has mounted ${spool.id}, which holds the queue of ${service}: its mail waits until both run. Find out why`,

@@ -99,6 +99,9 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
       );
       assert.deepEqual(await queued(lab, node), [recipient]);
 
+      // Until the end, the mail of a passive node waits for a failover or for the command.
+      await onNode(lab, node, "pcs", "resource", "disable", "--wait", "mail_postfix_drain-clone");
+
       // Each passive node gets a message, and one whose sendmail ends only when the file "finished" exists.
       const run = Date.now();
       const finished = `/run/finished-${run}`;
@@ -136,6 +139,9 @@ export async function testNfsMailSpool(t: TestContext, lab: Lab): Promise<void> 
       await watch.end(third);
       const drained = await oursIn(project, ["queues", "--drain", third]);
       assert.equal(drained.stdout, `${third}: 2 delivered, 0 left.\n`, drained.stderr);
+      await onNode(lab, third, "sh", "-c", handIn(`automatic ${run}`));
+      await onNode(lab, third, "pcs", "resource", "enable", "mail_postfix_drain-clone");
+      await awaitDelivery(lab, third, `automatic ${run}`);
 
       await onNode(lab, other, "pcs", "node", "unstandby", node);
       assert.equal(await serves(lab), other);
