@@ -55,4 +55,7 @@ def act(action: str, resource: str) -> int:
 if __name__ == "__main__":
     os.environ["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
     syslog.openlog(sys.argv[1], 0, syslog.LOG_DAEMON)
-    sys.exit(act(sys.argv[2] if len(sys.argv) > 2 else "", sys.argv[1]))
+    code = act(sys.argv[2] if len(sys.argv) > 2 else "", sys.argv[1])
+    sys.stdout.flush()
+    # A move waits for this process, so Python's own clean-up is skipped.
+    os._exit(code)

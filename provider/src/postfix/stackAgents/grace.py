@@ -18,7 +18,8 @@ import queued
 import sockets
 from stack import Stack, ports
 
-POLL_SECONDS = 0.02
+# New clients wait for each millisecond after the last session, and a late end can cost them a whole second more.
+POLL_SECONDS = 0.002
 
 
 def addresses_file(resource: str) -> Path:
