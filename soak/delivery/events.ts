@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { cutNode, healNode, startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../lab";
 import { leaderOf } from "../../lab/cgroups";
 import { eventually, succeeded, whereAre, type Project } from "../../tests/cluster/harness";
+import { Operations } from "../../tests/cluster/life/operations";
 import { otherNodes, program, sh } from "../../tests/cluster/postfix/stack";
 import type { Standby } from "../arguments";
 import { awaitIdle } from "../intake/stack";
@@ -89,14 +90,17 @@ async function cutPower(scene: Scene): Promise<void> {
 }
 
 /** Changes the program and changes it back. A hot Postfix cannot be restarted by `up`, so its address is. */
-async function restartByUp({ project, standby, load }: Scene): Promise<void> {
+async function restartByUp({ lab, project, standby, load }: Scene): Promise<void> {
   const changed =
     standby === "hot"
       ? { ...deliveryInputs(standby), nic: "eth0" }
       : deliveryInputs(standby, { inet_protocols: "ipv4" });
   for (const inputs of [changed, deliveryInputs(standby)]) {
     project.writeProgram(program(inputs));
+    const operations = await Operations.watch(lab);
     succeeded(await project.up());
+    if (!(await operations.tasks()).includes(standby === "hot" ? "stop smtp_ip" : "stop smtp_service"))
+      throw new Error("The change has restarted nothing.");
     await load.served();
   }
 }

@@ -8,6 +8,8 @@ export const relayingParameters = {
   relay_domains: "dest.test",
   relayhost: relayHost,
   mynetworks: "127.0.0.0/8 [::1]/128",
+  // A parameter that leaves the program keeps its value, and one event changes this one.
+  inet_protocols: "all",
   queue_run_delay: "5s",
   minimal_backoff_time: "5s",
   maximal_backoff_time: "10s",
