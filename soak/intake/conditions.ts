@@ -1,5 +1,5 @@
 /** What a round of the mail soak can do to a node. The scripts run there as root. */
-import { quoteArgv } from "../../provider/src/ssh/quote";
+import { quoteArgv } from "../../provider/src/common/quote";
 import { ports, queue, readScript } from "./nodes";
 
 export interface Condition {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "../../lab";
-import { quoteArgv } from "../../provider/src/ssh/quote";
+import { quoteArgv } from "../../provider/src/common/quote";
 import { onEveryNode } from "../../tests/cluster/harness";
 import { installPackage } from "../../tests/cluster/harness/packages";
 

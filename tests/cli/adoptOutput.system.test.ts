@@ -9,7 +9,7 @@ import { describe, test, type TestContext } from "node:test";
 import { runInNewContext } from "node:vm";
 import { checkOutFile, writeOutFile } from "../../provider/src/commands/outFile";
 import { run } from "../../provider/src/commands/run";
-import { quoteArgv } from "../../provider/src/ssh/quote";
+import { quoteArgv } from "../../provider/src/common/quote";
 import { makeKey, scratch } from "../ssh/keys";
 import { commandArgv, start } from "./process";
 

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { format } from "prettier";
 import { parseXml, type XmlElement } from "../../provider/src/model/xml";
 import { cibadminWord, type PcsCommand } from "../../provider/src/pcs/commands";
-import { quoteArgv } from "../../provider/src/ssh/quote";
+import { quoteArgv } from "../../provider/src/common/quote";
 import { recordedCases, recorded, type CommandResult, type Recorded } from "./versions";
 
 const path = join(__dirname, "fixtures/versions.json");

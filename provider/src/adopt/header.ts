@@ -2,7 +2,7 @@
 import type { Connection } from "../common/connection";
 import { portOf, userOf } from "../common/connection";
 import { endpointOf } from "../ssh/endpoint";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import type { ConfigSecret } from "./program";
 
 /** The SSH host keys of each host. */

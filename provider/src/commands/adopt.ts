@@ -23,7 +23,7 @@ import { isDisabled } from "../marks/staged";
 import { shortAgentName } from "../model/unit";
 import { dryRun, type Operation, type DryRunResult } from "../preview/dryRun";
 import { trustedHostKeys } from "../ssh/knownKeys";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { defineCommand, type Output, type Cli } from "./command";
 import { connectionOptions, findConnectionWithOrigin } from "./connection";
 import { checkOutFile, writeOutFile } from "./outFile";

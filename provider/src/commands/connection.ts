@@ -5,7 +5,7 @@ import { connectionSchema } from "../common/connectionSchema";
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { schemaFailures } from "../lifecycle/schema";
 import type { ClusterRecord } from "../plan/formation/spec";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { readTextAsync } from "./files";
 import { typeNameFromToken } from "./preview/steps";
 import { parseConfigObject, runPulumiCli, type StackChoice } from "../pulumi/cli";

@@ -5,7 +5,7 @@ import { PacemakerError } from "../common/errors";
 import { DEFAULT_SSH_TIMEOUTS, scaleSshTimeouts } from "../ssh/timeouts";
 import { endpointOf } from "../ssh/endpoint";
 import { fetchHostKey, type PresentedKey } from "../ssh/presentedKeys";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { hostKeyFingerprintCommand } from "../ssh/trust";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "./command";
 import { buildSshConfigRoute } from "./sshConfig/connection";

@@ -10,7 +10,7 @@ import type { NodeDelivery } from "../postfix/remote/delivery";
 import { stableNodesOf } from "../postfix/remote/intake";
 import { isSameHost, type Queues } from "../postfix/remote/queues";
 import { formatDrainCommand } from "../postfix/remote/strandedMail";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 import { restartCommand } from "./smtp";
 

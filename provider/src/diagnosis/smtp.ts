@@ -10,7 +10,7 @@ import { fullUnitName } from "../model/unit";
 import { checksIntake } from "../plan/healthCheck";
 import type { IntakeDefect } from "../postfix/intake";
 import { systemdUnitOf } from "../postfix/stacks";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 
 /** The latest result that a health check has published on a node, as a node attribute. */

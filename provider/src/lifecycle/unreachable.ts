@@ -3,7 +3,7 @@ import { routeName, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import { forgetVariable, type PulumiHost } from "../pulumi/host";
 import type { ClusterSession } from "../session/clusterSession";
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import type { HandlerContext } from "./context";
 import type { Inputs } from "./resourceType";
 

@@ -1,5 +1,5 @@
 /** Finds the units that make systemd start a unit that only Pacemaker should start. */
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { wrappedInstances, type StartLink, type StartSetting, type Unit } from "./unit";
 
 /** A setting of another unit that makes systemd start a unit outside of Pacemaker's control. */

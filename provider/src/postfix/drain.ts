@@ -1,5 +1,5 @@
 /** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import {
   beginDrainScript,
   drainConfigFolder,

@@ -8,7 +8,7 @@
  * The cluster's units get a drop-in that stops the drain as the first step of their start. `Conflicts=` cannot do that:
  * it would also let the drain stop them, and Pacemaker may count a start as failed while the unit waits as inactive.
  */
-import { quoteArgv } from "../ssh/quote";
+import { quoteArgv } from "../common/quote";
 import { drainUnit } from "./instance";
 import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 

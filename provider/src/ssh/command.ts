@@ -1,6 +1,6 @@
 /** Builds remote command lines with sudo and a timeout, and interprets the errors of sudo and `timeout`. */
 import type { Rights } from "./exec";
-import { quoteArgv } from "./quote";
+import { quoteArgv } from "../common/quote";
 
 /** The uid and group names of the ssh login user on a node. */
 export interface LoginUser {

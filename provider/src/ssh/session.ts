@@ -5,7 +5,7 @@ import { readNodeScript } from "../common/nodeScripts";
 import type { RemoteCommandOutcome } from "./channel";
 import type { SshClient } from "./client";
 import type { LoginUser } from "./command";
-import { quoteArgv } from "./quote";
+import { quoteArgv } from "../common/quote";
 
 /**
  * A long-running helper process on a node that runs read-only commands for as long as the connection lasts. This saves

@@ -1,5 +1,5 @@
 /** Rolls back the stopping and disabling of systemd units, and describes those changes to the user. */
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import type { ClusterNode } from "../nodes/nodeSet";
 import { inspectUnit, systemctl } from "./inspect";
 

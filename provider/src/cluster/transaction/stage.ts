@@ -5,7 +5,7 @@ import { cibadminWord, summarizeCommand, type PcsCommand } from "../../pcs/comma
 import type { TransitionDiff } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
 import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { writeFileLines, workDirPrologue, parseScriptSections, exitNoSpace } from "./script";

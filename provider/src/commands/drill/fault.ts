@@ -1,6 +1,6 @@
 /** The shell scripts that inject and revert the faults of a drill on a node. */
 import { instanceShellFunctions, emptyMynetworksOption, defaultPostfixInstance } from "../../postfix/instance";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import { isServiceFault, type DrillKind } from "./report";
 import { scaleLimit, timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
 

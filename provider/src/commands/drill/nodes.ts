@@ -4,7 +4,7 @@ import { PacemakerError } from "../../common/errors";
 import { wrappedInstances, parseUnit, unitProperties } from "../../model/unit";
 import { onFailCommand } from "../../pcs/onFail";
 import { instanceShellFunctions } from "../../postfix/instance";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import { dropInPath } from "../../cluster/crashReport/dropIn";
 import type { ClusterNode } from "../../cluster/nodes/nodeSet";
 import { findNode } from "../../postfix/remote/queues";

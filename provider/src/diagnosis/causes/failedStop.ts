@@ -1,7 +1,7 @@
 /** Diagnoses a systemd unit that Pacemaker could not stop, and that blocks its resource because no node is fenced. */
 import { unitOfAgent } from "../../model/managers";
 import type { ClusterStatus } from "../../model/status";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import { commandRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 
 export interface FailedUnitStop {

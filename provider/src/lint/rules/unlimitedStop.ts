@@ -1,6 +1,6 @@
 /** Recommends a stop limit for a unit that has none. Its package may have chosen that to protect unsaved data. */
 import { parseDuration } from "../../model/duration";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import { servicePrimitives, type LintProblem, type LintRule } from "../evidence";
 import { stopTimeout, systemdStopLimits } from "./nodes";
 

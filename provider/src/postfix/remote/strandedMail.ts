@@ -3,7 +3,7 @@
  * change.
  */
 import type { Connection } from "../../common/connection";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { shortUnitName } from "../../model/unit";

@@ -6,7 +6,7 @@ import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Cib } from "../../model/cib";
 import { hasOperationInProgress, type ClusterStatus } from "../../model/status";
 import { fullUnitName } from "../../model/unit";
-import { quoteArgv } from "../../ssh/quote";
+import { quoteArgv } from "../../common/quote";
 import type { ClusterSession } from "../../session/clusterSession";
 import { formatPostfixCommand } from "../instance";
 import { findPrerequisites, instanceRunBy, systemdUnitOf } from "../stacks";

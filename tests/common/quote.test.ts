@@ -3,7 +3,7 @@ import { formatArgvForMessage } from "../../provider/src/ssh/command";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import fc from "fast-check";
-import { quoteArgv } from "../../provider/src/ssh/quote";
+import { quoteArgv } from "../../provider/src/common/quote";
 
 test("plain words stay readable, all others are quoted", () => {
   assert.equal(
