@@ -1,6 +1,6 @@
 /** Checks that an adopted SmtpStack declares exactly the objects that the cluster has. */
 import assert from "node:assert/strict";
-import { before, test } from "node:test";
+import { after, before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { printProgram } from "../../provider/src/adopt/program";
 import { SmtpStack, type SmtpStackArgs } from "../../provider/src";
@@ -292,6 +292,9 @@ test("a stack with a spool and a health check is declared by its parts", () => {
 
 /** By resourceId, as the last program has registered them. */
 const registered = new Map<unknown, Record<string, unknown>>();
+
+// A message that a program has not sent yet would otherwise reach the mocks of the next file.
+after(() => pulumi.runtime.disconnect());
 
 before(() =>
   pulumi.runtime.setMocks({

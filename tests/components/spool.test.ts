@@ -1,12 +1,15 @@
 /** What an SmtpStack declares for its `spool`, and which inputs it refuses. */
 import assert from "node:assert/strict";
-import { before, test } from "node:test";
+import { after, before, test } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { SmtpStack, type SmtpStackArgs } from "../../provider/src";
 
 const stack = { connection: { hosts: ["127.0.0.1"], port: 9 }, ip: "192.0.2.25", cidrNetmask: 24 };
 const spool = { device: "/dev/shared", fstype: "ext4" };
 const registered = new Map<string, Record<string, unknown>>();
+
+// A message that a program has not sent yet would otherwise reach the mocks of the next file.
+after(() => pulumi.runtime.disconnect());
 
 before(() =>
   pulumi.runtime.setMocks({
