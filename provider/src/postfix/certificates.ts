@@ -11,7 +11,7 @@ export function describeExpiry(pem: string, now: number): string | undefined {
   try {
     end = Date.parse(new X509Certificate(pem).validTo);
   } catch {
-    // The intake test reports a certificate that Postfix cannot load.
+    // A certificate that cannot be parsed has no expiry date. The intake test reports it if Postfix cannot load it.
     return undefined;
   }
   if (!(end < now + warningDays * dayMs)) return undefined;

@@ -20,7 +20,7 @@ const replyTimeoutMs = 2000;
  */
 const heldSessionMs = 3000;
 
-/** The time between two of the connections that wait for their answer, as those of a real client do. */
+/** How often the drill opens a connection that waits up to `patienceMs` for its answer, as a sending MTA does. */
 const patientIntervalMs = 200;
 /** How long a sending Postfix waits for a connection (smtp_connect_timeout). */
 const patienceMs = 30_000;

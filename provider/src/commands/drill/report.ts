@@ -71,7 +71,7 @@ export interface DrillReport {
   readonly probes: number;
   readonly failedProbes: number;
   readonly sessionsReset: number;
-  /** The attempts that were answered with a reset. The client makes 50 in a second. */
+  /** How many connection attempts were refused with a TCP reset. The drill makes 50 attempts per second. */
   readonly connectionsRefused: number;
   /** The longest time that a client which does not give up has waited for its answer, or for its failure. */
   readonly longestWaitMs: number;

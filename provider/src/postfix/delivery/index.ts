@@ -36,7 +36,7 @@ export interface ServerCertificate {
 
 export interface DeliveryReport {
   readonly certificates: readonly ServerCertificate[];
-  /** Undefined if the program could not read the queue, which needs root. */
+  /** The waiting mail in the Postfix queue of the node. Undefined if the queue could not be read, which needs root. */
   readonly queue?: { readonly waiting: WaitingMail | null; readonly stall: Stall | null };
   /** The nftables table of `gracePeriod`, if it pauses new connections although no move is under way. */
   readonly pauseTable?: string | null;
