@@ -1,4 +1,7 @@
-/** The intake test on Python 3.6, against servers on loopback. postconf is a stub; tests/cluster/postfix has the real one. */
+/**
+ * The intake test on Python 3.6, against servers on loopback and a log file. postconf is a stub, and there is no smtpd
+ * to start, as for a login without root. tests/cluster/postfix/verdict.test.ts has the real Postfix.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdirSync, readdirSync } from "node:fs";
@@ -58,6 +61,8 @@ test("the intake test", needsPython36, async (t) => {
   const node = await rhel8Node(t);
   const queue = join(node.root, "queue");
   mkdirSync(join(queue, "incoming"), { recursive: true });
+  const log = node.write("mail.log", "");
+  node.stub("postmap", `for table; do :; done; echo "postmap: fatal: open \${table#*:}: No such file" >&2; exit 1`);
   async function probe(master: string, main: object = {}, request: Partial<IntakeRequest> = {}, timeoutFactor = 1) {
     const values = {
       inet_interfaces: "all",
@@ -68,6 +73,8 @@ test("the intake test", needsPython36, async (t) => {
       myhostname: "mail.example.org",
       queue_directory: queue,
       queue_minfree: "0",
+      maillog_file: log,
+      syslog_name: "postfix",
       ...main,
     };
     const lines = Object.entries(values).map((pair) => pair.join(" = "));
@@ -93,7 +100,7 @@ test("the intake test", needsPython36, async (t) => {
   await t.test("goes as far as RCPT, and leaves nothing in the queue", async (t) => {
     const { port, master, commands } = await smtpd(t);
     assert.deepEqual(await probe(master), { port, outcome: "answered", reply: "220 mail" });
-    assert.deepEqual(commands, ["EHLO", "MAIL", "RCPT", "RCPT", "QUIT"]);
+    assert.deepEqual(commands, ["EHLO", "MAIL", "RCPT", "QUIT"]);
     assert.deepEqual(readdirSync(join(queue, "incoming")), []);
   });
 
@@ -159,10 +166,107 @@ test("the intake test", needsPython36, async (t) => {
     assert.deepEqual(await probe(service(port)), { port, outcome: "unreachable", error: "Connection refused" });
   });
 
-  await t.test("sends nothing while postscreen holds the greeting back", async (t) => {
+  await t.test("sends nothing while postscreen holds the greeting back, and fails if no smtpd follows", async (t) => {
     const { port, commands } = await smtpd(t, { greeting: "220-mail" });
-    assert.deepEqual(await probe(service(port, "postscreen"), {}, {}, 0.4), { port, outcome: "answered" });
+    const result = await probe(service(port, "postscreen"), { postscreen_greet_wait: "1s" }, {}, 0.1);
+    assert.deepEqual([result, commands], [{ port, outcome: "silent", seconds: 3 }, []]);
+  });
+
+  await t.test("asks for a recipient in each class of domain, and for no relaying", async (t) => {
+    const recipients: string[] = [];
+    const { port } = await serve(t, (socket) => {
+      socket.write("220 mail\r\n");
+      socket.on("data", (data) => {
+        recipients.push(...(/^RCPT TO:<(.*)>/.exec(data.toString())?.slice(1) ?? []));
+        socket.write("250 Ok\r\n");
+      });
+    });
+    const domains = {
+      mydestination: "localhost, local.example",
+      relay_domains: `!no.example, ${node.write("relay_domains", "# ours\nrelay.example\n")}`,
+      virtual_alias_domains: "inline:{ alias.example=OK }",
+      virtual_mailbox_domains: "mailbox.example",
+    };
+    await probe(service(port), domains);
+    assert.deepEqual(
+      recipients,
+      ["local", "relay", "alias", "mailbox"].map((name) => `postmaster@${name}.example`),
+    );
+  });
+
+  /** Writes these lines as the log. Each is the program, and what it has logged just now. */
+  const logged = (t: TestContext, lines: string[]) => {
+    node.write("mail.log", lines.map((line) => `${new Date().toISOString()} mail postfix/${line}\n`).join(""));
+    t.after(() => node.write("mail.log", ""));
+  };
+  const session = (client: number, ...lines: string[]) => [
+    `smtpd[${client}]: connect from unknown[192.0.2.${client}]`,
+    ...lines.map((line) => `smtpd[${client}]: ${line.replace("CLIENT", `unknown[192.0.2.${client}]`)}`),
+  ];
+  const accepted = session(9, "disconnect from CLIENT ehlo=1 mail=1 rcpt=1 data=1 quit=1 commands=5");
+  const refused = (client: number, domain: string, reply = "451 4.3.0 <a@b>: Temporary lookup failure") =>
+    session(client, `NOQUEUE: reject: RCPT from CLIENT: ${reply}; from=<a@${domain}> to=<a@b> proto=ESMTP helo=<c>`);
+  const byMilter = (client: number, ...before: string[]) =>
+    session(
+      client,
+      ...before,
+      `NOQUEUE: milter-reject: MAIL from CLIENT: 451 4.7.1 Service unavailable - try again later; from=<a@d${client}> proto=ESMTP`,
+    );
+  const lostMilter = "warning: milter inet:scanner:1: can't read SMFIC_MAIL reply packet header";
+  const unwritten = (client: number) => [
+    ...session(client, `Q${client}: client=CLIENT`),
+    `cleanup[7]: warning: Q${client}: write queue file: Input/output error`,
+  ];
+  const both = [...refused(1, "one"), ...refused(2, "two")];
+  const [failed, remarked] = ["refusing, Postfix clients", "answered, Postfix clients"];
+
+  for (const [title, lines, expected] of [
+    ["faults for several clients and sender domains fail a node whose dialogue passes", both, failed],
+    ["so do faults after DATA", [...unwritten(1), ...unwritten(2)], failed],
+    ["so does a milter that fails", [...byMilter(1, lostMilter), ...byMilter(2, lostMilter)], failed],
+    ["a milter that greylists does not", [...byMilter(1), ...byMilter(2)], "answered"],
+    ["one client fails no node", [...refused(1, "one"), ...refused(1, "two")], remarked],
+    ["one sender domain fails no node", [...refused(1, "one"), ...refused(2, "one")], remarked],
+    [
+      "senders whose domains do not resolve fail no node",
+      [1, 2].flatMap((one) => refused(one, `d${one}`, "450 4.1.8 <a@d>: Sender address rejected: Domain not found")),
+      "answered",
+    ],
+    [
+      "a client cannot write a fault into the log",
+      [1, 2].flatMap((one) => refused(one, `d${one}`, "550 5.1.1 <x from a[192.0.2.7]: 451 4.3.0 >: User unknown")),
+      "answered",
+    ],
+    ["an accepted message ends the faults", [...both, ...accepted], "answered"],
+    ["so does a reload", [...both, "master[1]: reload -- version 3.7"], "answered"],
+    ["the faults of another service do not count", both.map((line) => `submission/${line}`), "answered"],
+  ] as const)
+    await t.test(`in the log, ${title}`, async (t) => {
+      logged(t, [...lines]);
+      assert.equal(await verdict(`${(await smtpd(t)).master}\ncleanup unix n - y - 0 cleanup`), expected);
+    });
+
+  await t.test("a message that is accepted during the test overrules a dialogue that fails", async (t) => {
+    const { port } = await serve(t, (socket) => {
+      logged(t, accepted);
+      socket.end("421 4.3.0 Error\r\n");
+    });
+    assert.equal(await verdict(service(port)), "answered, Postfix dialogue");
+  });
+
+  await t.test("one from before the test does not", async (t) => {
+    logged(t, accepted);
+    const { master } = await smtpd(t, { greeting: "421 4.3.0 Error" });
+    assert.equal(await verdict(master, {}, {}, 0.1), "refusing, Postfix dialogue");
+  });
+
+  await t.test("stays away from the port while its sessions come near one of Postfix's limits", async (t) => {
+    const { master, commands } = await smtpd(t);
+    logged(t, ["smtpd[1]: connect from localhost[127.0.0.1]"]);
+    assert.equal(await verdict(master, { smtpd_client_connection_rate_limit: 5 }), "answered");
     assert.deepEqual(commands, []);
+    assert.equal(await verdict(master, { smtpd_client_connection_rate_limit: 50 }), "answered");
+    assert.notDeepEqual(commands, []);
   });
 
   await t.test("prefers the port that is asked for, and finds a service that is bound to the address", async (t) => {

@@ -13,12 +13,25 @@ from typing import Any, Dict, List
 from unittest.mock import patch
 
 Problem = importlib.import_module("probe").Problem
+Defect = importlib.import_module("parts").Defect
+comparison = importlib.import_module("comparison")
+
+DATABASE = Defect("table", "pgsql:/users.cf", "down", True, "down")
+HEADER_CHECKS = Defect("table", "regexp:/header_checks", "missing", True, "missing")
 
 CAUSES = {
+    "database": Problem("down", False, shareable=[DATABASE]),
+    "header_checks": Problem("missing", False, shareable=[HEADER_CHECKS], is_in_log_only=True),
+    "log": Problem("refused", False, is_in_log_only=True, is_unexplained=True),
     "queue": Problem("full", False),
     "spool": Problem("full", False, moves_along=True),
-    "dovecot": Problem("hung", False, ["dovecot.service"]),
+    "dovecot": Problem("hung", False, ["dovecot.service"], shareable=[DATABASE._replace(unit="dovecot.service")]),
 }
+
+
+def findings(cause: str) -> str:
+    defects = CAUSES[cause].shareable if cause else []
+    return "-".join(["configuration", *map(comparison.digest_of_defect, defects)])
 
 
 class World:
@@ -26,17 +39,16 @@ class World:
         self.facts: Dict[str, Any] = {}
         self.events: List[str] = []
         self.now = 1000.0
+        self.findings = ""
 
     def sleep(self, seconds: float) -> None:
         self.now += seconds
 
-    def probe(self, *_: object) -> object:
+    def probe(self, request: Any, _: str) -> object:
         self.events.append("probe")
         self.facts.update(self.facts.pop("afterProbe", {}))
-        return None if self.facts["answers"] else Problem("timed out")
-
-    def probe_intake(self, *_: object) -> object:
-        return CAUSES.get(self.facts["cause"], self.probe())
+        silence = None if self.facts["answers"] else Problem("timed out")
+        return CAUSES.get(self.facts["cause"], silence) if request.needs_mail else silence
 
     def attributes(self, template: str) -> str:
         facts = self.facts
@@ -45,6 +57,7 @@ class World:
     def status(self) -> str:
         resource = '<resource id="{}" resource_agent="systemd:u" role="{}" managed="true" failed="false">{}</resource>'
         resources = "".join(resource.format("mx", "Started", f'<node name="{node}"/>') for node in self.facts["runsOn"])
+        resources += "".join(resource.format(self.facts["check"], "Started", f'<node name="{one}"/>') for one in "ab")
         role = self.facts["dovecot"]
         resources += resource.format("dovecot", role, "" if role == "Stopped" else '<node name="a"/>')
         parent = "clone" if "<clone" in self.facts["configuration"] else "group"
@@ -57,11 +70,16 @@ class World:
         state = """<node_state uname="{}"><transient_attributes><instance_attributes>
             <nvpair name="{}" value="{}"/></instance_attributes></transient_attributes></node_state>"""
         states = self.attributes(state) + state.format("a", "fail-count-dovecot#asyncmon_0", self.facts["failCount"])
+        for node, value in (("a", self.findings), ("b", findings(self.facts["causeOnB"]))):
+            states += state.format(node, comparison.attribute_of(self.facts["check"]), value)
         return f"<cib><configuration>{self.facts['configuration']}</configuration><status>{states}</status></cib>"
 
     def run(self, argv: List[str]) -> bytes:
         # A result that is deleted on "b" is published again at once.
-        if argv[0] == "attrd_updater" and argv[4] == "a":
+        if argv[0] == "attrd_updater" and argv[2] == comparison.attribute_of(self.facts["check"]):
+            self.findings = "" if argv[-1] == "--delete" else argv[-1]
+            self.events.append("findings" if self.findings else "no-findings")
+        elif argv[0] == "attrd_updater" and argv[4] == "a":
             self.facts["a"] = None if argv[-1] == "--delete" else argv[-1]
             self.events.append(self.facts["a"] or "cleared")
         if argv[0] == "crm_resource":
@@ -80,8 +98,8 @@ def main(folder: Path) -> None:
     world = World()
     patch("cluster.run", world.run).start()
     patch("cluster.would_serve", lambda *_: world.facts["othersCanServe"]).start()
-    patch("probe.probe_greeting", world.probe).start()
-    patch("probe.probe_intake", world.probe_intake).start()
+    patch("probe.probe", world.probe).start()
+    patch("comparison.findings_of", lambda *_: findings(world.facts["cause"])).start()
     patch("time.sleep", world.sleep).start()
     patch("time.monotonic", lambda: world.now).start()
     patch("syslog.syslog").start()

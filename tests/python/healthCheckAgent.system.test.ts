@@ -23,8 +23,10 @@ const initialFacts = {
   b: "",
   answers: true,
   acceptsMail: false,
-  /** What only the intake test finds: "queue", "spool" or "dovecot". */
+  /** What only the intake test finds: a key of CAUSES in healthCheckAgent.py. */
   cause: "",
+  /** What the findings of "b" have. */
+  causeOnB: "",
   /** Dovecot's fail count. */
   failCount: "",
   othersCanServe: true,
@@ -67,7 +69,7 @@ scenario(
   [{}, `${banned} report mx`],
   [{ runsOn: "b" }, ""],
   [{ runsOn: "ab", minutes: 60 }, "probe"],
-  [{ b: "failed" }, "probe"],
+  [{ b: "failed" }, "probe findings"],
   [{ answers: true }, "probe passed"],
 );
 
@@ -195,8 +197,45 @@ scenario(
   { acceptsMail: true, runsOn: "b", b: "passed" },
   [{}, "probe"],
   [{ cause: "queue" }, "probe banned"],
-  [{ minutes: 60, b: "failed" }, "probe"],
+  [{ minutes: 60, b: "failed" }, "probe findings"],
   [{ cause: "" }, "probe cleared"],
   [{ cause: "queue" }, "probe banned"],
-  [{ runsOn: "", othersCanServe: false }, "failed"],
+  [{ runsOn: "", othersCanServe: false }, "failed no-findings"],
+);
+
+scenario(
+  "cold: a fault that the other node has too moves nothing, until that node is rid of it",
+  { acceptsMail: true, cause: "database", causeOnB: "database" },
+  [{}, gaveUp],
+  [{ causeOnB: "" }, "probe probe probe banned"],
+);
+
+scenario(
+  "cold: a hung service that moves with Postfix moves it, whatever the other node finds",
+  { acceptsMail: true, configuration: group("dovecot", "mx"), cause: "dovecot", causeOnB: "dovecot" },
+  [{}, banned],
+);
+
+scenario(
+  "hot: a pass of a node without clients does not count if it has the fault that only clients show",
+  { ...hot, answers: true, acceptsMail: true, cause: "header_checks", causeOnB: "header_checks" },
+  [{}, gaveUp],
+  [{ causeOnB: "" }, "probe failing probe probe banned"],
+);
+
+scenario(
+  "hot: a node whose clients were refused for no known reason stays banned for a time, although the check passes",
+  { ...hot, answers: true, acceptsMail: true },
+  [{ cause: "log" }, banned],
+  [{ cause: "", minutes: 9 }, "probe"],
+  [{ minutes: 2 }, "probe passed"],
+);
+
+scenario(
+  "a node publishes its findings only while the check fails on the node with Postfix",
+  { runsOn: "b", b: "passed" },
+  [{}, ""],
+  [{ b: "failing" }, "findings"],
+  [{ b: "failed" }, ""],
+  [{ b: "passed" }, "no-findings"],
 );

@@ -18,15 +18,15 @@ const replying =
 const cases: [string, (client: Socket) => void, string, string][] = [
   [
     "replies of several lines pass",
-    replying("220-a\r\n220 a\r\n", "250-a\r\n250 SIZE\r\n", "221 Bye\r\n"),
+    replying("220-a\r\n220 a\r\n", "250-a\r\n250 Ok\r\n", "221 Bye\r\n"),
     "None",
-    "EHLO localhost\r\nQUIT\r\n",
+    "NOOP\r\nQUIT\r\n",
   ],
   ["a refusal by policy passes", replying("554 No\r\n", "221 Bye\r\n"), "None", "QUIT\r\n"],
   ["so does a problem of the server", replying("421 4.3.0 Error\r\n", "221 Bye\r\n"), "None", "QUIT\r\n"],
   ["silence fails", replying(""), "no greeting within 2 s", ""],
   ["nothing is sent before the greeting has ended", replying("220-wait\r\n"), "no greeting within 2 s", ""],
-  ["no reply to EHLO fails", replying("220 a\r\n"), "the SMTP dialogue fails at EHLO: timed out", "EHLO localhost\r\n"],
+  ["no reply to NOOP fails", replying("220 a\r\n"), "the SMTP dialogue fails at NOOP: timed out", "NOOP\r\n"],
   [
     "a connection that is closed at once fails",
     (client) => client.end(),
@@ -47,7 +47,7 @@ for (const [title, serve, expected, sent] of cases)
     const { port } = server.address() as AddressInfo;
     const timeout = /within|timed out/.test(expected) ? 1 : 30;
     const script = `import probe
-problem = probe.probe_greeting(probe.Request("127.0.0.1", ${port}, "running", [], [], ${timeout}, ${timeout}), "", False)
+problem = probe.probe(probe.Request("127.0.0.1", ${port}, "running", [], [], ${timeout}, ${timeout}, needs_mail=False), "")
 print(problem and problem.text)`;
     const { stdout } = await promisify(execFile)(await ensurePython36(console.log), ["-B", "-c", script], {
       env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", PYTHONPATH: agentPath },

@@ -96,6 +96,8 @@ function adviseOn(cib: Cib, probe: SmtpProbe): { advice: string; command: string
   const { service, node } = probe;
   const [defect] = refusingDefects(probe);
   const readLog = "journalctl -e SYSLOG_FACILITY=2";
+  if (defect?.problem === "configuration" || defect?.problem === "clients")
+    return { advice: `Postfix's log on ${node} has the details`, command: readLog };
   if (!defect || defect.part === "Postfix")
     return {
       advice: `Read ${defect ? "Postfix's" : "its"} log on ${node} (${readLog}), and restart it`,
@@ -182,7 +184,8 @@ export function collectSmtpRemarks(probe: SmtpProbe): Diagnostic[] {
 }
 
 function describeTolerated({ service, node }: SmtpProbe, { name, problem, text }: IntakeDefect): Diagnostic {
-  const consequence = problem === "untested" ? ": that needs root" : `, and ${service} accepts mail without it`;
+  const consequence =
+    problem === "untested" ? ": that needs root" : `, but that does not keep ${service} from taking mail`;
   return {
     code: "smtp-remark",
     subject: service,

@@ -1,8 +1,10 @@
 # A dialogue with a mail service, as dialogue.ts describes it: the first argument is what is asked, as JSON
 # ({address, port, isWrapped, wantsTls, name, answerSeconds, mostLines}); a Dialogue is printed as JSON.
 import base64, json, socket, ssl, sys
+
 given = json.loads(sys.argv[1])
 found = {"isConnected": False, "isEncrypted": False, "wire": [], "greeting": [], "ehlo": []}
+
 
 def reply(stream):
     lines = []
@@ -16,10 +18,12 @@ def reply(stream):
             return lines
     raise OSError("an answer without an end")
 
+
 def ask(connection, stream, text):
     found["wire"].append("> " + text)
     connection.sendall(text.encode() + b"\r\n")
     return reply(stream)
+
 
 def encrypted(connection):
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -29,6 +33,7 @@ def encrypted(connection):
     found["isEncrypted"] = True
     found["certificate"] = base64.b64encode(connection.getpeercert(True) or b"").decode()
     return connection, connection.makefile("rb")
+
 
 try:
     connection = socket.create_connection((given["address"], given["port"]), given["answerSeconds"])

@@ -45,7 +45,7 @@ export interface DeliveryReport {
 export const deliveryModules = (...names: string[]): PythonModule[] => readModules(__dirname, names);
 
 /** Returns stalls.py and what it needs besides the modules of the intake test, in dependency order. */
-export const stallModules = (): PythonModule[] => deliveryModules("queued", "maillog", "hops", "attempts", "stalls");
+export const stallModules = (): PythonModule[] => deliveryModules("queued", "hops", "attempts", "stalls");
 
 /** Returns the Python program that prints a `DeliveryReport` as JSON. */
 export function deliveryProgram(

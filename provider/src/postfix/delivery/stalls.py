@@ -74,7 +74,7 @@ class Survey:
         under_way = self.under_way()
         waiting = [one.since for one in deferred if one.since <= self.limit]
         if waiting or under_way:
-            log = read_log(self.settings["maillog_file"], min([self.limit, *waiting]))
+            log = read_log(self.settings, min([self.limit, *waiting]))
             deliveries = deliveries_in(log)
             yield from self.at_shared_hops(deferred + list(self.slow(under_way)), deliveries)
             yield from self.at_local_agents(under_way, deliveries)
@@ -88,7 +88,7 @@ class Survey:
         delays = [*self.deferred(), *self.slow(self.under_way())]
         local = [one for one in delays if one.hop and one.hop.is_local() and not ABOUT_MESSAGE.match(one.reason)]
         if local:
-            log = read_log(self.settings["maillog_file"], min(self.limit, *(one.tried for one in local)))
+            log = read_log(self.settings, min(self.limit, *(one.tried for one in local)))
             yield from self.at_shared_hops(local, deliveries_in(log))
 
     def stall(self, cause: str, delays: List[Delay]) -> Stall:

@@ -5,7 +5,7 @@ import { stallModules } from "../delivery";
 import { intakeModules } from "../intake";
 import { readModules } from "../trial/modules";
 
-const agentModules = ["memory", "recovery", "probe", "unblock", "monitor", "__main__"];
+const agentModules = ["memory", "recovery", "probe", "comparison", "unblock", "monitor", "__main__"];
 
 /** Returns the directories and files of the resource agent for the health check with the id `checkId`. */
 export function healthCheckAgentFiles(checkId: string): AgentFiles {

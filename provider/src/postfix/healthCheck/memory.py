@@ -52,6 +52,8 @@ class Memory:
         self.waits = folder / f"{check}.waits"
         # This file exists while this node is banned for a fault that shows without Postfix.
         self.unfit = folder / f"{check}.unfit"
+        # This file exists while the ban is for refusals of clients that no test of this node has explained.
+        self.unexplained = folder / f"{check}.unexplained"
         # These files have a line for each try of a remedy since the last pass.
         self.tries = {remedy: folder / f"{check}.{remedy}" for remedy in ("restarts", "retries")}
         # This file has a line for each restart that was to get deliveries going. A passed dialogue does not reset it.
@@ -61,7 +63,7 @@ class Memory:
 
     def clear(self) -> None:
         remove(self.ban, self.expired, self.recovery, self.waits, self.unfit, *self.tries.values())
-        remove(self.unblocks, self.review)
+        remove(self.unblocks, self.review, self.unexplained)
 
     def may_try(self, remedy: str) -> bool:
         return count_try(self.tries[remedy])
@@ -76,11 +78,13 @@ class Memory:
         return is_due
 
     def forget_faults(self) -> None:
-        remove(self.unfit, *self.tries.values())
+        remove(self.unfit, self.unexplained, *self.tries.values())
 
-    def begin_ban(self) -> None:
+    def begin_ban(self, is_unexplained: bool = False) -> None:
         self.ban.write_text("")
-        remove(self.recovery, self.unfit)
+        remove(self.recovery, self.unfit, self.unexplained)
+        if is_unexplained:
+            self.unexplained.touch()
 
     def ban_seconds(self) -> int:
         """Each ban that has expired doubles the next one. A ban that an operator or a drill has lifted does not."""

@@ -4,15 +4,16 @@ import os
 import syslog
 import time
 from pathlib import Path
-from typing import List, Optional
+from typing import Iterable, List, Optional, Set
 
 import cluster
 import companions
+import comparison
 import recovery
 import unblock
 from memory import Memory
 from ocf import option
-from probe import Problem, probe_greeting, probe_intake
+from probe import Problem, probe
 from visit import Request
 
 # How much longer than usual another node may take to publish its next result.
@@ -35,6 +36,12 @@ class HealthCheck:
         self.tests_intake = os.environ.get("OCF_CHECK_LEVEL") == INTAKE_LEVEL
 
     def monitor(self, interval: float) -> None:
+        # The lines of the log from this moment on are news to the next test.
+        self.news_from = time.monotonic() - interval
+        self.check_node(interval)
+        self.publish_findings()
+
+    def check_node(self, interval: float) -> None:
         started = time.monotonic()
         had_failed = self.result() == "failed"
         for attempt in self.attempts:
@@ -42,7 +49,7 @@ class HealthCheck:
                 return self.while_idle()
             problem = self.probe(attempt)
             if problem is None:
-                return self.record_pass()
+                return self.while_idle() if self.serves_ban() else self.record_pass()
             if self.is_banned_hot() and not self.hung(problem):
                 # The address has left already, and another restart would not help.
                 self.refresh_at(time.monotonic())
@@ -55,25 +62,72 @@ class HealthCheck:
         if self.is_banned_hot():
             recovery.restart_hung(self.hung(problem), self.node, self.memory)
             return self.while_idle()
+        deadline = time.monotonic() + interval + self.timeout + SLOW_NODE_SECONDS
         if self.status.is_cloned:
-            self.await_other_nodes(time.monotonic() + interval + self.timeout + SLOW_NODE_SECONDS)
+            self.await_other_nodes(deadline)
+        is_compared = self.may_be_shared(problem)
+        sharing = self.nodes_sharing(problem, deadline) if is_compared else set()
         if not self.may_probe():
             return self.while_idle()
-        if problem.moves_along or not self.has_better_node():
+        if problem.moves_along or not self.has_better_node(sharing):
             return self.stay(problem)
         # If a server that all nodes share is back, the other node may only have been the first to notice.
-        if self.tests_intake and had_failed and self.probe(attempt) is None:
+        if (is_compared or (self.tests_intake and had_failed)) and self.probe(attempt) is None:
             return self.record_pass()
         return self.leave_node(problem)
 
-    def probe(self, attempt: int, role: str = "running") -> Optional[Problem]:
+    def request(self, role: str) -> Request:
         unit, mounts = self.status.unit_of(self.service), companions.mounts(self.status, self.service)
         request = Request(option("ip"), int(option("port")), role, mounts, [unit], self.timeout, self.timeout)
-        is_last = attempt == self.attempts[-1]
-        problem = probe_intake(request, unit) if self.tests_intake else probe_greeting(request, unit, is_last)
+        news_seconds = time.monotonic() - self.news_from
+        return request._replace(news_seconds=news_seconds, needs_mail=self.tests_intake, is_thorough=False)
+
+    def probe(self, attempt: int, role: str = "running") -> Optional[Problem]:
+        began = time.monotonic()
+        is_retry = attempt > 1 or self.result() == "failed"
+        problem = probe(self.request(role)._replace(is_retry=is_retry), self.status.unit_of(self.service))
         if problem:
             syslog.syslog(syslog.LOG_WARNING, f"the check of {self.service} failed: {problem.text}")
+        if not (problem and problem.is_lasting):
+            self.news_from = began
         return problem
+
+    def may_be_shared(self, problem: Problem) -> bool:
+        """A service that moves with Postfix is started anew, and a dialogue that passes elsewhere is proof enough."""
+        units = [one.unit for one in problem.shareable if one.unit]
+        if recovery.running_units(self.status, self.service, self.node, units):
+            return False
+        return bool(problem.shareable) and (problem.is_in_log_only or not self.status.is_cloned)
+
+    def nodes_sharing(self, problem: Problem, deadline: float) -> Set[str]:
+        """Waits for the findings of the nodes that could take over, and returns those that have the problem too."""
+        marks = comparison.marks_of(problem.shareable, self.request("running"), self.status.unit_of(self.service))
+        while True:
+            asked = self.candidates() & self.status.running_nodes(self.check)
+            findings = {node: self.findings_on(node) for node in asked}
+            if all(findings.values()) or time.monotonic() >= deadline or self.node not in self.status.running:
+                return {node for node in asked if comparison.shares(findings[node], marks)}
+            self.refresh_at(time.monotonic() + POLL_SECONDS)
+
+    def findings_on(self, node: str) -> str:
+        return self.status.attributes(node).get(comparison.attribute_of(self.check), "")
+
+    def publish_findings(self) -> None:
+        status, findings = self.status, ""
+        if any(status.results.get(node) in ("failing", "failed") for node in status.running - {self.node}):
+            role = "running" if self.node in status.running else "stopped"
+            findings = comparison.findings_of(self.request(role), status.unit_of(self.service))
+        if findings != self.findings_on(self.node):
+            cluster.publish(comparison.attribute_of(self.check), self.node, findings)
+
+    def serves_ban(self) -> bool:
+        """Whether this hot node has refused clients for a reason that no test shows, so that a pass proves nothing."""
+        if not (self.is_banned_hot() and self.memory.unexplained.exists()):
+            return False
+        if not self.memory.has_ban_expired():
+            return True
+        self.memory.record_expiry()
+        return False
 
     def record_pass(self) -> None:
         self.memory.record_pass()
@@ -117,11 +171,14 @@ class HealthCheck:
                 return
             self.refresh_at(time.monotonic() + POLL_SECONDS)
 
-    def has_better_node(self) -> bool:
+    def candidates(self) -> Set[str]:
         status = self.status
         untried = {node for node in status.nodes if status.results.get(node) not in ("failed", "banned")}
-        candidates = (status.passing() if status.is_cloned else untried) - {self.node}
-        return bool(candidates) and cluster.would_serve(self.address, self.service, status.nodes - candidates)
+        return (status.passing() if status.is_cloned else untried) - {self.node}
+
+    def has_better_node(self, sharing: Iterable[str] = ()) -> bool:
+        candidates = self.candidates().difference(sharing)
+        return bool(candidates) and cluster.would_serve(self.address, self.service, self.status.nodes - candidates)
 
     def stay(self, problem: Problem) -> None:
         syslog.syslog(syslog.LOG_ERR, f"{self.service} stays on this node: no other node is better")
@@ -130,7 +187,7 @@ class HealthCheck:
 
     def leave_node(self, problem: Problem) -> None:
         """Has Pacemaker take the address from this node. In cold standby, that stops the whole group here."""
-        self.ban()
+        self.ban(problem.is_unexplained)
         if not self.status.is_cloned:
             return
         # A Postfix that is not at fault goes on delivering, which may be what empties a full queue.
@@ -138,9 +195,10 @@ class HealthCheck:
             recovery.request(self.service, self.node)
         recovery.restart_hung(self.hung(problem), self.node, self.memory)
 
-    def ban(self) -> None:
-        self.memory.begin_ban()
-        end = "until the check passes" if self.status.is_cloned else f"for {self.memory.ban_seconds() // 60} minutes"
+    def ban(self, is_unexplained: bool = False) -> None:
+        self.memory.begin_ban(is_unexplained)
+        is_timed = is_unexplained or not self.status.is_cloned
+        end = f"for {self.memory.ban_seconds() // 60} minutes" if is_timed else "until the check passes"
         syslog.syslog(syslog.LOG_ERR, f"banning {self.address} from this node {end}")
         self.publish("banned")
 

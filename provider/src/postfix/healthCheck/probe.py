@@ -2,12 +2,15 @@
 
 import subprocess
 import syslog
+import time
 from typing import List, NamedTuple, Optional
 
 from bounded import HUNG
 from instance import folder_of
-from intake import Plan, examine, examine_greeting, is_below, make_plan
-from parts import Defect, start_tests
+from intake import examine
+from needs import port_of
+from parts import Defect
+from plan import Plan, is_below, make_plan, plan_of_port
 from visit import Request, Result
 
 SYMPTOMS = {
@@ -16,6 +19,9 @@ SYMPTOMS = {
     "closed": "the connection was closed without a greeting",
     "unreachable": "no connection ({error})",
 }
+
+# Refusals that have lasted this long are no passing fault, even if few clients come.
+LASTING_SECONDS = 60
 
 
 class Problem(NamedTuple):
@@ -26,6 +32,14 @@ class Problem(NamedTuple):
     hung_units: List[str] = []
     # Whether the cause would move with Postfix, so that no other node is better.
     moves_along: bool = False
+    # The causes that another node may have too: servers, tables, and errors in the configuration.
+    shareable: List[Defect] = []
+    # Whether only the log shows the problem. A node that has no clients would then pass although it has it too.
+    is_in_log_only: bool = False
+    # Whether no part explains what the log shows.
+    is_unexplained: bool = False
+    # Whether the log shows that it has lasted, so that each attempt need not find a new refusal.
+    is_lasting: bool = False
 
 
 def plan_for(request: Request, unit: str) -> Optional[Plan]:
@@ -42,33 +56,33 @@ def plan_for(request: Request, unit: str) -> Optional[Plan]:
 
 
 def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]:
-    if result["outcome"] in SYMPTOMS:
-        return Problem(SYMPTOMS[result["outcome"]].format(**result))
-    defects = [Defect(**one) for one in result.get("defects", []) if one["refuses"]]
-    if not defects:
+    defects: List[Defect] = [one for one in result.get("defects", []) if one.refuses]
+    symptoms = [SYMPTOMS[result["outcome"]].format(**result)] if result["outcome"] in SYMPTOMS else []
+    if not defects and not symptoms:
         return None
     queue = [one for one in defects if one.part == "queue"]
     # A server whose socket is in a frozen queue is not to blame.
     units = [] if queue else [one.unit for one in defects if one.unit and one.problem in (HUNG, "closed")]
+    is_in_log_only = result.get("basis") == "clients"
     return Problem(
-        "; ".join(one.text for one in defects),
-        any(one.part == "Postfix" for one in defects) or unit in units,
-        units,
+        "; ".join([*(one.text for one in defects), *symptoms]),
+        bool(symptoms) or unit in units or any(one.problem in ("dialogue", "configuration") for one in defects),
+        units if request.needs_mail else [],
         any(one.problem == "full" and is_below(one.name, request.mounts) for one in queue),
+        [] if queue else [one for one in defects if one.problem not in ("dialogue", "clients")],
+        is_in_log_only,
+        any(one.problem == "clients" for one in defects),
+        is_in_log_only and result.get("seconds", 0) >= LASTING_SECONDS,
     )
 
 
-def probe_intake(request: Request, unit: str) -> Optional[Problem]:
+def probe(request: Request, unit: str) -> Optional[Problem]:
+    began = time.monotonic()
     plan = plan_for(request, unit)
-    if plan:
-        return problem_of(examine(request, plan), request, unit)
-    return None if request.role == "stopped" else probe_greeting(request, unit, names_cause=False)
-
-
-def probe_greeting(request: Request, unit: str, names_cause: bool) -> Optional[Problem]:
-    """Only the dialogue up to EHLO decides. The parts are tested beside it, and only for the text."""
-    plan = plan_for(request, unit) if names_cause else None
-    collect = start_tests(plan.before_dialogue if plan else [], request.reply_seconds)
-    problem = problem_of(examine_greeting(request), request, unit)
-    causes = [one.text for one in collect() if one.refuses]
-    return problem._replace(text="; ".join([*causes, problem.text])) if problem else None
+    if plan and not request.needs_mail:
+        plan = plan._replace(services=[one for one in plan.services if port_of(one) == request.port][:1])
+    if not plan or not plan.services:
+        if request.role == "stopped":
+            return None
+        plan, request = plan_of_port(request.port), request._replace(needs_mail=False)
+    return problem_of(examine(request, plan, began), request, unit)

@@ -20,12 +20,33 @@ export interface IntakeRequest {
 
 /** A problem of one part that a message needs. */
 export interface IntakeDefect {
-  readonly part: "queue" | "milter" | "policy server" | "SASL server" | "proxy filter" | "table" | "Postfix";
-  /** The directory, endpoint or table as the configuration names it, or the step of the dialogue. */
+  readonly part:
+    | "queue"
+    | "milter"
+    | "policy server"
+    | "SASL server"
+    | "proxy filter"
+    | "table"
+    | "resolver"
+    | "reverse lookup"
+    | "Postfix";
+  /** The directory, endpoint, table, file or parameter as the configuration names it, or the step of the dialogue. */
   readonly name: string;
   readonly problem:
-    "full" | "read-only" | "unwritable" | "hung" | "down" | "closed" | "denied" | "missing" | "dialogue" | "untested";
-  /** False if Postfix accepts mail without the part, or if the part could not be tested. */
+    | "full"
+    | "read-only"
+    | "unwritable"
+    | "hung"
+    | "down"
+    | "closed"
+    | "denied"
+    | "missing"
+    | "damaged"
+    | "dialogue"
+    | "clients"
+    | "configuration"
+    | "untested";
+  /** False if Postfix has not refused mail for it, or if the part could not be tested. */
   readonly refuses: boolean;
   /** The node words the defect, because the health check logs it too. */
   readonly text: string;
@@ -49,7 +70,13 @@ export type Intake = { readonly defects?: readonly IntakeDefect[] } &
         /** All smtpd processes are busy with a session. */
         | { readonly outcome: "busy"; readonly limit: number }
         /** At least one of the defects keeps Postfix from accepting mail. */
-        | { readonly outcome: "refusing" }
+        | {
+            readonly outcome: "refusing";
+            /** What has decided: Postfix's log, its replies to the test, or the tests of the parts alone. */
+            readonly basis?: "clients" | "dialogue" | "configuration";
+            /** For how long the log shows only refusals, if no part explains them. */
+            readonly seconds?: number;
+          }
         /** A signal has stopped the master process. */
         | { readonly outcome: "suspended" }
         | { readonly outcome: "silent"; readonly seconds: number }
@@ -69,8 +96,12 @@ export const intakeTimeoutSeconds = 90;
 
 /** Returns the modules of the test in dependency order. `sharedModules` describes the parameter. */
 export function intakeModules(scale?: TimeoutScale): PythonModule[] {
-  const names = ["bounded", "storage", "pings", "owners", "needs", "parts", "silence", "visit", "intake"];
-  return [...sharedModules(scale), ...readModules(__dirname, names)];
+  const ofParts = ["bounded", "storage", "pings", "lookups", "owners", "needs", "parts"];
+  const ofAnswers = ["replies", "maillog", "clients", "recipients", "silence", "visit", "standalone"];
+  return [
+    ...sharedModules(scale),
+    ...readModules(__dirname, [...ofParts, ...ofAnswers, "plan", "dialogues", "intake"]),
+  ];
 }
 
 /** Returns the Python program that prints an `Intake` as JSON. */

@@ -1,21 +1,32 @@
 """What a configuration needs in order to accept a remote client's message at an address."""
 
+import itertools
 import re
 import socket
-from typing import Dict, List
+from typing import Iterator, List, Set
 
 from configuration import Configuration, Service, items, port_number, speaks_smtp, with_helpers
-from servers import Server, restrictions, servers_of
+from servers import Server, milters_in, restrictions, servers_of
 
 # The parameters whose tables are read while a message is received. A table for the delivery refuses no client.
 READ_ON_RECEIPT = re.compile(
     r"smtpd_\w+_(restrictions|maps)|postscreen_access_list|mydestination|(relay|virtual_alias|virtual_mailbox)_domains"
     r"|(local_recipient|relay_recipient|virtual_alias|virtual_mailbox|transport|relocated|\w*canonical|\w+_bcc)_maps"
-    r"|sender_dependent_\w+_maps|((mime_|nested_|milter_)?header|body)_checks"
+    r"|sender_dependent_\w+_maps|((mime_|nested_|milter_)?header|body)_checks|mynetworks"
 )
 
-# By the type of a table: what Postfix appends to its name to find the file.
-SUFFIXES = dict(hash=".db", btree=".db", lmdb=".lmdb", cdb=".cdb", regexp="", pcre="", cidr="", texthash="")
+# For each address class: the parameter with its domains, and the one with its recipients.
+ADDRESS_CLASSES = {
+    "mydestination": "local_recipient_maps",
+    "relay_domains": "relay_recipient_maps",
+    "virtual_alias_domains": "virtual_alias_maps",
+    "virtual_mailbox_domains": "virtual_mailbox_maps",
+}
+
+FILE_TABLE = r"\b(?:hash|btree|lmdb|cdb|dbm|sdbm|regexp|pcre|cidr|texthash):/[^\s,{}]+"
+
+# How much of a table's source is read for examples of its keys and values.
+SAMPLE_LINES = 1000
 
 
 def packed(address: str) -> bytes:
@@ -59,13 +70,41 @@ def receivers(services: List[Service], configuration: Configuration) -> List[Ser
     return [with_helpers(service, configuration.services)[-1] for service in services]
 
 
+def receipt_parameters(service: Service) -> Set[str]:
+    # Postfix reads virtual_alias_maps for every recipient, and the other tables of a class only for its domains.
+    unused = {maps for domains, maps in ADDRESS_CLASSES.items() if not service.settings.get(domains)}
+    return set(filter(READ_ON_RECEIPT.fullmatch, service.settings)) - (unused - {"virtual_alias_maps"})
+
+
+def receipt_values(service: Service) -> List[str]:
+    return [service.settings[name] for name in sorted(receipt_parameters(service))] + restrictions(service)
+
+
+def sample_of(path: str) -> List[str]:
+    """The first entries of a list or of a table's source. A file that cannot be read has none."""
+    try:
+        with open(path, encoding="utf-8", errors="replace") as file:
+            lines = [line.strip() for line in itertools.islice(file, SAMPLE_LINES)]
+    except OSError:
+        return []
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def mapped_milters(service: Service) -> Iterator[Server]:
+    """The milters that smtpd_milter_maps gives to some clients."""
+    maps = service.settings.get("smtpd_milter_maps", "")
+    entries = [line for table in re.findall(FILE_TABLE, maps) for line in sample_of(table.partition(":")[2])]
+    for entry in [maps, *entries]:
+        for milter in re.findall(r"\{\s*(?:inet|unix|local):[^{}]*\}|\b(?:inet|unix|local):[^\s,{}]+", entry):
+            yield from milters_in(milter, service)
+
+
 def needed_servers(services: List[Service], configuration: Configuration) -> List[Server]:
-    """The servers of all restrictions, also of those that permit_mynetworks spares a local client."""
-    on_receipt = configuration._replace(built_in=set(filter(READ_ON_RECEIPT.fullmatch, configuration.built_in)))
     named = [
         server._replace(client="")
         for service in receivers(services, configuration)
-        for server in servers_of(service, on_receipt)
+        for on_receipt in [configuration._replace(built_in=configuration.built_in & receipt_parameters(service))]
+        for server in [*servers_of(service, on_receipt), *mapped_milters(service)]
         # A content filter gets a message after Postfix has accepted it.
         if server.kind != "content-filter"
     ]
@@ -73,11 +112,19 @@ def needed_servers(services: List[Service], configuration: Configuration) -> Lis
     return [one for one in dict.fromkeys(named) if not one.is_optional or one._replace(is_optional=False) not in named]
 
 
-def restriction_tables(services: List[Service], configuration: Configuration) -> Dict[str, str]:
-    """The file of each table in the restrictions. The dialogue passes through the other tables itself."""
-    return {
-        f"{kind}:{path}": path + SUFFIXES[kind]
-        for service in receivers(services, configuration)
-        for value in restrictions(service)
-        for kind, path in re.findall(r"\b(" + "|".join(SUFFIXES) + r"):(/[^\s,{}]+)", value)
-    }
+def file_tables(services: List[Service], configuration: Configuration) -> List[str]:
+    values = [value for service in receivers(services, configuration) for value in receipt_values(service)]
+    return list(dict.fromkeys(re.findall(FILE_TABLE, " ".join(values))))
+
+
+def named_files(services: List[Service], configuration: Configuration) -> Set[str]:
+    """The tables, lists, keys and certificates that the services read."""
+    values: List[str] = []
+    for service in receivers(services, configuration):
+        values += receipt_values(service)
+        values += [value for name, value in service.settings.items() if re.fullmatch(r"smtpd_\w+files?", name)]
+    return set(re.findall(r"(?<![^\s,{:!])/[^\s,{}]+", " ".join(values)))
+
+
+def needs_resolver(services: List[Service], configuration: Configuration) -> bool:
+    return any("reject_unknown_" in " ".join(restrictions(one)) for one in receivers(services, configuration))

@@ -17,6 +17,8 @@ class Process(NamedTuple):
 
 class TcpSocket(NamedTuple):
     is_listening: bool
+    # Whether connections wait for a process to accept them.
+    has_backlog: bool
     is_backlog_full: bool
     # Whether a process has accepted the connection.
     is_accepted: bool
@@ -68,7 +70,8 @@ def sockets_on(port: int) -> List[TcpSocket]:
         # A connection that still waits in the backlog has no inode.
         is_accepted = not is_listening and re.search(r"\bino:[1-9]", line) is not None
         host = local.rpartition(":")[0].partition("%")[0].strip("[]")
-        sockets.append(TcpSocket(is_listening, is_full, is_accepted, host, peer.rpartition(":")[2], owners_in(line)))
+        has_backlog, peer_port = is_listening and int(waiting) > 0, peer.rpartition(":")[2]
+        sockets.append(TcpSocket(is_listening, has_backlog, is_full, is_accepted, host, peer_port, owners_in(line)))
     return sockets
 
 

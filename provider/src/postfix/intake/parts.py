@@ -1,16 +1,18 @@
 """Tests the queue, the servers and the tables that a message needs, all at the same time and each within a limit."""
 
-import os
+import re
+import time
 from functools import partial
-from typing import Callable, Dict, List, NamedTuple, Optional
+from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
 
 from bounded import HUNG, UNTESTED, Step
 from findings import quotable
-from needs import addresses_of, covers
+from lookups import hosts_of, look_up_name, test_database, test_file_table, test_resolver
+from needs import addresses_of
 from owners import listeners_at, listeners_of_path, sockets_on, unit_of
 from pings import path_on_node, ping
 from reach import Origin, is_this_node
-from servers import Server, sockets_of
+from servers import Server, parse_socket, sockets_of
 from storage import test_queue
 
 NAMES = {"sasl": "SASL server", "policy": "policy server", "filter": "proxy filter", "database": "table"}
@@ -22,6 +24,7 @@ PREDICATES = {
     "closed": "closes the connection without a reply",
     "denied": "has a socket that Postfix may not open",
     "missing": "has no file",
+    "damaged": "cannot be read",
     "full": "is full",
     "read-only": "is read-only",
     "unwritable": "cannot be written",
@@ -42,45 +45,54 @@ class Defect(NamedTuple):
 class Part(NamedTuple):
     kind: str
     name: str
-    # It runs in a child process, and returns a key of PREDICATES or None.
-    test: Callable[[], Optional[str]]
+    # It runs in a child process, is given its time limit, and returns a key of PREDICATES or None.
+    test: Callable[[float], Optional[str]]
+    # Whether Postfix accepts mail without the part, once its own time limit for it has passed.
     is_optional: bool = False
     find_unit: Optional[Callable[[], Optional[str]]] = None
+    # Whether the part is a server on this node, which the cluster may start together with Postfix.
+    is_local: Callable[[], bool] = bool
 
 
 def queue_part(settings: Dict[str, str]) -> Part:
-    return Part("queue", settings["queue_directory"], partial(test_queue, settings))
+    return Part("queue", settings["queue_directory"], lambda _: test_queue(settings))
 
 
-def table_part(name: str, path: str) -> Part:
-    def test() -> Optional[str]:
-        try:
-            os.stat(path)
-        except FileNotFoundError:
-            return "missing"
-        return None
+def table_part(table: str, origin: Origin) -> Part:
+    def test(seconds: float) -> Optional[str]:
+        problem: Optional[str] = Step(partial(test_file_table, table, origin), 0.9 * seconds).result()
+        # A large table takes long to load on a busy node.
+        return None if problem == HUNG else problem
 
-    return Part("table", name, test)
+    return Part("table", table, test)
 
 
-def server_part(server: Server, origin: Origin, is_stopped: bool = False) -> Part:
-    """If Postfix is stopped on this node, a server that the cluster may still start here is not tested."""
-
-    def test() -> Optional[str]:
-        return None if is_stopped and may_start_later(server, origin) else ping(server, origin)
-
-    kind = NAMES.get(server.kind, server.kind)
-    return Part(kind, quotable([server.endpoint])[0], test, server.is_optional, partial(serving_unit, server, origin))
+def resolver_part(names: List[str], jail: Optional[str]) -> Part:
+    """Only Postfix's replies show whether a client's message needs the resolver."""
+    return Part("resolver", f"{jail or ''}/etc/resolv.conf", lambda _: test_resolver(names, jail), is_optional=True)
 
 
-def may_start_later(server: Server, origin: Origin) -> bool:
-    for address in sockets_of(server):
-        if not isinstance(address, str):
-            if any(covers(address[0], floating) for floating in origin.addresses):
-                return True
-            if not is_this_node(address[0], origin):
-                return False
-    return serving_unit(server, origin) is None
+def reverse_lookup_part(address: str, jail: Optional[str]) -> Part:
+    return Part("reverse lookup", f"of {address}", lambda _: look_up_name(address, jail), is_optional=True)
+
+
+def server_part(server: Server, origin: Origin) -> Part:
+    def test(seconds: float) -> Optional[str]:
+        return ping(server, origin) if sockets_of(server) else test_database(server.endpoint, origin, seconds)
+
+    kind, name = NAMES.get(server.kind, server.kind), quotable([server.endpoint])[0]
+    find_unit, is_local = partial(serving_unit, server, origin), partial(is_on_this_node, server, origin)
+    return Part(kind, name, test, server.is_optional, find_unit, is_local)
+
+
+def is_on_this_node(server: Server, origin: Origin) -> bool:
+    def place_of(host: str) -> Union[str, Tuple[str, int]]:
+        """A database's host may be a URI, and may lack the port."""
+        name = re.sub(r"^\w+://([^/]*@)?([^/?]*).*", r"\2", host) or "localhost"
+        return parse_socket(name if re.search(r"/|:\d+$", name) else name + ":0")
+
+    places = sockets_of(server) or [place_of(one) for one in hosts_of(server.endpoint) or ["localhost"]]
+    return any(isinstance(one, str) or is_this_node(one[0], origin) for one in places)
 
 
 def serving_unit(server: Server, origin: Origin) -> Optional[str]:
@@ -95,23 +107,51 @@ def serving_unit(server: Server, origin: Origin) -> Optional[str]:
     return next(filter(None, (unit_of(one) for one in processes if one.pid != 1)), None)
 
 
-def start_tests(parts: List[Part], seconds: float) -> Callable[[], List[Defect]]:
-    """Returns the function that waits for the results."""
-    steps = [Step(part.test, seconds) for part in parts]
+class Inspection:
+    """The tests of some parts. They start only when they are needed, and run once."""
 
-    def collect() -> List[Defect]:
-        problems = [step.result() for step in steps]
-        defects = [defect_of(part, problem, seconds) for part, problem in zip(parts, problems) if problem]
-        return list(dict.fromkeys(defects))
+    def __init__(self, parts: List[Part], seconds: float, began: float) -> None:
+        self.parts = parts
+        self.seconds = seconds
+        self.deadline = began + seconds
+        self.steps: Optional[List[Step]] = None
+        self.found: Optional[Dict[Defect, Part]] = None
 
-    return collect
+    def start(self) -> None:
+        if self.steps is None:
+            # Tests that start a little late still end on time, so that the cluster acts no later for it.
+            limit = max(self.deadline - time.monotonic(), 0.75 * self.seconds)
+            self.deadline = time.monotonic() + limit
+            self.steps = [Step(partial(part.test, limit), limit) for part in self.parts]
 
+    def results(self) -> Dict[Defect, Part]:
+        self.start()
+        if self.found is None:
+            problems = zip(self.parts, [step.result() for step in self.steps or []])
+            self.found = {self.defect_of(part, problem): part for part, problem in problems if problem}
+        return self.found
 
-def defect_of(part: Part, problem: str, seconds: float) -> Defect:
-    found = Step(part.find_unit, seconds).result() if part.find_unit and problem in (HUNG, "closed") else None
-    unit = None if found in (HUNG, UNTESTED) else found
-    subject = f"the {part.kind} {unit} ({part.name})" if unit else f"the {part.kind} {part.name}"
-    # Postfix goes on at once without an optional server that is down, but lets each client wait for one that hangs.
-    refuses = problem == HUNG or not (part.is_optional or problem == UNTESTED)
-    text = f"{subject} {PREDICATES[problem].format(seconds=seconds)}"
-    return Defect(part.kind, part.name, problem, refuses, text, unit)
+    def defects(self) -> List[Defect]:
+        return list(self.results())
+
+    def refusing(self) -> List[Defect]:
+        return [one for one in self.results() if one.refuses]
+
+    def defects_without_postfix(self) -> List[Defect]:
+        """Leaves out the servers that do not run on this node, because they may start together with Postfix."""
+        return [
+            defect
+            for defect, part in self.results().items()
+            if defect.problem not in ("down", UNTESTED) or Step(part.is_local, self.seconds).result() is not True
+        ]
+
+    def explains_delay(self) -> bool:
+        """Whether Postfix waits for a part that it will then go on without."""
+        return any(one.problem == HUNG and not one.refuses and one.part != "resolver" for one in self.results())
+
+    def defect_of(self, part: Part, problem: str) -> Defect:
+        found = Step(part.find_unit, self.seconds).result() if part.find_unit and problem != UNTESTED else None
+        unit = None if found in (HUNG, UNTESTED) else found
+        subject = f"the {part.kind} {unit} ({part.name})" if unit else f"the {part.kind} {part.name}"
+        text = f"{subject} {PREDICATES[problem].format(seconds=self.seconds)}"
+        return Defect(part.kind, part.name, problem, not part.is_optional and problem != UNTESTED, text, unit)

@@ -8,7 +8,7 @@ import struct
 from typing import NamedTuple, Optional
 
 from bounded import UNTESTED
-from reach import LOOKUP_KEY, Origin, join_groups_of, lookup_error
+from reach import LOOKUP_KEY, Origin, join_groups_of
 from servers import Server, sockets_of
 
 MOST_REPLY_BYTES = 65536
@@ -32,9 +32,6 @@ sasl_username=
 sasl_sender=
 
 """
-
-# A query can also fail because our key has the wrong form for it, which says nothing against the database.
-DATABASE_DOWN = re.compile(rb"connect|Unable to bind|\bopen |unsupported dictionary type", re.IGNORECASE)
 
 
 class Exchange(NamedTuple):
@@ -88,10 +85,6 @@ def connect(server: Server, origin: Origin) -> socket.socket:
 def ping(server: Server, origin: Origin) -> Optional[str]:
     """Returns the problem, if there is one. This gives up root's rights, and blocks while the server hangs."""
     is_root = os.geteuid() == 0
-    if not sockets_of(server):
-        if not is_root:
-            return UNTESTED
-        return "down" if DATABASE_DOWN.search(lookup_error(server.endpoint, origin.folder)) else None
     try:
         connection = connect(server, origin)
     except PermissionError:

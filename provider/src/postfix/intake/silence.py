@@ -20,8 +20,17 @@ class Waiting(NamedTuple):
     units: List[str]
 
 
+def looks_stuck(port: int) -> bool:
+    """Whether the kernel shows that a new client of the port may not be served. This does not connect."""
+    listening = [one for one in sockets_on(port) if one.is_listening]
+    return not listening or any(one.has_backlog or any(owner.is_stopped for owner in one.owners) for one in listening)
+
+
 def explain_silence(waiting: Waiting, seconds: float) -> str:
-    """Returns "accepted" if a running process has the connection, "screened" if that is postscreen, or an outcome."""
+    """Returns "accepted" if a running smtpd has the connection, "screened" if postscreen has it, or an outcome.
+
+    "screened and busy" means that postscreen has it while the smtpd processes serve other clients.
+    """
     sockets = sockets_on(waiting.port)
     masters = [one for one in listeners_at(sockets, [waiting.host]) if one.name == "master"]
     own = [one for one in sockets if one.peer_port == waiting.own_port]
@@ -34,9 +43,9 @@ def explain_silence(waiting: Waiting, seconds: float) -> str:
     if not own and not any(one.is_backlog_full for one in sockets):
         return "silent"
     if masters:
-        if not any(has_clients(master, sockets) and starts_services(master, seconds) for master in set(masters)):
-            return "silent"
-        return "screened" if holders else "busy"
+        if any(has_clients(master, sockets) and starts_services(master, seconds) for master in set(masters)):
+            return "screened and busy" if holders else "busy"
+        return "screened" if holders else "silent"
     # A user other than root sees the sockets, but not their processes.
     if any(one.is_accepted for one in own):
         return "accepted"
@@ -50,7 +59,7 @@ def masters_of(units: List[str]) -> List[Process]:
 
 def has_clients(master: Process, sockets: List[TcpSocket]) -> bool:
     workers = [owner for one in sockets if not one.is_listening for owner in one.owners]
-    return any(worker.parent == master.pid and not worker.is_stopped for worker in workers)
+    return any(one.parent == master.pid and one.name != "postscreen" and not one.is_stopped for one in workers)
 
 
 def starts_services(master: Process, seconds: float) -> bool:

@@ -3,7 +3,7 @@
 import re
 import socket
 import subprocess
-from typing import Dict, List, NamedTuple, Optional, Set
+from typing import Dict, List, NamedTuple, Optional, Sequence, Set
 
 from limits import scaled
 
@@ -42,6 +42,8 @@ class Service(NamedTuple):
     arguments: str
     # The values of PARAMETERS, of those that main.cf sets, and of the service's own "-o" options.
     settings: Dict[str, str]
+    # The names of its "-o" options.
+    options: Sequence[str] = ()
 
 
 class Configuration(NamedTuple):
@@ -58,8 +60,11 @@ def postconf(folder: str, *arguments: str) -> List[str]:
     return [line for line in output.decode("utf-8", "surrogateescape").split("\n") if line]
 
 
-def read_configuration(folder: str, copy: Optional[str] = None) -> Configuration:
-    """Reads the folder, or a copy as it will be read once it is in the place of the folder."""
+def read_configuration(folder: str, copy: Optional[str] = None, also: Sequence[str] = ()) -> Configuration:
+    """Reads the folder, or a copy as it will be read once it is in the place of the folder.
+
+    `also` names further parameters whose defaults are needed.
+    """
     source = copy or folder
 
     def read(*arguments: str) -> List[str]:
@@ -68,8 +73,8 @@ def read_configuration(folder: str, copy: Optional[str] = None) -> Configuration
         # postconf expands $config_directory to the folder that it reads.
         return [line.replace(source, folder) for line in lines]
 
-    settings = dict.fromkeys(PARAMETERS, "")
-    settings.update(assignments(read("-nx") + read("-x", *PARAMETERS)))
+    settings = dict.fromkeys([*PARAMETERS, *also], "")
+    settings.update(assignments(read("-nx") + read("-x", *PARAMETERS, *also)))
     referenced = set(re.findall(r"\$[{(]?(\w+)", "\n".join(read("-n"))))
     options = assignments(read("-Px"))
     services = []
@@ -81,7 +86,8 @@ def read_configuration(folder: str, copy: Optional[str] = None) -> Configuration
         overrides = [f"-o{key}={value.replace('$', '$$')}" for key, value in own.items() if key in referenced]
         derived = assignments(read(*overrides, "-nx")) if overrides else {}
         if not is_disabled(name, kind, settings["master_service_disable"]):
-            services.append(Service(name, kind, columns, program, arguments, {**settings, **derived, **own}))
+            values = {**settings, **derived, **own}
+            services.append(Service(name, kind, columns, program, arguments, values, tuple(own)))
     return Configuration(settings, services, set(postconf(source, "-dH")))
 
 
@@ -91,6 +97,13 @@ def assignments(lines: List[str]) -> Dict[str, str]:
 
 def items(value: str) -> List[str]:
     return re.findall(r"[^\s,]+", value)
+
+
+def seconds_of(value: str, default: int) -> int:
+    """Reads the value of a time parameter whose default unit is the second."""
+    found = re.fullmatch(r"(\d+)([smhdw]?)", value)
+    units = {"m": 60, "h": 3600, "d": 86400, "w": 604800}
+    return int(found.group(1)) * units.get(found.group(2), 1) if found else default
 
 
 def is_disabled(name: str, kind: str, patterns: str) -> bool:

@@ -50,9 +50,12 @@ def endpoints(text: str, default_action: str, prefix: str = "") -> Iterator[Tupl
 
 
 def milters(service: Service, parameter: str) -> Iterator[Server]:
-    settings = service.settings
-    for endpoint, action in endpoints(settings.get(parameter, ""), settings.get("milter_default_action", "")):
-        yield Server("milter", endpoint, label(service), is_chrooted(service), action == "accept")
+    yield from milters_in(service.settings.get(parameter, ""), service)
+
+
+def milters_in(text: str, service: Service) -> Iterator[Server]:
+    for endpoint, action in endpoints(text, service.settings.get("milter_default_action", "")):
+        yield Server("milter", endpoint, label(service), is_chrooted(service), action in ("accept", "quarantine"))
 
 
 def sasl_servers(service: Service) -> Iterator[Server]:
@@ -69,9 +72,12 @@ def restrictions(service: Service) -> List[str]:
 
 def policy_servers(service: Service) -> Iterator[Server]:
     default_action = service.settings.get("smtpd_policy_service_default_action", "")
+    keyword = r"\bcheck_policy_service[\s,]+"
     for value in restrictions(service):
-        for endpoint, action in endpoints(value, default_action, r"\bcheck_policy_service[\s,]+"):
-            yield Server("policy", endpoint, label(service), is_chrooted(service), action in ("dunno", "ok", "permit"))
+        on_trial = [endpoint for endpoint, _ in endpoints(value, "", r"\bwarn_if_reject[\s,]+" + keyword)]
+        for endpoint, action in endpoints(value, default_action, keyword):
+            is_optional = endpoint in on_trial or action in ("dunno", "ok", "permit", "hold", "warn", "info")
+            yield Server("policy", endpoint, label(service), is_chrooted(service), is_optional)
 
 
 def content_filters(service: Service, configuration: Configuration) -> Iterator[Server]:

@@ -4,13 +4,14 @@ import datetime
 import os
 import re
 import subprocess
+import syslog
 import time
-from typing import List, NamedTuple, Optional
+from typing import Dict, List, NamedTuple, Optional
 
 from limits import scaled
 
 MOST_LINES = 20000
-MOST_BYTES = 200 * MOST_LINES
+BYTES_PER_LINE = 200
 SYSLOG_FILES = ("/var/log/mail.log", "/var/log/maillog")
 
 
@@ -19,28 +20,30 @@ class Line(NamedTuple):
     text: str
 
 
-def read_log(maillog_file: str, since: float) -> List[Line]:
+def read_log(settings: Dict[str, str], since: float, most: int = MOST_LINES) -> List[Line]:
     """The lines in the order in which they were written. The list is empty if no log can be read."""
-    if os.path.isfile(maillog_file):
-        return from_file(maillog_file, since)
-    journal = from_journal(since)
-    return journal or next(filter(None, (from_file(one, since) for one in SYSLOG_FILES)), [])
+    if os.path.isfile(settings["maillog_file"]):
+        return from_file(settings["maillog_file"], since, most)
+    facility = getattr(syslog, "LOG_" + settings.get("syslog_facility", "mail").upper(), syslog.LOG_MAIL) >> 3
+    journal = from_journal(facility, since, most)
+    return journal or next(filter(None, (from_file(one, since, most) for one in SYSLOG_FILES)), [])
 
 
-def from_journal(since: float) -> List[Line]:
-    argv = ["journalctl", "--quiet", "--output=short-unix", f"--since=@{since:.0f}", "--reverse", f"-n{MOST_LINES}"]
+def from_journal(facility: int, since: float, most: int) -> List[Line]:
+    argv = ["journalctl", "--quiet", "--output=short-unix", f"--since=@{since:.0f}", "--reverse", f"-n{most}"]
+    argv.append(f"SYSLOG_FACILITY={facility}")
     try:
-        output = subprocess.check_output([*argv, "SYSLOG_FACILITY=2"], stderr=subprocess.DEVNULL, timeout=scaled(10))
+        output = subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=scaled(10))
     except (OSError, subprocess.SubprocessError):
         return []
     found = re.findall(r"(?m)^(\d+\.\d+) (.*)$", output.decode("utf-8", "replace"))
     return [Line(float(stamp), text) for stamp, text in reversed(found)]
 
 
-def from_file(path: str, since: float) -> List[Line]:
+def from_file(path: str, since: float, most: int) -> List[Line]:
     try:
         with open(path, "rb") as file:
-            file.seek(max(0, os.fstat(file.fileno()).st_size - MOST_BYTES))
+            file.seek(max(0, os.fstat(file.fileno()).st_size - BYTES_PER_LINE * most))
             texts = file.read().decode("utf-8", "replace").splitlines()
     except OSError:
         return []

@@ -1,0 +1,123 @@
+"""Holds the dialogues with one SMTP service of a running Postfix, and names the cause if they fail."""
+
+import re
+import socket
+import time
+from typing import List
+
+from clients import Clients, is_within, read_recent_log
+from configuration import Service, seconds_of
+from findings import quotable
+from limits import scaled
+from needs import named_files
+from parts import Defect, Inspection
+from plan import Plan
+from replies import blamed
+from standalone import RATE_LIMITS, StandAloneDialogue, can_start
+from visit import Request, Result, Visit, dialogue_defect
+
+FAILURES = ("refusing", "suspended", "silent", "closed", "unreachable")
+
+# No transaction begins after this time, so that slow servers cannot make the test exceed its own limit.
+DIALOGUE_SECONDS = scaled(30)
+# The master starts a daemon that has failed again after a minute, so a lasting fault is logged within this time.
+COMPLAINT_SECONDS = 70
+# The pause between the health check's sessions at the port, while the stand-alone smtpd answers and no client waits.
+VISIT_SECONDS = 30
+
+
+def refusing(basis: str, defects: List[Defect]) -> Result:
+    return {"outcome": "refusing", "basis": basis, "defects": defects}
+
+
+class Dialogues:
+    def __init__(self, request: Request, plan: Plan, inspection: Inspection, began: float) -> None:
+        self.request = request
+        self.plan = plan
+        self.inspection = inspection
+        self.deadline = began + DIALOGUE_SECONDS
+
+    def hold(self, service: Service, clients: Clients, is_stuck: bool) -> Result:
+        """The port is visited last, because a fault that shows there is logged, and may be mailed to the postmaster."""
+        visited = self.visit(service, sends_envelope=False) if is_stuck else None
+        if visited and visited["outcome"] in FAILURES:
+            return visited
+        result: Result = {"outcome": "answered"}
+        is_stand_alone = self.request.needs_mail and can_start(self.plan.receiver_of(service))
+        # A session at the port passes permit_mynetworks, so it cannot speak for the parts behind that.
+        sends_envelope = self.request.needs_mail and not is_stand_alone
+        if sends_envelope and self.inspection.refusing():
+            return refusing("configuration", self.inspection.refusing())
+        if is_stand_alone and time.monotonic() < self.deadline:
+            result = self.ask_stand_alone(self.plan.receiver_of(service))
+        if result["outcome"] in FAILURES or service is not self.plan.services[0]:
+            return result
+        if (sends_envelope or not visited) and self.is_visit_due(service, clients, is_stand_alone):
+            visited = self.visit(service, sends_envelope)
+        visited = visited or result
+        return {**visited, "defects": list(dict.fromkeys(visited.get("defects", []) + result.get("defects", [])))}
+
+    def is_visit_due(self, service: Service, clients: Clients, is_stand_alone: bool) -> bool:
+        # The kernel shows the clients that wait for an smtpd, but not those that postscreen holds.
+        is_routine = is_stand_alone and service.program == "smtpd" and not self.request.is_thorough
+        is_recent = any(is_within(moment, VISIT_SECONDS) for moment in clients.loopback_times)
+        receiver = self.plan.receiver_of(service)
+        return self.request.is_retry or (is_within_rate(receiver, clients) and not (is_routine and is_recent))
+
+    def visit(self, service: Service, sends_envelope: bool) -> Result:
+        result = Visit(service, self.request, self.inspection, sends_envelope).judge()
+        if result["outcome"] not in FAILURES or result["outcome"] == "suspended":
+            return result
+        causes = self.inspection.refusing() or self.configuration_errors(fatal(self.logged_complaints(service)))
+        if causes and self.request.needs_mail:
+            return refusing("dialogue", causes)
+        if result["outcome"] == "refusing":
+            return refusing("dialogue", result["defects"] + causes)
+        return {**result, "defects": causes}
+
+    def ask_stand_alone(self, service: Service) -> Result:
+        dialogue = StandAloneDialogue(service, self.plan.folder, self.inspection, self.deadline)
+        dialogue.hold()
+        if not dialogue.faults:
+            text = f'STARTTLS is answered with "{dialogue.tls_refusal}"'
+            remarks = [Defect("Postfix", "STARTTLS", "dialogue", False, text)] if dialogue.tls_refusal else []
+            return {"outcome": "answered", "defects": remarks}
+        fault = dialogue.faults[0]
+        has_timed_out = isinstance(fault.error, socket.timeout)
+        failed = self.inspection.refusing()
+        if has_timed_out and not failed and self.inspection.explains_delay():
+            return {"outcome": "answered", "defects": self.inspection.defects()}
+        causes = dialogue.causes or blamed(failed, dialogue.complaints) or failed
+        if not causes:
+            complaints = dialogue.complaints + self.logged_complaints(service)
+            # A warning does not explain why Postfix is silent.
+            causes = self.configuration_errors(fatal(complaints) if has_timed_out else complaints)
+        return refusing("dialogue", causes or [dialogue_defect(fault)])
+
+    def logged_complaints(self, service: Service) -> List[str]:
+        log = read_recent_log(self.plan.configuration) if self.plan.folder else []
+        complaints = Clients(log, self.plan.receiver_of(service), self.plan.configuration).complaints
+        return [one.text for one in complaints if is_within(one.time, COMPLAINT_SECONDS)]
+
+    def configuration_errors(self, complaints: List[str]) -> List[Defect]:
+        """Returns the complaint that names a parameter or a file of the configuration, if there is one."""
+        files = named_files(self.plan.services, self.plan.configuration)
+        names = files | {one for one in self.plan.configuration.built_in if "_" in one}
+        for complaint in fatal(complaints) + complaints:
+            named = sorted(names & set(re.findall(r"/[^\s,:;\"']+|\w+", complaint)))
+            if named:
+                text = quotable([f'Postfix logs "{complaint}"'])[0]
+                return [Defect("Postfix", named[0], "configuration", True, text)]
+        return []
+
+
+def fatal(complaints: List[str]) -> List[str]:
+    return [one for one in complaints if one.startswith("fatal")]
+
+
+def is_within_rate(service: Service, clients: Clients) -> bool:
+    """Whether one more session from the loopback address stays well below each of Postfix's limits for a client."""
+    limits = [int(value) for value in (service.settings.get(name, "") for name in RATE_LIMITS) if value.isdigit()]
+    unit = seconds_of(service.settings["anvil_rate_time_unit"], 60)
+    sessions = sum(is_within(moment, unit) for moment in clients.loopback_times)
+    return all(sessions < max(1, limit // 5) for limit in limits if limit > 0)
