@@ -41,8 +41,8 @@ properties   runs the handlers on random CIB files, and checks that the configur
 preview      changes a random program at random, after an operator has changed the cluster, and compares what
              "npx pulumi-pacemaker preview" predicts with what Pacemaker then does. Both chaos and preview check in Pacemaker's
              log that no resource starts where the programs forbid it
-mail         draws faults of the queue, rspamd, postgrey, Dovecot and a table, and harmless conditions, cold and then hot. "explain
-             --check" must agree with a remote client, nothing harmless may move the address, and no message may be lost.
+mail         composes configurations of Postfix and draws faults from them, cold and then hot. "explain --check" must agree with
+             remote clients, the check may not move the address from a node that takes mail, and no message may be lost.
              Its delivery rounds draw planned moves, power cuts and faults of the delivery under ten clients. No client may
              see an error in a planned move, and each accepted message must reach a relay
 gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No

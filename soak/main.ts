@@ -177,7 +177,8 @@ function removeLabOnSignal(name: string): void {
 }
 
 async function runOnLab(suite: Suite, options: SoakOptions): Promise<number> {
-  const labName = `soak-${options.part}-${suite}`;
+  // Mail soaks with different seeds can run at once.
+  const labName = `soak-${options.part}-${suite}${options.part === "mail" ? `-${options.seed % 1e9}` : ""}`;
   if (!options.keep && options.lab === undefined) removeLabOnSignal(labName);
   try {
     if (options.part === "corosync") return await corosyncRounds(labName, suite, options, say);
@@ -213,7 +214,8 @@ async function main(): Promise<number> {
     console.error(obstaclesMessage(obstacles));
     return 1;
   }
-  const { suites } = options;
+  // A given lab has one suite.
+  const suites = options.lab === undefined ? options.suites : options.suites.slice(0, 1);
   let code = 0;
   for (const suite of suites) code = (await runOnLab(suite, options)) || code;
   return code;

@@ -1,8 +1,8 @@
-/** The client of the mail soak. It sends complete messages from outside of mynetworks. */
+/** The client of the benchmarks. It sends complete messages from outside of mynetworks. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lab } from "../../lab";
 import type { AttemptOutcome, SentMessage } from "../mail/ledger";
-import { startClient, type Login } from "../mail/sender";
+import { startClient } from "../mail/sender";
 
 export interface RetryOptions {
   /** How long the client retries, as a mail server does after greylisting. */
@@ -14,8 +14,8 @@ export interface RetryOptions {
 export const isAccepted = ({ attempts }: SentMessage): boolean => attempts.includes("accepted");
 
 /** @param tag makes the recipient a new one, so that the message is greylisted */
-export async function sendMessage(lab: Lab, tag: string, retry: RetryOptions, login?: Login): Promise<SentMessage> {
-  const client = startClient(lab, login, `operator+${tag}@localhost`, retry.replySeconds);
+export async function sendMessage(lab: Lab, tag: string, retry: RetryOptions): Promise<SentMessage> {
+  const client = startClient(lab, undefined, `operator+${tag}@localhost`, retry.replySeconds);
   const message = { messageId: `<${tag}@soak.lab.example>`, attempts: [] as AttemptOutcome[] };
   const end = Date.now() + retry.seconds * 1000;
   try {

@@ -1,49 +1,36 @@
-/** The rounds of the mail soak, by seed, and what `explain --check` has to say in them. */
-import type { Standby } from "../arguments";
+/** The intake rounds, by seed. A round has no expected outcome. */
 import { Random } from "../random";
-import { conditions, type Condition } from "./conditions";
+import { compose, type Configuration } from "./compose";
+
+export type TargetKind = "file" | "server" | "daemon" | "queue";
 
 export interface Round {
+  readonly seed: number;
   readonly number: number;
-  readonly condition: Condition;
-  /** On the last node, the other one is in standby. */
-  readonly place: "active" | "passive" | "last";
-  /** Whether maintenance mode keeps the cluster from acting until the fault itself has been checked. */
-  readonly isHeld: boolean;
+  readonly configuration: Configuration;
+  /** Whether the clients send all the time, or nothing between the first messages and the verdict. */
+  readonly hasTraffic: boolean;
+  /** The kind of part that gets the fault. The part itself is drawn from what the node has. */
+  readonly kind: TargetKind | "none";
+  readonly place: "active" | "passive" | "all";
 }
 
-/** The required service that runs on every node in cold standby too. */
-export const everyNodeUnit = "rspamd";
+const deckOf = <Card extends string>(counts: Record<Card, number>): Card[] =>
+  (Object.keys(counts) as Card[]).flatMap((card) => Array<Card>(counts[card]).fill(card));
 
-/** The conditions are shuffled, and each occurs once before any is repeated. */
-export function drawRound(seed: number, standby: Standby, number: number): Round {
-  const deck = new Random(seed, standby, "deck", Math.floor((number - 1) / conditions.length)).shuffle(conditions);
-  const condition = deck[(number - 1) % conditions.length]!;
-  if (!condition.cause) return { number, condition, place: condition.isPassive ? "passive" : "active", isHeld: false };
-  const random = new Random(seed, standby, number);
-  const existsOnPassive = standby === "hot" || condition.kind === "queue" || condition.unit === everyNodeUnit;
-  const place = random.pick(["active", "active", "last", "last", existsOnPassive ? "passive" : "active"] as const);
-  return { number, condition, place, isHeld: place !== "passive" && random.chance(0.7) };
-}
+const kinds = deckOf({ file: 6, server: 7, daemon: 4, queue: 2, none: 1 });
+const places = deckOf({ active: 11, all: 6, passive: 3 });
 
-export interface Observation {
-  readonly isAccepted: boolean;
-  readonly code: number;
-  readonly line: string;
-}
-
-/**
- * Returns what is wrong with an observation.
- *
- * @param expected the exit codes that the state of the round allows
- */
-export function disagreement(
-  { isAccepted, code, line }: Observation,
-  expected: readonly number[],
-  cause?: RegExp,
-): string | undefined {
-  if (!(isAccepted ? [0, 1] : [2]).includes(code))
-    return `the message was ${isAccepted ? "accepted" : "not accepted"}, but the exit code is ${code}`;
-  if (!expected.includes(code)) return `the exit code is ${code}, and not ${expected.join(" or ")}`;
-  return code === 2 && cause && !cause.test(line) ? `the cause is not ${String(cause)}` : undefined;
+/** Each deck is shuffled, and is used up before any of its cards is repeated. */
+export function drawRound(seed: number, number: number): Round {
+  const deal = <Card>(name: string, deck: readonly Card[]): Card =>
+    new Random(seed, name, Math.floor((number - 1) / deck.length)).shuffle(deck)[(number - 1) % deck.length]!;
+  return {
+    seed,
+    number,
+    configuration: compose(new Random(seed, "configuration", number)),
+    hasTraffic: deal("traffic", [true, false]),
+    kind: deal("kind", kinds),
+    place: deal("place", places),
+  };
 }

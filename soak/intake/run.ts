@@ -1,76 +1,83 @@
-/** The mail soak: random faults and harmless conditions, checked by a remote client. */
+/** The intake rounds of the mail soak: composed configurations and their faults, judged by remote clients. */
 import { labReset, type Lab } from "../../lab";
-import { makeProject, succeeded } from "../../tests/cluster/harness";
+import { makeProject, onEveryNode, succeeded } from "../../tests/cluster/harness";
 import type { SoakOptions, Standby } from "../arguments";
 import { Cleanup } from "../chaos/run";
-import { emptyMailboxes, takeCensus } from "../mail/census";
-import { judge } from "../mail/ledger";
-import { postfixResources } from "../mail/run";
-import { startSender } from "../mail/sender";
-import { configureDovecot, installPostgrey, installRspamd, installTable, mountSmallQueue } from "./nodes";
-import { drawRound } from "./plan";
-import { RoundRunner } from "./round";
-import { makeSticky, restore, soakProgram } from "./stack";
+import { keepBase, useNameServer } from "./configure";
+import { engines, installDatabase } from "./databases";
+import { undoFaults } from "./faults";
+import { addClientAddresses } from "./network";
+import { mountSmallQueue } from "./nodes";
+import { drawRound, type Round } from "./plan";
+import { RoundRunner, type RoundResult } from "./round";
+import { allServers, installSmallServers, stopServers } from "./servers";
+import { makeSticky, soakProgram } from "./stack";
 
 type Log = (line: string) => void;
 
 /** Returns the exit code. */
 export async function intakeRounds(lab: Lab, options: SoakOptions, say: Log): Promise<number> {
   if (lab.nodes.length !== 2) throw new Error("The mail soak needs a lab of two nodes.");
+  const { seed, from } = options;
+  const rounds = Array.from({ length: options.rounds }, (_, index) => drawRound(seed, from + index));
   let code = 0;
   for (const standby of options.standbys) {
     const cleanup = new Cleanup();
-    say(`${lab.suite}, ${standby}, seed ${options.seed}`);
-    for (const prepare of [
-      labReset,
-      installPostgrey,
-      installRspamd,
-      configureDovecot,
-      installTable,
-      mountSmallQueue,
-      emptyMailboxes,
-      makeSticky,
-    ])
-      await prepare(lab);
-    if (!(await runRounds(lab, standby, options, cleanup, say).finally(() => cleanup.run()))) code = 1;
+    say(`intake: ${lab.suite}, ${standby}, seed ${seed}`);
+    try {
+      await prepareNodes(lab, rounds);
+      const project = await makeProject(cleanup.context, lab, { program: soakProgram(standby) });
+      succeeded(await project.up([], { timeoutSeconds: 600 }));
+      await keepBase(lab);
+      const results = await runRounds(lab, standby, rounds, say);
+      console.log(`${summarize(rounds, results)} (seed ${seed}, ${lab.suite}, ${standby})`);
+      if (results.some(({ failures }) => failures.length > 0)) code = 1;
+    } finally {
+      await cleanup.run();
+    }
   }
   return code;
 }
 
-/** Returns whether all checks have passed. */
-async function runRounds(
-  lab: Lab,
-  standby: Standby,
-  { seed, from, rounds }: SoakOptions,
-  cleanup: Cleanup,
-  say: Log,
-): Promise<boolean> {
-  const project = await makeProject(cleanup.context, lab, { program: soakProgram(standby) });
-  succeeded(await project.up([], { timeoutSeconds: 600 }));
-  await restore(lab, standby);
-  const sender = startSender(lab, `${standby}-${Date.now().toString(36)}`, undefined, 2000);
-  cleanup.context.after(() => sender.finish());
-  const runners: RoundRunner[] = [];
-  for (let number = from; number < from + rounds; number += 1) {
-    const round = drawRound(seed, standby, number);
-    say(`round ${number}: ${round.condition.name} (${round.place} node)`);
-    const current = new RoundRunner(project, standby, round, say);
-    runners.push(current);
-    await current.run();
-    for (const line of current.wrong) say(`  FAILED: ${line}`);
-    if (current.wrong.length > 0)
+/** Also removes what an earlier run has left in the lab. */
+async function prepareNodes(lab: Lab, rounds: readonly Round[]): Promise<void> {
+  await undoFaults(lab);
+  await onEveryNode(lab, useNameServer());
+  await labReset(lab);
+  await stopServers(lab, allServers);
+  await addClientAddresses(lab);
+  await installSmallServers(lab);
+  const kinds = rounds.flatMap(({ configuration }) => configuration.servers.map(({ kind }) => kind));
+  for (const engine of engines) if (kinds.includes(engine)) await installDatabase(lab, engine);
+  await mountSmallQueue(lab);
+  await makeSticky(lab);
+}
+
+async function runRounds(lab: Lab, standby: Standby, rounds: readonly Round[], say: Log): Promise<RoundResult[]> {
+  const results: RoundResult[] = [];
+  for (const round of rounds) {
+    const { seed, number, hasTraffic, place, configuration } = round;
+    say(`round ${number}: ${hasTraffic ? "steady" : "no"} traffic, ${place}; ${configuration.features.join(", ")}`);
+    const result = await new RoundRunner(lab, standby, round, say).run(results.at(-1)?.disturbed ?? []);
+    results.push(result);
+    if (result.miss) say(`  allowed miss: refused ${result.miss}`);
+    for (const failure of result.failures) say(`  FAILED: ${failure}`);
+    if (result.failures.length > 0)
       say(
         `  to repeat: npm run soak -- mail --only intake --suite ${lab.suite} --standby ${standby} --seed ${seed} --from ${number} --rounds 1`,
       );
   }
-  const messages = [...(await sender.finish()), ...runners.flatMap(({ accepted }) => accepted)];
-  const verdict = judge(messages, await takeCensus(lab, postfixResources[standby]));
-  for (const line of verdict.wrong) console.log(line);
-  const failed = runners.filter(({ wrong }) => wrong.length > 0).length;
-  const comparisons = runners.reduce((sum, round) => sum + round.comparisons, 0);
-  console.log(
-    `${rounds - failed} rounds passed, ${failed} failed, with ${comparisons} comparisons; ${verdict.accepted} messages were ` +
-      `accepted, ${verdict.wrong.length} are lost or wrong (seed ${seed}, ${lab.suite}, ${standby})`,
-  );
-  return failed === 0 && verdict.wrong.length === 0;
+  return results;
+}
+
+function summarize(rounds: readonly Round[], results: readonly RoundResult[]): string {
+  const failed = rounds.filter((_, index) => results[index]!.failures.length > 0).map(({ number }) => number);
+  const misses = results.flatMap(({ miss }) => miss ?? []);
+  const kinds = [...new Set(misses)].map((kind) => `${misses.filter((miss) => miss === kind).length} ${kind}`);
+  return [
+    `intake: ${rounds.length - failed.length} rounds passed, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(", ")}` : ""}`,
+    `all mail was refused in ${results.filter(({ wasRefused }) => wasRefused).length}`,
+    `allowed misses without traffic: ${kinds.join(", ") || "none"}`,
+    `${results.reduce((sum, { accepted }) => sum + accepted, 0)} messages were accepted`,
+  ].join("; ");
 }

@@ -1,44 +1,28 @@
-/** Declares the stack of the mail soak, and restores it after a round. */
+/** Declares the stack of the intake rounds, holds it still, and restores it after a fault. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Lab } from "../../lab";
 import { eventually, isControllerIdle } from "../../tests/cluster/harness";
-import { addressNode, everywhere, sh, waitForResults } from "../../tests/cluster/postfix/stack";
+import { addressNode, everywhere, program, results, sh, waitForResults } from "../../tests/cluster/postfix/stack";
 import type { Standby } from "../arguments";
-import { ports, postgreyDefaults } from "./nodes";
-import { everyNodeUnit } from "./plan";
+import { postgreyPort } from "./nodes";
+import { requiredServers, unitOf } from "./servers";
 
 /** The policy server is behind permit_mynetworks, where a session from the node itself never meets it. */
 export const greylisting = {
   mynetworks: "127.0.0.0/8 [::1]/128",
-  smtpd_recipient_restrictions: `permit_mynetworks, check_policy_service inet:127.0.0.1:${ports.postgrey}`,
+  smtpd_recipient_restrictions: `permit_mynetworks, check_policy_service inet:127.0.0.1:${postgreyPort}`,
 };
 
-export function soakProgram(standby: Standby, ...postgreyOptions: string[]): string {
-  const files = {
-    files: { "/etc/default/postgrey": { content: postgreyDefaults(...postgreyOptions), mode: "0644" } },
-    activate: ["/usr/bin/systemctl", "try-restart", "postgrey"],
-  };
-  const main = {
-    ...greylisting,
-    smtpd_helo_restrictions: `permit_mynetworks, check_helo_access tcp:127.0.0.1:${ports.table}`,
-    smtpd_milters: `inet:127.0.0.1:${ports.rspamd}`,
-    smtpd_sasl_auth_enable: true,
-    smtpd_sasl_type: "dovecot",
-    smtpd_sasl_path: `inet:127.0.0.1:${ports.dovecot}`,
-    smtpd_tls_security_level: "may",
-  };
-  const stack = {
-    standby,
-    healthCheck: { acceptsMail: true },
-    requires: Object.keys(ports).map((unit) =>
-      unit === everyNodeUnit && standby === "cold" ? { unit, everyNode: true } : unit,
-    ),
-    postfix: { main },
-  };
-  return `const files = new pacemaker.SynchronizedFiles("postgrey", { connection, ...${JSON.stringify(files)} });
-new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, ...${JSON.stringify(stack)} }, { dependsOn: files });`;
+/** In cold standby, the milter runs on every node, and the policy server moves with Postfix. */
+export function soakProgram(standby: Standby): string {
+  const requires = requiredServers.map((server) => ({
+    unit: unitOf(server),
+    ...(standby === "cold" && server.kind === "milter" && { everyNode: true }),
+  }));
+  return program({ standby, healthCheck: { acceptsMail: true }, requires });
 }
 
-export const onCluster = (lab: Lab, script: string): Promise<string> => sh(lab, lab.nodes[0]!.name, script);
+const onCluster = (lab: Lab, script: string): Promise<string> => sh(lab, lab.nodes[0]!.name, script);
 
 export const makeSticky = (lab: Lab): Promise<string> =>
   onCluster(lab, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
@@ -56,4 +40,48 @@ export async function restore(lab: Lab, standby: Standby): Promise<void> {
   const passed = standby === "hot" ? everywhere(lab, "passed") : { [await addressNode(lab)]: "passed" };
   await waitForResults(lab, passed, 180);
   await awaitIdle(lab);
+}
+
+/** Returns whether the condition came true before the deadline. It asks rarely, because several labs share the host. */
+export async function pollUntil(deadline: number, isTrue: () => Promise<boolean>): Promise<boolean> {
+  while (!(await isTrue())) {
+    if (Date.now() > deadline) return false;
+    await sleep(700);
+  }
+  return true;
+}
+
+async function awaitCluster(what: string, isTrue: () => Promise<boolean>): Promise<void> {
+  if (!(await pollUntil(Date.now() + 120_000, isTrue))) throw new Error(`Waited 120 s for ${what}.`);
+}
+
+/** Does the work while neither Pacemaker nor the check acts. */
+export async function inMaintenance<Result>(lab: Lab, work: () => Promise<Result>): Promise<Result> {
+  await onCluster(lab, "crm_attribute --name maintenance-mode --update true");
+  try {
+    await awaitCluster("the cluster to finish its actions", () => isControllerIdle(lab));
+    return await work();
+  } finally {
+    await onCluster(lab, "crm_attribute --name maintenance-mode --delete");
+  }
+}
+
+/** Clears the failures of the resources, and the results and bans of the check. */
+export async function forgetFailures(lab: Lab): Promise<void> {
+  const deletions = lab.nodes.map(({ name }) => `attrd_updater --name smtp_check --delete --node ${name}`);
+  await onCluster(lab, ["crm_resource --cleanup", ...deletions].join("\n"));
+}
+
+/** Waits until every resource runs, and Pacemaker has nothing left to do. */
+export function awaitResources(lab: Lab): Promise<void> {
+  return awaitCluster("all resources to run", async () => {
+    const status = await onCluster(lab, "crm_mon --output-as=xml --inactive");
+    return !/<resource [^>]*(active="false"|failed="true"|pending=)/.test(status) && isControllerIdle(lab);
+  });
+}
+
+/** Whether the check has passed wherever Postfix runs, and has no complaint about a cold standby. */
+export async function hasPassed(lab: Lab, standby: Standby): Promise<boolean> {
+  const published = Object.values(await results(lab));
+  return published.length >= (standby === "hot" ? lab.nodes.length : 1) && published.every((one) => one === "passed");
 }

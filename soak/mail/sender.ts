@@ -23,8 +23,6 @@ export interface Login {
   /** The user's name is also the address in the From header. */
   readonly user: string;
   readonly password: string;
-  /** Default 587. */
-  readonly port?: number;
 }
 
 /** How long pending messages are retried after `finish`. */
@@ -32,10 +30,9 @@ const timeoutMs = 120_000;
 
 /**
  * @param run the prefix of each Message-ID
- * @param login if it is given, messages are submitted on its port instead of port 25
- * @param pause between two attempts of a session, in milliseconds
+ * @param login if it is given, messages are submitted on port 587 instead of port 25
  */
-export function startSender(lab: Lab, run: string, login?: Login, pause = 100): Sender {
+export function startSender(lab: Lab, run: string, login?: Login): Sender {
   const messages: { messageId: string; attempts: AttemptOutcome[] }[] = [];
   let end = Infinity;
   const work = async (): Promise<void> => {
@@ -46,7 +43,7 @@ export function startSender(lab: Lab, run: string, login?: Login, pause = 100): 
       messages.push(message);
       while (!message.attempts.includes("accepted") && Date.now() < end) {
         message.attempts.push(await client.attempt(messageId));
-        await sleep(pause);
+        await sleep(100);
       }
     }
     client.close();
@@ -79,7 +76,7 @@ export function startClient(lab: Lab, login: Login | undefined, to = recipient, 
     script,
     String(replySeconds),
     lab.floatingAddress,
-    ...(login ? [String(login.port ?? 587), login.user, to, login.user, login.password] : ["25", recipient, to]),
+    ...(login ? ["587", login.user, to, login.user, login.password] : ["25", recipient, to]),
   ]);
   const child = spawn(program, argv, { stdio: ["pipe", "pipe", "inherit"] });
   const outcomes = createInterface(child.stdout)[Symbol.asyncIterator]();

@@ -9,8 +9,8 @@ import { cacheRoot, nodePaths } from "../../../lab/paths";
 
 const timeoutMs = 600_000;
 
-/** Downloads the package, with the dependencies that the base lacks, into `folder`. */
-async function download(suite: Suite, name: string, folder: string): Promise<void> {
+/** Downloads the packages, with the dependencies that the base lacks, into `folder`. */
+async function download(suite: Suite, names: readonly string[], folder: string): Promise<void> {
   const format = "$(ORIGIN)|$(LABEL)|$(COMPONENT)|$(SITE)";
   const [mirror] = mirrorAmong(await run(["apt-get", "indextargets", "--format", format, "Created-By: Packages"]));
   if (mirror === undefined) throw new Error(`apt knows no mirror of Debian on this machine. Run "apt-get update".`);
@@ -34,17 +34,27 @@ async function download(suite: Suite, name: string, folder: string): Promise<voi
     const archives = join(work, "packages");
     mkdirSync(join(archives, "partial"), { recursive: true });
     const options = ["-o", `Dir::Cache::Archives=${archives}`, "--yes", "--download-only", "--no-install-recommends"];
-    await run(["apt-get", ...apt, ...options, "install", name], { timeoutMs });
+    await run(["apt-get", ...apt, ...options, "install", ...names], { timeoutMs });
     renameSync(archives, folder);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
 }
 
-/** @param then a shell command that runs on the node after the installation */
-export async function installPackage(lab: Lab, node: string, name: string, then: string): Promise<void> {
+/**
+ * @param packages one package, or several that are installed together
+ * @param then a shell command that runs on the node after the installation
+ */
+export async function installPackage(
+  lab: Lab,
+  node: string,
+  packages: string | readonly string[],
+  then: string,
+): Promise<void> {
+  const names = [packages].flat();
+  const name = names.join("+");
   const folder = join(cacheRoot(), `${name}-${basename(basePath(lab.suite))}`);
-  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(lab.suite, name, folder)), {
+  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(lab.suite, names, folder)), {
     timeoutMs,
   });
   cpSync(folder, join(nodePaths(lab.name, node).root, "root", name), { recursive: true });
