@@ -1,0 +1,244 @@
+/** Compares the intake test with remote clients, on one node with the real Postfix and without Pulumi. */
+import assert from "node:assert/strict";
+import { after, before, beforeEach, describe, test, type TestContext } from "node:test";
+import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
+import { quoteArgv } from "../../../provider/src/common/quote";
+import { intakeProgram, type Intake, type IntakeRequest } from "../../../provider/src/postfix/intake";
+import { useNameServer } from "../../../soak/intake/configure";
+import { databaseTable, installDatabase } from "../../../soak/intake/databases";
+import { addClientAddresses, sharedMachines } from "../../../soak/intake/network";
+import { queue, writeFile } from "../../../soak/intake/nodes";
+import {
+  endpointOf,
+  installSmallServers,
+  startServers,
+  stopServers,
+  unitOf,
+  type Server,
+} from "../../../soak/intake/servers";
+import { domains, recipientIn, type DomainClass } from "../../../soak/intake/site";
+import { Traffic } from "../../../soak/intake/traffic";
+import { bringUp, hotUnits, oneSuite } from "../harness";
+import { sh } from "./stack";
+
+const suite = oneSuite("trixie");
+const dead = "inet:127.0.0.1:1";
+const table = "/etc/postfix/table";
+const postscreen = `postconf -M 'smtp/inet=smtp inet n - y - 1 postscreen' 'smtpd/pass=smtpd pass - - y - - smtpd'`;
+const withoutLoopback = { mynetworks: "10.0.0.0/8" };
+
+describe(`the intake test and real clients (${suite})`, () => {
+  let lab: Lab;
+  let since = "";
+  const shell = (script: string) => sh(lab, "node-01", script);
+
+  before(
+    async () => {
+      lab = await bringUp(suite, 1);
+      await labReset(lab);
+      await addClientAddresses(lab);
+      await installSmallServers(lab);
+      await shell("mkdir -p /run/base; cp -p /etc/postfix/ma*.cf /etc/hosts /run/base");
+    },
+    { timeout: 12 * 60_000 },
+  );
+  after(() => labDown(lab.name));
+
+  beforeEach(async () => {
+    await shell(`cp -p /run/base/*.cf /etc/postfix; cat /run/base/hosts >/etc/hosts; rm -f ${table}*
+      nft flush ruleset; ${useNameServer()}`);
+  });
+
+  /** @param script runs before the restart, which also ends the master's pause after a daemon has failed */
+  async function configure(main: Record<string, string | number>, script = ":") {
+    const settings = quoteArgv(["postconf", "-e", "biff=no", ...Object.entries(main).map((pair) => pair.join("="))]);
+    await shell(`${settings}; ${script}; systemctl reset-failed; systemctl restart ${hotUnits[suite]}`);
+    since = (await shell("date +%s.%N")).trim();
+  }
+
+  async function run(t: TestContext, ...servers: Server[]) {
+    await startServers(lab, servers);
+    t.after(() => stopServers(lab, servers));
+  }
+
+  const dropPackets = (address: string) =>
+    shell(`nft 'add table inet drops; add chain inet drops out { type filter hook output priority 0; }
+      add rule inet drops out ip daddr ${address} drop'`);
+
+  /** The outcome, and each defect. One that keeps no mail out is in parentheses. */
+  async function verdict(request: Partial<IntakeRequest> = {}, timeoutFactor = 0.5): Promise<string> {
+    const own = { address: lab.nodes[0]!.address, instance: "-", port: 25, role: "running", mounts: [] } as const;
+    const stdin = intakeProgram({ ...own, ...request }, { timeoutFactor });
+    const { stdout, stderr } = await execOnNode(lab, "node-01", ["python3", "-I", "-"], { stdin });
+    assert.equal(stderr, "");
+    const { outcome, defects = [] } = JSON.parse(stdout) as Intake;
+    const listed = defects.map(({ part, problem, refuses }) =>
+      refuses ? `${part} ${problem}` : `(${part} ${problem})`,
+    );
+    return [outcome, ...listed].join(", ");
+  }
+
+  /** Sends a message from each remote client, and returns how the attempts have ended. */
+  async function send(domainClass: DomainClass = "local"): Promise<string> {
+    const traffic = new Traffic({ ...lab, floatingAddress: lab.nodes[0]!.address }, [domainClass]);
+    const attempts = await traffic.sendToAll().finally(() => traffic.close());
+    const endings = attempts.map((one) => (one.isAccepted ? "accepted" : `${one.step}: ${one.reply.slice(0, 9)}`));
+    return [...new Set(endings)].join();
+  }
+
+  const mailLog = () => shell(`journalctl --sync; journalctl -q -o cat --since=@${since} SYSLOG_FACILITY=2`);
+
+  test("a database that knows Postfix by its user id is no fault", async (t) => {
+    await installDatabase(lab, "pgsql");
+    await run(t, { kind: "pgsql", place: "node" });
+    const file = writeFile(table, ...databaseTable("pgsql", "local_recipients", "socket"));
+    await configure({ local_recipient_maps: `proxy:pgsql:${table}` }, file);
+    assert.deepEqual(
+      [await verdict(), await verdict({ role: "stopped" }), await send()],
+      ["answered", "ready", "accepted"],
+    );
+  });
+
+  test("one of a database's two hosts is enough, and none is not", async (t) => {
+    await installDatabase(lab, "mysql");
+    await run(t, { kind: "mysql", place: "shared-1" }, { kind: "mysql", place: "shared-2" });
+    const file = writeFile(table, ...databaseTable("mysql", "local_recipients", ["shared-1", "shared-2"]));
+    await configure(
+      { local_recipient_maps: `proxy:mysql:${table}` },
+      `${file}; postconf -F proxymap/unix/process_limit=1`,
+    );
+    assert.equal(await send(), "accepted");
+    const sockets = await shell("ss -Htn state established dport = :3306");
+    await dropPackets(Object.values(sharedMachines).find((address) => !sockets.includes(address))!);
+    for (const round of [1, 2, 3])
+      assert.deepEqual(
+        [await verdict({}, 0.2), await verdict({ role: "stopped" }, 0.2)],
+        ["answered", "ready"],
+        `${round}`,
+      );
+    assert.equal(await send(), "accepted");
+    for (const address of Object.values(sharedMachines)) await dropPackets(address);
+    assert.equal(await verdict({ role: "stopped" }, 0.2), "refusing, table hung");
+  });
+
+  test("the test trips no limit for a client", async () => {
+    const limits = ["connection", "message", "recipient", "new_tls_session"];
+    await configure({
+      ...withoutLoopback,
+      ...Object.fromEntries(limits.map((one) => [`smtpd_client_${one}_rate_limit`, 5])),
+    });
+    for (let round = 0; round < 7; round += 1) assert.equal(await verdict(), "answered");
+    assert.doesNotMatch(await mailLog(), /limit exceeded/);
+  });
+
+  test("the test sends the postmaster no mail, and logs no refusal", async () => {
+    await configure({
+      ...withoutLoopback,
+      notify_classes: "policy, protocol, resource, software",
+      smtpd_recipient_restrictions: "reject",
+    });
+    assert.equal(await verdict(), "answered");
+    assert.doesNotMatch(await mailLog(), /reject|double-bounce|lost connection/);
+  });
+
+  test("a policy server on trial is no fault", async () => {
+    await configure({ smtpd_recipient_restrictions: `warn_if_reject check_policy_service ${dead}` });
+    assert.deepEqual([await verdict(), await send()], ["answered, (policy server down)", "accepted"]);
+  });
+
+  test("a dead milter whose mail is held is no fault", async () => {
+    await configure({ smtpd_milters: dead, milter_default_action: "quarantine" });
+    assert.deepEqual([await verdict(), await send()], ["answered, (milter down)", "accepted"]);
+  });
+
+  test("an optional milter on a host that drops packets is no fault, of a standby either", async () => {
+    const milter = endpointOf({ kind: "milter", place: "shared-1" });
+    await dropPackets(sharedMachines["shared-1"]);
+    await configure({ smtpd_milters: `{ inet:${milter}, connect_timeout=1s, default_action=accept }` });
+    assert.deepEqual(
+      [await verdict({}, 0.3), await verdict({ role: "stopped" }, 0.2), await send()],
+      ["answered, (milter hung)", "ready, (milter hung)", "accepted"],
+    );
+  });
+
+  test("a slow reverse lookup of the test's own address is named, and is no fault", async (t) => {
+    const resolver: Server = { kind: "dns", place: "shared-1" };
+    await run(t, resolver);
+    await configure({});
+    await shell(`sed '/^::1/d' /run/base/hosts | tee ${queue}/etc/hosts >/etc/hosts
+      echo 'nameserver ${sharedMachines["shared-1"]}' | tee ${queue}/etc/resolv.conf >/etc/resolv.conf
+      systemctl kill --signal=STOP ${unitOf(resolver)}`);
+    assert.equal(await verdict({ address: "::1" }, 0.2), "answered, (reverse lookup hung)");
+  });
+
+  for (const [domainClass, list, maps] of [
+    ["relay", "relay_domains", "relay_recipient_maps"],
+    ["virtual mailbox", "virtual_mailbox_domains", "virtual_mailbox_maps"],
+  ] as const)
+    test(`a missing ${maps} is a fault, also if the domains cannot be listed`, async () => {
+      const source = writeFile(table, `${recipientIn(domainClass)} OK`);
+      const patterns = writeFile(`${table}.re`, `/^${domains[domainClass]}$/ OK`);
+      for (const value of [domains[domainClass], `regexp:${table}.re`]) {
+        await configure({ [list]: value, [maps]: `hash:${table}` }, `${source}; ${patterns}`);
+        assert.deepEqual([await verdict(), await send(domainClass)], ["refusing, table missing", "RCPT: 451 4.3.0"]);
+      }
+    });
+
+  test("postmap decides which file a table has", async () => {
+    await configure({ smtpd_sender_restrictions: `check_sender_access hash:${table}` }, `echo damaged >${table}.db`);
+    assert.equal(await verdict({ role: "stopped" }), "refusing, table damaged");
+  });
+
+  test("an smtpd behind postscreen that cannot start is a fault", async () => {
+    await configure({ postscreen_greet_wait: "1s" }, postscreen);
+    assert.deepEqual([await verdict(), await send()], ["answered", "accepted"]);
+    await configure({}, "postconf -P smtpd/pass/smtpd_timeout=oops");
+    assert.equal(await verdict({}, 0.2), "refusing, Postfix configuration");
+  });
+
+  test("a dead resolver is a fault if senders' domains are looked up", async (t) => {
+    const resolver: Server = { kind: "dns", place: "shared-1" };
+    await run(t, resolver);
+    await configure({ smtpd_sender_restrictions: "reject_unknown_sender_domain" });
+    await shell(useNameServer(sharedMachines["shared-1"]));
+    assert.deepEqual([await verdict(), await send()], ["answered", "accepted"]);
+    await stopServers(lab, [resolver]);
+    assert.deepEqual([await verdict(), await send()], ["refusing, resolver down", "RCPT: 450 4.1.8"]);
+  });
+
+  for (const main of [{}, { maillog_file: "/var/log/postfix.log" }] as Record<string, string>[])
+    test(`missing content checks are a fault once ${main.maillog_file ?? "the journal"} shows a refusal`, async () => {
+      await configure({ ...main, header_checks: `regexp:${table}` });
+      assert.deepEqual(
+        [await verdict(), await send(), await verdict()],
+        ["answered, (table missing)", "end of data: 451 4.3.0", "refusing, table missing"],
+      );
+      await shell(`touch ${table}; postfix reload`);
+      assert.deepEqual([await verdict(), await send()], ["answered", "accepted"]);
+    });
+
+  test("a dead milter for remote clients is a fault, and one for some of them once they have met it", async () => {
+    const main = { smtpd_milter_maps: `cidr:${table}`, milter_default_action: "tempfail" };
+    await configure(main, writeFile(table, "127.0.0.0/8 DISABLE", `0.0.0.0/0 ${dead}`));
+    assert.equal(await verdict(), "refusing, milter down");
+    await configure(main, writeFile(table, `192.0.2.0/24 ${dead}`));
+    assert.deepEqual(
+      [await verdict(), await send(), await verdict()],
+      ["answered, (milter down)", "MAIL: 451 4.7.1", "refusing, milter down"],
+    );
+  });
+
+  test("a policy server behind permit_mynetworks is asked, also if its default action is a refusal of its own", async () => {
+    await configure({
+      smtpd_recipient_restrictions: `permit_mynetworks, check_policy_service { ${dead}, default_action=DEFER }`,
+    });
+    assert.deepEqual([await verdict(), await send()], ["refusing, policy server down", "RCPT: 450 4.7.1"]);
+  });
+
+  test("a certificate that is missing is a fault only if TLS is mandatory", async () => {
+    await configure({ smtpd_tls_cert_file: table });
+    assert.deepEqual([await verdict(), await send()], ["answered, (Postfix dialogue)", "accepted"]);
+    await configure({ smtpd_tls_security_level: "encrypt" });
+    assert.deepEqual([await verdict(), await send()], ["refusing, Postfix configuration", "MAIL: 530 5.7.0"]);
+  });
+});
