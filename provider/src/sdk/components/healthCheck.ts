@@ -14,9 +14,9 @@ import { withoutStackTrace } from "./errorWithoutStack";
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
 export interface HealthCheckArgs {
   /**
-   * Whether a node is healthy only if it would accept a remote client's message. The check then also tests the queue,
-   * the milters, the policy and SASL servers and the tables, and has a hung service of `requires` restarted. A change
-   * after which the stack accepts no mail fails. Default false: Postfix only has to greet and answer EHLO.
+   * Whether a node is healthy only if it would accept a remote client's message. The check then reads what Postfix has
+   * told its clients, holds such a client's dialogue up to RCPT, and has a hung service of `requires` restarted. A
+   * change that stops the stack from accepting mail fails. Default false: Postfix only has to greet and answer NOOP.
    */
   acceptsMail?: pulumi.Input<boolean | undefined>;
   /** The pause between two checks, in whole seconds. Default "5s". */
