@@ -237,7 +237,7 @@ function addRateLimits(composer: Composer): void {
   const limits = random.shuffle(["connection_rate", "message_rate", "recipient_rate", "new_tls_session_rate"]);
   composer.note(isLow ? "low rate limits" : "rate limits");
   for (const limit of limits.slice(0, random.between(1, limits.length)))
-    composer.set({ [`smtpd_client_${limit}_limit`]: isLow ? "5" : "100" });
+    composer.set({ [`smtpd_client_${limit}_limit`]: isLow ? "2" : "100" });
   const exceptions = ["$mynetworks", ...clients.map(({ address }) => address)];
   if (isLow) composer.set({ smtpd_client_event_limit_exceptions: exceptions.join(", ") });
 }

@@ -71,7 +71,7 @@ function scriptOf({ target, action }: Fault, isOnAll: boolean): string {
     case "queue":
       return (action === "fill" ? fullQueue : readOnlyQueue).apply;
     case "file":
-      return `${save(name)}; ${action === "remove" ? `rm -f ${name}` : `yes '{ /spoiled' | head -c 8192 >${name}`}`;
+      return `${save(name)}; ${action === "remove" ? `rm -f ${name}` : `yes '{spoiled' | head -c 8192 >${name}`}`;
     case "daemon":
       if (action !== "spoil") return signalDaemon(name, target.services, action === "stop" ? "KILL" : "STOP");
       return `${save("/etc/postfix/master.cf")}; postconf -P ${target.services.map((one) => `${one}/ipc_timeout=oops`).join(" ")}`;

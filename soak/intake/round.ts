@@ -72,16 +72,18 @@ export class RoundRunner {
   /** Lets the check and the clients try the configuration without a fault. Returns what the check did wrong. */
   private async prepare(restarted: readonly string[]): Promise<string[]> {
     const { lab, standby, round, traffic } = this;
-    await inMaintenance(lab, async () => {
+    const configured = await inMaintenance(lab, async () => {
       await configure(lab, round.configuration, restarted);
       await forgetFailures(lab);
+      return Date.now();
     });
     await awaitResources(lab);
     const since = Date.now();
     if (round.hasTraffic) traffic.startSteady();
     const isPassed = await pollUntil(since + passMs, () => hasPassed(lab, standby));
     const [first, published] = [await traffic.sendToAll(), await results(lab)];
-    const moves = await movesSince(lab, since);
+    // Until all resources run, Pacemaker may still be recovering from the round before.
+    const moves = (await movesSince(lab, configured)).filter(({ isBanned, at }) => isBanned || at > since);
     const refusals = first.filter(({ isAccepted }) => !isAccepted);
     if (refusals.length > 0 && (moves.length === 0 || isRefused(traffic.attempts)))
       throw new Error(`without a fault, ${describeAttempts(refusals).join("; ")}`);

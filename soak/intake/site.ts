@@ -29,7 +29,7 @@ export const clients: readonly RemoteClient[] = [
 
 /** The table server and the databases have all of these tables. */
 export const tables = {
-  local_recipients: { [user]: "OK", postmaster: "OK" },
+  local_recipients: { [recipientIn("local")]: "OK" },
   relay_domains: { [domains.relay]: "OK" },
   relay_recipients: { [recipientIn("relay")]: "OK" },
   alias_domains: { [domains["virtual alias"]]: "OK" },

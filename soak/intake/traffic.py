@@ -1,6 +1,6 @@
 """Tries to send a message for each line of JSON on stdin, as a mail server does, and prints a line of JSON about it.
 
-The arguments are HOST SECONDS, where SECONDS is how long the client waits for each reply. See traffic.ts for the fields.
+The arguments are HOST SECONDS, where SECONDS is how long the client waits for each reply. traffic.ts has the fields.
 """
 
 import json
