@@ -114,6 +114,16 @@ export class LabStack {
     return result;
   }
 
+  /** Makes the next use run `pulumi up` with another version of the package, also if the inputs are the same. */
+  useModules(folder: string): void {
+    this.project.useModules(folder);
+    if (this.isDeployed) this.program = "";
+  }
+
+  get isDeployed(): boolean {
+    return this.program !== undefined;
+  }
+
   async destroy(): Promise<void> {
     this.program = undefined;
     await this.project.run("destroy");

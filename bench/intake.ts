@@ -9,7 +9,7 @@ import { greylisting, makeSticky, restore } from "../soak/intake/stack";
 import { onEveryNode } from "../tests/cluster/harness";
 import { addressNode, sh } from "../tests/cluster/postfix/stack";
 import { LabStack } from "./failover";
-import { intakeFaults, intakeFigure, type IntakeFault } from "./intakeFigures";
+import { intakeFaults, intakeFigure, intakeStandbys, type IntakeFault } from "./intakeFigures";
 import { runInterleaved, type Figures } from "./measure";
 import { BenchProject } from "./project";
 
@@ -33,31 +33,39 @@ export const awaitEndOfCheck = `timeout 60 sh -c 'until pidwait -f "[s]mtp_check
 /** Returns what could not be measured, and why. */
 export async function measureIntake({ lab, rounds, figures, cleanUp, say }: IntakeRun): Promise<string[]> {
   await labReset(lab);
-  await installPostgrey(lab);
-  // The delay of greylisting would count as outage.
-  await onEveryNode(lab, "echo client.lab.example >/etc/postgrey/whitelist_clients.local");
-  await mountSmallQueue(lab);
+  await prepareForIntake(lab);
   const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp));
   const failures: string[] = [];
-  for (const standby of ["cold", "hot"] as const) {
-    const inputs = {
-      standby,
-      healthCheck: { acceptsMail: true },
-      requires: ["postgrey"],
-      postfix: { main: { ...greylisting, smtpd_tls_security_level: "may" } },
-      strandedMail: "leave",
-    };
+  for (const standby of intakeStandbys) {
     const benchmarks = intakeFaults.map((fault) => ({
       name: `${standby}, ${fault}`,
-      run: async () => ({
-        [intakeFigure(standby, fault)]: await stack.with(inputs, () => outageSeconds(lab, standby, conditions[fault])),
-      }),
+      run: async () => ({ [intakeFigure(standby, fault)]: await measureOutage(lab, stack, standby, fault) }),
     }));
     failures.push(...(await runInterleaved(benchmarks, rounds, figures, say)));
   }
   await stack.destroy();
   await unmountSmallQueue(lab);
   return failures;
+}
+
+/** Gives the nodes the policy server, and a queue that can be filled. */
+export async function prepareForIntake(lab: Lab): Promise<void> {
+  await installPostgrey(lab);
+  // The delay of greylisting would count as outage.
+  await onEveryNode(lab, "echo client.lab.example >/etc/postgrey/whitelist_clients.local");
+  await mountSmallQueue(lab);
+}
+
+/** Returns the seconds from a fault until a message is accepted. It deploys the stack first if that is necessary. */
+export function measureOutage(lab: Lab, stack: LabStack, standby: Standby, fault: IntakeFault): Promise<number> {
+  const inputs = {
+    standby,
+    healthCheck: { acceptsMail: true },
+    requires: ["postgrey"],
+    postfix: { main: { ...greylisting, smtpd_tls_security_level: "may" } },
+    strandedMail: "leave",
+  };
+  return stack.with(inputs, () => outageSeconds(lab, standby, conditions[fault]));
 }
 
 async function outageSeconds(lab: Lab, standby: Standby, { name, apply, undo }: Condition): Promise<number> {

@@ -1,5 +1,7 @@
 /** The names of the figures of the part "intake". */
 
+export const intakeStandbys = ["cold", "hot"] as const;
+
 export const intakeFaults = ["hung Postfix", "full queue", "hung policy server"] as const;
 export type IntakeFault = (typeof intakeFaults)[number];
 

@@ -41,6 +41,11 @@ export class BenchProject {
     Object.assign(this.project.env, env);
   }
 
+  /** From now on it sees another node_modules, as after an upgrade. */
+  useModules(folder: string): void {
+    this.project.useModules(folder);
+  }
+
   /** Forgets what was made. What is in the cluster stays. */
   forget(): void {
     const state = join(this.root, "state");

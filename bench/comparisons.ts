@@ -1,0 +1,117 @@
+/** What `npm run bench:compare` can measure with two versions of the package, and how it reports the result. */
+import { parseArgs } from "node:util";
+import { labReset, type Lab } from "../lab";
+import { smtpStack } from "../tests/cluster/harness/stack";
+import { LabStack } from "./failover";
+import { measureOutage, prepareForIntake } from "./intake";
+import { intakeFaults, intakeFigure, intakeStandbys } from "./intakeFigures";
+import { shown, type Benchmark, type Figures } from "./measure";
+import { BenchProject } from "./project";
+import { program } from "./scale";
+
+const versions = ["before", "now"] as const;
+type Version = (typeof versions)[number];
+
+/** The node_modules of each version. */
+type Modules = Readonly<Record<Version, string>>;
+
+interface Comparison {
+  /** The figures that are measured with each version. */
+  readonly names: readonly string[];
+  /** Returns the benchmarks of one round. */
+  readonly prepare: (lab: Lab, modules: Modules, cleanUp: (() => void)[]) => Promise<Benchmark[]>;
+}
+
+const figureOf = (name: string, version: Version): string => `${name}, ${version}`;
+
+const jobs = [
+  { name: "up of an SmtpStack", verb: "up", text: smtpStack.program },
+  { name: "preview of 300", verb: "preview", text: program(300) },
+] as const;
+
+/** The versions of a job follow each other. */
+async function prepareSpeed(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
+  const benchmarks: Benchmark[] = [];
+  for (const job of jobs)
+    for (const version of versions) {
+      const name = figureOf(job.name, version);
+      const project = await BenchProject.make(lab, job.text, cleanUp, {}, modules[version]);
+      const run = async (): Promise<Record<string, number>> => {
+        await labReset(lab);
+        project.forget();
+        return { [name]: (await project.run(job.verb)).outcome.seconds };
+      };
+      benchmarks.push({ name, run });
+    }
+  return benchmarks;
+}
+
+/**
+ * For each kind of standby, the commit creates a stack and the working tree upgrades it, which takes less time than a
+ * second create. The commit never gets a state that the working tree has written.
+ */
+async function prepareIntake(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
+  await prepareForIntake(lab);
+  const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp, {}, modules.before));
+  return intakeStandbys.flatMap((standby) =>
+    versions.flatMap((version): Benchmark[] => [
+      {
+        name: figureOf(`the change to ${standby} standby`, version),
+        async run() {
+          if (version === "before" && stack.isDeployed) await stack.destroy();
+          stack.useModules(modules[version]);
+          return {};
+        },
+      },
+      ...intakeFaults.map((fault) => {
+        const name = figureOf(intakeFigure(standby, fault), version);
+        return { name, run: async () => ({ [name]: await measureOutage(lab, stack, standby, fault) }) };
+      }),
+    ]),
+  );
+}
+
+export const comparisons = {
+  speed: { names: jobs.map(({ name }) => name), prepare: prepareSpeed },
+  intake: {
+    names: intakeStandbys.flatMap((standby) => intakeFaults.map((fault) => intakeFigure(standby, fault))),
+    prepare: prepareIntake,
+  },
+} satisfies Record<string, Comparison>;
+
+export interface CompareOptions {
+  readonly commit: string;
+  readonly rounds: number;
+  readonly part: keyof typeof comparisons;
+}
+
+export const compareUsage = `Usage: npm run bench:compare -- COMMIT [ROUNDS] [--only PART]
+
+Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default.
+
+  --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
+  --only intake   the six outages of the part "intake" of npm run bench (slow)`;
+
+/** Returns undefined if the arguments are not valid. */
+export function parseCompareArguments(args: string[]): CompareOptions | undefined {
+  const { values, positionals } = parseArgs({ args, strict: false, options: { only: { type: "string" } } });
+  const { only = "speed", ...unknown } = values;
+  const [commit, roundsText = "5", ...excess] = positionals;
+  const rounds = Number(roundsText);
+  const part = (Object.keys(comparisons) as CompareOptions["part"][]).find((name) => name === only);
+  const hasExcess = excess.length > 0 || Object.keys(unknown).length > 0;
+  if (commit === undefined || !part || !Number.isInteger(rounds) || rounds < 1 || hasExcess) return undefined;
+  return { commit, rounds, part };
+}
+
+/** Returns a line for each figure that both versions have in every round. */
+export function formatComparison({ commit, rounds, part }: CompareOptions, figures: Figures): string[] {
+  return comparisons[part].names.flatMap((name) => {
+    const [before, now] = [figureOf(name, "before"), figureOf(name, "now")];
+    if ([before, now].some((figure) => figures.values.get(figure)?.length !== rounds)) return [];
+    return (
+      `${name}: ${shown(figures.median(before)!)} s at ${commit}, ${shown(figures.median(now)!)} s now, ` +
+      `median of the ${rounds} rounds' ratios ${shown(figures.ratio([now], [before])!)}`
+    );
+  });
+}
