@@ -8,11 +8,13 @@ import { configure } from "./configure";
 
 const config = new PluginConfig();
 const ids = new Map<string, unknown>();
+const inputsByName = new Map<string, unknown>();
 
 before(async () => {
   await pulumi.runtime.setMocks({
     newResource: ({ name, inputs }) => {
       ids.set(name, (inputs as { resourceId?: unknown }).resourceId);
+      inputsByName.set(name, inputs);
       return { id: name, state: inputs as object };
     },
     call: () => ({}),
@@ -52,6 +54,13 @@ test("an entry of requires is a unit, or an object whose settings may be Outputs
   );
   const members = await new Promise((resolve) => (state.group as ResourceGroup).members.apply(resolve));
   assert.deepEqual(members, ["in_ip", "in_opendkim", "filter", "in_service"]);
+});
+
+test("a healthCheck that is one Output keeps acceptsMail", async () => {
+  const inputs = { ip: "192.0.2.28", cidrNetmask: 24, healthCheck: pulumi.output({ acceptsMail: true }) };
+  const { state } = constructComponent(config, "out", "pacemaker:index:SmtpStack", inputs, {});
+  await new Promise((resolve) => (state.group as ResourceGroup).id.apply(resolve));
+  assert.match(JSON.stringify(inputsByName.get("out-out_check")), /"OCF_CHECK_LEVEL":"?10/);
 });
 
 test("the ids of an SmtpStack may be one Output, and an omitted id keeps its default", async () => {

@@ -7,8 +7,24 @@ import { configuredConnection } from "./configuration";
 import { schema } from "./schema";
 import type { PluginConfig } from "./service";
 
-const postfixFields = ["main", "master", "maps", "tls", "files", "trial"];
-const healthCheckFields = ["interval", "timeout", "failures", "port"];
+/** Returns the names of the fields of an input. The call does not compile if one is missing. */
+const fieldsOf = <Input>(fields: Record<keyof NonNullable<Input>, true>): string[] => Object.keys(fields);
+
+const postfixFields = fieldsOf<SmtpStackArgs["postfix"]>({
+  main: true,
+  master: true,
+  maps: true,
+  tls: true,
+  files: true,
+  trial: true,
+});
+const healthCheckFields = fieldsOf<SmtpStackArgs["healthCheck"]>({
+  interval: true,
+  timeout: true,
+  failures: true,
+  port: true,
+  acceptsMail: true,
+});
 
 /**
  * Constructs a component, and returns its URN and outputs.
