@@ -124,6 +124,37 @@ describe("the script on a node", () => {
     assert.throws(() => run("prepare"), { status: 42 });
   });
 
+  test("labels a spool only with SELinux, and searches it only if a label at its top is wrong", (t) => {
+    const { root, spool, write, run } = node(t);
+    const log = join(root, "log");
+    const tool = (name: string, script: string): void =>
+      write(join(root, "bin", name), `#!/bin/sh\n${script}\n`, 0o755);
+    // A new folder has a wrong label until the top folder is labelled.
+    tool("postfix", `echo check >>${log}; cd ${spool}; mkdir private public maildrop hold; rm -f ../labelled`);
+    tool(
+      "restorecon",
+      `if [ "$1" = -n ]; then [ -e ${root}/labelled ] || echo Would relabel; exit; fi
+      [ ! -e ${root}/broken ] || exit 1
+      if [ "$1" = -R ]; then echo "$(($# - 1)) below"; else echo "$1"; touch ${root}/labelled; fi >>${log}`,
+    );
+    const prepare = (): string[] => {
+      fs.writeFileSync(log, "");
+      run("prepare");
+      return fs.readFileSync(log, "utf8").split("\n").filter(Boolean);
+    };
+    fs.mkdirSync(join(spool, "lost+found"));
+    tool("selinuxenabled", "exit 0");
+    assert.deepEqual(prepare(), ["1 below", spool, "check", "5 below", spool]);
+    assert.deepEqual(prepare(), []);
+    fs.rmSync(join(root, "labelled"));
+    tool("selinuxenabled", "exit 1");
+    assert.deepEqual(prepare(), []);
+    // Postfix may work without the labels, for example in permissive mode.
+    tool("selinuxenabled", "exit 0");
+    write(join(root, "broken"), "", 0o644);
+    assert.deepEqual(prepare(), []);
+  });
+
   test("creates the folders that were found if another one could not be searched", (t) => {
     const { root, spool, own, write, run } = node(t);
     fs.mkdirSync(join(own, "opendkim"));

@@ -1,6 +1,6 @@
 #!/bin/sh
 # spool.sh ACTION CONFIG_FOLDER QUEUE DRAIN_UNIT VIEW: keeps a mounted spool usable for Postfix. VIEW is an empty folder.
-#   prepare  creates the folders that Postfix and its services need in the spool
+#   prepare  creates the folders that Postfix and its services need in the spool, and labels them for SELinux
 #   watch    moves the mail beneath the mount into the spool, until the spool is unmounted
 set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -40,6 +40,15 @@ copy_folders() {
   done
 }
 
+# With SELinux, a new file system has no labels, and Postfix may not use it. A takeover waits for this, so the whole spool
+# is searched only if a label at its top is wrong. The top folder comes last, so that an interrupted run is repeated.
+label() {
+  selinuxenabled 2>/dev/null || return 0
+  [ -n "$(find "$queue" -maxdepth 1 -exec restorecon -n -v {} +)" ] || return 0
+  { find "$queue" -mindepth 1 -maxdepth 1 -exec restorecon -R {} + && restorecon "$queue"; } ||
+    echo "Could not give $queue its SELinux labels."
+}
+
 # Moves one message into a folder of the spool. The original is removed only when the copy is on the disk. The owner is
 # kept, because it tells Postfix who has handed the message in.
 move_message() {
@@ -47,8 +56,8 @@ move_message() {
   rm -f "$copy"
   cp --no-dereference --preserve=mode,ownership "$1" "$copy"
   sync "$copy"
-  # A queue id ends with the number of the file's inode.
-  mv --no-clobber "$copy" "$2/$(printf '00000%X' "$(stat -c %i "$copy")")"
+  # A queue id ends with the number of the file's inode. With SELinux, --context gives the file its folder's label.
+  mv --no-clobber --context "$copy" "$2/$(printf '00000%X' "$(stat -c %i "$copy")")"
   [ ! -e "$copy" ]
   sync "$2"
   rm "$1"
@@ -74,9 +83,13 @@ move_mail() {
 case $action in
 prepare)
   beneath folders
+  label
   # These folders are needed before Postfix starts. Its unit creates the others, and fills the chroot.
   for folder in private public maildrop hold; do
-    [ -d "$queue/$folder" ] || exec postfix -c "$config" check
+    [ ! -d "$queue/$folder" ] || continue
+    postfix -c "$config" check
+    label
+    break
   done
   ;;
 watch)
