@@ -57,7 +57,7 @@ function wanted(declared: object, main = "", master = "", altered: string[] = []
         name: "node-01",
         types,
         defaultType: "hash",
-        directories: { data_directory: "/var/lib/postfix" },
+        defaults: { data_directory: "/var/lib/postfix" },
         altered,
         seen,
       },
@@ -160,5 +160,53 @@ describe("a table that Postfix reads as text", () => {
     assert.equal(count({}, used, "other"), 1);
     assert.equal(count({ header_checks: `pcre:${path}` }, "", content), 1);
     assert.equal(count({ biff: "no" }, used, content), 0);
+  });
+});
+
+describe("where Postfix redirects hash and btree", () => {
+  const path = `${folder}/access`;
+  const builtIn = { non_bdb_migration_level: "disable", default_cache_db_type: "lmdb" };
+  const redirect = "non_bdb_migration_level = enable-redirect\n";
+
+  /** Returns the table and the file that a node without Berkeley DB builds for a map that main.cf names with `type`. */
+  function built(type: string, mainCf: string, main = {}, node = {}) {
+    const seen = { [`${folder}/main.cf`]: seenFile(mainCf), [`${folder}/master.cf`]: seenFile("") };
+    const maps = { access: { ...owned, content: "a b\n", type } };
+    const { builds } = planPostfixFiles(
+      "p",
+      { folder, main: { ...main, transport_maps: `${type}:${path}` }, master: {}, maps, files: {} },
+      { name: "node-01", types: ["cdb", "lmdb"], defaultType: "lmdb", defaults: builtIn, altered: [], seen, ...node },
+    );
+    return builds.flatMap(({ argv, makes }) => [argv.at(-1), makes]);
+  }
+  const as = (type: string, extension = type): string[] => [`${type}:{${path}}`, `${path}.${extension}`];
+
+  test("a map is built as the type that Postfix opens", () => {
+    assert.deepEqual(built("hash", redirect), as("lmdb"));
+    assert.deepEqual(built("hash", redirect, { default_database_type: "cdb" }), as("cdb"));
+    assert.deepEqual(built("btree", redirect, { default_database_type: "cdb" }), as("lmdb"));
+    assert.deepEqual(built("cdb", redirect), as("cdb"));
+  });
+
+  test("the same change may turn the redirection on or off, also on a node with Berkeley DB", () => {
+    const node = { types: ["hash", "lmdb"] };
+    assert.deepEqual(built("hash", "", { non_bdb_migration_level: "enable-reindex" }, node), as("lmdb"));
+    assert.deepEqual(built("hash", redirect, { non_bdb_migration_level: null }, node), as("hash", "db"));
+  });
+
+  test("an older Postfix ignores the parameter", () => {
+    assert.deepEqual(built("hash", redirect, {}, { types: ["hash", "lmdb"], defaults: {} }), as("hash", "db"));
+  });
+
+  test("a type that leads to no supported one is refused", () => {
+    const refusal = /type "hash", but Postfix on node-01 supports only/;
+    assert.throws(() => built("hash", ""), refusal);
+    assert.throws(() => built("hash", redirect, { default_database_type: "sdbm" }), refusal);
+  });
+
+  test("a custom mapping is not guessed", () => {
+    const custom = `${redirect}non_bdb_custom_mapping = inline:{hash=cdb}\n`;
+    assert.throws(() => built("hash", custom), /non_bdb_custom_mapping may redirect on node-01\. Set its type/);
+    assert.deepEqual(built("cdb", custom), as("cdb"));
   });
 });

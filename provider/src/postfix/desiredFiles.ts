@@ -7,6 +7,7 @@ import { editMasterCf } from "./masterCf";
 import { builtTableExtensions, findTableTypes } from "./maps";
 import { normalizeMapText } from "./mapText";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
+import { findRedirects, supportedTypes } from "./tableRedirects";
 import { planTable } from "./desiredTable";
 
 /**
@@ -42,8 +43,8 @@ export interface PostfixNode {
   readonly types: readonly string[];
   /** The built-in `default_database_type` of the node's Postfix, which applies unless main.cf sets one. */
   readonly defaultType: string;
-  /** The built-in values of the parameters that name a directory, such as `data_directory`. */
-  readonly directories?: Readonly<Record<string, string>>;
+  /** The built-in values of the parameters that name a directory, and of those `redirectParameters` that it knows. */
+  readonly defaults?: Readonly<Record<string, string>>;
   /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
   readonly altered: readonly string[];
   /** The files as they are on the node now, by path. */
@@ -150,15 +151,17 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   const [nextMain = "", nextMaster = ""] = editedFiles.map(
     (file) => (declaredFiles.find(({ path }) => path === file.path) ?? file).content,
   );
-  const defaults = { ...node.directories, config_directory: folder, default_database_type: node.defaultType };
+  const defaults = { ...node.defaults, config_directory: folder, default_database_type: node.defaultType };
   const expanded = expandMainCf(nextMain, defaults);
+  const redirects = findRedirects(node.defaults ?? {}, expanded);
+  const types = supportedTypes(node.types, redirects);
   for (const name of Object.keys(values))
     for (const type of findTableTypes(expanded.get(name) ?? ""))
-      if (!node.types.includes(type) && isKnownTableType(type))
+      if (!types.includes(type) && isKnownTableType(type))
         throw new PacemakerError(
           "conflict",
           `${resource}: ${name} refers to a map of the type "${type}", but Postfix on ${node.name} supports only ` +
-            `${node.types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
+            `${types.join(", ")}. ${remedyForMissingType(type)} Nothing was changed.`,
         );
   const defaultType = expanded.get("default_database_type") ?? node.defaultType;
   const context = {
@@ -166,6 +169,7 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
     node,
     folder,
     defaultType,
+    redirects,
     configuration: [mainPath, masterPath],
     uses: findTableUses(nextMain, nextMaster, defaults),
     oldUses: findTableUses(main.text, master.text, defaults),

@@ -2,6 +2,7 @@
 import type { FileBuild, FileCheck, DesiredFile } from "../model/files";
 import { planTableBuild, isBuiltType, checkTextTableCommand, type TableNode, type TableTool } from "./maps";
 import { hasAddressKeys, withAliasColons } from "./mapText";
+import { openedType, type Redirects } from "./tableRedirects";
 import type { TableUse } from "./tableUses";
 
 /** The settings of one node that decide how its lookup tables are built and checked. */
@@ -10,6 +11,7 @@ export interface TableContext {
   readonly node: TableNode;
   readonly folder: string;
   readonly defaultType: string;
+  readonly redirects: Redirects;
   /** The paths of main.cf and master.cf. */
   readonly configuration: readonly string[];
   /** The file references in the configuration after the change. */
@@ -37,7 +39,8 @@ export function planTable(
 ): TablePlan {
   const { resource, node, folder, defaultType } = context;
   const uses = context.uses.filter(({ path }) => path === file.path);
-  const type = map && (map.type ?? (needsBuild(uses) ? defaultType : undefined));
+  const namedType = map && (map.type ?? (needsBuild(uses) ? defaultType : undefined));
+  const type = namedType === undefined ? undefined : openedType(context, file.path, namedType);
   const tool = chooseBuildTool(file, uses);
   const build = type === undefined ? undefined : planTableBuild(resource, file, type, node, folder, tool);
   const types = [type, ...uses.map((use) => use.type)];

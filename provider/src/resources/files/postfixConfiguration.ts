@@ -34,6 +34,7 @@ import {
   type DeclaredPostfix,
 } from "../../postfix/desiredFiles";
 import { compareTablesCommand } from "../../postfix/maps";
+import { redirectParameters } from "../../postfix/tableRedirects";
 import { postfixTrial } from "../../postfix/trial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
@@ -122,7 +123,15 @@ const startupParametersCommand = (folder: string): string[] => [
 const inspectionCommands = (instance: string, folder: string): string[][] => [
   findConfigFolderCommand(instance),
   // Query the built-in defaults. A value in main.cf applies only as long as it stays in that file.
-  [postconf, "-d", "default_database_type", "data_directory", "meta_directory", "queue_directory"],
+  [
+    postconf,
+    "-d",
+    "default_database_type",
+    "data_directory",
+    "meta_directory",
+    "queue_directory",
+    ...redirectParameters,
+  ],
   // With the real main.cf, postconf fails if inet_interfaces names an address that is on another node now.
   ["/bin/sh", "-c", listTableTypesScript],
   startupParametersCommand(folder),
@@ -249,13 +258,13 @@ function parseNodePostfix(resource: string, { node, target: who, inspection: loo
         `main.cf. Nothing was changed.`,
       who.host.address,
     );
-  const { default_database_type: defaultType = "", ...directories } = Object.fromEntries(
+  const { default_database_type: defaultType = "", ...defaults } = Object.fromEntries(
     parseMainCf(outputWithoutWarnings(builtIn)),
   );
   return {
     name: node,
     defaultType,
-    directories,
+    defaults,
     types: tableTypes.words.split(/\s+/).filter(Boolean),
     altered: altered?.words.split("\n").filter(Boolean) ?? [],
     seen: looked.files,
