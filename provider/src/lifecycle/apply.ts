@@ -1,4 +1,5 @@
 /** The steps that `create` and `update` share: apply the change, wait for the result, and handle a failure. */
+import { takeEarlierIntake } from "../cluster/await/intake";
 import { tolerateCheckIfHeld } from "../cluster/await/operatorHold";
 import { findStoppedMembers, findCommonStartedNode } from "../cluster/await/start";
 import { observe } from "../cluster/cibReader";
@@ -20,8 +21,14 @@ import {
   type Request,
   type ResourceType,
 } from "./resourceType";
+import { predecessorOf } from "./replacements";
 import { assertTextsSurvive } from "./cibText";
 import { identityField } from "../cluster/nodes/identity";
+
+/** Records what a later step compares its result with. The connection of a `Cluster` may not lead to a cluster yet. */
+export async function beforeChange(session: ClusterSession, type: ResourceType): Promise<void> {
+  if (!type.ownsConnection) await takeEarlierIntake(session, !type.outsideCib);
+}
 
 /** Applies the change. If the resource is left stopped for a dependent that Pulumi will not update, it applies that too. */
 export function applyChange(
@@ -34,6 +41,9 @@ export function applyChange(
   return session.pulumi.keepAliveDuring(async () => {
     // The preflight check is skipped while the cluster does not answer.
     await assertTextsSurvive(session, type, inputs);
+    await beforeChange(session, type);
+    const former = previous ?? predecessorOf(session, inputs);
+    if (!former || former[incomplete] === true) session.earlierIntake.recordNotReady(inputs.resourceId);
     const applied = await type.apply({ session, inputs, previous, urn }).catch((error: unknown) => {
       if (!(error instanceof IncompleteChangeError)) throw error;
       const state = { ...(previous ?? inputs), ...error.outputs };

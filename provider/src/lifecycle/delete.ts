@@ -1,6 +1,7 @@
 /** Pulumi's `delete`, which is also the first half of a replacement. */
 import { withdrawNodeSetup } from "../operations/nodeSetup";
 import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
+import { beforeChange } from "./apply";
 import { isPartialError, withoutHiddenInputs } from "./boundary";
 import { asInputs, setupKey, type HandlerContext } from "./context";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
@@ -54,6 +55,8 @@ async function deleteObject(
       type,
       next ? { inputs: asInputs(next), replaced: state } : { inputs: state, isGone: true },
     );
+    // Any other delete comes after the creates and updates of its run.
+    if (next) await beforeChange(session, type);
     if (next) holdDependentsOnReplace(session, state, next);
     session.journal.created.forget(id);
     await deployment.changedResources.track(

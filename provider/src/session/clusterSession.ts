@@ -11,6 +11,7 @@ import type { AgentMetadata } from "../model/metadata";
 import type { CachedNetworkState } from "../cluster/await/serviceCheck";
 import type { PulumiHost } from "../pulumi/host";
 import type { Deployment } from "./deployment";
+import { EarlierIntake } from "./earlierIntake";
 import { RunJournal } from "./journal/runJournal";
 import { PreviewState } from "./previewState";
 
@@ -19,6 +20,7 @@ export interface SharedClusterState {
   readonly queue: TransactionQueue;
   /** The last CIB that each session has read. A write through any session invalidates all of them. */
   readonly snapshots: Map<CibCache, Snapshot>;
+  readonly earlierIntake: EarlierIntake;
 }
 
 /** Most functions that read or change a cluster take a session as their first parameter. */
@@ -27,6 +29,7 @@ export class ClusterSession {
   readonly pulumi: PulumiHost;
   readonly cibCache: CibCache;
   readonly queue: TransactionQueue;
+  readonly earlierIntake: EarlierIntake;
   readonly transactions = new SessionTransactions();
   readonly program: KnownProgram;
   readonly journal = new RunJournal();
@@ -58,6 +61,7 @@ export class ClusterSession {
     this.pulumi = deployment.pulumi;
     this.cibCache = new CibCache(shared.snapshots);
     this.queue = shared.queue;
+    this.earlierIntake = shared.earlierIntake;
     this.program = new KnownProgram(original?.program);
     this.isShadow = original !== undefined;
   }
@@ -71,7 +75,7 @@ export class ClusterSession {
     return new ClusterSession(
       this.deployment,
       this.nodes.withTransport(open),
-      { queue: new TransactionQueue(), snapshots: new Map() },
+      { queue: new TransactionQueue(), snapshots: new Map(), earlierIntake: new EarlierIntake() },
       new Reporter(isMuted ? undefined : this.deployment.log),
       this,
     );

@@ -13,6 +13,7 @@ import type { Pool } from "../ssh/pool";
 import { ChangedResources } from "./changedResources";
 import { CheckedResources } from "./checkedResources";
 import { ClusterSession, type SharedClusterState } from "./clusterSession";
+import { EarlierIntake } from "./earlierIntake";
 import { ObjectOwners } from "./objectOwners";
 import { SecretSet } from "../common/secretSet";
 import type { SecretPaths } from "../lifecycle/inputSecrets";
@@ -110,7 +111,11 @@ export class Deployment {
   }
 
   private sharedState(key: string): SharedClusterState {
-    const state = this.sharedStates.get(key) ?? { queue: new TransactionQueue(), snapshots: new Map() };
+    const state = this.sharedStates.get(key) ?? {
+      queue: new TransactionQueue(),
+      snapshots: new Map(),
+      earlierIntake: new EarlierIntake(),
+    };
     this.sharedStates.set(key, state);
     return state;
   }

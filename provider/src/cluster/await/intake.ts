@@ -8,7 +8,13 @@ import { diagnoseSmtpFault } from "../../diagnosis/smtp";
 import { healthCheckOf } from "../../model/healthCheck";
 import { hasOperationInProgress } from "../../model/status";
 import { checksIntake } from "../../plan/healthCheck";
-import { findSmtpTargets, probeSmtp, stableNodesOf, type ClusterView } from "../../postfix/remote/intake";
+import {
+  findSmtpTargets,
+  probeSmtp,
+  stableNodesOf,
+  type ClusterView,
+  type SmtpProbe,
+} from "../../postfix/remote/intake";
 import { findPostfixStacks } from "../../postfix/stacks";
 import type { ClusterSession } from "../../session/clusterSession";
 import { observe, observeShared } from "../cibReader";
@@ -20,6 +26,30 @@ const settleSeconds = 20;
 const optionalQueryMs = 5000;
 
 /**
+ * Tests the stacks with `acceptsMail`, once in a run, so that `checkIntake` can tell a new fault from an old one. Every
+ * change must wait for this, because a file or a property can affect a stack as well as its own resources can.
+ *
+ * @param needsCluster whether to throw if the cluster cannot be read. Otherwise every later fault counts as new.
+ */
+export async function takeEarlierIntake(session: ClusterSession, needsCluster: boolean): Promise<void> {
+  if (session.isShadow) return;
+  await session.earlierIntake.takeOnce(async () => {
+    const view = await observeShared(session).catch((error: unknown) => {
+      if (needsCluster) throw error;
+    });
+    if (!view) return [];
+    const targets = findSmtpTargets(view).filter(({ service }) => checksIntake(healthCheckOf(view.cib, service)));
+    return probeSmtp(session, view, targets);
+  });
+}
+
+interface Fault {
+  readonly diagnostic: Diagnostic;
+  /** Whether the stack had the fault before this run. */
+  readonly isOld: boolean;
+}
+
+/**
  * Waits until the running Postfix stacks that have one of the resources as their service or address take mail.
  *
  * @returns The faults that remain after `settleSeconds`. The subject of each is the id of its service.
@@ -29,14 +59,27 @@ export async function awaitIntake(
   initial: ClusterView,
   ids: readonly string[],
 ): Promise<Diagnostic[]> {
-  let faults: Diagnostic[] = [];
+  return (await awaitNoNewFault(session, initial, ids, () => false)).map(({ diagnostic }) => diagnostic);
+}
+
+async function awaitNoNewFault(
+  session: ClusterSession,
+  initial: ClusterView,
+  ids: readonly string[],
+  isOld: (probe: SmtpProbe) => boolean,
+): Promise<Fault[]> {
+  let faults: Fault[] = [];
   for await (const round of poll({ intervalMs: 500, nodes: session.connection })) {
     const view = faults.length === 0 ? initial : await observe(session);
     const targets = findSmtpTargets(view).filter((one) => ids.includes(one.service) || ids.includes(one.addressId));
     // A stack that the health check is moving has no target, and keeps its faults until it runs again.
     if (targets.length > 0)
-      faults = (await probeSmtp(session, view, targets)).flatMap((probe) => diagnoseSmtpFault(view, probe) ?? []);
-    if (faults.length === 0 || round.isPast(scaleLimit(session.connection, settleSeconds))) return faults;
+      faults = (await probeSmtp(session, view, targets)).flatMap((probe) => {
+        const diagnostic = diagnoseSmtpFault(view, probe);
+        return diagnostic ? [{ diagnostic, isOld: isOld(probe) }] : [];
+      });
+    if (faults.every((fault) => fault.isOld) || round.isPast(scaleLimit(session.connection, settleSeconds)))
+      return faults;
   }
   return pollNeverEnds();
 }
@@ -44,8 +87,8 @@ export async function awaitIntake(
 /**
  * Warns if a changed resource is part of a Postfix stack that does not take mail.
  *
- * @throws PacemakerError (cluster) instead, if the stack's health check has `acceptsMail`. A change of only an address
- *   never fails, because it comes before those of the configuration, which may be the repair.
+ * @throws PacemakerError (cluster) instead, if the stack's health check has `acceptsMail` and the fault is new. A change
+ *   of only an address never fails, because it comes before those of the configuration, which may be the repair.
  */
 export async function checkIntake(
   session: ClusterSession,
@@ -54,10 +97,15 @@ export async function checkIntake(
 ): Promise<void> {
   if (session.isShadow) return;
   const ids = [resourceId, ...members];
-  for (const fault of await awaitIntake(session, view, ids)) {
-    if (ids.includes(fault.subject) && checksIntake(healthCheckOf(view.cib, fault.subject)))
-      throw new PacemakerError("cluster", `${resourceId}: ${formatDiagnostic(fault)}.`);
-    session.reporter.warnOnce(fault.subject, `${formatDiagnostic(fault)}.`);
+  const faults = await awaitNoNewFault(session, view, ids, (probe) =>
+    session.earlierIntake.hasShown(resourceId, probe),
+  );
+  for (const { diagnostic, isOld } of faults) {
+    const { subject } = diagnostic;
+    const text = `${formatDiagnostic(diagnostic)}.`;
+    if (!isOld && ids.includes(subject) && checksIntake(healthCheckOf(view.cib, subject)))
+      throw new PacemakerError("cluster", `${resourceId}: ${text}`);
+    session.reporter.warnOnce(subject, isOld ? `this fault was there before this update: ${text}` : text);
   }
 }
 
