@@ -235,6 +235,15 @@ describe(`the intake test and real clients (${suite})`, () => {
     assert.deepEqual([await verdict(), await send()], ["refusing, policy server down", "RCPT: 450 4.7.1"]);
   });
 
+  test("a site that refuses the test's client does not hide the restrictions behind that", async () => {
+    const main = {
+      smtpd_client_restrictions: `check_client_access cidr:${table}`,
+      smtpd_sender_restrictions: `check_sender_access hash:${table}`,
+    };
+    await configure(main, writeFile(table, "203.0.113.0/24 REJECT"));
+    assert.deepEqual([await verdict(), await send()], ["refusing, table missing", "RCPT: 451 4.3.5"]);
+  });
+
   test("a certificate that is missing is a fault only if TLS is mandatory", async () => {
     await configure({ smtpd_tls_cert_file: table });
     assert.deepEqual([await verdict(), await send()], ["answered, (Postfix dialogue)", "accepted"]);

@@ -2,7 +2,7 @@
 
 import re
 import time
-from typing import Dict, List, NamedTuple, Optional
+from typing import Dict, List, NamedTuple, Optional, Set
 
 from configuration import Configuration, Service
 from maillog import Line, read_log
@@ -65,6 +65,7 @@ class Clients:
             return
         if program == "master" and re.match("reload|daemon started", text):
             self.forget()
+            self.by_process.clear()
         elif COMPLAINT.match(text) and program in self.daemons:
             self.read_complaint(line, process, text)
         elif program == "smtpd":
@@ -125,9 +126,13 @@ class Clients:
 
     def shows_trouble(self) -> bool:
         """Whether a client who came after the last accepted message was refused by a fault, or still waits."""
+        return bool(self.faults or self.waiting(SLOW_SECONDS))
+
+    def waiting(self, seconds: float) -> Set[str]:
+        """The clients who came after the last accepted message, and whose sessions have lasted this long."""
         last = self.accepted.time if self.accepted else 0
-        starts = [one.began for one in self.by_process.values() if one.is_remote() and one.began >= last]
-        return bool(self.faults) or any(time.time() - began > SLOW_SECONDS for began in starts)
+        sessions = [one for one in self.by_process.values() if one.is_remote()]
+        return {one.client for one in sessions if last <= one.began < time.time() - seconds}
 
     def has_widespread_faults(self, seconds: float) -> bool:
         """Whether the faults go on, and are more than one client or one sender domain could provoke."""

@@ -13,7 +13,7 @@ from needs import named_files
 from parts import Defect, Inspection
 from plan import Plan
 from replies import blamed
-from standalone import RATE_LIMITS, StandAloneDialogue, can_start
+from standalone import RATE_LIMITS, StandAloneDialogue, can_start, without_site_policy
 from visit import Request, Result, Visit, dialogue_defect
 
 FAILURES = ("refusing", "suspended", "silent", "closed", "unreachable")
@@ -78,6 +78,11 @@ class Dialogues:
     def ask_stand_alone(self, service: Service) -> Result:
         dialogue = StandAloneDialogue(service, self.plan.folder, self.inspection, self.deadline)
         dialogue.hold()
+        # A site may refuse our client, for example for its reserved address, before it meets what real clients do.
+        lenient = without_site_policy(service)
+        if dialogue.is_stopped_by_policy and not dialogue.faults and lenient is not service:
+            dialogue = StandAloneDialogue(lenient, self.plan.folder, self.inspection, self.deadline)
+            dialogue.hold()
         if not dialogue.faults:
             text = f'STARTTLS is answered with "{dialogue.tls_refusal}"'
             remarks = [Defect("Postfix", "STARTTLS", "dialogue", False, text)] if dialogue.tls_refusal else []

@@ -11,6 +11,7 @@ import sys
 import time
 from typing import List, Optional
 
+from bounded import HUNG
 from clients import Clients, is_within, read_recent_log
 from configuration import Service
 from dialogues import FAILURES, Dialogues, refusing
@@ -89,11 +90,14 @@ class Examination:
 
     def judge_refusals(self, clients: Clients, passed: Result) -> Result:
         """Our dialogue sees nothing that comes after DATA, or that only particular clients meet."""
-        if not clients.faults and not clients.unresolved:
+        are_waiting = len(clients.waiting(self.request.reply_seconds / 2)) > 1
+        if not (clients.faults or clients.unresolved or are_waiting):
             return passed
         defects = self.inspection.defects()
         causes = blamed(defects, [one.text for one in clients.complaints]) if clients.faults else []
         causes = causes or (failed_resolver(defects) if clients.unresolved else [])
+        # Postfix logs nothing while it waits for a server.
+        causes = causes or [one for one in defects if are_waiting and one.refuses and one.problem == HUNG]
         if causes:
             return refusing("clients", causes)
         if not clients.faults:

@@ -52,6 +52,9 @@ OVERRIDES = {
     "unknown_hostname_reject_code": "550",
 }
 
+# The restrictions by which a site refuses particular clients, names and addresses.
+SITE_POLICY = re.compile(r"(?<![^\s,])(?=check_\w+_access\b|reject_(rbl|rhsbl|non_fqdn|unverified)_)")
+
 Value = TypeVar("Value")
 
 
@@ -63,6 +66,15 @@ def can_start(service: Service) -> bool:
     """SELinux would give our process other rights than Postfix's own have."""
     is_confined = read_text("/sys/fs/selinux/enforce").startswith("1")
     return os.geteuid() == 0 and service.program == "smtpd" and os.path.isfile(program_of(service)) and not is_confined
+
+
+def without_site_policy(service: Service) -> Service:
+    """The service with warn_if_reject before these restrictions. A table that fails still causes a refusal."""
+    lists = {name: value for name, value in service.settings.items() if re.fullmatch(r"smtpd_\w+_restrictions", name)}
+    changed = {name: SITE_POLICY.sub("warn_if_reject ", value) for name, value in lists.items()}
+    if changed == lists:
+        return service
+    return service._replace(settings={**service.settings, **changed}, options=[*service.options, *changed])
 
 
 def command_of(service: Service) -> List[str]:
@@ -103,6 +115,8 @@ class StandAloneDialogue(Session):
         # The reply to a STARTTLS that has failed, after which a client goes on without TLS.
         self.tls_refusal = ""
         self.is_closing = False
+        # Whether a refusal by policy may have kept the dialogue from the restrictions that follow it.
+        self.is_stopped_by_policy = False
 
     def hold(self) -> None:
         self.connection, theirs = socket.socketpair()
@@ -148,7 +162,7 @@ class StandAloneDialogue(Session):
         # No restriction needs DNS for the null sender and an address literal, so few of them stop this transaction.
         self.transact("", addresses)
         asks_dns = "reject_unknown_" in " ".join(restrictions(self.service))
-        if (asks_dns or "RCPT" not in self.passed) and self.may_go_on() and self.is_accepted(self.ask(f"EHLO {CLIENT_DOMAIN}")):
+        if (asks_dns or self.is_stopped_by_policy) and self.may_go_on() and self.is_accepted(self.ask(f"EHLO {CLIENT_DOMAIN}")):
             self.transact(f"postmaster@{CLIENT_DOMAIN}", addresses[:1])
 
     def transact(self, sender: str, addresses: List[str]) -> None:
@@ -162,7 +176,6 @@ class StandAloneDialogue(Session):
     def is_accepted(self, reply: List[str]) -> bool:
         last = reply[-1]
         if last.startswith("2"):
-            self.passed.append(self.step)
             return True
         self.is_closing = last[1:3] == "21"
         self.read_complaints()
@@ -178,6 +191,9 @@ class StandAloneDialogue(Session):
             self.faults.append(Fault("STARTTLS", f"STARTTLS: {self.tls_refusal}", reply=self.tls_refusal))
         elif self.causes or is_server_fault(last, self.complaints):
             self.faults.append(Fault(self.step, f"{self.step}: {last}", reply=last))
+        # Postfix looks for an unknown recipient after all restrictions.
+        elif " 5.1.1 " not in last:
+            self.is_stopped_by_policy = True
         return False
 
     def reply(self) -> List[str]:
