@@ -8,7 +8,8 @@ import { fullQueue, readOnlyQueue } from "./conditions";
 import { reload } from "./configure";
 import { queue } from "./nodes";
 import type { Round } from "./plan";
-import { addressOf, isShared, nodesOf, serverFolder } from "./servers";
+import { addressOf, isShared, nodesOf, portOf, serverFolder, type Server } from "./servers";
+import { tables } from "./site";
 import type { Target } from "./targets";
 
 export interface Fault {
@@ -64,6 +65,16 @@ function signalDaemon(name: string, services: readonly string[], signal: string)
     pkill -${signal} -x ${name} || :`;
 }
 
+/** One node alone loses a shared server by the network: its packets are refused, or their answers are dropped. */
+function cutOff(server: Server, isRefused: boolean): string {
+  const [address, ports] = [addressOf(server), `${portOf(server)}-${portOf(server) + Object.keys(tables).length}`];
+  const refusal = server.kind === "dns" ? "meta l4proto udp reject" : "meta l4proto tcp reject with tcp reset";
+  const [hook, rule] = isRefused
+    ? ["output", `ip daddr ${address} th dport ${ports} ${refusal}`]
+    : ["input", `ip saddr ${address} th sport ${ports} drop`];
+  return `nft 'add table inet soak; add chain inet soak cut { type filter hook ${hook} priority 0; }; add rule inet soak cut ${rule}'`;
+}
+
 /** Returns the script that puts the fault in on one node. */
 function scriptOf({ target, action }: Fault, isOnAll: boolean): string {
   const { name } = target;
@@ -71,21 +82,14 @@ function scriptOf({ target, action }: Fault, isOnAll: boolean): string {
     case "queue":
       return (action === "fill" ? fullQueue : readOnlyQueue).apply;
     case "file":
-      return `${save(name)}; ${action === "remove" ? `rm -f ${name}` : `yes '{spoiled' | head -c 8192 >${name}`}`;
+      return `${save(name)}; ${action === "remove" ? `rm -f ${name}` : `[ ! -e ${name} ] || yes '{spoiled' | head -c 8192 >${name}`}`;
     case "daemon":
       if (action !== "spoil") return signalDaemon(name, target.services, action === "stop" ? "KILL" : "STOP");
       return `${save("/etc/postfix/master.cf")}; postconf -P ${target.services.map((one) => `${one}/ipc_timeout=oops`).join(" ")}`;
     case "server": {
       if (isOnAll || !isShared(target.server))
         return `! systemctl is-active --quiet ${name} || systemctl ${action === "stop" ? "stop" : "kill --signal=STOP"} ${name}`;
-      // One node alone loses a shared server by the network.
-      const rule = `ip saddr ${addressOf(target.server)} drop`;
-      const refusals = ["meta l4proto tcp reject with tcp reset", "reject"].map(
-        (verdict) => `add rule inet soak out ip daddr ${addressOf(target.server)} ${verdict}`,
-      );
-      return `nft 'add table inet soak; add chain inet soak in { type filter hook input priority 0; }
-        add chain inet soak out { type filter hook output priority 0; }
-        ${action === "stop" ? refusals.join("; ") : `add rule inet soak in ${rule}`}'`;
+      return cutOff(target.server, action === "stop");
     }
   }
 }

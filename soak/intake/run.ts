@@ -11,7 +11,7 @@ import { mountSmallQueue } from "./nodes";
 import { drawRound, type Round } from "./plan";
 import { RoundRunner, type RoundResult } from "./round";
 import { allServers, installSmallServers, stopServers } from "./servers";
-import { makeSticky, soakProgram } from "./stack";
+import { ignoreHostLoad, makeSticky, soakProgram } from "./stack";
 
 type Log = (line: string) => void;
 
@@ -51,6 +51,7 @@ async function prepareNodes(lab: Lab, rounds: readonly Round[]): Promise<void> {
   for (const engine of engines) if (kinds.includes(engine)) await installDatabase(lab, engine);
   await mountSmallQueue(lab);
   await makeSticky(lab);
+  await ignoreHostLoad(lab);
 }
 
 async function runRounds(lab: Lab, standby: Standby, rounds: readonly Round[], say: Log): Promise<RoundResult[]> {

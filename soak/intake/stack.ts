@@ -27,6 +27,16 @@ const onCluster = (lab: Lab, script: string): Promise<string> => sh(lab, lab.nod
 export const makeSticky = (lab: Lab): Promise<string> =>
   onCluster(lab, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100");
 
+/**
+ * The nodes see the load of the whole host. Pacemaker would then run one action at a time, so that after maintenance
+ * mode a failing check on one node would keep the other node's from starting.
+ */
+export const ignoreHostLoad = (lab: Lab): Promise<string> =>
+  onCluster(
+    lab,
+    "crm_attribute --name load-threshold --update 10000%; crm_attribute --name node-action-limit --update 10",
+  );
+
 export const awaitIdle = (lab: Lab): Promise<true> =>
   eventually("the cluster to finish its actions", async () => (await isControllerIdle(lab)) || undefined, 180);
 

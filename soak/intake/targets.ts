@@ -64,8 +64,10 @@ function servicesOf(master: string, program: string): string[] {
 }
 
 export function targetsOf(survey: Survey): Target[] {
+  // The other paths in master.cf are the programs of delivery services, most of which are not installed.
+  const overrides = survey.master.match(/(?<= -o )\S+/g) ?? [];
   return [
-    ...filesIn(`${survey.main}\n${survey.master}`).map((name): Target => ({ kind: "file", name })),
+    ...filesIn([survey.main, ...overrides].join("\n")).map((name): Target => ({ kind: "file", name })),
     ...serversIn(survey)
       .filter((server) => isShared(server) || survey.activeUnits.includes(unitOf(server)))
       .map((server): Target => ({ kind: "server", name: unitOf(server), server })),

@@ -52,6 +52,7 @@ smtpd_recipient_restrictions = check_policy_service inet:127.0.0.1:10021, check_
 smtpd_tls_key_file = /etc/ssl/mail.key`,
   master: `smtp  inet  n - y - 1 postscreen
 smtpd pass  - - y - - smtpd
+ifmail unix - n n - - pipe user=ftn argv=/usr/lib/ifmail/ifmail
 rewrite unix - - y - - trivial-rewrite -o relocated_maps=regexp:/etc/postfix/moved`,
   tables: "hosts = unix:/var/run/postgresql",
   resolver: "nameserver 192.0.2.31\n",
