@@ -187,7 +187,7 @@ function addPostscreen(composer: Composer): void {
 
 function addMilter(composer: Composer): void {
   const { random } = composer;
-  const endpoint = `inet:${endpointOf(composer.server("milter", "required", "node", "shared-1"))}`;
+  const endpoint = `inet:${endpointOf(composer.server("milter", "required", "required", "node", "shared-1"))}`;
   const action = random.pick(["tempfail", "tempfail", "accept", "accept", "reject", "quarantine"]);
   const timeouts = ["connect", "command", "content"].map((step) => [`${step}_timeout`, shortWait] as const);
   const settings = [...timeouts, ["default_action", action] as const];
@@ -206,7 +206,7 @@ function addMilter(composer: Composer): void {
 
 function addPolicyServer(composer: Composer): void {
   const { random } = composer;
-  const endpoint = `inet:${endpointOf(composer.server("policy", "required", "node", "shared-1"))}`;
+  const endpoint = `inet:${endpointOf(composer.server("policy", "required", "required", "node", "shared-1"))}`;
   const mode = random.pick(["mandatory", "greylisting", "warn_if_reject", "default DUNNO"] as const);
   const settings = Object.entries({
     timeout: shortWait,

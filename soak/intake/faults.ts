@@ -24,6 +24,12 @@ function actionsFor(target: Target): Fault["action"][] {
   return target.kind === "queue" ? ["fill", "make read-only"] : ["stop", "freeze"];
 }
 
+/** The composed files and the cluster's own resources would be rare among Debian's files and the other processes. */
+function weightOf(target: Target): number {
+  if (target.kind === "server") return target.server.place === "required" ? 3 : 1;
+  return target.name === "master" || target.name.startsWith(tableFolder) ? 3 : 1;
+}
+
 /**
  * Each target draws its own lot, so a repeated round finds the same one although other daemons happen to run. A node
  * that has no part of the round's kind gets the fault in a file.
@@ -35,9 +41,7 @@ export function drawFault({ seed, number, kind }: Round, targets: readonly Targe
     .filter((target) => target.kind === wanted)
     .map((target) => {
       const random = new Random(seed, "fault", number, target.name);
-      // Debian's own files are in every configuration, and would otherwise get most of the faults.
-      const weight = target.name.startsWith(tableFolder) ? 3 : 1;
-      return { lot: random.next() ** (1 / weight), target, action: random.pick(actionsFor(target)) };
+      return { lot: random.next() ** (1 / weightOf(target)), target, action: random.pick(actionsFor(target)) };
     });
   const { target, action } = lots.reduce((best, one) => (one.lot > best.lot ? one : best));
   return { target, action };
