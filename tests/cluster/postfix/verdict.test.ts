@@ -113,7 +113,7 @@ describe(`the intake test and real clients (${suite})`, () => {
     for (const round of [1, 2, 3])
       assert.deepEqual(
         [await verdict({}, 0.2), await verdict({ role: "stopped" }, 0.2)],
-        ["answered", "ready"],
+        ["answered, (table degraded)", "ready, (table degraded)"],
         `${round}`,
       );
     assert.equal(await send(), "accepted");
@@ -187,6 +187,14 @@ describe(`the intake test and real clients (${suite})`, () => {
   test("postmap decides which file a table has", async () => {
     await configure({ smtpd_sender_restrictions: `check_sender_access hash:${table}` }, `echo damaged >${table}.db`);
     assert.equal(await verdict({ role: "stopped" }), "refusing, table damaged");
+  });
+
+  test("a list of recipients that Postfix cannot read is a fault, although it answers with User unknown", async () => {
+    const main = { relay_domains: domains.relay, relay_recipient_maps: `texthash:${table}` };
+    await configure(main, writeFile(table, `${recipientIn("relay")} OK`, "other@relay.example OK", "unreadable"));
+    assert.deepEqual([await verdict(), await send("relay")], ["answered", "accepted"]);
+    await configure(main, writeFile(table, "unreadable"));
+    assert.deepEqual([await verdict(), await send("relay")], ["refusing, table damaged", "RCPT: 550 5.1.1"]);
   });
 
   test("an smtpd behind postscreen that cannot start is a fault", async () => {

@@ -42,6 +42,7 @@ export interface IntakeDefect {
     | "denied"
     | "missing"
     | "damaged"
+    | "degraded"
     | "dialogue"
     | "clients"
     | "configuration"
@@ -96,7 +97,7 @@ export const intakeTimeoutSeconds = 90;
 
 /** Returns the modules of the test in dependency order. `sharedModules` describes the parameter. */
 export function intakeModules(scale?: TimeoutScale): PythonModule[] {
-  const ofParts = ["bounded", "storage", "pings", "lookups", "owners", "needs", "parts"];
+  const ofParts = ["bounded", "storage", "pings", "owners", "needs", "lookups", "parts"];
   const ofAnswers = ["replies", "maillog", "clients", "recipients", "silence", "visit", "standalone"];
   return [
     ...sharedModules(scale),

@@ -11,7 +11,6 @@ import sys
 import time
 from typing import List, Optional
 
-from bounded import HUNG
 from clients import Clients, is_within, read_recent_log
 from configuration import Service
 from dialogues import FAILURES, Dialogues, refusing
@@ -97,7 +96,7 @@ class Examination:
         causes = blamed(defects, [one.text for one in clients.complaints]) if clients.faults else []
         causes = causes or (failed_resolver(defects) if clients.unresolved else [])
         # Postfix logs nothing while it waits for a server.
-        causes = causes or [one for one in defects if are_waiting and one.refuses and one.problem == HUNG]
+        causes = causes or (self.inspection.blocking() if are_waiting else [])
         if causes:
             return refusing("clients", causes)
         if not clients.faults:

@@ -10,21 +10,27 @@ from typing import List, Optional
 
 from bounded import HUNG, UNTESTED, Step
 from configuration import items
-from reach import Origin, join_groups_of, lookup_error
+from needs import sample_of
+from reach import Origin, join_groups_of, lookup_error, lookup_messages
 
 # A query can also fail because our key has the wrong form for it, which says nothing against the database.
 DATABASE_DOWN = re.compile(rb"connect|Unable to bind|\bopen |unsupported dictionary type", re.IGNORECASE)
+# The problem of a database of whose hosts only some answer.
+DEGRADED = "degraded"
 HOSTS = re.compile(r"(?m)^(hosts|server_host)[ \t]*=(.*(?:\n[ \t].*)*)")
 
 
-def test_file_table(table: str, origin: Origin) -> Optional[str]:
+def test_file_table(table: str, origin: Origin, lists_recipients: bool) -> Optional[str]:
     """Postfix opens these tables as root. postmap knows which file belongs to a table, and whether it is intact."""
-    error = os.fsdecode(lookup_error(table, origin.folder))
-    if table.partition(":")[2] not in error:
+    path = table.partition(":")[2]
+    messages = os.fsdecode(lookup_messages(table, origin.folder))
+    if path not in messages:
         return None
-    if "No such file" in error:
-        return "missing"
-    return "damaged" if os.geteuid() == 0 else None
+    if "fatal: " in messages:
+        return "missing" if "No such file" in messages else "damaged" if os.geteuid() == 0 else None
+    # Postfix skips the lines that it cannot read, and then refuses their recipients as unknown.
+    skipped = set(re.findall(re.escape(path) + r", line (\d+)", messages))
+    return "damaged" if lists_recipients and len(skipped) > len(sample_of(path)) / 2 else None
 
 
 def read_settings(table: str) -> str:
@@ -41,7 +47,7 @@ def hosts_of(table: str) -> List[str]:
 
 
 def test_database(table: str, origin: Origin, seconds: float) -> Optional[str]:
-    """Postfix goes on to the next host of a database, so one that answers is enough."""
+    """Postfix goes on to the next host of a database, so it may do without some of them."""
     if os.geteuid() != 0:
         return UNTESTED
     path = table.partition(":")[2]
@@ -50,7 +56,9 @@ def test_database(table: str, origin: Origin, seconds: float) -> Optional[str]:
     # The steps end before the caller's limit, so that a host which hangs does not hide one that has answered.
     steps = [Step(partial(query, table, host, origin), 0.9 * seconds) for host in hosts_of(table) or [""]]
     problems = [step.result() for step in steps]
-    return None if None in problems else HUNG if HUNG in problems else str(problems[0])
+    if None in problems:
+        return DEGRADED if any(problems) else None
+    return HUNG if HUNG in problems else str(problems[0])
 
 
 def query(table: str, host: str, origin: Origin) -> Optional[str]:

@@ -7,7 +7,7 @@ from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
 
 from bounded import HUNG, UNTESTED, Step
 from findings import quotable
-from lookups import hosts_of, look_up_name, test_database, test_file_table, test_resolver
+from lookups import DEGRADED, hosts_of, look_up_name, test_database, test_file_table, test_resolver
 from needs import addresses_of
 from owners import listeners_at, listeners_of_path, sockets_on, unit_of
 from pings import path_on_node, ping
@@ -20,6 +20,7 @@ NAMES = {"sasl": "SASL server", "policy": "policy server", "filter": "proxy filt
 PREDICATES = {
     HUNG: "does not respond within {seconds:g} s",
     UNTESTED: "could not be tested",
+    DEGRADED: "has a host that does not answer",
     "down": "cannot be reached",
     "closed": "closes the connection without a reply",
     "denied": "has a socket that Postfix may not open",
@@ -58,9 +59,9 @@ def queue_part(settings: Dict[str, str]) -> Part:
     return Part("queue", settings["queue_directory"], lambda _: test_queue(settings))
 
 
-def table_part(table: str, origin: Origin) -> Part:
+def table_part(table: str, origin: Origin, lists_recipients: bool) -> Part:
     def test(seconds: float) -> Optional[str]:
-        problem: Optional[str] = Step(partial(test_file_table, table, origin), 0.9 * seconds).result()
+        problem: Optional[str] = Step(partial(test_file_table, table, origin, lists_recipients), 0.9 * seconds).result()
         # A large table takes long to load on a busy node.
         return None if problem == HUNG else problem
 
@@ -137,6 +138,11 @@ class Inspection:
     def refusing(self) -> List[Defect]:
         return [one for one in self.results() if one.refuses]
 
+    def blocking(self) -> List[Defect]:
+        """The parts for which Postfix may wait without end. That includes one host of a database that has others."""
+        waited_for = [one for one in self.results() if one.problem == DEGRADED or (one.refuses and one.problem == HUNG)]
+        return [one._replace(refuses=True) for one in waited_for]
+
     def defects_without_postfix(self) -> List[Defect]:
         """Leaves out the servers that do not run on this node, because they may start together with Postfix."""
         return [
@@ -154,4 +160,6 @@ class Inspection:
         unit = None if found in (HUNG, UNTESTED) else found
         subject = f"the {part.kind} {unit} ({part.name})" if unit else f"the {part.kind} {part.name}"
         text = f"{subject} {PREDICATES[problem].format(seconds=self.seconds)}"
-        return Defect(part.kind, part.name, problem, not part.is_optional and problem != UNTESTED, text, unit)
+        return Defect(
+            part.kind, part.name, problem, not part.is_optional and problem not in (UNTESTED, DEGRADED), text, unit
+        )

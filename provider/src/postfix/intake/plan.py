@@ -2,7 +2,7 @@
 
 from typing import List, NamedTuple
 
-from configuration import PARAMETERS, Configuration, Service, is_chrooted, read_configuration
+from configuration import PARAMETERS, Configuration, Service, is_chrooted, items, read_configuration
 from needs import ADDRESS_CLASSES, file_tables, needed_servers, needs_resolver, port_of, receivers, services_at
 from parts import Part, queue_part, resolver_part, server_part, table_part
 from reach import Origin
@@ -50,7 +50,10 @@ def parts_of(request: Request, plan: Plan) -> List[Part]:
     is_stopped, queue = request.role == "stopped", settings["queue_directory"]
     origin = Origin(settings["mail_owner"], queue, plan.folder, [request.address.partition("%")[0]])
     files = [(queue, queue_part(settings))]
-    files += [(table.partition(":")[2], table_part(table, origin)) for table in file_tables(services, configuration)]
+    of_classes = items(" ".join(settings[name] for pair in ADDRESS_CLASSES.items() for name in pair))
+    for table in file_tables(services, configuration):
+        lists_recipients = table in of_classes or f"proxy:{table}" in of_classes
+        files.append((table.partition(":")[2], table_part(table, origin, lists_recipients)))
     parts = [part for path, part in files if not (is_stopped and is_below(path, request.mounts))]
     parts += [server_part(server, origin) for server in needed_servers(services, configuration)]
     if needs_resolver(services, configuration):

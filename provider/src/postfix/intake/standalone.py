@@ -162,7 +162,11 @@ class StandAloneDialogue(Session):
         # No restriction needs DNS for the null sender and an address literal, so few of them stop this transaction.
         self.transact("", addresses)
         asks_dns = "reject_unknown_" in " ".join(restrictions(self.service))
-        if (asks_dns or self.is_stopped_by_policy) and self.may_go_on() and self.is_accepted(self.ask(f"EHLO {CLIENT_DOMAIN}")):
+        if (
+            (asks_dns or self.is_stopped_by_policy)
+            and self.may_go_on()
+            and self.is_accepted(self.ask(f"EHLO {CLIENT_DOMAIN}"))
+        ):
             self.transact(f"postmaster@{CLIENT_DOMAIN}", addresses[:1])
 
     def transact(self, sender: str, addresses: List[str]) -> None:

@@ -136,8 +136,13 @@ def look_up(table: str, folder: str) -> Outcome:
 
 def lookup_error(table: str, folder: str) -> bytes:
     """What postmap prints if it cannot look up a key, and otherwise nothing."""
+    messages = lookup_messages(table, folder)
+    # The exit code is 1 both for a key that is not found and for an error.
+    return messages if b"fatal: " in messages else b""
+
+
+def lookup_messages(table: str, folder: str) -> bytes:
     lookup = subprocess.run(
         ["/usr/sbin/postmap", "-c", folder, "-q", LOOKUP_KEY, table], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
     )
-    # The exit code is 1 both for a key that is not found and for an error.
-    return lookup.stderr if b"fatal: " in lookup.stderr else b""
+    return lookup.stderr
