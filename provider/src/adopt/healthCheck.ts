@@ -1,7 +1,12 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
-import { healthCheckBanConstraint, packageAgent, healthCheckDefaults } from "../model/healthCheck";
+import {
+  healthCheckBanConstraint,
+  packageAgent,
+  healthCheckDefaults,
+  healthCheckPreference,
+} from "../model/healthCheck";
 import { healthCheckOperations, intakeCheckLevel } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
@@ -12,7 +17,7 @@ export interface AdoptedHealthCheck {
   readonly id: string;
   /** The value of the `healthCheck` input. Fields that have their default value are omitted. */
   readonly inputs: Inputs;
-  /** The declarations that the input replaces: the check's primitive, its clone and the location constraint. */
+  /** The declarations that the input replaces: the check's primitive, its clone and its constraints. */
   readonly parts: readonly Declaration[];
 }
 
@@ -34,11 +39,13 @@ export function checkedServiceId({ inputs }: Declaration): string {
 
 /**
  * Converts a health check to the `healthCheck` input. Returns undefined unless its primitive, clone and constraint are
- * exactly what an SmtpStack would declare for this address.
+ * exactly what an SmtpStack would declare for this address. The check of an earlier release lacks the colocation, which
+ * the stack then adds.
  */
 export function asHealthCheck(
   check: Declaration,
   address: Declaration,
+  isHot: boolean,
   lookUpById: Lookup<Declaration>,
 ): AdoptedHealthCheck | undefined {
   const { options = {}, operations = {} } = check.inputs as {
@@ -51,6 +58,8 @@ export function asHealthCheck(
   const settings = { acceptsMail, interval, timeout: `${timeout}s`, failures, port };
   if (!areValidSettings(settings)) return undefined;
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
+  const preference = healthCheckPreference(check.id);
+  const withResource = isHot ? address.id : checkedServiceId(check);
   const expected: Record<string, Inputs> = {
     [check.id]: {
       agent: packageAgent(check.id),
@@ -66,6 +75,9 @@ export function asHealthCheck(
     },
     [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },
+    ...(lookUpById([preference.id]).length > 0 && {
+      [preference.id]: { resource: hotStandbyCloneId(check.id), withResource, score: Number(preference.score) },
+    }),
   };
   const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) => isDeepStrictEqual(inputs, expected[id]));
   if (parts.length !== Object.keys(expected).length) return undefined;

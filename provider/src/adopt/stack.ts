@@ -84,11 +84,11 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
     const service = members.find((member) => member && isPostfix(member));
     if (address?.kind !== "floatingIp" || !service) return [];
     const [checkPrimitive] = checksByService([service.id]);
-    const check = checkPrimitive && asHealthCheck(checkPrimitive, address, lookUpById);
+    const isHot = group.inputs.standby === "hot";
+    const check = checkPrimitive && asHealthCheck(checkPrimitive, address, isHot, lookUpById);
     const required = trailingServices(members.slice(0, members.indexOf(service)));
     const ownIds = [address, service, ...required].map(({ id }) => id);
     const furtherMembers = (group.inputs.members as string[]).filter((id) => !ownIds.includes(id));
-    const isHot = group.inputs.standby === "hot";
     const agents = asStackAgents({ address: address.id, service: service.id, isHot, furtherMembers }, lookUpById);
     return [{ address, service, group, required, check, agents }];
   });

@@ -28,6 +28,24 @@ export function healthCheckBanConstraint(check: string): {
   return { id: `location-${check}-banned`, rule: `${check} eq banned`, score: "-INFINITY" };
 }
 
+/**
+ * Returns the colocation with which a stack prefers the nodes that can run its check. The check's clone is the dependent
+ * resource, because the scheduler keeps a resource off the nodes that are closed to its dependents, unless no other node
+ * is left. The score is the highest that still lets the check run on the other nodes too.
+ *
+ * Its `withResource` is Postfix in cold standby, and the address in hot standby. The scheduler considers the check after
+ * that resource, and so gives up the check first if no node can run both.
+ *
+ * @param isReplicated Whether the stack follows a promoted DRBD replica. The score must then leave DRBD's promotion
+ *   scores above zero, or Pacemaker 2.1.5 does not promote the last node.
+ */
+export function healthCheckPreference(
+  check: string,
+  isReplicated = false,
+): { readonly id: string; readonly score: string } {
+  return { id: `colocation-${check}`, score: isReplicated ? "999" : "999999" };
+}
+
 /** Whether the primitive is a health check, or one of the resources in stackAgents.ts. */
 export function isPackageAgent({ id, agent }: Pick<Primitive, "id" | "agent">): boolean {
   return agent === packageAgent(id);

@@ -57,7 +57,8 @@ def act(action: str, check: str) -> int:
         if action == "stop":
             remove(started_file)
             Memory(check, state_folder).clear()
-            cluster.publish(check, os.environ["OCF_RESKEY_CRM_meta_on_node"], None)
+            for attribute in (check, f"{check}_findings"):
+                cluster.publish(attribute, os.environ["OCF_RESKEY_CRM_meta_on_node"], None)
         elif interval > 0:
             # An upgrade replaces the modules one by one, so this import can fail too.
             from monitor import HealthCheck

@@ -5,8 +5,10 @@ import { stackAgentId, type StackAgentTask } from "../../model/stackAgents";
 import { reprobeCommand, type AgentFiles } from "../../postfix/agent/files";
 import { Clone } from "../clone";
 import type { ConnectionArgs } from "../connection";
+import type { FloatingIp } from "../floatingIp";
 import { Primitive, type PrimitiveArgs } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
+import type { SystemdResource } from "../systemdResource";
 import { deriveFromId } from "./deriveFromId";
 
 /** What each agent takes from its SmtpStack. */
@@ -17,6 +19,25 @@ export interface AgentOwner {
   readonly adopt: pulumi.Input<"update" | undefined>;
   /** The resources before which nothing may be installed. */
   readonly after: pulumi.Resource[] | undefined;
+}
+
+/** The resources of an input such as `healthCheck`. Pulumi deletes them only if the stack's group allows the destroy. */
+export interface StackAgents {
+  /** Postfix must depend on these, so that a node which cannot run them is refused before Postfix is taken over. */
+  readonly beforeService: pulumi.Resource[];
+  /** Declares the constraints. The group must depend on them, so that they exist for as long as it does. */
+  readonly bindTo: (floatingIp: FloatingIp, service: SystemdResource) => pulumi.Resource[];
+}
+
+/** Returns the id of the one of the two that Pacemaker starts last, and stops first. */
+export function lastToStart(
+  standby: pulumi.Input<string | undefined>,
+  floatingIp: FloatingIp,
+  service: SystemdResource,
+): pulumi.Output<string> {
+  return pulumi
+    .all([standby, floatingIp.resourceId, service.resourceId])
+    .apply(([kind, address, postfix]) => (kind === "hot" ? address : postfix));
 }
 
 /** A resource with an agent of its own. */

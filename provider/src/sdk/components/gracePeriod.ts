@@ -5,10 +5,16 @@ import { packageAgent } from "../../model/healthCheck";
 import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs } from "../../model/stackAgents";
 import { graceCheckCommand, graceFiles } from "../../postfix/stackAgents/files";
 import { ColocationConstraint } from "../colocationConstraint";
-import type { FloatingIp } from "../floatingIp";
 import { OrderConstraint } from "../orderConstraint";
-import type { SystemdResource } from "../systemdResource";
-import { declareAgent, declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
+import {
+  declareAgent,
+  declareAgentFiles,
+  declareClonedAgent,
+  identifyTask,
+  lastToStart,
+  type AgentOwner,
+  type StackAgents,
+} from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 import type { SmtpStackArgs } from "./smtpStack";
@@ -33,13 +39,6 @@ export function validateGracePeriod(name: string, given: unknown): void {
   if (!pulumi.Output.isInstance(given) && !(given instanceof Promise)) parseGracePeriod(name, given);
 }
 
-export interface GraceAgents {
-  /** Postfix must depend on these, so that a node which lacks nftables is refused before Postfix is taken over. */
-  readonly beforeService: pulumi.Resource[];
-  /** Declares the constraints. The group must depend on them, so that they exist for as long as it does. */
-  readonly bindTo: (floatingIp: FloatingIp, service: SystemdResource) => pulumi.Resource[];
-}
-
 /**
  * Declares the tasks "grace" and "noreset". Neither is a member of the group, and nothing depends on them in the
  * cluster, so that adding or removing them restarts nothing.
@@ -49,7 +48,7 @@ export function declareGracePeriod(
   { gracePeriod, standby, members }: SmtpStackArgs,
   serviceId: pulumi.Input<string>,
   ports: pulumi.Input<number[]>,
-): GraceAgents {
+): StackAgents {
   const { name, connection, adopt, parent } = owner;
   const grace = identifyTask(owner, serviceId, "grace");
   const noreset = identifyTask(owner, serviceId, "noreset");
@@ -80,11 +79,8 @@ export function declareGracePeriod(
     adopt,
     resourceId: deriveFromId(serviceId, (id) => graceConstraintIds(id)[kind]),
   });
-  const bindTo: GraceAgents["bindTo"] = (floatingIp, service) => {
-    // This is the one of the two that Pacemaker stops first.
-    const first = pulumi
-      .all([standby, floatingIp.resourceId, service.resourceId])
-      .apply(([kind, address, postfix]) => (kind === "hot" ? address : postfix));
+  const bindTo: StackAgents["bindTo"] = (floatingIp, service) => {
+    const first = lastToStart(standby, floatingIp, service);
     const constraints = [
       new ColocationConstraint(
         `${grace.name}-colocation`,

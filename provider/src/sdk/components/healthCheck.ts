@@ -1,13 +1,26 @@
 /** Validates the `healthCheck` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
-import { healthCheckBanConstraint, packageAgent, healthCheckDefaults } from "../../model/healthCheck";
+import {
+  healthCheckBanConstraint,
+  packageAgent,
+  healthCheckDefaults,
+  healthCheckPreference,
+} from "../../model/healthCheck";
 import { healthCheckOperations } from "../../model/healthCheckOperations";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
 import type { TimeoutsArgs } from "../args";
+import { ColocationConstraint } from "../colocationConstraint";
 import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
-import { declareAgentFiles, declareClonedAgent, identifyAgent, type AgentOwner } from "./agentResources";
+import {
+  declareAgentFiles,
+  declareClonedAgent,
+  identifyAgent,
+  lastToStart,
+  type AgentOwner,
+  type StackAgents,
+} from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 
@@ -39,6 +52,9 @@ export interface CheckedStack {
   readonly listeningPorts: pulumi.Input<number[]>;
   readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
   readonly floatingIp: FloatingIp;
+  readonly standby: pulumi.Input<string | undefined>;
+  /** Whether the stack has a replicated spool. */
+  readonly isReplicated: boolean;
 }
 
 const smtpPort = 25;
@@ -129,13 +145,10 @@ function resolveSettings(
 }
 
 /**
- * Declares the agent's files, the check's primitive and clone, and the location rule that keeps the address off a node
- * that the check has banned.
- *
- * @returns The resources that the Postfix service must depend on. Pulumi then deletes them after the stack's group, so
- *   they stay in place if the group refuses the destroy.
+ * Declares the agent's files, the check's primitive and clone, the location rule that keeps the address off a node that
+ * the check has banned, and the preference for nodes that can run the check.
  */
-export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, stack: CheckedStack): pulumi.Resource[] {
+export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, stack: CheckedStack): StackAgents {
   const { name, connection, adopt, parent } = owner;
   const { ids, ip, floatingIp } = stack;
   const settings = resolveSettings(name, args, stack);
@@ -160,5 +173,20 @@ export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, sta
     },
     { parent },
   );
-  return [clone, ban];
+  const preference = (id: string) => healthCheckPreference(id, stack.isReplicated);
+  const bindTo: StackAgents["bindTo"] = (address, service) => [
+    new ColocationConstraint(
+      `${check.name}-preferred`,
+      {
+        connection,
+        adopt,
+        resourceId: deriveFromId(ids.check, (id) => preference(id).id),
+        resource: clone,
+        withResource: lastToStart(stack.standby, address, service),
+        score: deriveFromId(ids.check, (id) => preference(id).score),
+      },
+      { parent },
+    ),
+  ];
+  return { beforeService: [clone, ban], bindTo };
 }

@@ -314,15 +314,24 @@ export class SmtpStack extends pulumi.ComponentResource {
         afterSpool,
       );
     const owner = { name, parent: this, connection, adopt: args.adopt, after: spool?.checked };
-    const checkedStack = { ids, listeningPorts, timeouts: args.timeouts, ip: args.ip, floatingIp: this.floatingIp };
+    const checkedStack = {
+      ids,
+      listeningPorts,
+      timeouts: args.timeouts,
+      ip: args.ip,
+      floatingIp: this.floatingIp,
+      standby: args.standby,
+      isReplicated: args.spool?.replicate !== undefined,
+    };
     const drainedStack = { ids, unit: args.unit, required: requiredEntries, requiredIds };
     const grace =
       args.gracePeriod === undefined ? undefined : declareGracePeriod(owner, args, ids.service, listeningPorts);
+    const check = args.healthCheck && declareHealthCheck(owner, args.healthCheck, checkedStack);
     const dependsOn = [
       ...spoolFiles,
       ...required,
       ...(this.configuration ? [this.configuration] : []),
-      ...(args.healthCheck ? declareHealthCheck(owner, args.healthCheck, checkedStack) : []),
+      ...(check?.beforeService ?? []),
       ...(grace?.beforeService ?? []),
       ...(wantsAutoDrain(args) ? declareAutoDrain(owner, drainedStack) : []),
     ];
@@ -342,7 +351,10 @@ export class SmtpStack extends pulumi.ComponentResource {
       },
       { ...parent, dependsOn },
     );
-    const constraints = [...(spool?.constraints ?? []), ...(grace?.bindTo(this.floatingIp, this.service) ?? [])];
+    const constraints = [
+      ...(spool?.constraints ?? []),
+      ...[check, grace].flatMap((agents) => agents?.bindTo(this.floatingIp, this.service) ?? []),
+    ];
     this.group = new ResourceGroup(
       `${name}-stack`,
       {
