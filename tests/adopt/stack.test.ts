@@ -113,6 +113,11 @@ function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {
   };
 }
 
+const preference = (withResource: string, score = 999999) => ({
+  resources: "",
+  constraints: `<rsc_colocation id="colocation-smtp_check" rsc="smtp_check-clone" with-rsc="${withResource}" score="${score}"/>`,
+});
+
 const cold = { resources: group(ip, service("systemd:postfix")), constraints: "" };
 
 const joined = (...parts: (typeof cold)[]) => ({
@@ -244,7 +249,16 @@ const cases: Record<
     ...joined(cold, { ...grace("smtp_service"), constraints: "" }),
     args: {},
   },
-  "with a health check": { ...joined(check(), cold), args: { healthCheck: {} } },
+  "with the health check of an earlier release": { ...joined(check(), cold), args: { healthCheck: {} } },
+  "with a health check": { ...joined(check(), cold, preference("smtp_service")), args: { healthCheck: {} } },
+  "a hot standby with a health check": {
+    ...joined(check(), hot, preference("smtp_ip")),
+    args: { standby: "hot", healthCheck: {} },
+  },
+  "with a health check whose colocation was changed": {
+    ...joined(check(), cold, preference("smtp_service", 5)),
+    args: undefined,
+  },
   "a hot standby whose health check has custom values and a custom id": {
     ...joined(
       hot,

@@ -238,7 +238,27 @@ test("does not require the files on a remote node", async () => {
     "192.0.2.13": away,
   });
   const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, nothing);
-  assert.deepEqual(seen.down, ["n3"]);
+  assert.deepEqual([seen.down, seen.unlisted], [["n3"], ["r1"]]);
+});
+
+const withRemoteNode = { n1: `online="true"`, r1: `online="true" type="remote"` };
+
+test("waits for a remote node that answers later than the cluster nodes", async () => {
+  const cluster = newCluster({
+    "192.0.2.11": withStatus(withRemoteNode, { node: "n1" }),
+    "192.0.2.12": (...args) => sleep(600).then(() => withStatus(withRemoteNode, { node: "r1" })(...args)),
+  });
+  const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, nothing);
+  assert.deepEqual(
+    seen.nodes.map(({ node }) => node),
+    ["n1", "r1"],
+  );
+});
+
+test("a remote node whose host does not answer is down", async () => {
+  const cluster = newCluster({ "192.0.2.11": withStatus(withRemoteNode, { node: "n1" }), "192.0.2.12": away });
+  const seen = await inspectFilesOnAllNodes(cluster, "web", undefined, nothing);
+  assert.deepEqual([seen.down, seen.unlisted], [["r1"], []]);
 });
 
 /** What a script on a node was asked to do. */

@@ -379,6 +379,33 @@ test("with one node down, a guest node need not be reached", async () => {
   assert.match(stderr.text, /was not stopped and disabled on guest/);
 });
 
+test("a remote node without crm_node is identified by its host name", async () => {
+  const { cluster, inputs } = setting();
+  const third = cluster.nodes[2]!;
+  const status = (await cluster.run(third, ["/usr/sbin/crm_mon"])).stdout;
+  const asRemote = status.replace(
+    /<node name="node-03"([^>]*?)( type="member")?\/>/,
+    `<node name="node-03"$1 type="remote"/>`,
+  );
+  answersOf(third, "/usr/sbin/crm_node", () => failed(127, "sh: 1: /usr/sbin/crm_node: not found\n"));
+  answersOf(third, "/usr/sbin/crm_mon", () => ({ code: 0, stdout: asRemote, stderr: "" }));
+  answersOf(third, "/bin/uname", () => ({ code: 0, stdout: "node-03.example.org\n", stderr: "" }));
+  await systemdResource.create(inputs);
+  assert.deepEqual(cluster.nodes.map(isOff), [true, true, true]);
+});
+
+test("a host that is added to the connection has its unit disabled by that update", async () => {
+  const { cluster, inputs } = setting();
+  const { hosts } = inputs.connection;
+  const { id, outs } = await systemdResource.create({
+    ...inputs,
+    connection: { ...inputs.connection, hosts: hosts.slice(0, 2) },
+  });
+  assert.deepEqual(cluster.nodes.map(isOff), [true, true, false]);
+  await systemdResource.update(id, outs, inputs);
+  assert.deepEqual(cluster.nodes.map(isOff), [true, true, true]);
+});
+
 test("advises pcs instead of systemctl to stop a dependent unit that the cluster manages", async () => {
   const { cluster, inputs } = setting();
   for (const { units } of cluster.nodes) {

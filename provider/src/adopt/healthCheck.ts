@@ -76,7 +76,7 @@ export function asHealthCheck(
     [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },
     ...(lookUpById([preference.id]).length > 0 && {
-      [preference.id]: { resource: hotStandbyCloneId(check.id), withResource, score: Number(preference.score) },
+      [preference.id]: { resource: hotStandbyCloneId(check.id), withResource, score: preference.score },
     }),
   };
   const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) => isDeepStrictEqual(inputs, expected[id]));

@@ -63,6 +63,7 @@ export type DiagnosticCode =
   // Postfix and its health check.
   | "health-check-ban"
   | "health-check-result"
+  | "unguarded-node"
   | "smtp-fault"
   | "smtp-remark"
   | "connections-paused"

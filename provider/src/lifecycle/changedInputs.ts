@@ -48,6 +48,16 @@ export function hasNewNodes(
 }
 
 /**
+ * Whether the connection lists more hosts than before, so that one of them may need the resource's files or its unit
+ * disabled. A refresh cannot find that out, because it uses the stored connection. `hasNewNodes` covers a Cluster.
+ */
+export function hasAddedHosts({ traits }: ResourceType, previous: Properties, inputs: Properties): boolean {
+  if (!traits.setsUpNodes || holdsUnknown(inputs.connection)) return false;
+  const [before, now] = [previous.connection, inputs.connection] as [Inputs["connection"], Inputs["connection"]];
+  return now.membershipId === undefined && now.hosts.length > before.hosts.length;
+}
+
+/**
  * Whether the state records unfinished work. Pulumi's own record of a failed create or update lasts only until the next
  * refresh.
  */

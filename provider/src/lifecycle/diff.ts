@@ -4,7 +4,7 @@ import { reportLintFindings } from "../preview/lintFindings";
 import { reportChangedInputs } from "../preview/secrets";
 import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, withoutHiddenInputs } from "./boundary";
-import { changedInputs, isUnfinished, touchesCluster } from "./changedInputs";
+import { changedInputs, hasAddedHosts, isUnfinished, touchesCluster } from "./changedInputs";
 import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
 import { hasKeptChanged, warnOfUnrecordedKept } from "./keptResources";
 import { hasDroppedConstraints } from "../marks/operations/droppedConstraints";
@@ -106,7 +106,7 @@ async function previewResource(
     return;
   }
   const isShown = !pulumi.isForCliPreview();
-  const hasWork = isUnfinished(type, previous) || touchesCluster(changed);
+  const hasWork = isUnfinished(type, previous) || hasAddedHosts(type, previous, inputs) || touchesCluster(changed);
   if (session && hasWork && isShown && !isRefresh(session))
     await type.previewChange({ session, inputs, previous, isReplacement });
 

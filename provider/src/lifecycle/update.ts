@@ -5,7 +5,7 @@ import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import type { ClusterSession } from "../session/clusterSession";
 import { recordedFields, applyChange, awaitReady, finishChange, partialError } from "./apply";
 import { isPartialError, messageOf, toJson, withoutHiddenInputs } from "./boundary";
-import { changedInputs, hasNewNodes, incomplete, isUnfinished, touchesCluster } from "./changedInputs";
+import { changedInputs, hasAddedHosts, hasNewNodes, incomplete, isUnfinished, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, type HandlerContext } from "./context";
 import { releaseDroppedHolds } from "../marks/operations/replacementHolds";
 import { waitsField } from "../marks/operations/droppedConstraints";
@@ -28,6 +28,7 @@ export async function update(
   const hasWork =
     type.appliesEveryUpdate === true ||
     hasNewNodes(type, previous, inputs) ||
+    hasAddedHosts(type, previous, inputs) ||
     isUnfinished(type, previous) ||
     needsReconcile(session, type, inputs) ||
     touchesCluster(changedInputs(type, previous, inputs));

@@ -42,8 +42,8 @@ export function healthCheckBanConstraint(check: string): {
 export function healthCheckPreference(
   check: string,
   isReplicated = false,
-): { readonly id: string; readonly score: string } {
-  return { id: `colocation-${check}`, score: isReplicated ? "999" : "999999" };
+): { readonly id: string; readonly score: number } {
+  return { id: `colocation-${check}`, score: isReplicated ? 999 : 999_999 };
 }
 
 /** Whether the primitive is a health check, or one of the resources in stackAgents.ts. */

@@ -8,6 +8,18 @@ function transformCib(text: string, childrenOf: (element: XmlElement) => readonl
 
 export function withNodesInStandby(text: string, nodes: readonly string[]): string {
   return transformCib(text, ({ name, attributes, children }) => {
+    // A remote or guest node has no element until it gets its first permanent attribute.
+    if (name === "nodes") {
+      const unlisted = nodes.filter((node) => !children.some((child) => child.attributes.uname === node));
+      return [
+        ...children,
+        ...unlisted.map((node) => ({
+          name: "node",
+          attributes: { id: node, uname: node, type: "remote" },
+          children: [],
+        })),
+      ];
+    }
     if (name !== "node" || !nodes.includes(attributes.uname ?? "")) return children;
     const id = `hypothetical-standby-${attributes.id}`;
     const pair = { id: `${id}-value`, name: "standby", value: "on" };

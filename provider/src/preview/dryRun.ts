@@ -13,7 +13,7 @@ import { child, descendants, parseXml, renderXml, type XmlElement } from "../mod
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { secretPlaceholder } from "./secrets";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
-import { changedInputs, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
+import { changedInputs, hasAddedHosts, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
 import { describeResource, buildManifest } from "../manifest/manifest";
 import { type Properties, type ResourceType, type Inputs, objectKey, referenceNames } from "../lifecycle/resourceType";
@@ -256,7 +256,11 @@ export function hasWork({
   previous,
 }: Pick<Operation, "type" | "verb" | "inputs"> & { readonly previous?: Properties | undefined }): boolean {
   if (verb !== "update" || !previous) return verb !== "same";
-  return isUnfinished(type, previous) || touchesCluster(changedInputs(type, previous, inputs));
+  return (
+    isUnfinished(type, previous) ||
+    hasAddedHosts(type, previous, inputs) ||
+    touchesCluster(changedInputs(type, previous, inputs))
+  );
 }
 
 /**

@@ -8,7 +8,10 @@ export interface HostKeys {
   [host: string]: pulumi.Input<string | pulumi.Input<string>[]>;
 }
 
-/** How to reach the cluster's nodes by ssh. A change of the connection alone does not touch the cluster. */
+/**
+ * How to reach the cluster's nodes by ssh. A change of the connection alone does not touch the cluster, except that an
+ * additional host gets the program's files, and has its units disabled.
+ */
 export interface ConnectionArgs {
   /** The ssh address of every cluster node, in order of preference. */
   hosts: pulumi.Input<pulumi.Input<string>[]>;

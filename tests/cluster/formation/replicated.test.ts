@@ -34,7 +34,7 @@ for (const suite of onlyOn(recording.cluster.suite))
       const { steps } = succeeded(await update(project, ["--refresh"]));
       assert.deepEqual(
         steps.filter((step) => !/^(same|refresh|update) /.test(step)),
-        [],
+        ["create smtp-smtp_check-preferred"],
       );
       assert.equal(await processes(), before);
     });

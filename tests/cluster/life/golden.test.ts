@@ -99,7 +99,10 @@ async function assertScriptsAreReplaced(
   const before = await activity(lab, recording);
   const operations = await Operations.watch(lab);
   const { steps } = succeeded(await project.up(["--refresh"]));
-  assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), updates);
+  assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), [
+    "create smtp-smtp_check-preferred",
+    ...updates,
+  ]);
   await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
   await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
   await waitForResults(lab, results);
@@ -113,9 +116,12 @@ async function upgradeRequires(t: TestContext, recording: Recording) {
   await restoreCluster(t, lab, recording);
   const project = await importStack(t, lab, recording);
   const results = recording.program.includes(`standby: "hot"`) ? everywhere(lab, "passed") : { "node-01": "passed" };
+  const updates = ["smtp-smtp_check_agent", "smtp_dovecot", "smtp_opendkim", "smtp_service"].map(
+    (name) => `update ${name}`,
+  );
 
-  await t.test("the agent is replaced, and nothing restarts", () =>
-    assertScriptsAreReplaced(project, recording, ["update smtp-smtp_check_agent"], results),
+  await t.test("the agent and the scripts of the crash reports are replaced, and nothing restarts", () =>
+    assertScriptsAreReplaced(project, recording, updates, results),
   );
   await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
   await t.test("destroy removes everything", () => assertDestroysEverything(project, recording));

@@ -15,9 +15,15 @@ if [ "$(readlink /proc/self/ns/net)" != "$(readlink /proc/1/ns/net)" ]; then
   exec nsenter --net=/proc/1/ns/net /bin/sh "$0" "$@"
 fi
 
-# These fail where Pacemaker does not run.
-node=$(crm_node --name 2>/dev/null) || exit 0
+# crm_mon and crm_node fail where Pacemaker does not run.
 status=$(crm_mon --output-as=xml 2>/dev/null) || exit 0
+if command -v crm_node >/dev/null; then
+  node=$(crm_node --name 2>/dev/null) || exit 0
+else
+  # Debian installs no crm_node on a remote node, which then has its full or its short host name.
+  node=$(uname -n)
+  case $status in *"<node name=\"$node\""*) ;; *) node=${node%%.*} ;; esac
+fi
 
 # crm_mon prints one element on each line. The nodes that run a resource are the children of its element.
 printf '%s\n' "$status" | resource=$resource unit=${unit%.service} node=$node awk '

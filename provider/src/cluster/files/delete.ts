@@ -1,5 +1,6 @@
 /** Deletes files from every node. */
 import { PacemakerError } from "../../common/errors";
+import { isPackageFile } from "../../model/files";
 import { inspectFilesOnAllNodes } from "./inspect";
 import { formatFailedCommands } from "./rollout";
 import { deleteFiles } from "./script";
@@ -23,7 +24,7 @@ export async function deleteFilesOnAllNodes(
   resource: string,
   deletion: FileDeletion,
 ): Promise<void> {
-  const { nodes, down } = await inspectFilesOnAllNodes(session, resource, undefined, {
+  const { nodes, down, unlisted } = await inspectFilesOnAllNodes(session, resource, undefined, {
     paths: [],
     texts: [],
     owners: [],
@@ -42,5 +43,10 @@ export async function deleteFilesOnAllNodes(
     session.reporter.warn(
       resource,
       `${down.join(", ")} is down, so these files remain there: ${deletion.paths.join(", ")}. Delete them there manually.`,
+    );
+  if (unlisted.length > 0 && deletion.paths.some(isPackageFile))
+    session.reporter.warn(
+      resource,
+      `${unlisted.join(", ")} is not among connection.hosts. If an earlier run has installed these files there, delete them manually: ${deletion.paths.join(", ")}.`,
     );
 }

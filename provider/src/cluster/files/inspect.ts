@@ -33,6 +33,8 @@ export interface ClusterFileInspection {
   readonly nodes: readonly FilesNode[];
   /** The names of the nodes that are down, or their addresses if no node reported the cluster status. */
   readonly down: readonly string[];
+  /** The names of the online nodes that are not among `connection.hosts`. */
+  readonly unlisted: readonly string[];
   readonly status: ClusterStatus | undefined;
 }
 
@@ -86,9 +88,8 @@ export async function inspectFilesOnAllNodes(
     return { target, node, inspection, isActive, nodesRunning, findHold, resources };
   });
   assertHostsAreClusterNodes(resource, nodes, status);
-  const missing = (status?.nodes ?? []).filter(
-    ({ name, isRemote }) => !isRemote && !nodes.some(({ node }) => node === name),
-  );
+  const unreached = (status?.nodes ?? []).filter(({ name }) => !nodes.some(({ node }) => node === name));
+  const missing = unreached.filter(({ isRemote }) => !isRemote);
   const missingOnline = missing.filter((node) => node.online);
   if (lost.length > 0 && missingOnline.length > 0)
     throw new PacemakerError(
@@ -97,11 +98,13 @@ export async function inspectFilesOnAllNodes(
         `The cluster reports that ${missingOnline.map(({ name }) => name).join(", ")} is online. Nothing was changed.`,
       lost[0]!.address,
     );
-  const down = missing.map(({ name }) => name);
+  // If every host has answered, a missing node is not in `connection.hosts`, so it is not reported as down. A remote
+  // node need not be listed there, and counts as down only if the cluster nodes do not account for all lost hosts.
+  const down = lost.length === 0 ? [] : lost.length > missing.length ? unreached : missing;
   return {
     nodes: passiveNodesFirst(nodes),
-    // If every host has answered, a missing node is not in `connection.hosts`, so it is not reported as down.
-    down: lost.length === 0 ? [] : status ? down : lost.map(({ address }) => address),
+    down: status ? down.map(({ name }) => name) : lost.map(({ address }) => address),
+    unlisted: unreached.filter((node) => node.online && !down.includes(node)).map(({ name }) => name),
     status,
   };
 }
@@ -165,8 +168,7 @@ async function inspectAllHosts(
     const answeredNodes = answered.map(({ looked: inspection }) => resolveNodeName(inspection, status));
     // Trust only a status with quorum, because an isolated node reports all the others as offline.
     return (
-      status?.quorate === true &&
-      status.nodes.every(({ name, online, isRemote }) => !online || isRemote || answeredNodes.includes(name))
+      status?.quorate === true && status.nodes.every(({ name, online }) => !online || answeredNodes.includes(name))
     );
   };
   await onEachHost(session, inspectHost, { isEnough, graceMs: remainingHostsGraceMs });
@@ -211,12 +213,16 @@ function assertHostsAreClusterNodes(
   status: ClusterStatus | undefined,
 ): void {
   if (!status) return;
-  for (const { target, node } of nodes)
+  for (const { target, node, inspection } of nodes)
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
         "configuration",
         `${resource}: ${target.host.label} is the node ${node}, but the cluster's only nodes are ` +
-          `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. Nothing was changed.`,
+          `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. ` +
+          (inspection.node === "" && status.nodes.some(({ isRemote }) => isRemote)
+            ? "A remote node that has no crm_node must be named after its host name. "
+            : "") +
+          "Nothing was changed.",
         target.host.address,
       );
 }

@@ -275,7 +275,19 @@ async function readNodeName(host: Host): Promise<string> {
   const result = await host.exec([crmNode, "--name"], { rights: "cluster", reads: true });
   const text = result.stdout.trim();
   if (result.code === 0 && text !== "") return text;
+  const remoteName = result.code === 127 ? await findRemoteNodeName(host) : undefined;
+  if (remoteName !== undefined) return remoteName;
   throw await commandError({ host, node: host.address }, "crm_node --name", result);
+}
+
+/** Returns the remote node that is named after the host. Debian installs no crm_node on a remote node. */
+async function findRemoteNodeName(host: Host): Promise<string | undefined> {
+  const status = await host.exec([crmMon, "--output-as=xml", "--inactive"], { rights: "cluster", reads: true });
+  if (status.code !== 0) return undefined;
+  const { nodes } = parseToolOutput({ host, node: host.address }, "crm_mon", status.stdout, parseStatus);
+  if (!nodes.some(({ isRemote }) => isRemote)) return undefined;
+  const hostName = (await host.exec(["/bin/uname", "-n"], { reads: true })).stdout.trim();
+  return nodes.find(({ name, isRemote }) => isRemote && [hostName, hostName.split(".")[0]].includes(name))?.name;
 }
 
 /** Reads the cluster status as the node sees it, even if its partition has no quorum. */

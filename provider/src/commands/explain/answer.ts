@@ -40,6 +40,7 @@ import {
   collectSmtpRemarks,
   type HealthVerdict,
 } from "../../diagnosis/smtp";
+import { diagnoseUnguardedNodes } from "../../diagnosis/unguardedNodes";
 import { formatTimestamp } from "../format/time";
 
 /** The state of one resource, and the causes of that state. */
@@ -142,6 +143,7 @@ export function explainResources(
   const remarks = [
     ...clusterRemarks(inspection, running),
     ...diagnoseHealthChecks(inspection, healthChecks),
+    ...diagnoseUnguardedNodes(inspection, primitives),
     ...smtp.flatMap(collectSmtpRemarks),
     ...standbys.flatMap(diagnoseUnfitStandby),
     ...unmanaged.map(diagnoseUnmanagedService),

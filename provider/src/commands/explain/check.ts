@@ -57,7 +57,7 @@ export async function judge(
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
   if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
   const weaknesses = [
-    ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry"),
+    ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
     ...describeStopped(inspection, guards),
     ...(await findWeaknesses(services)),
   ];

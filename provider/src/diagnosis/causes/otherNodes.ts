@@ -1,9 +1,11 @@
 /** Diagnoses why a running resource does not run on the other nodes. */
+import { healthCheckPreference } from "../../model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
 import { resourceAndAncestors, primitivesIn } from "../../model/placement";
 import { formatScore, infinityScore, parseScore } from "../../model/score";
 import { nodeHealthCauses } from "./capacity";
 import { activeNodesOf, placementSubjectsOf, unstandbyCommand, usableNodes, type Evidence } from "./evidence";
+import { listColocations } from "./dependencies";
 import { findPreferences } from "./location";
 import { diagnoseCloneLimits } from "./settings";
 import { findNodeCauses, diagnoseUnusableNodes } from "./notStarted";
@@ -131,9 +133,29 @@ function describePreference(evidence: Evidence, id: string, activeNodes: readonl
   const isSticky = parseScore(stickiness?.value ?? "0") > 0;
   const reasons = [
     ...preferences,
+    ...describeCheckPreferences(evidence, id, activeNodes, node),
     ...(isSticky ? [`it stays where it is (resource-stickiness=${stickiness!.value})`] : []),
   ];
   return reasons.length > 0
     ? `${node} may run ${id} too, but ${reasons.join(", and ")}`
     : `${node} may run ${id} too, and no node is preferred`;
+}
+
+/** Describes the preference of a stack for the nodes with its health check, if that counts against `node`. */
+function describeCheckPreferences(
+  evidence: Evidence,
+  id: string,
+  activeNodes: readonly string[],
+  node: string,
+): string[] {
+  const { placement } = evidence;
+  return listColocations(placement)
+    .filter(({ id: constraint, dependent, primary }) => {
+      const [check = ""] = primitivesIn(placement, dependent);
+      if (constraint !== healthCheckPreference(check).id || !primitivesIn(placement, id).includes(primary))
+        return false;
+      const checked = activeNodesOf(evidence, check);
+      return !checked.includes(node) && activeNodes.some((active) => checked.includes(active));
+    })
+    .map(({ id: constraint, dependent }) => `${constraint} prefers the nodes on which ${dependent} runs`);
 }

@@ -39,6 +39,8 @@ class Status:
         self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
         self.running = self.running_nodes(service)
         self.is_cloned = self.is_in_clone(service)
+        # The nodes on which the check runs. A status that does not show it yet rules out no node.
+        self.checked = nodes_of(instances(root, check)) or self.nodes
         online = {node.get("name", "") for node in root.findall("nodes/node[@online='true']")}
         results = {node: self.attributes(node).get(check) for node in online}
         self.results: Dict[str, str] = {node: result for node, result in results.items() if result}

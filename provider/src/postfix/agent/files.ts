@@ -58,6 +58,9 @@ export function agentFiles(ids: readonly [string, ...string[]], { modules, other
  * resource that does not exist yet.
  */
 export function reprobeCommand(ids: readonly string[]): string[] {
-  const script = `node=$(crm_node --name) && for id; do crm_resource --refresh --resource "$id" --node "$node"; done; exit 0`;
+  // Debian installs no crm_node on a remote node, which then has its full or its short host name.
+  const script =
+    `host=$(uname -n); for node in $(crm_node --name || printf '%s\\n' "$host" "\${host%%.*}" | uniq); do ` +
+    `for id; do crm_resource --refresh --resource "$id" --node "$node"; done; done; exit 0`;
   return ["/bin/sh", "-c", script, "the probe of the agent", ...ids];
 }

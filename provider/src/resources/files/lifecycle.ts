@@ -146,13 +146,15 @@ async function rollOutFiles(declared: DeclaredFiles, previous: PreviousRollout |
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
   const lost = await rollOut(declared, outdated, upToDate, previouslyLost);
   warnOfPendingNodes(declared.session, declared.resource, rolloutPlan.down);
+  warnOfUnlistedNodes(declared, rolloutPlan.unlisted);
   const pendingNodes = [...rolloutPlan.down, ...lost];
   return pendingNodes.length > 0 ? { pendingNodes } : {};
 }
 
 /** Compares the files on the nodes with the declaration. Returns the pending nodes and the drift, and warns of both. */
 async function readFiles(declared: DeclaredFiles, state: FilesOutputs): Promise<FilesOutputs> {
-  const { nodePlans, down } = await planRollout(declared, false);
+  const { nodePlans, down, unlisted } = await planRollout(declared, false);
+  warnOfUnlistedNodes(declared, unlisted);
   const wasPending = state.pendingNodes ?? [];
   const outdatedPlans = nodePlans.filter(({ plan }) => !isFilesPlanEmpty(plan));
   const pendingNodes = [
@@ -276,6 +278,15 @@ function warnOfPendingNodes(session: ClusterSession, resource: string, nodes: re
     resource,
     `${nodes.join(", ")} did not receive these files, because it was down. A failover to it would run an old configuration. ` +
       `Run "pulumi up" once it is back.`,
+  );
+}
+
+/** The cluster runs the package's agents on every node. A user's files may be meant for the listed nodes only. */
+function warnOfUnlistedNodes({ session, resource, look }: DeclaredFiles, nodes: readonly string[]): void {
+  if (nodes.length === 0 || !look.paths.some(isPackageFile)) return;
+  session.reporter.warnOnce(
+    resource,
+    `its files cannot be installed on ${nodes.join(", ")}: not among connection.hosts. Add its address, and run "pulumi up".`,
   );
 }
 

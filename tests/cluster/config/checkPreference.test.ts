@@ -1,0 +1,89 @@
+/** Asks the scheduler where a stack runs if its health check cannot run on every node. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Lab } from "../../../lab";
+import { parseSimulatedOutcome } from "../../../provider/src/model/simulatedStatus";
+import { bothSuites, configuration, makeProject, onEveryNode, onFileCluster, succeeded } from "../harness";
+import { program, sh } from "../postfix/stack";
+import { assertUpToDate, deploy } from "./helpers";
+
+const stack = (inputs: object) => program({ listeningPorts: [], verify: false, healthCheck: {}, ...inputs });
+
+const location = (resource: string, node: string, score: number | string) =>
+  `cibadmin --create --scope constraints --xml-text '<rsc_location id="${resource}-${node}" rsc="${resource}" node="${node}" score="${score}"/>'`;
+const standby = (node: string) => `crm_attribute --node ${node} --name standby --update on`;
+const stickiness = (score: number | string) =>
+  `crm_attribute --type rsc_defaults --name resource-stickiness --update ${score}`;
+
+/** The commands that put the stack on a node, and leave no constraint. */
+const runningOn = (node: string) => [
+  location("smtp_ip", node, "INFINITY"),
+  `crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next"; mv "$CIB_file.next" "$CIB_file"`,
+  `cibadmin --delete --xml-text '<rsc_location id="smtp_ip-${node}"/>'`,
+];
+
+/** Runs the commands on a copy of the CIB, in which node-02 then lacks the agent. Returns the nodes of each resource. */
+async function placement(lab: Lab, commands: readonly string[]): Promise<(id: string) => string[]> {
+  const script = `cibadmin --query >/run/copy.xml; export CIB_file=/run/copy.xml
+    { ${commands.join("\n")}
+    cibadmin --delete --xpath "//node_state[@uname='node-02']//lrm_resource[@id='smtp_check']"; } >/dev/null
+    crm_simulate --xml-file "$CIB_file" --simulate --op-inject smtp_check_monitor_0@node-02=5 --output-as=xml`;
+  const outcome = parseSimulatedOutcome(await sh(lab, "node-01", script));
+  return (id) => (outcome.get(id) ?? []).flatMap(({ nodes }) => nodes).sort();
+}
+
+/** @param postfix the id by which a constraint names Postfix */
+const situations = (postfix: string): Record<string, [commands: string[], node: string]> => ({
+  "a preference for that node": [[stickiness(1), location("smtp_ip", "node-02", 100_000)], "node-01"],
+  "a failover with infinite stickiness": [[stickiness("INFINITY"), standby("node-01")], "node-03"],
+  "a stack that is on that node": [[...runningOn("node-02"), stickiness(1000), standby("node-03")], "node-01"],
+  "a preference among the other nodes": [[stickiness(1), location("smtp_ip", "node-03", 100)], "node-03"],
+  "no other node": [[standby("node-01"), standby("node-03")], "node-02"],
+  "no other node for the address": [[standby("node-03"), location("smtp_ip", "node-01", "-INFINITY")], "node-02"],
+  "no other node for Postfix": [[standby("node-03"), location(postfix, "node-01", "-INFINITY")], "node-02"],
+  "a negative score on the other node": [[standby("node-03"), location("smtp_ip", "node-01", -5)], "node-02"],
+  "an opt-in cluster that opens node-03 to the check only": [
+    [
+      "crm_attribute --name symmetric-cluster --update false",
+      ...["smtp_ip", postfix, "smtp_check-clone"].map((id) => location(id, "node-02", 0)),
+      location("smtp_check-clone", "node-03", 0),
+    ],
+    "node-02",
+  ],
+  "a check that is disabled": [
+    [
+      stickiness(1),
+      "crm_resource --resource smtp_check-clone --meta --set-parameter target-role --parameter-value Stopped",
+    ],
+    "node-01",
+  ],
+  "an operator's move": [[location("smtp_ip", "node-02", "INFINITY")], "node-02"],
+});
+
+for (const suite of bothSuites("bookworm"))
+  onFileCluster(suite, "a node on which the health check cannot run", (lab) => {
+    async function assertPlacements(postfix: string): Promise<void> {
+      for (const [situation, [commands, node]] of Object.entries(situations(postfix))) {
+        const nodesOf = await placement(lab(), [...runningOn("node-01"), ...commands]);
+        assert.deepEqual(nodesOf("smtp_ip"), [node], situation);
+        assert.ok(nodesOf("smtp_service").includes(node), situation);
+      }
+      assert.deepEqual((await placement(lab(), [":"]))("smtp_check"), ["node-01", "node-03"]);
+    }
+
+    test("is the last choice in cold and in hot standby", async (t) => {
+      t.after(() => onEveryNode(lab(), "rm -rf /usr/lib/ocf/*/pulumi-pacemaker /etc/systemd/system/postfix*.d"));
+      const empty = await configuration(lab());
+      const project = await makeProject(t, lab(), { program: "" });
+      await deploy(project, stack({}));
+      await assertPlacements("smtp_service");
+
+      await deploy(project, stack({ standby: "hot" }));
+      await assertPlacements("smtp_service-clone");
+
+      await deploy(project, stack({}));
+      await assertUpToDate(project);
+      succeeded(await project.destroy());
+      assert.equal(await configuration(lab()), empty);
+    });
+  });
