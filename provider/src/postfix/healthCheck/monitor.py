@@ -111,7 +111,8 @@ class HealthCheck:
     def await_other_nodes(self, deadline: float) -> None:
         """Waits until another node has passed a new dialogue, or all have failed one."""
         while self.node in self.status.running and time.monotonic() < deadline:
-            others = [self.status.results.get(node) for node in self.status.running - {self.node}]
+            checked = self.status.running & self.status.checked
+            others = [self.status.results.get(node) for node in checked - {self.node}]
             # Our own result was published after the deletions, so a status that shows it shows those too.
             if self.result() in ("failing", "failed") and ("passed" in others or None not in others):
                 return
@@ -119,7 +120,7 @@ class HealthCheck:
 
     def has_better_node(self) -> bool:
         status = self.status
-        untried = {node for node in status.nodes if status.results.get(node) not in ("failed", "banned")}
+        untried = {node for node in status.checked if status.results.get(node) not in ("failed", "banned")}
         candidates = (status.passing() if status.is_cloned else untried) - {self.node}
         return bool(candidates) and cluster.would_serve(self.address, self.service, status.nodes - candidates)
 
