@@ -32,6 +32,23 @@ export function withNodesInStandby(text: string, nodes: readonly string[]): stri
   });
 }
 
+/** Bans the resources from the nodes. Unlike a node in standby, such a node keeps its connections to remote nodes. */
+export function withBans(text: string, resources: readonly string[], nodes: readonly string[]): string {
+  const bans = resources.flatMap((rsc) => nodes.map((node) => ({ rsc, node, score: "-INFINITY" })));
+  return transformCib(text, ({ name, children }) =>
+    name === "constraints"
+      ? [
+          ...children,
+          ...bans.map((ban, index) => ({
+            name: "rsc_location",
+            attributes: { id: `hypothetical-ban-${index}`, ...ban },
+            children: [],
+          })),
+        ]
+      : children,
+  );
+}
+
 export function withoutMaintenanceMode(text: string): string {
   return transformCib(text, ({ name, children }) =>
     name === "cluster_property_set"

@@ -8,7 +8,7 @@ import { diagnoseOtherNodes } from "../../diagnosis/causes/otherNodes";
 import { formatSummary } from "../../diagnosis/diagnostic";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { describeSymptom } from "../../diagnosis/smtp";
-import { withNodesInStandby } from "../../model/hypotheticalCluster";
+import { withBans, withNodesInStandby } from "../../model/hypotheticalCluster";
 import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import { explainQuorumLoss } from "../../model/votes";
 import { stableNodesOf } from "../../postfix/remote/intake";
@@ -18,6 +18,7 @@ import type { Explanation } from "./answer";
 /** The loss of one node, and the primitives that must go on without it. */
 interface Loss {
   readonly node: string;
+  /** For a stack, its address comes first. */
   readonly ids: readonly string[];
   /** The other nodes that would not serve clients although Pacemaker may choose them, each with the reason. */
   readonly unfit: ReadonlyMap<string, string>;
@@ -34,7 +35,8 @@ export async function findWeaknesses(
   const { member, fullXml } = await observe(session);
   const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {
     const without = [loss.node, ...loss.unfit.keys()];
-    const text = await simulate(member, withNodesInStandby(fullXml, without), { execute: true });
+    const cib = withBans(withNodesInStandby(fullXml, [loss.node]), loss.ids.slice(0, 1), [...loss.unfit.keys()]);
+    const text = await simulate(member, cib, { execute: true });
     const outcome = parseToolOutput(member, "crm_simulate", text, parseSimulatedOutcome);
     const stopped = loss.ids.filter(
       (id) => !outcome.get(id)?.some(({ nodes }) => nodes.some((node) => !without.includes(node))),

@@ -10,9 +10,8 @@ COMMAND_TIMEOUT_SECONDS = 15
 INFINITY = 1000000
 
 
-def run(argv: List[str], cib_file: Optional[str] = None) -> bytes:
-    environment = dict(os.environ, CIB_file=cib_file) if cib_file else None
-    return subprocess.check_output(argv, env=environment, timeout=COMMAND_TIMEOUT_SECONDS)
+def run(argv: List[str]) -> bytes:
+    return subprocess.check_output(argv, timeout=COMMAND_TIMEOUT_SECONDS)
 
 
 def elements_of(status: ElementTree.Element, resource: str) -> List[ElementTree.Element]:
@@ -86,7 +85,11 @@ class Status:
 
 def publish(check: str, node: str, result: Optional[str]) -> None:
     """Sets the check's transient attribute on a node, or deletes it."""
-    run(["attrd_updater", "--name", check, "--node", node] + (["--update", result] if result else ["--delete"]))
+    # The id of a remote node is its name. Pacemaker 3.0 does not write the attributes of such a node to the CIB until
+    # crm_attribute has told it that the node is remote.
+    is_remote = os.environ.get("OCF_RESKEY_CRM_meta_on_node_uuid") == node
+    tool = ["crm_attribute", "--lifetime", "reboot"] if is_remote else ["attrd_updater"]
+    run(tool + ["--name", check, "--node", node] + (["--update", result] if result else ["--delete"]))
 
 
 def on_fail_of_report(service: str, question: str) -> bool:
@@ -104,12 +107,18 @@ def clear_failure(resource: str, node: str) -> None:
 
 
 def would_serve(address: str, service: str, without: Iterable[str]) -> bool:
-    """Whether Pacemaker's scheduler would run the address together with the service if these nodes were in standby."""
+    """Whether the scheduler would run the address together with the service if the address were banned from these nodes.
+
+    A node in standby would also give up its connections to remote nodes, which could then not serve.
+    """
+    cib = ElementTree.fromstring(run(["cibadmin", "--query"]))
+    for constraints in cib.findall("configuration/constraints"):
+        for number, node in enumerate(without):
+            ban = {"id": f"hypothetical-ban-{number}", "rsc": address, "node": node, "score": "-INFINITY"}
+            ElementTree.SubElement(constraints, "rsc_location", ban)
     with tempfile.NamedTemporaryFile() as copy:
-        copy.write(run(["cibadmin", "--query"]))
+        copy.write(ElementTree.tostring(cib))
         copy.flush()
-        for node in without:
-            run(["crm_attribute", "--node", node, "--name", "standby", "--update", "on"], copy.name)
         result = ElementTree.fromstring(run(["crm_simulate", "--xml-file", copy.name, "--simulate", "--output-as=xml"]))
     # If the scheduler has nothing to do, crm_simulate may print the current status only.
     outcome = (result.findall("cluster_status") + result.findall("revised_cluster_status"))[-1]
