@@ -1,34 +1,16 @@
 /** Detects software that is missing on a node. The probe reports it, but crm_mon lists no failure for it. */
 import { isPackageAgent } from "../model/healthCheck";
+import { nodesWithoutAgent } from "../model/history";
 import { joinWithAnd, pcsCommandFor } from "./causes/evidence";
 import type { ClusterInspection } from "./inspectCluster";
 import { pastOperationsOf } from "./operationHistory";
 import { commandRemedy, inlineRemedy, type Diagnostic } from "./diagnostic";
-
-/** OCF_ERR_INSTALLED: the agent, or the software that it manages, is not installed. */
-const notInstalledExitCode = 5;
 
 /** The remedy for a node that lacks an agent of this package. The installation has Pacemaker probe the resource again. */
 export const installAgentsRemedy = inlineRemedy(
   ["pulumi up --refresh"],
   (command) => `: list the node in connection.hosts, and run ${command}`,
 );
-
-/** Returns the nodes on which the last operation of the resource was a probe that returned "not installed". */
-export function nodesWithoutAgent(inspection: ClusterInspection, id: string): string[] {
-  const operations = pastOperationsOf(inspection, [id]);
-  return operations
-    .filter(
-      ({ node, task, interval, exitCode }, index) =>
-        task === "monitor" &&
-        interval === 0 &&
-        exitCode === notInstalledExitCode &&
-        // A later operation on the node means that the software may have been installed since.
-        operations.findLastIndex((operation) => operation.node === node) === index,
-    )
-    .map(({ node }) => node)
-    .sort();
-}
 
 /**
  * Diagnoses the nodes that lack the resource's agent, or its software.
@@ -40,7 +22,9 @@ export function diagnoseNotInstalled(
   id: string,
   nodes?: readonly string[],
 ): Diagnostic | undefined {
-  const affected = nodesWithoutAgent(inspection, id).filter((node) => nodes?.includes(node) ?? true);
+  const affected = nodesWithoutAgent(pastOperationsOf(inspection, [id]), id).filter(
+    (node) => nodes?.includes(node) ?? true,
+  );
   if (affected.length === 0) return undefined;
   const common = { code: "not-installed", subject: id, nodes: affected } as const;
   const primitive = inspection.cib.primitives.get(id);

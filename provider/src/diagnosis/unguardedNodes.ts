@@ -5,7 +5,7 @@ import { activeNodesOf, joinWithAnd } from "./causes/evidence";
 import { diagnoseOtherNodes } from "./causes/otherNodes";
 import type { Diagnostic } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
-import { installAgentsRemedy, nodesWithoutAgent } from "./missingAgent";
+import { diagnoseNotInstalled, installAgentsRemedy } from "./missingAgent";
 
 /** Returns the remarks for the stacks that contain one of the primitives. Nodes that a stack may not use have none. */
 export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives: ReadonlySet<string>): Diagnostic[] {
@@ -35,7 +35,7 @@ function diagnoseNode(
   node: string,
 ): Diagnostic[] {
   const check = agents.find(isHealthCheck);
-  const missing = agents.filter(({ id }) => nodesWithoutAgent(inspection, id).includes(node));
+  const missing = agents.filter(({ id }) => diagnoseNotInstalled(inspection, id, [node]));
   const common = { code: "unguarded-node", subject: service, nodes: [node] } as const;
   const consequence = `so a hang of ${service} goes unnoticed there`;
   if (missing.length > 0) {

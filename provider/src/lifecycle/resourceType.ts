@@ -141,6 +141,8 @@ export interface NodeInputs {
 export interface OutsideCib {
   /** Returns the outcome of an operation in a dry run, which cannot call the handlers. */
   readonly predict: (request: PredictionRequest) => Omit<OperationResult, "operation">;
+  /** Returns the ids of the cluster resources whose agents a create or an update installs, and has probed again. */
+  readonly installedAgents?: (inputs: Properties) => readonly string[];
   /** Returns why `pulumi import` is refused, and what to do instead. */
   readonly importRefusal: (className: string) => string;
 }

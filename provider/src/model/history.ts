@@ -55,6 +55,25 @@ export function hasFinishedOperation(history: readonly PastOperation[], resource
   );
 }
 
+/** OCF_ERR_INSTALLED: the agent, or the software that it manages, is not installed. */
+const notInstalledExitCode = 5;
+
+/** Returns the nodes on which the last operation of the resource was a probe that returned "not installed". */
+export function nodesWithoutAgent(history: readonly PastOperation[], id: string): string[] {
+  const operations = history.filter(({ resource }) => resource === id);
+  return operations
+    .filter(
+      ({ node, task, interval, exitCode }, index) =>
+        task === "monitor" &&
+        interval === 0 &&
+        exitCode === notInstalledExitCode &&
+        // A later operation on the node means that the software may have been installed since.
+        operations.findLastIndex((operation) => operation.node === node) === index,
+    )
+    .map(({ node }) => node)
+    .sort();
+}
+
 function parseHistoryEntry(node: string, resource: XmlElement, { attributes }: XmlElement): PastOperation {
   const task = attributes.operation ?? "";
   const exitCode = Number(attributes["rc-code"] ?? "0");

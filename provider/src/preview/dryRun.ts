@@ -268,7 +268,7 @@ export function hasWork({
  * outcome.
  */
 async function simulateOperation(
-  { now, session }: ShadowCluster,
+  { now, session, installAgents }: ShadowCluster,
   firstCib: Cib,
   { type, verb, urn, inputs: given, cluster = "same" }: Operation,
   inputs: Inputs,
@@ -286,8 +286,11 @@ async function simulateOperation(
         }),
     };
   const isUnchanged = !hasWork({ type, verb, inputs, previous });
-  if (type.outsideCib)
+  if (type.outsideCib) {
+    const agents = isUnchanged || verb === "delete" ? [] : (type.outsideCib.installedAgents?.(given) ?? []);
+    if (agents.length > 0) await installAgents(agents);
     return type.outsideCib.predict({ verb, isUnchanged, status: now().status, inputs: given, previous });
+  }
   const unknown = Object.entries(inputs).find(([, value]) => holdsUnknown(value));
   const hasHiddenList = [inputs, previous].some((values) =>
     type.secretLists?.some((name) => values?.[name] === secretPlaceholder),

@@ -53,35 +53,34 @@ test(`nodes without the health check (${suite})`, async (t) => {
   succeeded(await project.up());
   if ((await addressNode(lab)) !== "node-01") await pcs("resource move smtp-stack node-01");
 
-  await t.test(
-    "a reinstalled node is no better than one whose check fails, and is used if no other is left",
-    async () => {
-      await sh(
-        lab,
-        "node-02",
-        "pcs cluster stop --force; rm -r /usr/lib/ocf/*/pulumi-pacemaker /etc/systemd/system/postfix*.d",
-      );
-      await pcs("constraint location add wish smtp-stack node-02 1000");
-      await sh(lab, "node-02", "pcs cluster start --wait");
-      await sh(lab, "node-01", "crm_resource --wait");
-      assert.equal(await addressNode(lab), "node-01");
+  await t.test("a reinstalled node is no better than one whose check fails, and is the last resort", async () => {
+    await sh(
+      lab,
+      "node-02",
+      "pcs cluster stop --force; rm -r /usr/lib/ocf/*/pulumi-pacemaker /etc/systemd/system/postfix*.d",
+    );
+    await pcs("constraint location add wish smtp-stack node-02 1000");
+    await sh(lab, "node-02", "pcs cluster start --wait");
+    await sh(lab, "node-01", "crm_resource --wait");
+    assert.equal(await addressNode(lab), "node-01");
 
-      const before = await masters(lab);
-      await sh(lab, "node-01", blockCheck);
-      await checkGivesUp(lab, "node-01");
-      await sh(lab, "node-01", unblockCheck);
-      assert.deepEqual(await masters(lab), before);
+    const before = await masters(lab);
+    await sh(lab, "node-01", blockCheck);
+    await checkGivesUp(lab, "node-01");
+    await sh(lab, "node-01", unblockCheck);
+    assert.deepEqual(await masters(lab), before);
 
-      await pcs("node standby node-01");
-      assert.equal(await addressNode(lab), "node-02");
-      await pcs("node unstandby node-01");
-      assert.equal(await addressNode(lab), "node-01");
-      await pcs("constraint delete wish");
-    },
-  );
+    await pcs("node standby node-01");
+    assert.equal(await addressNode(lab), "node-02");
+    await pcs("node unstandby node-01");
+    assert.equal(await addressNode(lab), "node-01");
+  });
 
   await t.test("up --refresh installs the agent and the drop-in again", async () => {
     assert.equal(await checkLine(lab), warning("node-02"));
+    // The preference for node-02 takes effect once that node has the agent.
+    assert.match(succeeded(await project.preview(["--refresh"])).output, /moves? from node-01 to node-02/);
+    await pcs("constraint delete wish");
     succeeded(await project.up(["--refresh"]));
     const files = await installedFiles(lab);
     assert.match(files["node-02"]!, /resource\.d\/pulumi-pacemaker\/smtp_check\n.*smtp_service\.conf/s);

@@ -64,3 +64,10 @@ export function reprobeCommand(ids: readonly string[]): string[] {
     `for id; do crm_resource --refresh --resource "$id" --node "$node"; done; done; exit 0`;
   return ["/bin/sh", "-c", script, "the probe of the agent", ...ids];
 }
+
+/** Returns the ids that a command of `reprobeCommand` names, and none for any other value. */
+export function reprobedIds(command: unknown): string[] {
+  const start = reprobeCommand([]);
+  const isReprobe = Array.isArray(command) && start.every((word, index) => command[index] === word);
+  return isReprobe ? (command as string[]).slice(start.length) : [];
+}

@@ -5,12 +5,14 @@
  */
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
+import { nodesWithoutAgent, parseOperationHistory } from "../../model/history";
 import { createMemo } from "../../model/lookup";
 import { splitStatusSection, dropOrphanHistory } from "../../model/resourceHistory";
 import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
 import { parseStatus, type ClusterStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh/exec";
 import { parseToolOutput, type ClusterNode, type OpenHost } from "../../cluster/nodes/nodeSet";
+import { onEachNode } from "../../cluster/nodes/onEach";
 import { observeShared } from "../../cluster/cibReader";
 import { extendStagingScript } from "../../cluster/transaction/stage";
 import {
@@ -19,6 +21,7 @@ import {
   parseSchedulerOutput,
   markNodesLost,
   withoutFailures,
+  withoutFailuresOn,
 } from "./scheduler";
 import { withAssumedScores } from "./promotion";
 import { stopCommandsForEndedUnits, rewriteSystemctlShow, type SkippedCommand } from "./systemd";
@@ -48,6 +51,8 @@ export interface ShadowCluster {
   readonly transitions: readonly (readonly SimulatedAction[])[];
   /** The commands that would have changed a node. They were recorded and not run. */
   readonly skippedCommands: readonly SkippedCommand[];
+  /** Simulates that the agents of these resources are installed on each node of the connection that lacks them. */
+  readonly installAgents: (ids: readonly string[]) => Promise<void>;
   /** Returns a new shadow cluster in which these nodes are lost. This one is unchanged. */
   readonly withLostNodes: (nodes: readonly string[], isQuorate: boolean) => Promise<ShadowCluster>;
 }
@@ -100,6 +105,13 @@ function shadowClusterFrom(
     now: () => copy.now,
     transitions: copy.transitions,
     skippedCommands: copy.skippedCommands,
+    installAgents: async (ids) => {
+      const history = parseOperationHistory(copy.now.text);
+      const lacking = ids.flatMap((id) => nodesWithoutAgent(history, id));
+      if (lacking.length === 0) return;
+      const nodes = await onEachNode(real, ({ node }) => Promise.resolve(lacking.includes(node) ? [node] : []));
+      if (nodes.length > 0) await copy.enqueueChange((text) => withoutFailuresOn(text, nodes, ids));
+    },
     withLostNodes: async (nodes, isQuorate) =>
       shadowClusterFrom(
         real,
@@ -186,7 +198,7 @@ class ShadowCib {
   }
 
   /** Queues a change of the shadow CIB and the scheduler run that follows it. Changes are applied one at a time. */
-  private enqueueChange(change: (text: string) => string, patch?: string): Promise<ExecResult> {
+  enqueueChange(change: (text: string) => string, patch?: string): Promise<ExecResult> {
     const result = this.queueTail.then(async () => {
       const { state, actions, refused } =
         reuseStagedSimulation(this.staged, this.now, patch) ??

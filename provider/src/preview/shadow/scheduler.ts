@@ -139,22 +139,30 @@ export function parseSchedulerOutput(output: string, boundary: string): Schedule
  * CIB.
  */
 export function withoutFailures(text: string, ...ids: string[]): string {
-  const cleaned = new Set(ids);
   const [configuration, status] = splitStatusSection(text);
+  return configuration + removeFailures(status, ids);
+}
+
+function removeFailures(status: string, ids: readonly string[]): string {
+  const cleaned = new Set(ids);
   const isCleaned = (name: string) => cleaned.has(name.split(/[:#]/)[0]!);
-  return (
-    configuration +
-    status
-      .replace(resourceHistoryPattern, (history, name: string) =>
-        isCleaned(name)
-          ? history.replace(/<lrm_rsc_op [^>]*\/>/g, (operation) =>
-              /_last_failure_0"|op-status="[1-9]/.test(operation) ? "" : operation,
-            )
-          : history,
-      )
-      .replace(/<nvpair [^>]*name="(?:fail-count|last-failure)-([^"]*)"[^>]*\/>/g, (pair, name: string) =>
-        isCleaned(name) ? "" : pair,
-      )
+  return status
+    .replace(resourceHistoryPattern, (history, name: string) =>
+      isCleaned(name)
+        ? history.replace(/<lrm_rsc_op [^>]*\/>/g, (operation) =>
+            /_last_failure_0"|op-status="[1-9]/.test(operation) ? "" : operation,
+          )
+        : history,
+    )
+    .replace(/<nvpair [^>]*name="(?:fail-count|last-failure)-([^"]*)"[^>]*\/>/g, (pair, name: string) =>
+      isCleaned(name) ? "" : pair,
+    );
+}
+
+/** Like `withoutFailures`, on these nodes only. */
+export function withoutFailuresOn(text: string, nodes: readonly string[], ids: readonly string[]): string {
+  return text.replace(/<node_state [^>]*\buname="([^"]*)"[^>]*(?<!\/)>.*?<\/node_state>/gs, (state, node: string) =>
+    nodes.includes(node) ? removeFailures(state, ids) : state,
   );
 }
 

@@ -7,6 +7,7 @@ import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles
 import { id, connection, flag } from "../../lifecycle/schema";
 import { checkPlaceholders, command, fileMap, folderList, withPaddedModes } from "./schema";
 import type { ClusterSession } from "../../session/clusterSession";
+import { reprobedIds } from "../../postfix/agent/files";
 import { isPackageFile } from "../../model/files";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
@@ -34,6 +35,7 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   providedFiles: ({ files }) => Object.keys(files ?? {}),
   normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
   ...lifecycle,
+  outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
   async apply({ session, inputs, previous }) {
     const applied = await lifecycle.apply({ session, inputs, previous });
     if (previous && inputs.removeOnDelete) await removeUndeclaredFiles(session, inputs, previous, inputs);
