@@ -15,7 +15,7 @@ import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
 import { reportAddressesInUse } from "./lintFindings";
-import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
+import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
 import { changesCluster, isNewResource, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
 import type { Properties } from "../lifecycle/resourceType";
 import { asInputs, type HandlerContext, sessionIfKnown } from "../lifecycle/context";
@@ -191,7 +191,7 @@ async function inferGroupDeletes(session: ClusterSession, operations: readonly O
 
 /**
  * Previews the operations on one cluster, and returns the error if they are refused. Skips the dry run if the CIB does
- * not change and there is no `survives` input to check.
+ * not change, no agent is installed, and there is no `survives` input to check.
  *
  * @param clusterSuffix names the cluster in messages if the program has several
  */
@@ -209,7 +209,7 @@ async function previewCluster(
           verb !== "delete" && survives !== undefined && !holdsUnknown([survives, members]),
       )
     : [];
-  if (!changes.some(changesCluster) && surviving.length === 0) return undefined;
+  if (!changes.some(changesCluster) && !changes.some(installsAgents) && surviving.length === 0) return undefined;
   return findPreflightError(
     session,
     async () => {
@@ -231,6 +231,11 @@ async function previewCluster(
   );
 }
 
+/** Such a change of files can start a resource on a further node, and so move a stack that prefers that node. */
+function installsAgents(operation: Operation): boolean {
+  return hasWork(operation) && (operation.type.outsideCib?.installedAgents?.(operation.inputs) ?? []).length > 0;
+}
+
 /** Returns, by network address, the id of the new resource that declares it. */
 function newAddresses(changes: readonly Operation[]): Map<string, string> {
   return new Map(
@@ -250,7 +255,7 @@ async function dryRunAndReport(
 ): Promise<readonly DisruptionViolation[]> {
   const run = await dryRun(session, operations, { isMuted: true });
   const effects = shadowEffects(run.shadow);
-  if (operations.some(changesCluster))
+  if (operations.some(changesCluster) || effects.length > 0)
     await reportDryRun(session, run, await effectsForDisplay(run.shadow), clusterSuffix);
   const violations = await findViolations(operations, effects, (subset) => dryRunEffects(session, subset));
   // A program that is refused needs no simulation of node losses.

@@ -7,7 +7,7 @@ import { bothSuites, configuration, makeProject, onEveryNode, onFileCluster, suc
 import { program, sh } from "../postfix/stack";
 import { assertUpToDate, deploy } from "./helpers";
 
-const stack = (inputs: object) => program({ listeningPorts: [], verify: false, healthCheck: {}, ...inputs });
+const stack = (inputs: object) => program({ listeningPorts: [], healthCheck: {}, ...inputs });
 
 const location = (resource: string, node: string, score: number | string) =>
   `cibadmin --create --scope constraints --xml-text '<rsc_location id="${resource}-${node}" rsc="${resource}" node="${node}" score="${score}"/>'`;

@@ -103,22 +103,25 @@ test(`nodes without the health check (${suite})`, async (t) => {
     await isOk("node-01");
   });
 
-  await t.test(
-    "the stack has a standby while it runs on the remote node, where a crash and a hang are noticed",
-    async () => {
-      await pcs(`constraint location add wish smtp-stack ${remote} 1000`);
-      await waitForResults(lab, { [remote]: "passed" });
-      await isOk(remote);
-      const loggedReports = await watchReports(lab);
-      await sh(lab, remote, `systemctl kill --signal=KILL ${hotUnits[suite]}`);
-      await eventually("the report of the crash", async () => (await loggedReports(remote)) === 1 || undefined);
-      await banner(lab, 60);
-      await sh(lab, "node-01", "crm_resource --wait");
-      await hangPostfix(lab, remote);
-      await waitForResults(lab, { [remote]: "banned", [await addressLeaves(lab, remote)]: "passed" });
-      await pcs("constraint delete wish");
-    },
-  );
+  await t.test("the remote node is a standby although the other standby has failed the check", async () => {
+    await sh(lab, "node-02", "attrd_updater --name smtp_check --update banned; crm_resource --wait");
+    await isOk("node-01");
+    await sh(lab, "node-02", "attrd_updater --name smtp_check --delete");
+  });
+
+  await t.test("a stack on the remote node has a standby, and its crash and its hang are noticed", async () => {
+    await pcs(`constraint location add wish smtp-stack ${remote} 1000`);
+    await waitForResults(lab, { [remote]: "passed" });
+    await isOk(remote);
+    const loggedReports = await watchReports(lab);
+    await sh(lab, remote, `systemctl kill --signal=KILL ${hotUnits[suite]}`);
+    await eventually("the report of the crash", async () => (await loggedReports(remote)) === 1 || undefined);
+    await banner(lab, 60);
+    await sh(lab, "node-01", "crm_resource --wait");
+    await hangPostfix(lab, remote);
+    await waitForResults(lab, { [remote]: "banned", [await addressLeaves(lab, remote)]: "passed" });
+    await pcs("constraint delete wish");
+  });
 
   await t.test("a destroy removes the files from every node", async () => {
     succeeded(await project.destroy());

@@ -150,7 +150,8 @@ function describeCheckPreferences(
 ): string[] {
   const { placement } = evidence;
   return listColocations(placement)
-    .filter(({ id: constraint, dependent, primary }) => {
+    .filter(({ id: constraint, dependent, primary, score }) => {
+      if (score >= infinityScore) return false;
       const [check = ""] = primitivesIn(placement, dependent);
       if (constraint !== healthCheckPreference(check).id || !primitivesIn(placement, id).includes(primary))
         return false;
