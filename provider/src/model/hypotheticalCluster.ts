@@ -8,6 +8,18 @@ function transformCib(text: string, childrenOf: (element: XmlElement) => readonl
 
 export function withNodesInStandby(text: string, nodes: readonly string[]): string {
   return transformCib(text, ({ name, attributes, children }) => {
+    // A remote or guest node has no element until it gets its first permanent attribute.
+    if (name === "nodes") {
+      const unlisted = nodes.filter((node) => !children.some((child) => child.attributes.uname === node));
+      return [
+        ...children,
+        ...unlisted.map((node) => ({
+          name: "node",
+          attributes: { id: node, uname: node, type: "remote" },
+          children: [],
+        })),
+      ];
+    }
     if (name !== "node" || !nodes.includes(attributes.uname ?? "")) return children;
     const id = `hypothetical-standby-${attributes.id}`;
     const pair = { id: `${id}-value`, name: "standby", value: "on" };
@@ -18,6 +30,23 @@ export function withNodesInStandby(text: string, nodes: readonly string[]): stri
     };
     return [set, ...children];
   });
+}
+
+/** Bans the resources from the nodes. Unlike a node in standby, such a node keeps its connections to remote nodes. */
+export function withBans(text: string, resources: readonly string[], nodes: readonly string[]): string {
+  const bans = resources.flatMap((rsc) => nodes.map((node) => ({ rsc, node, score: "-INFINITY" })));
+  return transformCib(text, ({ name, children }) =>
+    name === "constraints"
+      ? [
+          ...children,
+          ...bans.map((ban, index) => ({
+            name: "rsc_location",
+            attributes: { id: `hypothetical-ban-${index}`, ...ban },
+            children: [],
+          })),
+        ]
+      : children,
+  );
 }
 
 export function withoutMaintenanceMode(text: string): string {
