@@ -79,7 +79,10 @@ test(`nodes without the health check (${suite})`, async (t) => {
   await t.test("up --refresh installs the agent and the drop-in again", async () => {
     assert.equal(await checkLine(lab), warning("node-02"));
     // The preference for node-02 takes effect once that node has the agent.
-    assert.match(succeeded(await project.preview(["--refresh"])).output, /moves? from node-01 to node-02/);
+    assert.match(
+      succeeded(await project.preview(["--refresh"])).output,
+      /move smtp_ip and smtp_service from node-01 to node-02/,
+    );
     await pcs("constraint delete wish");
     succeeded(await project.up(["--refresh"]));
     const files = await installedFiles(lab);
