@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import { parseSimulatedOutcome } from "../../../provider/src/model/simulatedStatus";
+import { parseStatus } from "../../../provider/src/model/status";
 import { bothSuites, configuration, makeProject, onEveryNode, onFileCluster, succeeded } from "../harness";
 import { program, sh } from "../postfix/stack";
 import { assertUpToDate, deploy } from "./helpers";
@@ -15,21 +15,28 @@ const standby = (node: string) => `crm_attribute --node ${node} --name standby -
 const stickiness = (score: number | string) =>
   `crm_attribute --type rsc_defaults --name resource-stickiness --update ${score}`;
 
+const advance = `crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next"; mv "$CIB_file.next" "$CIB_file"`;
+
 /** The commands that put the stack on a node, and leave no constraint. */
 const runningOn = (node: string) => [
   location("smtp_ip", node, "INFINITY"),
-  `crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next"; mv "$CIB_file.next" "$CIB_file"`,
+  advance,
   `cibadmin --delete --xml-text '<rsc_location id="smtp_ip-${node}"/>'`,
 ];
+
+/** Records that the probe of the check on node-02 has found no agent. */
+const withoutAgent = `cibadmin --replace --xpath "//node_state[@uname='node-02']//lrm_resource[@id='smtp_check']" --xml-text '
+  <lrm_resource id="smtp_check" class="ocf" provider="pulumi-pacemaker" type="smtp_check">
+    <lrm_rsc_op id="smtp_check_last_0" operation="monitor" operation_key="smtp_check_monitor_0" interval="0" call-id="1"
+      rc-code="5" op-status="7" transition-key="1:1:7:x" transition-magic="7:5;1:1:7:x"/></lrm_resource>'`;
 
 /** Runs the commands on a copy of the CIB, in which node-02 then lacks the agent. Returns the nodes of each resource. */
 async function placement(lab: Lab, commands: readonly string[]): Promise<(id: string) => string[]> {
   const script = `cibadmin --query >/run/copy.xml; export CIB_file=/run/copy.xml
-    { ${commands.join("\n")}
-    cibadmin --delete --xpath "//node_state[@uname='node-02']//lrm_resource[@id='smtp_check']"; } >/dev/null
-    crm_simulate --xml-file "$CIB_file" --simulate --op-inject smtp_check_monitor_0@node-02=5 --output-as=xml`;
-  const outcome = parseSimulatedOutcome(await sh(lab, "node-01", script));
-  return (id) => (outcome.get(id) ?? []).flatMap(({ nodes }) => nodes).sort();
+    { ${[...commands, withoutAgent, advance].join("\n")}; } >/dev/null
+    crm_mon --output-as=xml --inactive`;
+  const { resources } = parseStatus(await sh(lab, "node-01", script));
+  return (id) => resources.get(id)!.nodes.toSorted();
 }
 
 /** @param postfix the id by which a constraint names Postfix */
@@ -68,7 +75,7 @@ for (const suite of bothSuites("bookworm"))
         assert.deepEqual(nodesOf("smtp_ip"), [node], situation);
         assert.ok(nodesOf("smtp_service").includes(node), situation);
       }
-      assert.deepEqual((await placement(lab(), [":"]))("smtp_check"), ["node-01", "node-03"]);
+      assert.deepEqual((await placement(lab(), []))("smtp_check"), ["node-01", "node-03"]);
     }
 
     test("is the last choice in cold and in hot standby", async (t) => {
