@@ -172,6 +172,7 @@ describe(`the intake test and real clients (${suite})`, () => {
   });
 
   for (const [domainClass, list, maps] of [
+    ["local", "mydestination", "local_recipient_maps"],
     ["relay", "relay_domains", "relay_recipient_maps"],
     ["virtual mailbox", "virtual_mailbox_domains", "virtual_mailbox_maps"],
   ] as const)

@@ -27,6 +27,7 @@ from session import REPLY_SECONDS, Fault, Session
 CLIENT_ADDRESS = "203.0.113.25"
 CLIENT_ADDRESS_IPV6 = "2001:db8::25"
 CLIENT_DOMAIN = "example.org"
+UNKNOWN_USER = "intake-test"
 
 # After this wait for a reply, the parts are tested beside the dialogue.
 PROMPT_SECONDS = 0.25
@@ -160,7 +161,8 @@ class StandAloneDialogue(Session):
     def send_envelope(self) -> None:
         addresses = recipients(self.service.settings)
         # No restriction needs DNS for the null sender and an address literal, so few of them stop this transaction.
-        self.transact("", addresses)
+        # Postfix does not look the local postmaster up in local_recipient_maps, so another user follows.
+        self.transact("", [*addresses, addresses[0].replace("postmaster", UNKNOWN_USER, 1)])
         asks_dns = "reject_unknown_" in " ".join(restrictions(self.service))
         if (
             (asks_dns or self.is_stopped_by_policy)
