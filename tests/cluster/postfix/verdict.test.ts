@@ -4,6 +4,7 @@ import { after, before, beforeEach, describe, test, type TestContext } from "nod
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
 import { quoteArgv } from "../../../provider/src/common/quote";
 import { intakeProgram, type Intake, type IntakeRequest } from "../../../provider/src/postfix/intake";
+import { readOnlyQueue } from "../../../soak/intake/conditions";
 import { useNameServer } from "../../../soak/intake/configure";
 import { databaseTable, installDatabase } from "../../../soak/intake/databases";
 import { addClientAddresses, sharedMachines } from "../../../soak/intake/network";
@@ -184,6 +185,13 @@ describe(`the intake test and real clients (${suite})`, () => {
         assert.deepEqual([await verdict(), await send(domainClass)], ["refusing, table missing", "RCPT: 451 4.3.0"]);
       }
     });
+
+  test("a queue that cannot be written leaves no cleanup process waiting", async (t) => {
+    await configure({});
+    await shell(readOnlyQueue.apply);
+    t.after(() => shell(readOnlyQueue.undo));
+    assert.deepEqual([await verdict(), await shell("pgrep -x cleanup || :")], ["refusing, queue read-only", ""]);
+  });
 
   test("postmap decides which file a table has", async () => {
     await configure({ smtpd_sender_restrictions: `check_sender_access hash:${table}` }, `echo damaged >${table}.db`);

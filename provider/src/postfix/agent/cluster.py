@@ -107,7 +107,7 @@ def clear_failure(resource: str, node: str) -> None:
 
 
 def would_serve(address: str, service: str, without: Iterable[str]) -> bool:
-    """Whether the scheduler would run the address together with the service if the address were banned from these nodes.
+    """Whether the scheduler would run the address with the service if the address were banned from these nodes.
 
     A node in standby would also give up its connections to remote nodes, which could then not serve.
     """

@@ -10,7 +10,7 @@ from configuration import Service, seconds_of
 from findings import quotable
 from limits import scaled
 from needs import named_files
-from parts import Defect, Inspection
+from parts import Defect, Inspection, time_left
 from plan import Plan
 from replies import blamed
 from standalone import RATE_LIMITS, StandAloneDialogue, can_start, without_site_policy
@@ -35,6 +35,7 @@ class Dialogues:
         self.request = request
         self.plan = plan
         self.inspection = inspection
+        self.began = began
         self.deadline = began + DIALOGUE_SECONDS
 
     def hold(self, service: Service, clients: Clients, is_stuck: bool) -> Result:
@@ -46,8 +47,9 @@ class Dialogues:
         is_stand_alone = self.request.needs_mail and can_start(self.plan.receiver_of(service))
         # A session at the port passes permit_mynetworks, so it cannot speak for the parts behind that.
         sends_envelope = self.request.needs_mail and not is_stand_alone
-        if sends_envelope and self.inspection.refusing():
-            return refusing("configuration", self.inspection.refusing())
+        failed = self.inspection.refusing() if sends_envelope else self.queue_defects() if is_stand_alone else []
+        if failed:
+            return refusing("configuration", failed)
         if is_stand_alone and time.monotonic() < self.deadline:
             result = self.ask_stand_alone(self.plan.receiver_of(service))
         if result["outcome"] in FAILURES or service is not self.plan.services[0]:
@@ -57,6 +59,11 @@ class Dialogues:
         visited = visited or result
         return {**visited, "defects": list(dict.fromkeys(visited.get("defects", []) + result.get("defects", [])))}
 
+    def queue_defects(self) -> List[Defect]:
+        """cleanup tries without end to create a queue file, so each dialogue would leave a process behind."""
+        queue = [one for one in self.plan.parts if one.kind == "queue"]
+        return Inspection(queue, self.request.reply_seconds, self.began).refusing()
+
     def is_visit_due(self, service: Service, clients: Clients, is_stand_alone: bool) -> bool:
         # The kernel shows the clients that wait for an smtpd, but not those that postscreen holds.
         is_routine = is_stand_alone and service.program == "smtpd" and not self.request.is_thorough
@@ -65,7 +72,8 @@ class Dialogues:
         return self.request.is_retry or (is_within_rate(receiver, clients) and not (is_routine and is_recent))
 
     def visit(self, service: Service, sends_envelope: bool) -> Result:
-        result = Visit(service, self.request, self.inspection, sends_envelope).judge()
+        accept_seconds = time_left(self.request.accept_seconds, self.began)
+        result = Visit(service, self.request, self.inspection, sends_envelope, accept_seconds).judge()
         if result["outcome"] not in FAILURES or result["outcome"] == "suspended":
             return result
         causes = self.inspection.refusing() or self.configuration_errors(fatal(self.logged_complaints(service)))

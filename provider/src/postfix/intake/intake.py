@@ -118,7 +118,7 @@ def examine(request: Request, plan: Plan, began: Optional[float] = None) -> Resu
         return Examination(request, plan, began).result()
     inspection = Inspection(plan.parts, request.reply_seconds, began)
     if request.role == "remote":
-        result = Visit(plan.services[0], request, inspection, sends_envelope=True).judge()
+        result = Visit(plan.services[0], request, inspection, True, request.accept_seconds).judge()
         return {**result, "basis": "dialogue"} if result["outcome"] == "refusing" else result
     defects = inspection.defects_without_postfix()
     result = refusing("configuration", defects) if any(one.refuses for one in defects) else {"outcome": "ready"}

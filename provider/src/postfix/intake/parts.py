@@ -108,20 +108,25 @@ def serving_unit(server: Server, origin: Origin) -> Optional[str]:
     return next(filter(None, (unit_of(one) for one in processes if one.pid != 1)), None)
 
 
+def time_left(seconds: float, began: float) -> float:
+    """A wait that starts a little after its test has begun still ends on time, so that the cluster acts no later."""
+    return max(began + seconds - time.monotonic(), 0.75 * seconds)
+
+
 class Inspection:
     """The tests of some parts. They start only when they are needed, and run once."""
 
     def __init__(self, parts: List[Part], seconds: float, began: float) -> None:
         self.parts = parts
         self.seconds = seconds
+        self.began = began
         self.deadline = began + seconds
         self.steps: Optional[List[Step]] = None
         self.found: Optional[Dict[Defect, Part]] = None
 
     def start(self) -> None:
         if self.steps is None:
-            # Tests that start a little late still end on time, so that the cluster acts no later for it.
-            limit = max(self.deadline - time.monotonic(), 0.75 * self.seconds)
+            limit = time_left(self.seconds, self.began)
             self.deadline = time.monotonic() + limit
             self.steps = [Step(partial(part.test, limit), limit) for part in self.parts]
 

@@ -52,7 +52,9 @@ def dialogue_defect(fault: Fault) -> Defect:
 
 
 class Visit(Session):
-    def __init__(self, service: Service, request: Request, inspection: Inspection, sends_envelope: bool) -> None:
+    def __init__(
+        self, service: Service, request: Request, inspection: Inspection, sends_envelope: bool, accept_seconds: float
+    ) -> None:
         address, percent, zone = request.address.partition("%")
         loopback = "::1" if ":" in address else "127.0.0.1"
         self.request = request
@@ -73,7 +75,8 @@ class Visit(Session):
         self.name_parts = [reverse_lookup_part(source, jail)] if source else []
         most = service.columns[4]
         self.limit = int(service.settings["default_process_limit"] if most == "-" else most)
-        self.reply_seconds = self.waited = request.accept_seconds
+        self.reply_seconds = accept_seconds
+        self.waited = request.accept_seconds
         self.own_port = ""
         self.silence = "silent"
 
