@@ -260,6 +260,19 @@ test("the intake test", needsPython36, async (t) => {
     assert.equal(await verdict(master, {}, {}, 0.1), "refusing, Postfix dialogue");
   });
 
+  await t.test(
+    "the health check holds no dialogue while mail is accepted, unless a later client met a fault",
+    async (t) => {
+      const { master, commands } = await smtpd(t);
+      const ofHealthCheck = { is_thorough: false } as Partial<IntakeRequest>;
+      logged(t, accepted);
+      assert.deepEqual([await verdict(master, {}, ofHealthCheck), commands], ["answered", []]);
+      logged(t, [...accepted, ...refused(1, "one")]);
+      await verdict(master, {}, ofHealthCheck);
+      assert.notDeepEqual(commands, []);
+    },
+  );
+
   await t.test("stays away from the port while its sessions come near one of Postfix's limits", async (t) => {
     const { master, commands } = await smtpd(t);
     logged(t, ["smtpd[1]: connect from localhost[127.0.0.1]"]);
