@@ -81,7 +81,7 @@ export const emptyMynetworksOption = "-omynetworks=";
  *   reboot a stale pid file may name another instance's master.
  */
 export const instanceShellFunctions = `configOf() {
-  if [ "$1" = - ]; then postconf ${emptyMynetworksOption} -h config_directory; return; fi
+  if [ "$1" = - ]; then postconf ${emptyMynetworksOption} -h config_directory || postconf -dh config_directory; return; fi
   folder=$(systemctl show --property=Environment --value "postfix@$1.service" 2>/dev/null | tr ' ' '\\n' | sed -n 's/^MAIL_CONFIG=//p')
   if [ -n "$folder" ] && [ -e "$folder/main.cf" ]; then echo "$folder"; return; fi
   for folder in $(postconf ${emptyMynetworksOption} -h multi_instance_directories | tr , ' '); do

@@ -186,6 +186,21 @@ describe(`the intake test and real clients (${suite})`, () => {
       }
     });
 
+  test("a file on which postconf itself fails gets a verdict", async () => {
+    await installDatabase(lab, "mysql");
+    await configure(
+      { local_recipient_maps: `mysql:${table}` },
+      writeFile(table, ...databaseTable("mysql", "local_recipients", "socket")),
+    );
+    await shell(`echo unreadable >${table}; touch -d '5 seconds ago' ${table}`);
+    assert.deepEqual(
+      [await verdict(), await verdict({ role: "stopped" })],
+      ["refusing, table damaged", "refusing, table damaged"],
+    );
+    await shell("echo unreadable >>/etc/postfix/main.cf");
+    assert.equal(await verdict({}, 0.2), "silent");
+  });
+
   test("a queue that cannot be written leaves no cleanup process waiting", async (t) => {
     await configure({});
     await shell(readOnlyQueue.apply);

@@ -49,7 +49,7 @@ def plan_for(request: Request, unit: str) -> Optional[Plan]:
         if folder is None:
             return None
         plan = make_plan(request, folder)
-    except subprocess.SubprocessError as error:
+    except (subprocess.SubprocessError, OSError) as error:
         syslog.syslog(syslog.LOG_WARNING, f"the configuration of {unit} cannot be read: {error}")
         return None
     return plan if plan.services else None

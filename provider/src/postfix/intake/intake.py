@@ -17,7 +17,7 @@ from dialogues import FAILURES, Dialogues, refusing
 from needs import port_of
 from owners import output_of
 from parts import Defect, Inspection
-from plan import Plan, make_plan
+from plan import Plan, make_plan, plan_of_port
 from replies import blamed, failed_resolver
 from silence import looks_stuck
 from visit import Request, Result, Visit
@@ -132,6 +132,11 @@ def main() -> None:
     try:
         result = examine(request, make_plan(request, output_of(*sys.argv[2:])[-1]))
     except subprocess.CalledProcessError as error:
-        sys.exit(error.stderr.decode("utf-8", "replace"))
+        # Without its configuration, only a Postfix that does not even greet has a verdict.
+        result = (
+            examine(request._replace(needs_mail=False), plan_of_port(request.port)) if request.role == "running" else {}
+        )
+        if result.get("outcome") not in FAILURES:
+            sys.exit(error.stderr.decode("utf-8", "replace"))
     defects = [one._asdict() for one in result.pop("defects", [])]
     print(json.dumps({**result, "defects": defects} if defects else result))

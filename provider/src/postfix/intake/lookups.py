@@ -75,7 +75,8 @@ def query(table: str, host: str, origin: Origin) -> Optional[str]:
             os.dup2(copy.fileno(), 0)
             table = table.partition(":")[0] + ":/proc/self/fd/0"
         os.setuid(owner)
-        return "down" if DATABASE_DOWN.search(lookup_error(table, origin.folder)) else None
+        error = lookup_error(table, origin.folder)
+        return "damaged" if b"/proc/self/fd/0, line " in error else "down" if DATABASE_DOWN.search(error) else None
 
 
 def enter(jail: Optional[str]) -> None:

@@ -2,7 +2,7 @@
 
 from typing import List, NamedTuple
 
-from configuration import PARAMETERS, Configuration, Service, is_chrooted, items, read_configuration
+from configuration import PARAMETERS, Configuration, Service, is_chrooted, items, read_despite_tables
 from needs import ADDRESS_CLASSES, file_tables, needed_servers, needs_resolver, port_of, receivers, services_at
 from parts import Part, queue_part, resolver_part, server_part, table_part
 from reach import Origin
@@ -38,7 +38,7 @@ def is_below(path: str, folders: List[str]) -> bool:
 
 
 def make_plan(request: Request, folder: str) -> Plan:
-    configuration = read_configuration(folder, also=DEFAULTS)
+    configuration = read_despite_tables(folder, DEFAULTS)
     services = services_at(configuration, request.address)
     services.sort(key=lambda one: (port_of(one) != request.port, port_of(one)))
     plan = Plan(folder, configuration, services, [])

@@ -1,8 +1,11 @@
 """Reads a configuration with postconf, so that the values are those that Postfix itself would use."""
 
+import contextlib
+import os
 import re
 import socket
 import subprocess
+import tempfile
 from typing import Dict, List, NamedTuple, Optional, Sequence, Set
 
 from limits import scaled
@@ -29,6 +32,10 @@ PARAMETERS = [
     "smtpd_tls_wrappermode",
     "smtpd_upstream_proxy_protocol",
 ]
+
+
+# postconf does not open the file of a table whose type ends like this.
+UNOPENED = "-unopened"
 
 
 class Service(NamedTuple):
@@ -71,7 +78,7 @@ def read_configuration(folder: str, copy: Optional[str] = None, also: Sequence[s
         # To compute the default of mynetworks, postconf needs every address of inet_interfaces on this node.
         lines = postconf(source, "-omynetworks=", *arguments)
         # postconf expands $config_directory to the folder that it reads.
-        return [line.replace(source, folder) for line in lines]
+        return [line.replace(source, folder).replace(UNOPENED, "") for line in lines]
 
     settings = dict.fromkeys([*PARAMETERS, *also], "")
     settings.update(assignments(read("-nx") + read("-x", *PARAMETERS, *also)))
@@ -89,6 +96,20 @@ def read_configuration(folder: str, copy: Optional[str] = None, also: Sequence[s
             values = {**settings, **derived, **own}
             services.append(Service(name, kind, columns, program, arguments, values, tuple(own)))
     return Configuration(settings, services, set(postconf(source, "-dH")))
+
+
+def read_despite_tables(folder: str, also: Sequence[str]) -> Configuration:
+    """postconf fails if it cannot parse the settings of a database. It then gets a copy that hides these from it."""
+    with contextlib.suppress(subprocess.CalledProcessError):
+        return read_configuration(folder, also=also)
+    with tempfile.TemporaryDirectory() as copy:
+        for name in ("main.cf", "master.cf"):
+            with open(os.path.join(folder, name), "rb") as source, open(os.path.join(copy, name), "wb") as target:
+                database = rb"\b(ldap|memcache|mongodb|mysql|pgsql|sqlite)(?=:)"
+                target.write(re.sub(database, rb"\1" + UNOPENED.encode(), source.read()))
+            # Postfix waits until a file that was just written is a second old.
+            os.utime(os.path.join(copy, name), (0, 0))
+        return read_configuration(folder, copy, also)
 
 
 def assignments(lines: List[str]) -> Dict[str, str]:
