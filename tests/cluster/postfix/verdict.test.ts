@@ -228,15 +228,19 @@ describe(`the intake test and real clients (${suite})`, () => {
     assert.equal(await verdict({}, 0.2), "refusing, Postfix configuration");
   });
 
-  test("a dead resolver is a fault if senders' domains are looked up", async (t) => {
-    const resolver: Server = { kind: "dns", place: "shared-1" };
-    await run(t, resolver);
-    await configure({ smtpd_sender_restrictions: "reject_unknown_sender_domain" });
-    await shell(useNameServer(sharedMachines["shared-1"]));
-    assert.deepEqual([await verdict(), await send()], ["answered", "accepted"]);
-    await stopServers(lab, [resolver]);
-    assert.deepEqual([await verdict(), await send()], ["refusing, resolver down", "RCPT: 450 4.1.8"]);
-  });
+  for (const [restriction, refusal] of [
+    ["reject_unknown_sender_domain", "450 4.1.8"],
+    ["reject_unknown_client_hostname", "450 4.7.2"],
+  ] as const)
+    test(`a dead resolver is a fault with ${restriction}`, async (t) => {
+      const resolver: Server = { kind: "dns", place: "shared-1" };
+      await run(t, resolver);
+      await configure({ smtpd_sender_restrictions: restriction });
+      await shell(useNameServer(sharedMachines["shared-1"]));
+      assert.deepEqual([await verdict(), await send()], ["answered", "accepted"]);
+      await stopServers(lab, [resolver]);
+      assert.deepEqual([await verdict(), await send()], ["refusing, resolver down", `RCPT: ${refusal}`]);
+    });
 
   for (const main of [{}, { maillog_file: "/var/log/postfix.log" }] as Record<string, string>[])
     test(`missing content checks are a fault once ${main.maillog_file ?? "the journal"} shows a refusal`, async () => {

@@ -61,8 +61,7 @@ class Dialogues:
 
     def queue_defects(self) -> List[Defect]:
         """cleanup tries without end to create a queue file, so each dialogue would leave a process behind."""
-        queue = [one for one in self.plan.parts if one.kind == "queue"]
-        return Inspection(queue, self.request.reply_seconds, self.began).refusing()
+        return self.inspection.only("queue").refusing()
 
     def is_visit_due(self, service: Service, clients: Clients, is_stand_alone: bool) -> bool:
         # The kernel shows the clients that wait for an smtpd, but not those that postscreen holds.

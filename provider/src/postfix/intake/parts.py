@@ -124,6 +124,10 @@ class Inspection:
         self.steps: Optional[List[Step]] = None
         self.found: Optional[Dict[Defect, Part]] = None
 
+    def only(self, kind: str) -> "Inspection":
+        """A separate inspection, which does not wait for the other parts."""
+        return Inspection([one for one in self.parts if one.kind == kind], self.seconds, self.began)
+
     def start(self) -> None:
         if self.steps is None:
             limit = time_left(self.seconds, self.began)

@@ -153,10 +153,16 @@ class StandAloneDialogue(Session):
         self.greeting = self.await_greeting()[-1]
         if not self.is_accepted([self.greeting]):
             return []
-        greeting = self.ask(f"XCLIENT ADDR={self.client} NAME={CLIENT_DOMAIN} REVERSE_NAME={CLIENT_DOMAIN}")
+        name = self.client_name()
+        greeting = self.ask(f"XCLIENT ADDR={self.client} NAME={name} REVERSE_NAME={name}")
         self.step = "greeting"
         offered = self.ask(self.hello) if self.is_accepted(greeting) else []
         return offered if offered and self.is_accepted(offered) else []
+
+    def client_name(self) -> str:
+        """smtpd does not look up a client that XCLIENT names, so we tell it if the lookup of any client would fail."""
+        needs_name = re.search(r"reject_unknown_(reverse_)?client", " ".join(restrictions(self.service)))
+        return "[TEMPUNAVAIL]" if needs_name and self.inspection.only("resolver").defects() else CLIENT_DOMAIN
 
     def send_envelope(self) -> None:
         addresses = recipients(self.service.settings)
