@@ -71,6 +71,8 @@ export function measureOutage(lab: Lab, stack: LabStack, standby: Standby, fault
 async function outageSeconds(lab: Lab, standby: Standby, { name, apply, undo }: Condition): Promise<number> {
   await makeSticky(lab);
   await restore(lab, standby);
+  // The attempts during an earlier fault may have made Postfix delay each message by a second, until qmgr is woken.
+  await onEveryNode(lab, "! pgrep -x master || postkick public qmgr I");
   const node = await addressNode(lab);
   await sh(lab, node, `${awaitEndOfCheck}; ${apply}`);
   const began = performance.now();

@@ -26,6 +26,10 @@ const suite = oneSuite("trixie");
 const dead = "inet:127.0.0.1:1";
 const table = "/etc/postfix/table";
 const postscreen = `postconf -M 'smtp/inet=smtp inet n - y - 1 postscreen' 'smtpd/pass=smtpd pass - - y - - smtpd'`;
+/** The tokens are the bytes in a pipe, which each daemon has as its descriptor 3. */
+const countFlowTokens = `import fcntl, os, sys, termios
+pipe = os.open('/proc/%s/fd/3' % sys.argv[1], os.O_RDONLY | os.O_NONBLOCK)
+print(int.from_bytes(fcntl.ioctl(pipe, termios.FIONREAD, bytes(4)), sys.byteorder))`;
 const withoutLoopback = { mynetworks: "10.0.0.0/8" };
 
 describe(`the intake test and real clients (${suite})`, () => {
@@ -130,6 +134,13 @@ describe(`the intake test and real clients (${suite})`, () => {
     });
     for (let round = 0; round < 7; round += 1) assert.equal(await verdict(), "answered");
     assert.doesNotMatch(await mailLog(), /limit exceeded/);
+  });
+
+  test("the test does not make Postfix slow down its intake", async () => {
+    // qmgr allows as many messages as this limit before it has to be woken.
+    await configure({ default_process_limit: 6 });
+    for (let round = 0; round < 8; round += 1) assert.equal(await verdict(), "answered");
+    assert.equal(await shell(`python3 -c "${countFlowTokens}" "$(pgrep -x qmgr)"`), "6\n");
   });
 
   test("the test sends the postmaster no mail, and logs no refusal", async () => {

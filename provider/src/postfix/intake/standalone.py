@@ -101,6 +101,17 @@ def environment_of(service: Service, folder: str) -> Dict[str, str]:
     }
 
 
+def refill_flow_tokens(queue: str) -> None:
+    """Wakes qmgr, as cleanup does after a message. Each queue file uses up a token that only a woken qmgr replaces.
+
+    Without tokens, Postfix delays each message by in_flow_delay.
+    """
+    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as qmgr:
+        qmgr.setblocking(False)
+        qmgr.connect(os.path.join(queue, "public/qmgr"))
+        qmgr.send(b"I\0")
+
+
 class StandAloneDialogue(Session):
     def __init__(self, service: Service, folder: str, inspection: Inspection, deadline: float) -> None:
         """No further recipient is tried after the deadline."""
@@ -138,6 +149,7 @@ class StandAloneDialogue(Session):
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     smtpd.wait(PROMPT_SECONDS)
                 smtpd.kill()
+        refill_flow_tokens(self.service.settings["queue_directory"])
 
     def connect(self) -> None:
         """`hold` has made the connection."""
