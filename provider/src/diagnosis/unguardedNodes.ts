@@ -1,6 +1,7 @@
 /** Finds the nodes on which a Postfix stack may run without its health check, or without another of its agents. */
 import type { Primitive } from "../model/cib";
 import { isHealthCheck, isPackageAgent } from "../model/healthCheck";
+import { indexBy } from "../model/lookup";
 import { activeNodesOf, joinWithAnd } from "./causes/evidence";
 import { diagnoseOtherNodes } from "./causes/otherNodes";
 import type { Diagnostic } from "./diagnostic";
@@ -10,8 +11,9 @@ import { diagnoseNotInstalled, installAgentsRemedy } from "./missingAgent";
 /** Returns the remarks for the stacks that contain one of the primitives. Nodes that a stack may not use have none. */
 export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives: ReadonlySet<string>): Diagnostic[] {
   const agents = [...inspection.cib.primitives.values()].filter(isPackageAgent);
+  const agentsOf = indexBy(agents, ({ options }) => [options.service ?? ""]);
   return [...new Set(agents.flatMap(({ options }) => options.service ?? []))].flatMap((service) => {
-    const own = agents.filter(({ options }) => options.service === service);
+    const own = agentsOf([service]);
     const address = own.find(isHealthCheck)?.options.address ?? service;
     if (![service, address, ...own.map(({ id }) => id)].some((id) => primitives.has(id))) return [];
     return candidateNodes(inspection, address).flatMap((node) => diagnoseNode(inspection, service, own, node));

@@ -1,7 +1,8 @@
 /** Diagnoses why a running resource does not run on the other nodes. */
 import { healthCheckPreference } from "../../model/healthCheck";
 import { isCloneOrBundle, resolveMeta } from "../../model/inherited";
-import { resourceAndAncestors, primitivesIn } from "../../model/placement";
+import { indexBy, type Lookup } from "../../model/lookup";
+import { resourceAndAncestors, primitivesIn, type Placement } from "../../model/placement";
 import { formatScore, infinityScore, parseScore } from "../../model/score";
 import { nodeHealthCauses } from "./capacity";
 import { activeNodesOf, placementSubjectsOf, unstandbyCommand, usableNodes, type Evidence } from "./evidence";
@@ -149,14 +150,24 @@ function describeCheckPreferences(
   node: string,
 ): string[] {
   const { placement } = evidence;
-  return listColocations(placement)
-    .filter(({ id: constraint, dependent, primary, score }) => {
-      if (score >= infinityScore) return false;
-      const [check = ""] = primitivesIn(placement, dependent);
-      if (constraint !== healthCheckPreference(check).id || !primitivesIn(placement, id).includes(primary))
-        return false;
+  return placement
+    .memo(
+      indexCheckPreferences,
+      placement,
+    )(primitivesIn(placement, id))
+    .filter(({ check }) => {
       const checked = activeNodesOf(evidence, check);
       return !checked.includes(node) && activeNodes.some((active) => checked.includes(active));
     })
     .map(({ id: constraint, dependent }) => `${constraint} prefers the nodes on which ${dependent} runs`);
+}
+
+/** Indexes these preferences by the resource of the stack that has them. */
+function indexCheckPreferences(placement: Placement): Lookup<{ id: string; dependent: string; check: string }> {
+  const preferences = listColocations(placement).flatMap((colocation) => {
+    const [check = ""] = primitivesIn(placement, colocation.dependent);
+    const isPreference = colocation.score < infinityScore && colocation.id === healthCheckPreference(check).id;
+    return isPreference ? [{ ...colocation, check }] : [];
+  });
+  return indexBy(preferences, ({ primary }) => [primary]);
 }
