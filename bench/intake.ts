@@ -72,7 +72,8 @@ async function outageSeconds(lab: Lab, standby: Standby, { name, apply, undo }: 
   await makeSticky(lab);
   await restore(lab, standby);
   // The attempts during an earlier fault may have made Postfix delay each message by a second, until qmgr is woken.
-  await onEveryNode(lab, "! pgrep -x master || postkick public qmgr I");
+  // qmgr may close the connection once it has the request, before postkick has written the final zero.
+  await onEveryNode(lab, "trap '' PIPE; ! pgrep -x master || postkick public qmgr I");
   const node = await addressNode(lab);
   await sh(lab, node, `${awaitEndOfCheck}; ${apply}`);
   const began = performance.now();
