@@ -43,7 +43,7 @@ export interface PostfixNode {
   readonly types: readonly string[];
   /** The built-in `default_database_type` of the node's Postfix, which applies unless main.cf sets one. */
   readonly defaultType: string;
-  /** The built-in values of the parameters that name a directory, and of those `redirectParameters` that it knows. */
+  /** The output of `postconf -d` on the node: its directories, and `redirectParameters` if its Postfix has them. */
   readonly defaults?: Readonly<Record<string, string>>;
   /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
   readonly altered: readonly string[];
