@@ -72,8 +72,8 @@ describe("docs/pcs-commands.md", () => {
   test("covers every command builder in at least one row", () => {
     // These functions do not build commands that change the configuration.
     const others = ["asResourceDeletion", "formatCommand", "summarizeCommand", "withSecrets"];
-    // Only a Cluster uses this one. It has no recording of older versions, and the page says so.
-    others.push("createPropertySet");
+    // The commands for marks have no recording of older versions, and the page says so.
+    others.push("writeClusterMarks", "removeClusterMarks");
     const missing = builders.filter(
       ([name, value]) => typeof value === "function" && !used.has(name) && !others.includes(name),
     );

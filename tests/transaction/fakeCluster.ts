@@ -96,8 +96,8 @@ export class FakeCluster {
   readonly unmanaged = new Set<string>();
   /** Of the cluster itself, by name. */
   readonly properties: Values = {};
-  /** The cluster property sets besides the bootstrap set, by id. */
-  private readonly propertySets = new Map<string, Values>();
+  /** The values of the property set `pulumi-cluster-marks`. */
+  readonly marks: Values = {};
   /** By tag: the ids that it names. */
   readonly tags = new Map<string, string[]>();
   /** The patches that were applied: the commands of each. */
@@ -261,9 +261,9 @@ export class FakeCluster {
       `<configuration><crm_config><cluster_property_set id="cib-bootstrap-options">` +
       pairsXml("cib-bootstrap-options", this.properties) +
       `</cluster_property_set>` +
-      [...this.propertySets]
-        .map(([id, values]) => `<cluster_property_set id="${id}">${pairsXml(id, values)}</cluster_property_set>`)
-        .join("") +
+      (Object.keys(this.marks).length === 0
+        ? ""
+        : `<cluster_property_set id="pulumi-cluster-marks">${pairsXml("mark", this.marks)}</cluster_property_set>`) +
       `</crm_config><nodes>` +
       this.nodes
         .map(
@@ -448,14 +448,10 @@ export class FakeCluster {
       for (const id of quoted(ids, "id")) for (const name of quoted(xpath, "name")) delete primitive(id).meta[name];
       for (const id of /^\/\/constraints\/\*\[@id=/.test(xpath) ? quoted(xpath, "id") : [])
         this.constraints = this.constraints.replace(new RegExp(`<(\\w+)[^<]* id="${id}"(?:[^<]*/>|[^]*?</\\1>)`), "");
-      // The id of a mark is its name.
-      for (const id of xpath.startsWith("//crm_config/") ? quoted(xpath, "id") : [])
-        for (const values of this.propertySets.values()) delete values[id];
-    } else if (topic === "cibadmin" && rest.includes("crm_config")) {
-      const { attributes, children } = parseXml(rest.at(-1) ?? "");
-      if (verb === "--create") this.propertySets.set(attributes.id!, {});
-      const values = this.propertySets.get(attributes.id!) ?? fail("there is no such set");
-      for (const pair of children) values[pair.attributes.name!] = pair.attributes.value!;
+      for (const name of xpath.startsWith("//crm_config/") ? quoted(xpath, "name") : []) delete this.marks[name];
+    } else if (topic === "cibadmin" && rest.at(-1)?.startsWith("<configuration><crm_config>")) {
+      for (const { attributes } of parseXml(rest.at(-1)!).children[0]!.children[0]!.children)
+        this.marks[attributes.name!] = attributes.value!;
     } else if (topic === "cibadmin" && rest.some((word) => word.startsWith("/cib/configuration/constraints/"))) {
       const [, id] = / id="([^"]*)"/.exec(rest.at(-1) ?? "") ?? [];
       const old = new RegExp(`<[^<]* id="${id}"[^<]*/>`);

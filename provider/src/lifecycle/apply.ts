@@ -11,6 +11,7 @@ import type { ClusterSession } from "../session/clusterSession";
 import { errorWithoutStack, messageOf, toJson } from "./boundary";
 import { incomplete } from "./changedInputs";
 import { changeKey, setupKey, type HandlerContext } from "./context";
+import { applyAsOwner } from "./foreignObjects";
 import { waitsField } from "../marks/operations/droppedConstraints";
 import { reapplyDependents } from "../marks/operations/reapplyDependents";
 import {
@@ -44,7 +45,7 @@ export function applyChange(
     await beforeChange(session, type);
     const former = previous ?? predecessorOf(session, inputs);
     if (!former || former[incomplete] === true) session.earlierIntake.recordNotReady(inputs.resourceId);
-    const applied = await type.apply({ session, inputs, previous, urn }).catch((error: unknown) => {
+    const applied = await applyAsOwner(type, { session, inputs, previous, urn }).catch((error: unknown) => {
       if (!(error instanceof IncompleteChangeError)) throw error;
       const state = { ...(previous ?? inputs), ...error.outputs };
       throw partialError(type, state, messageOf(error.reason));

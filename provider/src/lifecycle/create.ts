@@ -6,15 +6,17 @@ import { enforceMaxDisruption } from "../preview/disruption/preApplyGate";
 import { applyChange, finishChange, partialError } from "./apply";
 import { isPartialError, messageOf, withoutHiddenInputs } from "./boundary";
 import { asInputs, changeKey, type HandlerContext } from "./context";
+import { stackField } from "./ownedParts";
+import { releaseMarks } from "./ownerMarks";
 import { confirmOwner } from "./renames";
 import { predecessorOf } from "./replacements";
 import type { Properties } from "./resourceType";
 
 export async function create(context: HandlerContext, news: Properties): Promise<{ id: string; outs: Properties }> {
   const { deployment, type, urn } = context;
-  const inputs = asInputs(withoutHiddenInputs(news));
+  const session = deployment.session(asInputs(news).connection);
+  const inputs = asInputs({ ...withoutHiddenInputs(news), ...stackField(session, type) });
   const id = inputs.resourceId;
-  const session = deployment.session(inputs.connection);
   const { journal } = session;
   recordChangeStart(session, changeKey(type, inputs));
   journal.replacements.beginCreate(id);
@@ -38,6 +40,7 @@ export async function create(context: HandlerContext, news: Properties): Promise
     journal.recordRollback(id);
     const state = { ...inputs, ...applied.outputs };
     await type.delete({ session, state, isRollback: true });
+    await releaseMarks(session, type, state);
     return "no longer in the cluster";
   };
   // A rollback never deletes an adopted object.

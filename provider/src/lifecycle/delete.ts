@@ -5,6 +5,8 @@ import { beforeChange } from "./apply";
 import { isPartialError, withoutHiddenInputs } from "./boundary";
 import { asInputs, setupKey, type HandlerContext } from "./context";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
+import { staysWithOwner } from "./foreignObjects";
+import { releaseMarks, renameMarks } from "./ownerMarks";
 import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
 import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
@@ -21,7 +23,7 @@ export async function deleteResource(context: HandlerContext, properties: Proper
   if (isForgotten(context, stored)) return;
   const session = await presentSession(context, stored);
   const state = { ...stored, connection: session.connection };
-  if (await isRenamed(context, state)) return;
+  if (await isRenamed(context, state)) return renameMarks(session, context.type, state);
   await deleteObject(context, session, context.type.ownsConnection ? stored : state).catch((error: unknown) => {
     throw withAccessAdvice(error, session, stored);
   });
@@ -49,6 +51,7 @@ async function deleteObject(
   const id = state.resourceId;
   await session.journal.deleteOrder.track(objectKey(type, id), async () => {
     await assertStoredCluster(session, type, state);
+    if (await staysWithOwner(session, type, state)) return;
     const next = successorOf(session, state);
     await enforceMaxDisruption(
       session,
@@ -66,5 +69,7 @@ async function deleteObject(
       isPartialError,
     );
     if (type.traits.setsUpNodes && next?.resourceId !== id) await withdrawNodeSetup(session, setupKey(type, state));
+    // A replacement with the same id may find its object in place, and then keeps the mark.
+    await (next?.resourceId === id ? renameMarks : releaseMarks)(session, type, state);
   });
 }

@@ -8,6 +8,8 @@ import { changedInputs, hasAddedHosts, isUnfinished, touchesCluster } from "./ch
 import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
 import { hasKeptChanged, warnOfUnrecordedKept } from "./keptResources";
 import { hasDroppedConstraints } from "../marks/operations/droppedConstraints";
+import { assertMayUpdate } from "./foreignObjects";
+import { hasFormerStackName } from "./ownerMarks";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { runPreflight, runReview } from "./preflight";
 import { confirmOwner } from "./renames";
@@ -56,6 +58,11 @@ export async function diff(
     if (refusal) throw errorWithoutStack(messageOf(refusal));
   }
 
+  if (known && replaces.length === 0 && touchesCluster(changed) && !isRefresh(known)) {
+    const refusal = await findPreflightError(known, () => assertMayUpdate(type, { session: known, inputs, previous }));
+    if (refusal) throw errorWithoutStack(messageOf(refusal));
+  }
+
   const isOutdated =
     known !== undefined &&
     ((await hasDroppedConstraints(known, olds, news)) ||
@@ -70,6 +77,7 @@ export async function diff(
     (news.__provider !== undefined && olds.__provider === undefined) ||
     isUnfinished(type, olds) ||
     (known !== undefined && needsReconcile(known, type, inputs)) ||
+    (session !== undefined && !isRefresh(session) && hasFormerStackName(session, olds)) ||
     hasKeptChanged(olds, news);
   if (!changes) warnOfOutdatedState(context, previous, inputs);
   if (known && type.blocksStart) trackUnchanged(known, type, inputs, changes ? undefined : previous);

@@ -44,6 +44,7 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
       ...secretsOf(olds),
     ]);
     const urn = knownUrn ?? deployment.pulumi.engine?.urnOf(properties) ?? resourceInfoOf(properties).urn;
+    deployment.recordStackOf(urn);
     const { resourceId } = properties;
     if (urn !== undefined && typeof resourceId === "string") deployment.log.registerUrn(resourceId, urn);
     try {

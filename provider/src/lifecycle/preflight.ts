@@ -6,6 +6,7 @@ import { warmUpPcsRunner } from "../cluster/transaction/stageOnNode";
 import type { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs, type HandlerContext } from "./context";
+import { preflightAsOwner } from "./foreignObjects";
 import { allowPendingFiles } from "./providedFiles";
 import { predecessorOf } from "./replacements";
 import type { Inputs, Properties, ResourceType } from "./resourceType";
@@ -23,13 +24,18 @@ export function runPreflight(
   inputs: Inputs,
   stored: Properties,
 ): Promise<PacemakerError | undefined> {
-  const olds = Object.keys(stored).length > 0 ? stored : predecessorOf(session, inputs);
+  const hasStoredInputs = Object.keys(stored).length > 0;
+  const olds = hasStoredInputs ? stored : predecessorOf(session, inputs);
   const previous = olds && asInputs(olds);
   const refusal = findPreflightError(
     session,
     async () => {
       await assertTextsSurvive(session, type, inputs);
-      await allowPendingFiles(session, type, inputs, () => type.preflight({ session, inputs, previous }));
+      const request = { session, inputs, previous };
+      // The owner of an existing resource is checked in `diff`, which has its state.
+      await allowPendingFiles(session, type, inputs, () =>
+        hasStoredInputs ? type.preflight(request) : preflightAsOwner(type, request),
+      );
     },
     preflightTimeoutOf(type.preflightSeconds),
   );

@@ -1,5 +1,6 @@
 /** The contract between a resource type in resources/ and the generic code, which knows no type by name. */
 import type { z } from "zod";
+import type { ChangeOptions } from "../cluster/transaction/changes";
 import type { Connection } from "../common/connection";
 import type { PacemakerError } from "../common/errors";
 import type { Traits } from "../manifest/traits";
@@ -8,6 +9,18 @@ import type { ClusterStatus } from "../model/status";
 import type { Operation, OperationResult } from "../preview/dryRun";
 import type { ClusterSession } from "../session/clusterSession";
 import type { ClusterRef } from "../cluster/nodes/identity";
+
+/** An object in the CIB, a single setting, or the files of a resource. Each can have an owner mark. */
+export interface Part {
+  /** How messages and other resources refer to it: an id or a claim. */
+  readonly name: string;
+  /** The name of its owner mark. */
+  readonly mark: string;
+  /** True for files, of which the CIB does not tell. */
+  readonly exists: boolean;
+  /** For a setting: whether the CIB has another value than the declared one. */
+  readonly differs?: boolean;
+}
 
 /** A property bag as Pulumi passes it. */
 export type Properties = Record<string, unknown>;
@@ -32,6 +45,8 @@ export interface ChangeRequest<Given, Previous> extends Request<Given> {
   readonly previous: Previous;
   /** Undefined in a dry run, and if Pulumi's request did not reveal it. */
   readonly urn?: string | undefined;
+  /** `apply` passes this to the transaction that creates the object. */
+  readonly planMarks?: ChangeOptions["planMarks"];
 }
 
 export interface StateRequest<State> {
@@ -49,8 +64,10 @@ export interface DeleteRequest<State> extends StateRequest<State> {
 
 /** The result of `apply`, which is passed on to `awaitReady`. */
 export interface Applied<Outputs> {
-  /** Whether the object was in the CIB before. */
+  /** Whether the object was in the CIB before. For files: whether a node had them as declared. */
   readonly existed: boolean;
+  /** Whether the object belongs to another stack, and was only adopted. */
+  readonly isForeign?: boolean;
   /** Whether it was created stopped, to be started later by its group or its constraints. It is not awaited then. */
   readonly isStaged?: boolean;
   /** The outputs that are known already. */
@@ -176,6 +193,8 @@ export interface TypeFacts<Given> {
   readonly cibSection?: string;
   /** Returns the settings that only one resource may declare, in words: "the property stonith-enabled". */
   readonly claims?: (inputs: Given) => readonly string[];
+  /** For a type with claims: returns each of them as the CIB has it. Each setting has an owner of its own. */
+  readonly declaredSettings?: (cib: Cib, inputs: Given) => readonly Part[];
   /** Returns why a clone cannot contain this resource, as the end of a sentence that starts with its id. */
   readonly cloneRefusal?: (inputs: Given) => string;
   readonly nodeInputs?: NodeInputs;

@@ -9,6 +9,8 @@ import { changedInputs, hasAddedHosts, hasNewNodes, incomplete, isUnfinished, to
 import { asInputs, changeKey, type HandlerContext } from "./context";
 import { releaseDroppedHolds } from "../marks/operations/replacementHolds";
 import { waitsField } from "../marks/operations/droppedConstraints";
+import { stackField } from "./ownedParts";
+import { renameMarks } from "./ownerMarks";
 import { hasStaleActiveNode, needsReconcile } from "./pendingWork";
 import { referenceNames, type Inputs, type Properties, type ResourceType } from "./resourceType";
 import { needsConnectionTrial, tryConnection } from "./changedConnection";
@@ -19,11 +21,12 @@ export async function update(
   news: Properties,
 ): Promise<{ outs: Properties }> {
   const { deployment, type, urn } = context;
-  const inputs = asInputs(withoutHiddenInputs(news));
+  const session = deployment.session(asInputs(news).connection);
+  const inputs = asInputs({ ...withoutHiddenInputs(news), ...stackField(session, type) });
   const previous = asInputs(withoutHiddenInputs(olds));
-  const session = deployment.session(inputs.connection);
   recordChangeStart(session, changeKey(type, inputs));
   if (needsConnectionTrial(type, previous, inputs)) await tryConnection(session, type, previous, inputs);
+  await renameMarks(session, type, previous);
   await releaseDroppedHolds(session, previous, inputs);
   const hasWork =
     type.appliesEveryUpdate === true ||
@@ -57,8 +60,8 @@ export async function update(
     await awaitReady(type, { ...request, applied: reverted });
     return "as it was before";
   };
-  // If the previous change failed too, there is no working state to return to.
-  const onFailure = previous[incomplete] === true ? {} : { rollBack };
+  // If the previous change failed too, there is no working state to return to. An adoption has changed nothing.
+  const onFailure = previous[incomplete] === true || applied.isForeign ? {} : { rollBack };
   return { outs: await finishChange(context, inputs, applied, onFailure) };
 }
 

@@ -47,6 +47,9 @@ export class KnownProgram {
   /** In a dry run: the ids that Pulumi leaves unchanged, each with whether the object is in the CIB. */
   private unchanged: ReadonlyMap<string, boolean> = new Map();
 
+  /** The ids and the claims that belong to other stacks. This run deletes none of them. */
+  private readonly foreign = new Set<string>();
+
   /** @param original for a shadow session, what the real session knows. A dry run may cover only some of the resources. */
   constructor(readonly original?: KnownProgram) {}
 
@@ -89,9 +92,18 @@ export class KnownProgram {
     return this.declaredIds.has(id);
   }
 
-  /** Like `isDeclared`, but in a dry run it also counts the resources that the dry run does not cover. */
+  /** Records objects and settings that belong to other stacks, by their ids and claims. */
+  recordForeign(names: readonly string[]): void {
+    for (const name of names) this.foreign.add(name);
+  }
+
+  isForeign(id: string): boolean {
+    return this.foreign.has(id);
+  }
+
+  /** Like `isDeclared`, but it also counts the objects of other stacks, and the resources that a dry run does not cover. */
   keeps(id: string): boolean {
-    return this.isDeclared(id) || this.original?.isDeclared(id) === true;
+    return this.isDeclared(id) || this.isForeign(id) || this.original?.isDeclared(id) === true;
   }
 
   /** Whether it is certain that the program does not declare the id, even before Pulumi has checked all resources. */
@@ -205,9 +217,10 @@ export class KnownProgram {
     return owner;
   }
 
-  /** Returns the claims of all resources but the given one. */
+  /** Returns the claims of all resources but the given one, and those of other stacks. */
   claimedElsewhere(resource: string): ReadonlySet<string> {
-    return new Set([...this.claims].filter(([, by]) => by !== resource).map(([claimed]) => claimed));
+    const claims = [...this.claims].filter(([, by]) => by !== resource).map(([claimed]) => claimed);
+    return new Set([...claims, ...this.foreign]);
   }
 
   recordReplaceOnChanges(objectKey: string, paths: readonly InputPath[]): void {

@@ -3,10 +3,10 @@
  * nodes up is registered in the CIB. A joining node gets one ban for each of them, which that resource removes when it
  * has set the node up. See docs/decisions/0017-a-new-node-waits-for-its-setup.md.
  */
-import { addConstraint, createPropertySet, deleteByXPath, modifySectionSet, type PcsCommand } from "../pcs/commands";
+import { addConstraint, deleteByXPath, removeClusterMarks, writeClusterMarks, type PcsCommand } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { joiningBanPrefix } from "./constraints";
-import { clusterMarks, clusterMarksSetId } from "./settings";
+import { clusterMarks } from "./settings";
 import { renderXml } from "./xml";
 
 const registrationPrefix = "pulumi-setup-";
@@ -20,15 +20,11 @@ export interface JoiningBan {
 
 /** Returns the commands that set a mark of the cluster, if it is not set. */
 export function addClusterMark(cib: Cib, name: string): PcsCommand[] {
-  if (name in clusterMarks(cib)) return [];
-  return [
-    ...(cib.ids.has(clusterMarksSetId) ? [] : [createPropertySet(clusterMarksSetId)]),
-    modifySectionSet("crm_config", "cluster_property_set", clusterMarksSetId, [{ id: name, name, value: "true" }]),
-  ];
+  return name in clusterMarks(cib) ? [] : [writeClusterMarks({ [name]: "true" })];
 }
 
 export function removeClusterMark(cib: Cib, name: string): PcsCommand[] {
-  return name in clusterMarks(cib) ? [deleteByXPath(`//crm_config/*/nvpair[@id="${name}"]`)] : [];
+  return name in clusterMarks(cib) ? [removeClusterMarks([name])] : [];
 }
 
 export const registerSetup = (cib: Cib, resource: string): PcsCommand[] =>

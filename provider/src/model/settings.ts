@@ -1,6 +1,7 @@
 /**
  * Reads the name-value sets of a CIB that do not belong to a resource, such as cluster properties and node attributes.
  */
+import { clusterMarksSetId } from "../pcs/commands";
 import type { Cib } from "./cib";
 import { sortByPrecedence, parseScore } from "./score";
 import { child, children, parseXml, type XmlElement } from "./xml";
@@ -45,9 +46,6 @@ export function parseSettingSet(element: XmlElement): SettingSet {
  * of their scores.
  */
 export const bootstrapPropertySetId = "cib-bootstrap-options";
-
-/** The id of the property set that holds our marks for the whole cluster. Pacemaker ignores their names. */
-export const clusterMarksSetId = "pulumi-cluster-marks";
 
 const propertySetElements = (cib: Cib): XmlElement[] =>
   children(child(configurationOf(cib), "crm_config"), "cluster_property_set");

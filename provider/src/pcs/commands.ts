@@ -14,6 +14,8 @@ export type PcsCommand = readonly string[] & {
   readonly secrets?: readonly string[];
   /** Whether the command deletes a resource or a reference to it. A transaction runs such commands last. */
   readonly deletesResource?: true;
+  /** The marks that the command writes, if it does nothing else. A transaction merges such commands into one. */
+  readonly clusterMarks?: Readonly<Record<string, string>>;
 };
 
 /** Marks the commands that delete a resource and the references to it. */
@@ -279,16 +281,22 @@ export function setProperties(values: Readonly<Record<string, string>>): PcsComm
   return ["property", "set", ...assignments(values)];
 }
 
-/** Creates an empty set of cluster properties. */
-export function createPropertySet(id: string): PcsCommand {
-  return [
-    cibadminWord,
-    "--create",
-    "--scope",
-    "crm_config",
-    "--xml-text",
-    `<cluster_property_set id="${escapeXml(id)}"/>`,
-  ];
+/** The id of the property set that holds our marks for the whole cluster. Pacemaker ignores their names. */
+export const clusterMarksSetId = "pulumi-cluster-marks";
+
+/** Sets marks of the cluster, and creates their set if it does not exist. The name of a mark is also its id. */
+export function writeClusterMarks(marks: Readonly<Record<string, string>>): PcsCommand {
+  const pairs = Object.entries(marks).map(
+    ([name, value]) => `<nvpair id="${escapeXml(name)}" name="${escapeXml(name)}" value="${escapeXml(value)}"/>`,
+  );
+  const set = `<cluster_property_set id="${clusterMarksSetId}">${pairs.join("")}</cluster_property_set>`;
+  const xml = `<configuration><crm_config>${set}</crm_config></configuration>`;
+  return Object.assign([cibadminWord, "--modify", "--allow-create", "--xml-text", xml], { clusterMarks: marks });
+}
+
+/** Removes marks of the cluster, and their set if it becomes empty. */
+export function removeClusterMarks(names: readonly string[]): PcsCommand {
+  return deleteByXPath(removalXPath(`//crm_config/*[@id="${clusterMarksSetId}"]`, anyOf("name", names)));
 }
 
 /** Sets values in an attribute set that is a direct child of a configuration section, such as `crm_config`. */

@@ -19,6 +19,7 @@ import { describeResource, buildManifest } from "../manifest/manifest";
 import { type Properties, type ResourceType, type Inputs, objectKey, referenceNames } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
+import { applyAsOwner, staysWithOwner } from "../lifecycle/foreignObjects";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
 import { fillSecretsFromCib } from "./hiddenValues";
 import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherClusters";
@@ -91,6 +92,7 @@ export async function dryRun(
   { runsPreflight = false, isMuted = false } = {},
 ): Promise<DryRunResult> {
   const { connection } = session;
+  for (const { urn } of planned) session.deployment.recordStackOf(urn);
   const shadow = await createShadowCluster(session, isMuted);
   const operations = await locateOperations(session, planned);
   const cib = parseCib(shadow.initial.text);
@@ -311,6 +313,7 @@ async function simulateOperation(
     };
 
   if (verb === "delete") {
+    if (await staysWithOwner(session, type, inputs)) return { outcome: "unchanged" };
     await type.delete({ session, state: inputs, urn, isRollback: false });
     return { outcome: "deleted" };
   }
@@ -329,7 +332,7 @@ async function simulateOperation(
   const renderCurrentXml = () =>
     isSpread ? renderConfigurationXml(now(), firstCib) : renderObjectXml(now(), firstCib, type, inputs.resourceId);
   const before = renderCurrentXml();
-  await type.apply({ session, inputs, previous: verb === "same" ? (previous ?? inputs) : previous });
+  await applyAsOwner(type, { session, inputs, previous: verb === "same" ? (previous ?? inputs) : previous });
   session.journal.updates.markClean(names);
   const isNew = before === undefined || session.journal.startBlockers.wasWrittenByDelete(inputs.resourceId);
   if (isNew && verb === "create") return { outcome: "created" };

@@ -78,7 +78,7 @@ export const clone = define<CloneState>()({
       await previewCloneChange(session, inputs, baselineOf(inputs, undefined));
   },
 
-  async apply({ session, inputs, previous }) {
+  async apply({ session, inputs, previous, planMarks }) {
     const { resourceId, resource } = inputs;
     const { status } = await waitForContent(session, inputs);
 
@@ -92,7 +92,7 @@ export const clone = define<CloneState>()({
       ),
       ...restoreContainerCommands(session, cib, resourceId, replacedId(session, inputs), createdInBatch),
     ];
-    const { cib: before } = await transact(session, resourceId, plan, { makes: resourceId });
+    const { cib: before } = await transact(session, resourceId, plan, { makes: resourceId, planMarks });
     // Plan again: another process may have created a related object, such as a constraint on the clone, at the same
     // time. Neither transaction would then have seen the other and started the content.
     await transact(session, `start the resources waiting for ${resourceId}`, plan);

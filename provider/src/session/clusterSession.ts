@@ -66,6 +66,11 @@ export class ClusterSession {
     this.isShadow = original !== undefined;
   }
 
+  /** Returns this session with a muted reporter, for a query whose warnings would mislead. */
+  withoutMessages(): ClusterSession {
+    return Object.assign(Object.create(this) as ClusterSession, { reporter: new Reporter() });
+  }
+
   /**
    * Creates a shadow session for a dry run. It has its own journal, queue and caches.
    *

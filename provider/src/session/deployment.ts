@@ -46,6 +46,9 @@ export class Deployment {
   /** By type and id: the secret inputs of each checked resource, which its state will record. */
   readonly secretPaths = new Map<string, SecretPaths>();
 
+  /** The stack of this run, as PROJECT/STACK. Undefined until a URN has revealed it, and in a command without a stack. */
+  stack: string | undefined;
+
   readonly owners = new ObjectOwners();
   readonly checkedResources = new CheckedResources();
   readonly changedResources = new ChangedResources();
@@ -93,6 +96,12 @@ export class Deployment {
       );
     this.sessions.set(identity, session);
     return session;
+  }
+
+  /** Takes the name of the stack from the URN of one of its resources. */
+  recordStackOf(urn: string | undefined): void {
+    const [, stack, project] = /^urn:pulumi:([^:]+)::([^:]+)::/.exec(urn ?? "") ?? [];
+    if (project !== undefined) this.stack = `${project}/${stack}`;
   }
 
   /** Records that Pulumi has checked a resource with this session's connection. */

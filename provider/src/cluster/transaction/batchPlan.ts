@@ -1,6 +1,6 @@
 /** Decides which pending changes go into one transaction, and collects the pcs commands of each. */
 import type { Cib } from "../../model/cib";
-import type { PcsCommand } from "../../pcs/commands";
+import { writeClusterMarks, type PcsCommand } from "../../pcs/commands";
 import { recordCreatedObject } from "./replay";
 import { resolveChange, rejectChange, type Change } from "./changes";
 import type { Observation } from "../cibReader";
@@ -83,7 +83,8 @@ function planChange(change: Change, observation: Observation, createdInBatch: Re
     // If an earlier push had an unknown outcome and nothing is left to do, that push was applied.
     const { sentAfter: before = observation } = change;
     // Keep `sentAfter` while commands remain, because the earlier push may still be applied.
-    if (commands.length > 0) return [{ change, commands }];
+    if (commands.length > 0)
+      return [{ change, commands: [...commands, ...(change.planMarks?.(observation.cib) ?? [])] }];
     delete change.sentAfter;
     if (before !== observation) recordCreatedObject(change, before.cib);
     resolveChange(change, before);
@@ -96,12 +97,16 @@ function planChange(change: Change, observation: Observation, createdInBatch: Re
 /**
  * Returns the commands of a batch in the order in which they run, each with its change. All plans see the CIB from
  * before the transaction, so one may add a hold on a resource that another one deletes. The deletions therefore come
- * last, and remove those holds too. Otherwise each hold would be refused, and the batch would be staged again.
+ * last, and remove those holds too. Otherwise each hold would be refused, and the batch would be staged again. The
+ * marks of all changes are written by one command, because each command on a large CIB takes time.
  */
 export function orderCommands(planned: readonly PlannedChange[]): { change: Change; command: PcsCommand }[] {
   const all = planned.flatMap(({ change, commands }) => commands.map((command) => ({ change, command })));
+  const marking = all.filter(({ command }) => command.clusterMarks);
+  const marks = Object.fromEntries(marking.flatMap(({ command }) => Object.entries(command.clusterMarks!)));
   return [
-    ...all.filter(({ command }) => !command.deletesResource),
+    ...all.filter(({ command }) => !command.deletesResource && !command.clusterMarks),
+    ...marking.slice(0, 1).map(({ change }) => ({ change, command: writeClusterMarks(marks) })),
     ...all.filter(({ command }) => command.deletesResource),
   ];
 }

@@ -27,6 +27,8 @@ export interface ChangeOptions {
   readonly group?: string | undefined;
   /** The id of the CIB object that the change creates. */
   readonly makes?: string;
+  /** Returns the commands that write the owner marks of what the change creates. They follow the plan's commands. */
+  readonly planMarks?: ((cib: Cib) => readonly PcsCommand[]) | undefined;
   /** Returns the ids of the objects that the change depends on and that are missing from the given CIB. */
   readonly needs?: (cib: Cib) => readonly string[];
 }

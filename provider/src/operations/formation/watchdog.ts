@@ -5,7 +5,7 @@ import { configureSbd, inspectWatchdog, installRejoinWait } from "../../cluster/
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { isFencingDevice } from "../../model/cib";
 import { propertyNames } from "../../model/propertyNames";
-import { clusterMarksSetId } from "../../model/settings";
+import { clusterMarksSetId } from "../../pcs/commands";
 import { fencingWaitSeconds, type Watchdog } from "../../model/watchdog";
 import type { PlannedNode } from "../../plan/formation/spec";
 import type { Step, WatchdogChange } from "../../plan/formation/steps";

@@ -50,7 +50,7 @@ export async function preflightConstraint(
 
 export async function applyConstraint(
   kind: Constraint["kind"],
-  { session, inputs, previous }: ChangeRequest<ConstraintInputs, ConstraintState | undefined>,
+  { session, inputs, previous, planMarks }: ChangeRequest<ConstraintInputs, ConstraintState | undefined>,
 ): Promise<Applied<Ownership>> {
   const desired = declaredConstraint(kind, inputs);
   // If the delete of the predecessor has already written this constraint, treat it as ours, not as a conflict.
@@ -76,6 +76,7 @@ export async function applyConstraint(
     },
     {
       makes: desired.id,
+      planMarks,
       needs: (cib) => missingConstraintResources(cib, desired),
       tooLate: (missing) => missingResourceError(session, desired.id, missing),
     },

@@ -7,7 +7,7 @@ import { exceedsLimit, type Disruption } from "../../preview/effects";
 import { disruptionError, effectiveDisruptionLimit } from "../../preview/disruption/error";
 import { checkCommandsForPlan, isFilesPlanEmpty, planFiles, type FilesPlan, type DesiredFiles } from "../../plan/files";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { CommonInputs, OutsideCib, Properties, ResourceType } from "../../lifecycle/resourceType";
+import type { Applied, CommonInputs, OutsideCib, Properties, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
 import { isPackageFile } from "../../model/files";
@@ -106,7 +106,7 @@ async function previewFiles(declared: DeclaredFiles): Promise<void> {
 const filesLock = "files";
 
 /** Copies the files to the nodes and activates them, while holding the rollout lock. */
-function applyFiles(declared: DeclaredFiles, previous: PreviousRollout | undefined): Promise<FilesOutputs> {
+function applyFiles(declared: DeclaredFiles, previous: PreviousRollout | undefined): Promise<Applied<FilesOutputs>> {
   return declared.session.queue.locks.run(filesLock, () => rollOutFiles(declared, previous));
 }
 
@@ -140,7 +140,10 @@ function findNodesLostBeforeCleanup(
   return nodes.filter((target) => pendingNodes.includes(target.node) && hasAllFiles(target)).map(({ node }) => node);
 }
 
-async function rollOutFiles(declared: DeclaredFiles, previous: PreviousRollout | undefined): Promise<FilesOutputs> {
+async function rollOutFiles(
+  declared: DeclaredFiles,
+  previous: PreviousRollout | undefined,
+): Promise<Applied<FilesOutputs>> {
   const rolloutPlan = await planRollout(declared);
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
@@ -148,7 +151,8 @@ async function rollOutFiles(declared: DeclaredFiles, previous: PreviousRollout |
   warnOfPendingNodes(declared.session, declared.resource, rolloutPlan.down);
   warnOfUnlistedNodes(declared, rolloutPlan.unlisted);
   const pendingNodes = [...rolloutPlan.down, ...lost];
-  return pendingNodes.length > 0 ? { pendingNodes } : {};
+  // A rollout that only some nodes need completes files that were there before.
+  return { existed: upToDate.length > 0, outputs: pendingNodes.length > 0 ? { pendingNodes } : {} };
 }
 
 /** Compares the files on the nodes with the declaration. Returns the pending nodes and the drift, and warns of both. */
@@ -322,13 +326,11 @@ export function filesLifecycle<Inputs extends CommonInputs>(
     preflight: ({ session, inputs, previous }) => preflightFiles(session, declareFiles(session, inputs), !previous),
     previewChange: ({ session, inputs }) => previewFiles(declareFiles(session, inputs)),
     isUnfinished: hasUnfinishedWork,
-    apply: async ({ session, inputs, previous }) => ({
-      existed: true,
-      outputs: await applyFiles(
+    apply: ({ session, inputs, previous }) =>
+      applyFiles(
         declareFiles(session, inputs),
         previous && { declared: declareFiles(session, previous), pendingNodes: previous.pendingNodes ?? [] },
       ),
-    }),
     awaitReady: () => Promise.resolve({}),
     placedResources: () => [],
     async read({ session, state }) {

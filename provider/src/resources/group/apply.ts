@@ -59,6 +59,7 @@ export async function applyGroup({
   session,
   inputs,
   previous,
+  planMarks,
 }: ChangeRequest<Inputs, State | undefined>): Promise<Applied<Partial<GroupState>>> {
   const { resourceId, members } = inputs;
   const observation = await waitForMembers(session, inputs, previous?.members ?? []);
@@ -70,7 +71,14 @@ export async function applyGroup({
   const noLongerRequired = (previous?.requires ?? []).filter((id) => !members.includes(id));
   await assertNotUsedByPostfix(session, observation, noLongerRequired, members);
   if (inputs.standby === "hot" || previous?.standby === "hot") {
-    const result = await applyHotStandby(session, observation, wanted, baseline, replacedId(session, inputs));
+    const result = await applyHotStandby(
+      session,
+      observation,
+      wanted,
+      baseline,
+      replacedId(session, inputs),
+      planMarks,
+    );
     if (inputs.standby === "hot") await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
     session.journal.groups.recordComplete(resourceId, members);
     return { ...result, outputs: recordForeignMembers(session, inputs, previous) };
@@ -99,7 +107,7 @@ export async function applyGroup({
   warnAboutUncloning(session, withoutCloneBindings(cib, resourceId, previous?.everyNode), uncloned);
   const activeNode = findActiveNode(status, cib.groups.get(resourceId)?.members ?? []);
   const { cib: before } = await withSurplusInstancesStopped(session, uncloned, activeNode, () =>
-    transact(session, resourceId, planColdGroup(session, inputs, wanted, baseline), { makes: resourceId }),
+    transact(session, resourceId, planColdGroup(session, inputs, wanted, baseline), { makes: resourceId, planMarks }),
   );
   await cleanUpFailedInstances(session, status, wanted.everyNode ?? []);
   await reclaimContainer(session, before.groups.get(resourceId));

@@ -12,6 +12,7 @@ import { nodesRunningService, waitForHotStandby } from "../../cluster/await/hotS
 import { findCommonStartedNode, type StartedResources } from "../../cluster/await/start";
 import { cleanUpResource } from "../../cluster/cleanUp";
 import { observeRecent, type Observation } from "../../cluster/cibReader";
+import type { ChangeOptions } from "../../cluster/transaction/changes";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import {
@@ -58,6 +59,7 @@ export async function applyHotStandby(
   wanted: DeclaredGroup,
   previous: PreviousGroup | undefined,
   replacedGroupId: string,
+  planMarks?: ChangeOptions["planMarks"],
 ): Promise<{ existed: boolean }> {
   const { cib, status } = observation;
   // Plan once and discard the result, so that a conflict throws before any failure is cleaned up.
@@ -81,10 +83,15 @@ export async function applyHotStandby(
     );
   const containerId = wanted.standby === "hot" ? hotStandbyCloneId(service) : wanted.id;
   const commit = (): ReturnType<typeof transact> =>
-    transact(session, wanted.id, (current) => [
-      ...planGroupOrHotStandby(current.cib, wanted, previous, isOwnOn(session.program, service)),
-      ...restoreContainerCommands(session, current.cib, containerId, replacedGroupId),
-    ]);
+    transact(
+      session,
+      wanted.id,
+      (current) => [
+        ...planGroupOrHotStandby(current.cib, wanted, previous, isOwnOn(session.program, service)),
+        ...restoreContainerCommands(session, current.cib, containerId, replacedGroupId),
+      ],
+      { planMarks },
+    );
   const uncloned = findServicesToUnclone(cib, wanted, previous);
   // The recovery of a member restarts only the members after it. The last member alone therefore needs no ban.
   const banned = uncloned.some((id) => id !== wanted.members.at(-1)) ? uncloned : [];

@@ -10,8 +10,8 @@ const memberTypeNames = ["floatingIp", "systemdResource", "primitive"];
 
 /**
  * Returns the members that are known to stay after the group is deleted, and those that may stay. A member counts as
- * deleted only if the run covers all resources, the program no longer declares it in the group, and Pulumi does not
- * retain it.
+ * deleted only if the run covers all resources, the program no longer declares it in the group, Pulumi does not
+ * retain it, and no other stack owns it.
  *
  * @param group the state of the group that is deleted
  */
@@ -30,6 +30,7 @@ export function findSurvivors(
   const staying = members.filter(
     (id) =>
       isStillMember(id) ||
+      session.program.isForeign(id) ||
       kept.retained.includes(id) ||
       // An untargeted run fails before any delete if a resource is protected. If such a run gets here, the recorded
       // protection is outdated.

@@ -133,7 +133,7 @@ function withStandInAgent(cib: Cib, wanted: DeclaredPrimitive): DeclaredPrimitiv
 
 async function applyPrimitive<Inputs extends PrimitiveInputs>(
   { toDeclaredPrimitive, assertNoConflict = () => undefined }: PrimitiveHooks<Inputs>,
-  { session, inputs, previous }: ChangeRequest<Inputs, (Inputs & SharedOutputs) | undefined>,
+  { session, inputs, previous, planMarks }: ChangeRequest<Inputs, (Inputs & SharedOutputs) | undefined>,
 ): Promise<Applied<SharedOutputs>> {
   const observation = await awaitHandover(session, inputs);
   const { status } = observation;
@@ -161,7 +161,7 @@ async function applyPrimitive<Inputs extends PrimitiveInputs>(
         ...restorePrimitiveCommands(session, current.cib, inputs, createdInBatch, replacedId(session, inputs)),
         ...restoreHotStandbyCommands(session, current.cib, inputs, createdInBatch),
       ],
-      { group: inputs.group, makes: inputs.resourceId },
+      { group: inputs.group, makes: inputs.resourceId, planMarks },
     );
   const { cib: before } = await withProbedAddressStopped(
     session,

@@ -89,7 +89,7 @@ import {
 import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import { releaseSurplusBans } from "../../plan/requiredServices";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, Properties } from "../../lifecycle/resourceType";
+import type { Applied, ChangeRequest, Properties } from "../../lifecycle/resourceType";
 import { withStartBlockers } from "../../marks/operations/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
@@ -190,13 +190,14 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     if (!session.pulumi.previewWasShown()) describeCrashReport(crashReport);
   },
 
-  async apply({ session, inputs, previous }) {
+  async apply(request) {
+    const { session, inputs, previous } = request;
     const instance = postfixInstanceOfResource(inputs);
     if (instance !== undefined && previous && session.connection.membershipId !== undefined)
       await assertNewNodesCanShareSpool(session, await observeRecent(session), inputs.resourceId, instance);
     const batchSlot = reserveBatchSlot(session);
     try {
-      return await registerUnit(session, inputs, previous, batchSlot);
+      return await registerUnit(request, batchSlot);
     } finally {
       batchSlot.end();
     }
@@ -381,9 +382,7 @@ const previousPrimitive = (previous: Inputs, unit: string): DeclaredPrimitive =>
 
 /** Creates or updates the primitive in the CIB, after stopping and disabling the unit in systemd on every node. */
 async function registerUnit(
-  session: ClusterSession,
-  inputs: Inputs,
-  previous: (Inputs & Outputs) | undefined,
+  { session, inputs, previous, planMarks }: ChangeRequest<Inputs, (Inputs & Outputs) | undefined>,
   batchSlot: BatchSlot,
 ): Promise<Applied<Outputs>> {
   const { resourceId } = inputs;
@@ -450,6 +449,7 @@ async function registerUnit(
       preparation: disableUnitHook,
       group: inputs.group,
       makes: resourceId,
+      planMarks,
     });
     // The transaction skips the hook if the CIB needs no change, but the unit may still be enabled on a node.
     await disableUnitHook.run();

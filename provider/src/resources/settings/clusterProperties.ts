@@ -2,9 +2,10 @@
 import type { z } from "zod";
 import { assertValidClusterProperties } from "../../cluster/preflight/properties";
 import { observeShared, type Observation } from "../../cluster/cibReader";
+import { namedMark } from "../../marks/owner";
 import { findProperty, propertyNames, withoutOverriddenProperties } from "../../model/propertyNames";
 import { propertySets, unconditionalValues } from "../../model/settings";
-import { parseBoolean } from "../../model/values";
+import { parseBoolean, sameValue } from "../../model/values";
 import { planClusterProperties } from "../../plan/clusterProperties";
 import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
@@ -109,6 +110,20 @@ export const clusterProperties = define<SettingsOutputs>()({
   schema,
   hasCibId: false,
   claims: propertyClaims,
+  declaredSettings(cib, { properties }) {
+    const configured = unconditionalValues(propertySets(cib));
+    return Object.entries(asStrings(properties)).map(([name, declared]) => {
+      const { value } = findProperty(configured, name);
+      // Both names of a property share one mark.
+      const mark = namedMark("property", propertyNames(name)[0]!);
+      return {
+        name: propertyClaim(name),
+        mark,
+        exists: value !== undefined,
+        differs: !sameValue(name, value, declared),
+      };
+    });
+  },
   ...lifecycle,
   validate: async ({ session }) => session && findUnfencedSpool(session.program),
 

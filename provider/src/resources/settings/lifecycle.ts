@@ -125,16 +125,21 @@ export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
         });
     },
 
-    async apply({ session, inputs, previous }) {
+    async apply({ session, inputs, previous, planMarks }) {
       let firstPlan: SettingsPlan<Outputs> | undefined;
       await waitForDependencies?.(session, inputs);
-      const { status } = await transact(session, inputs.resourceId, ({ cib }) => {
-        const planned = plan(session, cib, inputs, previous, false);
-        // Keep the outputs of the first plan. A retry after a lost push may see our own values, and would record them
-        // as the originals to restore.
-        firstPlan ??= planned;
-        return planned.commands;
-      });
+      const { status } = await transact(
+        session,
+        inputs.resourceId,
+        ({ cib }) => {
+          const planned = plan(session, cib, inputs, previous, false);
+          // Keep the outputs of the first plan. A retry after a lost push may see our own values, and would record them
+          // as the originals to restore.
+          firstPlan ??= planned;
+          return planned.commands;
+        },
+        { planMarks },
+      );
 
       for (const warning of firstPlan?.warnings ?? []) session.reporter.warn(inputs.resourceId, warning);
 

@@ -3,9 +3,11 @@ import { z } from "zod";
 import { PacemakerError } from "../../common/errors";
 import { explainNotStopped } from "../../diagnosis/explain";
 import { observe, observeShared } from "../../cluster/cibReader";
+import type { Part } from "../../lifecycle/resourceType";
+import { namedMark } from "../../marks/owner";
 import type { Cib } from "../../model/cib";
 import { nodeNames } from "../../model/nodeNames";
-import { parseBoolean, sameText } from "../../model/values";
+import { parseBoolean, sameText, sameValue } from "../../model/values";
 import {
   readNodeAttributes,
   nodeModesToAttributes,
@@ -52,6 +54,7 @@ const schema = inputsOf<NodeAttributesArgs>()({
 });
 
 type Inputs = z.output<typeof schema>;
+type Values = Readonly<Record<string, string>>;
 type Outputs = Partial<NodeAttributesOutputs>;
 
 const lifecycle = settingsLifecycle<Inputs, Outputs>({
@@ -109,6 +112,7 @@ export const nodeAttributes = define<NodeAttributesOutputs>()({
     ),
     ...Object.keys(settings.utilization ?? {}).map((name) => utilizationClaim(node, name)),
   ],
+  declaredSettings,
   ...lifecycle,
 
   cibSection: "nodes",
@@ -165,6 +169,31 @@ function stateInheritedFromReplaced(session: ClusterSession, inputs: Inputs): (I
 
 const attributeClaim = (node: string, name: string): string => `${name} of the node ${node}`;
 const utilizationClaim = (node: string, name: string): string => `the utilization ${name} of the node ${node}`;
+
+/** Returns the declared attributes and capacities as the CIB has them. A mode that is not set is off already. */
+function declaredSettings(cib: Cib, { node, ...settings }: Inputs): Part[] {
+  const modes = nodeModesToAttributes(declaredModes(settings));
+  const parts = (kind: string, claim: typeof attributeClaim, declared: Values, actual: Values = {}): Part[] =>
+    Object.entries(declared).map(([name, value]) => {
+      const isMode = name in modes;
+      const differs = !(isMode ? sameValue(name, actual[name] ?? "off", value) : actual[name] === value);
+      return {
+        name: claim(node, name),
+        mark: namedMark(kind, node, name),
+        exists: name in actual || !differs,
+        differs,
+      };
+    });
+  return [
+    ...parts(
+      "attribute",
+      attributeClaim,
+      { ...asStrings(settings.attributes), ...modes },
+      readNodeAttributes(cib, node),
+    ),
+    ...parts("utilization", utilizationClaim, asStrings(settings.utilization), readNodeUtilization(cib, node)),
+  ];
+}
 
 function declaredModes({ standby, maintenance }: Pick<Inputs, NodeMode>): DeclaredNodeSettings["modes"] {
   return { ...(standby === undefined ? {} : { standby }), ...(maintenance === undefined ? {} : { maintenance }) };
