@@ -112,8 +112,9 @@ export async function verify(lab: Lab): Promise<string[]> {
   return code === 0 ? [] : [`crm_verify: ${stdout}${stderr}`];
 }
 
+/** Only the owner marks are meant to outlast a run. */
 export async function marks(lab: Lab): Promise<string[]> {
-  const found = (await cibText(lab)).match(/<nvpair[^>]*"pulumi-[^>]*>/g) ?? [];
+  const found = (await cibText(lab)).match(/<nvpair[^>]*name="pulumi-(?!owner)[^>]*>/g) ?? [];
   return found.map((mark) => `a mark is left: ${mark}`);
 }
 

@@ -65,6 +65,7 @@ function render(element: Element, indent: string): string[] {
   if (/^(primitive|group|clone|rsc_\w+)$/.test(element.name) && generatedId.test(id ?? "")) return [];
   // Pacemaker sets this property when a failure is cleaned up.
   if (name === "last-lrm-refresh") return [];
+  if (name?.startsWith("pulumi-owner")) return [];
   const children = element.children.map((child) => render(child, `${indent}  `).join("\n"));
   const shown = children.filter(Boolean);
   // "pcs node unstandby" leaves an empty set behind, and the first tag or property a section.

@@ -11,6 +11,7 @@ import {
   nameOf,
   nothingChanged,
   oneSuite,
+  ownerMarks,
   remembered,
   succeeded,
   type Outcome,
@@ -128,6 +129,7 @@ test(`every resource type is created, updated, repaired and destroyed (${suite})
     const snapshot = await takeSnapshot(lab);
     assertCluster(snapshot, "destroyed");
     assert.equal(await effectiveConfiguration(lab), original);
+    assert.deepEqual(await ownerMarks(lab), {});
     assert.deepEqual(await remembered(lab), []);
     assert.deepEqual(await project.resources(), []);
     snapshot.nodes.forEach((node, index) => {

@@ -1,7 +1,7 @@
 /** A stack may adopt what another stack has created. It neither changes nor deletes that, until it is handed over. */
 import { PacemakerError } from "../common/errors";
 import { indent } from "../common/reporter";
-import { handOverCommand, idsOwnedByOthers } from "../marks/owner";
+import { handOverCommand, isMarkedBy, markedIds, objectMark } from "../marks/owner";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import { isUnfinished } from "./changedInputs";
@@ -55,7 +55,8 @@ export async function staysWithOwner(session: ClusterSession, type: ResourceType
     return typeof owner === "string";
   }
   const foreign = foreignAmong(cib, partsOf(type, cib, state), names);
-  session.program.recordForeign([...idsOwnedByOthers(cib, names), ...foreign.map(({ name }) => name)]);
+  const foreignIds = markedIds(cib).filter((id) => !isMarkedBy(cib, objectMark(id), names));
+  session.program.recordForeign([...foreignIds, ...foreign.map(({ name }) => name)]);
   for (const part of foreign.filter(({ exists }) => exists))
     session.reporter.warn(
       state.resourceId,
@@ -79,11 +80,11 @@ async function reviewOwners(
   const cib = names.length > 0 ? await readMarkedCib(session, type) : undefined;
   if (!cib) return {};
   const hasState = previous?.resourceId === inputs.resourceId;
-  const parts = partsOf(type, cib, inputs);
-  // A mark outlives an object that an operator deletes. A group in the state may exist in the other standby mode.
-  const foreign = foreignAmong(cib, parts, names).filter(
-    ({ exists }) => exists || (hasState && !type.declaredSettings),
-  );
+  const foreignOf = (declared: Inputs): ForeignPart[] =>
+    foreignAmong(cib, partsOf(type, cib, declared), names).filter(({ exists }) => exists);
+  const former = hasState ? foreignOf(previous) : [];
+  // A group that changes its standby mode becomes another object, and gives up the former one.
+  const foreign = [...foreignOf(inputs), ...(type.declaredSettings ? [] : former)];
   const altered = await findAlteredPart(type, request, cib, foreign, names);
   if (altered) throw new PacemakerError("conflict", `${inputs.resourceId}: ${describeRefusal(names, inputs, altered)}`);
   if (!hasState && !session.pulumi.previewWasShown())
@@ -95,8 +96,7 @@ async function reviewOwners(
       );
   if (!type.declaredSettings) return { cib, foreign: foreign[0] };
   // An update must not remove a setting that it no longer declares, if that has been handed to another stack.
-  if (previous)
-    session.program.recordForeign(foreignAmong(cib, partsOf(type, cib, previous), names).map(({ name }) => name));
+  session.program.recordForeign(former.map(({ name }) => name));
   return { cib };
 }
 

@@ -15,7 +15,8 @@ export function partsOf(type: ResourceType, cib: Cib, inputs: Inputs): readonly 
   const name = inputs.resourceId;
   if (type.declaredSettings) return type.declaredSettings(cib, inputs);
   if (type.outsideCib) return [{ name, mark: namedMark(type.name, name), exists: true }];
-  return [{ name, mark: objectMark(name), exists: cib.ids.has(name) || type.isSpreadOverCib?.(cib, inputs) === true }];
+  const id = type.markedId?.(inputs) ?? name;
+  return [{ name, mark: objectMark(id), exists: cib.ids.has(id) }];
 }
 
 /** Returns the resources in a group or a clone that the program declares too. It may also list those of other stacks. */

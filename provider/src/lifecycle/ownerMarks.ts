@@ -1,6 +1,6 @@
 /** Writes the owner marks of what a stack creates, keeps them up to date with its name, and removes them. */
 import { transact } from "../cluster/transaction/transact";
-import { ownerOf } from "../marks/owner";
+import { isMarkedBy, markedIds, objectMark, ownerOf } from "../marks/owner";
 import type { Cib } from "../model/cib";
 import { propertySets, unconditionalValues } from "../model/settings";
 import { parseBoolean } from "../model/values";
@@ -8,6 +8,7 @@ import { removeClusterMarks, writeClusterMarks, type PcsCommand } from "../pcs/c
 import type { ClusterSession } from "../session/clusterSession";
 import { messageOf } from "./boundary";
 import { partsOf, readMarkedCib, stackNames } from "./ownedParts";
+import { isBeingReplaced } from "./replacements";
 import type { Applied, ChangeRequest, Inputs, Part, Properties, ResourceType } from "./resourceType";
 
 const writeMarks = (parts: readonly Part[], stack: string): PcsCommand[] =>
@@ -31,13 +32,7 @@ export async function applyAndMark(
   const { session, inputs, previous } = request;
   const { stack } = session.deployment;
   if (stack === undefined || session.isShadow) return type.apply(request);
-  // A group that changes its standby mode exists before the change only as its previous inputs describe it.
-  const absentParts = (cib: Cib): Part[] => {
-    const existing = (previous ? partsOf(type, cib, previous) : []).filter(({ exists }) => exists);
-    return partsOf(type, cib, inputs).filter(
-      ({ exists, mark }) => !exists && !existing.some((one) => one.mark === mark),
-    );
-  };
+  const absentParts = (cib: Cib): Part[] => partsOf(type, cib, inputs).filter(({ exists }) => !exists);
   const isSeparate = before.memo(hasAcls, before);
   const planMarks = isSeparate ? undefined : (cib: Cib): PcsCommand[] => writeMarks(absentParts(cib), stack);
   const applied = await type.apply({ ...request, planMarks });
@@ -46,42 +41,47 @@ export async function applyAndMark(
     ...(isSeparate ? absentParts(before) : []),
     ...(isCreated ? partsOf(type, before, inputs).filter(({ exists }) => exists) : []),
   ];
-  await changeMarks(session, inputs, remaining, (cib) =>
-    // Another stack may have created and marked the object in the meantime.
-    writeMarks(
-      remaining.filter(({ mark }) => ownerOf(cib, mark) === ownerOf(before, mark)),
-      stack,
-    ),
-  );
-  if (previous) await releaseMarks(session, type, previous, inputs);
+  if (remaining.length > 0)
+    await changeMarks(session, inputs, (cib) =>
+      // Another stack may have created and marked the object in the meantime.
+      writeMarks(
+        remaining.filter(({ mark }) => ownerOf(cib, mark) === ownerOf(before, mark)),
+        stack,
+      ),
+    );
+  const declared = new Set(partsOf(type, before, inputs).map(({ mark }) => mark));
+  if (previous && partsOf(type, before, previous).some(({ mark }) => !declared.has(mark)))
+    await releaseMarks(session, type, previous, declared);
   return applied;
 }
 
 /**
- * Removes this stack's marks from the parts that a resource no longer declares. What stays in the cluster has no owner.
+ * Removes this stack's marks from the parts that a resource no longer declares. What stays in the cluster then has no
+ * owner. The marks of objects that are gone, for example because an operator has deleted them, are removed too.
  *
- * @param next the inputs after an update
+ * @param declared the marks of the parts that the resource still declares after an update
  */
 export async function releaseMarks(
   session: ClusterSession,
   type: ResourceType,
   state: Inputs,
-  next?: Inputs,
+  declared: ReadonlySet<string> = new Set(),
 ): Promise<void> {
-  // Only settings come and go with an update.
-  if (next && !type.declaredSettings) return;
   const names = stackNames(session, type, state);
-  const cib = names.length > 0 ? await readMarkedCib(session, type) : undefined;
-  if (!cib) return;
-  const stillDeclared = new Set([
-    ...(next ? partsOf(type, cib, next).map(({ name }) => name) : []),
-    ...session.program.claimedElsewhere(`${type.name} ${state.resourceId}`),
-  ]);
-  const parts = partsOf(type, cib, state).filter(({ name }) => !stillDeclared.has(name));
-  await changeMarks(session, state, markedBy(cib, parts, names), (current) => {
-    const marks = markedBy(current, parts, names).map(({ mark }) => mark);
-    return marks.length === 0 ? [] : [removeClusterMarks(marks)];
-  });
+  if (names.length === 0) return;
+  const claimed = session.program.claimedElsewhere(`${type.name} ${state.resourceId}`);
+  // During a replacement or an update, other objects may be gone for a moment only.
+  const isFinal = declared.size === 0 && !isBeingReplaced(session, state);
+  const plan = (cib: Cib): PcsCommand[] => {
+    const parts = partsOf(type, cib, state).filter(({ name, mark }) => !declared.has(mark) && !claimed.has(name));
+    const gone = isFinal ? markedIds(cib).filter((id) => !cib.ids.has(id)) : [];
+    const marks = [...parts.map(({ mark }) => mark), ...gone.map(objectMark)].filter((mark) =>
+      isMarkedBy(cib, mark, names),
+    );
+    return marks.length === 0 ? [] : [removeClusterMarks([...new Set(marks)])];
+  };
+  const cib = await readMarkedCib(session, type).catch(() => undefined);
+  if (cib && plan(cib).length > 0) await changeMarks(session, state, plan);
 }
 
 /** Whether the state was written under another name of the stack, so that its marks need an update. */
@@ -97,22 +97,19 @@ export function hasFormerStackName({ deployment: { stack } }: ClusterSession, st
 export async function renameMarks(session: ClusterSession, type: ResourceType, state: Inputs): Promise<void> {
   if (!hasFormerStackName(session, state)) return;
   await transact(session, `rename the owner of ${state.resourceId}`, ({ cib }) =>
-    writeMarks(markedBy(cib, partsOf(type, cib, state), [String(state.__stack)]), session.deployment.stack!),
+    writeMarks(
+      partsOf(type, cib, state).filter(({ mark }) => ownerOf(cib, mark) === state.__stack),
+      session.deployment.stack!,
+    ),
   );
-}
-
-function markedBy(cib: Cib, parts: readonly Part[], names: readonly string[]): Part[] {
-  return parts.filter(({ mark }) => names.some((name) => name === ownerOf(cib, mark)));
 }
 
 /** Changes the marks of parts that have been created or deleted. That change stands, so a failure is only a warning. */
 async function changeMarks(
   session: ClusterSession,
   { resourceId }: Inputs,
-  parts: readonly Part[],
   plan: (cib: Cib) => PcsCommand[],
 ): Promise<void> {
-  if (parts.length === 0) return;
   await transact(session, `mark ${resourceId}`, ({ cib }) => plan(cib)).catch((error: unknown) =>
     session.reporter.warn(resourceId, `its owner mark could not be changed: ${messageOf(error)}`),
   );

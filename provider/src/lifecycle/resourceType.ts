@@ -210,6 +210,8 @@ export interface TypeFacts<Given> {
   readonly previewProviso?: (inputs: Properties) => string | undefined;
   /** Whether the CIB has the resource as several objects, none of which has its id. */
   readonly isSpreadOverCib?: (cib: Cib, inputs: Properties) => boolean;
+  /** For such a resource: returns the id of the object that has its owner mark. The default is `resourceId`. */
+  readonly markedId?: (inputs: Given) => string | undefined;
   /** Whether the object starts and stops nothing, and Pacemaker accepts it before its files exist. */
   readonly isPassive?: boolean;
   /** Inputs that Pulumi's preview hides as a whole if any part of them is secret. */

@@ -25,11 +25,14 @@ export function namedMark(...parts: readonly string[]): string {
 /** Returns the stack that a mark names, as PROJECT/STACK, or undefined if the CIB does not have the mark. */
 export const ownerOf = (cib: Cib, mark: string): string | undefined => cib.memo(clusterMarks, cib)[mark];
 
-/** Returns the ids of the CIB objects that are marked by a stack with none of these names. */
-export function idsOwnedByOthers(cib: Cib, names: readonly string[]): string[] {
-  return Object.entries(cib.memo(clusterMarks, cib))
-    .filter(([mark, owner]) => mark.startsWith(objectPrefix) && !names.includes(owner))
-    .map(([mark]) => mark.slice(objectPrefix.length));
+export const isMarkedBy = (cib: Cib, mark: string, stacks: readonly string[]): boolean =>
+  stacks.some((stack) => stack === ownerOf(cib, mark));
+
+/** Returns the ids that have an owner mark. A mark can outlive its object. */
+export function markedIds(cib: Cib): string[] {
+  return Object.keys(cib.memo(clusterMarks, cib))
+    .filter((mark) => mark.startsWith(objectPrefix))
+    .map((mark) => mark.slice(objectPrefix.length));
 }
 
 /** Returns the command that gives an object to another stack. */

@@ -55,7 +55,15 @@ export async function epoch(lab: Lab, node?: string): Promise<string> {
   return `${admin}.${count}`;
 }
 
-/** The configuration in one spelling: for comparing what there was with what there is. */
+const isOwnerMark = ({ attributes: { name = "" } }: Element): boolean => /^pulumi-owner[-.]/.test(name);
+
+/** Returns the stack that each owner mark names, by the mark's name. */
+export async function ownerMarks(lab: Lab): Promise<Record<string, string>> {
+  const marks = all(one(await cib(lab), "crm_config"), "nvpair").filter(isOwnerMark);
+  return Object.fromEntries(marks.map(({ attributes }) => [attributes.name!, attributes.value!]));
+}
+
+/** The configuration in one spelling, without the owner marks: for comparing what there was with what there is. */
 export async function configuration(lab: Lab, node?: string): Promise<string> {
   return render(one(await cib(lab, node), "configuration"), "");
 }
@@ -77,6 +85,7 @@ function render(element: Element, margin: string): string {
   const children = element.children.map((child) => render(child, `${margin}  `)).filter(Boolean);
   // Pacemaker notes in a property of its own when it has forgotten a failure.
   if (element.attributes.name === "last-lrm-refresh") return "";
+  if (isOwnerMark(element) || (element.children.length > 0 && element.children.every(isOwnerMark))) return "";
   // "pcs node unstandby" leaves an empty set behind.
   if (element.name === "instance_attributes" && children.length === 0) return "";
   if (unordered.includes(element.name)) children.sort();

@@ -1,7 +1,16 @@
 /** The stack that most scenarios are about, and what must be true of it. */
 import assert from "node:assert/strict";
 import type { Lab, Suite } from "../../../lab";
-import { activeUnits, addresses, bootedUnits, configuration, listens, remembered, whereAre } from "./cluster";
+import {
+  activeUnits,
+  addresses,
+  bootedUnits,
+  configuration,
+  listens,
+  ownerMarks,
+  remembered,
+  whereAre,
+} from "./cluster";
 import { banner } from "./prober";
 import type { Sampler } from "./sampler";
 
@@ -80,6 +89,7 @@ async function unitsAreOff(lab: Lab, active: readonly string[] = []): Promise<vo
 /** Asserts that the cluster is what it was before, to the last attribute, and remembers nothing. */
 async function isGone(lab: Lab, before: string, sampler?: Sampler): Promise<void> {
   assert.equal(await configuration(lab), before);
+  assert.deepEqual(await ownerMarks(lab), {});
   assert.deepEqual(await remembered(lab), []);
   for (const { name } of lab.nodes) {
     const found = await addresses(lab, name);

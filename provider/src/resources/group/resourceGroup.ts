@@ -1,5 +1,5 @@
 /** The ResourceGroup resource type: members that run on the same node and start in order. */
-import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
+import { groupedMembers, hotStandbyAddresses, hotStandbyCloneId } from "../../model/hotStandby";
 import { define } from "../../lifecycle/define";
 import { previewGroupChange } from "../../preview/resourcePreview";
 import { detectStandbyMode } from "./hotStandby";
@@ -23,6 +23,7 @@ export const resourceGroup = define<GroupState>()({
     standby === "hot" &&
     Array.isArray(members) &&
     detectStandbyMode(cib, String(resourceId), members.map(String)) === "hot",
+  markedId: ({ standby, members }) => (standby === "hot" ? hotStandbyCloneId(members.at(-1)!) : undefined),
 
   normalize: (inputs: Properties): Properties => withoutColdStandby(inputs),
 
