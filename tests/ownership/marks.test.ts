@@ -155,6 +155,9 @@ test("a stack does not put the resource of another stack into a group", async ()
 test("each property has an owner of its own", async () => {
   const shared = { "migration-limit": "5" };
   const { cluster, first, second } = twoStacks("clusterProperties", { resourceId: "properties", properties: shared });
+  for (const node of cluster.nodes)
+    node.answer = (argv) =>
+      argv.join(" ").includes("--list-options") ? { code: 0, stdout: "", stderr: "" } : undefined;
   await first.up();
   await assert.rejects(
     second.up({ properties: { "migration-limit": "6" }, adopt: "update" }),

@@ -1,6 +1,9 @@
 /** Two stacks share a cluster, and declare the same objects. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
+import { REPO } from "../../../scripts/cli/places";
 import {
   configuration,
   epoch,
@@ -81,6 +84,14 @@ onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
     succeeded(await second.destroy());
     assert.equal(await configuration(lab()), before);
     assert.deepEqual(await owners(lab()), ["first/test"]);
+  });
+
+  test("the command of the manual hands over all objects of a stack", async (t) => {
+    const project = await makeProject(t, lab(), { name: "mail", program: dummy("one") + defaults });
+    succeeded(await project.up());
+    const [command] = /cibadmin --query .*/.exec(readFileSync(join(REPO, "docs/adopting.md"), "utf8"))!;
+    await shell(lab(), command.replace("mail/old", "mail/test"));
+    assert.deepEqual(await ownerMarks(lab()), { "pulumi-owner-one": "mail/new", "pulumi-owner-sticky": "mail/new" });
   });
 
   test("a stack keeps its objects through stack rm, stack rename and state move", async (t) => {
