@@ -6,7 +6,7 @@ import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { schemaFailures } from "../lifecycle/schema";
 import type { ClusterRecord } from "../plan/formation/spec";
 import { quoteArgv } from "../common/quote";
-import { readTextAsync } from "./files";
+import { readText } from "./files";
 import { typeNameFromToken } from "./preview/steps";
 import { parseConfigObject, runPulumiCli, type StackChoice } from "../pulumi/cli";
 import { buildSshConfigConnection } from "./sshConfig/connection";
@@ -168,8 +168,10 @@ async function readOverrides(values: ConnectionValues): Promise<Partial<Connecti
     ...(port === undefined ? {} : { port: port === "" ? NaN : Number(port) }),
     ...(factor === undefined ? {} : { timeoutFactor: Number(factor) }),
     ...(user === undefined ? {} : { user }),
-    ...(identity === undefined ? {} : { privateKey: await readTextAsync(identity) }),
-    ...(values["known-hosts"] === undefined ? {} : { knownHosts: await readTextAsync(values["known-hosts"]) }),
+    ...(identity === undefined ? {} : { privateKey: await readText(identity, { isAscii: true }) }),
+    ...(values["known-hosts"] === undefined
+      ? {}
+      : { knownHosts: await readText(values["known-hosts"], { isAscii: true }) }),
   };
 }
 
@@ -186,7 +188,7 @@ function applyOverrides(stored: unknown, overrides: Partial<Connection>): unknow
 }
 
 async function readJson(file: string): Promise<unknown> {
-  return parseJson(await readTextAsync(file), file);
+  return parseJson(await readText(file), file);
 }
 
 function parseJson(text: string, source: string): unknown {

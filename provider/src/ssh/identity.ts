@@ -2,6 +2,7 @@
 import { utils, type AgentAuthMethod, type AnyAuthMethod, type ParsedKey } from "ssh2";
 import { agentSocketOf, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
+import { recoverText, withUnixLineEnds } from "../common/textEncoding";
 import { createAgentClient } from "./agent";
 import { restoreKeyLineBreaks } from "./armor";
 import type { Endpoint } from "./endpoint";
@@ -27,16 +28,19 @@ export function loadSshCredentials(
   endpoint: Endpoint,
   parseKey: LoginKeyParser = parseLoginKey,
 ): SshCredentials {
-  const { privateKey } = connection;
-  const privateKeyPassword = normalizePassword(connection.privateKeyPassword);
-  const password = normalizePassword(connection.password);
   const socket = agentSocketOf(connection);
   const fail = (message: string): never => {
     throw new PacemakerError("configuration", `${endpoint.label}: ${message}`, endpoint.host);
   };
+  const [privateKeyPassword, password] = (["privateKeyPassword", "password"] as const).map((name) => {
+    const { text, problem } = recoverText(connection[name] ?? "");
+    return problem === undefined ? normalizePassword(text) : fail(`connection.${name} ${problem}.`);
+  });
 
-  const parsed = privateKey === undefined ? undefined : parseKey(restoreKeyLineBreaks(privateKey), privateKeyPassword);
-  if (typeof parsed === "string") return fail(parsed);
+  const keyText = connection.privateKey === undefined ? undefined : recoverText(connection.privateKey);
+  const parsed = keyText && parseKey(restoreKeyLineBreaks(withUnixLineEnds(keyText.text)), privateKeyPassword);
+  if (typeof parsed === "string")
+    return fail(keyText?.problem === undefined ? parsed : `${parsed} The key ${keyText.problem}.`);
   const selectedAgentKey = parsed && !parsed.isPrivateKey() ? parsed : undefined;
   if (selectedAgentKey && socket === undefined) {
     return fail(
@@ -60,8 +64,8 @@ export function loadSshCredentials(
  * Removes the trailing newline that a password read from a file has. An empty password, typically from an unset
  * variable, counts as no password.
  */
-function normalizePassword(password: string | undefined): string | undefined {
-  return password?.replace(/[\r\n]+$/, "") || undefined;
+function normalizePassword(password: string): string | undefined {
+  return password.replace(/[\r\n]+$/, "") || undefined;
 }
 
 const KEY_ENCRYPTED_MESSAGE =

@@ -1,6 +1,7 @@
 /** Parses OpenSSH's known_hosts format, and matches its entries against host names. */
 import { createHmac } from "node:crypto";
 import { isIPv6, SocketAddress } from "node:net";
+import { recoverText, withUnixLineEnds } from "../common/textEncoding";
 import { parseHostKey, type HostKey } from "./hostKey";
 
 /** A line of a known_hosts file (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"). */
@@ -17,7 +18,8 @@ export interface KnownHost {
  * Parses the text of a known_hosts file. Skips the lines that ssh would skip, such as comments and malformed entries.
  */
 export function parseKnownHosts(text: string): KnownHost[] {
-  return text.split("\n").flatMap((line, index) => {
+  const lines = withUnixLineEnds(recoverText(text).text).split("\n");
+  return lines.flatMap((line, index) => {
     const entry = parseLine(line, index + 1);
     return entry ? [entry] : [];
   });
@@ -25,7 +27,7 @@ export function parseKnownHosts(text: string): KnownHost[] {
 
 function parseLine(text: string, line: number): KnownHost | undefined {
   // As in ssh, only spaces and tabs separate fields. Any other whitespace is part of a field.
-  const words = text.replace(/^[ \t]+|[ \t\r]+$/g, "").split(/[ \t]+/);
+  const words = text.replace(/^[ \t]+|[ \t]+$/g, "").split(/[ \t]+/);
   if (words[0] === "" || words[0]?.startsWith("#")) return undefined;
   let marker: KnownHost["marker"] = "none";
   if (words[0]?.startsWith("@")) {

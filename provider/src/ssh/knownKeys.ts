@@ -1,8 +1,11 @@
 /** Looks up the trusted host keys of a connection, without contacting the hosts. */
 import type { Connection } from "../common/connection";
+import { recoverText } from "../common/textEncoding";
 import { endpointOf } from "./endpoint";
 import { hostKeyAlgorithms, formatPublicKeyLine } from "./hostKey";
 import { trustedKeyTypes, loadHostTrust } from "./trust";
+
+const pinText = (pin: string): string => recoverText(pin).text.trim();
 
 /**
  * Returns the trusted keys of each host, in the format of `hostKeys`: the host's pinned keys, or else its known_hosts
@@ -12,7 +15,7 @@ export function trustedHostKeys(connection: Connection): Record<string, string |
   return Object.fromEntries(
     connection.hosts.flatMap((host) => {
       const pinned = connection.hostKeys?.[host];
-      if (pinned !== undefined) return [[host, pinned]];
+      if (pinned !== undefined) return [[host, typeof pinned === "string" ? pinText(pinned) : pinned.map(pinText)]];
       const trust = loadHostTrust(connection, endpointOf(connection, host));
       const [preferredAlgorithm] = hostKeyAlgorithms(trustedKeyTypes(trust));
       const entry = trust.knownHostsEntries.find(

@@ -4,6 +4,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
+import { decodeText } from "../common/textEncoding";
 import {
   hostKeyAlgorithms,
   keyFingerprint,
@@ -111,7 +112,7 @@ function parsePinsForHost(connection: Connection, host: string): HostKeyPin[] {
  */
 export function readKnownHosts(file: string): { text: string } | { code: string } {
   try {
-    return { text: readFileSync(file, "utf8") };
+    return { text: decodeText(readFileSync(file)).text };
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
     return code === "ENOENT" || code === "ENOTDIR" ? { text: "" } : { code };

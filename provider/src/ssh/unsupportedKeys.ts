@@ -13,23 +13,23 @@ const isSecurityKey = (type: string): boolean => /^sk-[a-z0-9-]+@openssh\.com$/.
  */
 export function detectUnsupportedKey(text: string): UnsupportedKey | undefined {
   if (/^\s*PuTTY-User-Key-File-\d/.test(text)) return { kind: "PuTTY" };
-  const type = privateKeyType(text) ?? text.trim().split(/\s/, 1)[0]!;
+  const publicKey = publicKeyOfKeyFile(text);
+  const type = (publicKey && keyTypeOfBlob(publicKey)) ?? text.trim().split(/\s/, 1)[0]!;
   return isSecurityKey(type) ? { kind: "security key", type } : undefined;
 }
 
 /**
- * Returns the key type of an OpenSSH private key file. No passphrase is needed, because the file's public key is never
+ * Returns the public key in an OpenSSH private key file. No passphrase is needed, because that part is never
  * encrypted (PROTOCOL.key in OpenSSH's source).
  */
-function privateKeyType(text: string): string | undefined {
+export function publicKeyOfKeyFile(text: string): Buffer | undefined {
   const [, base64] = /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)/.exec(text) ?? [];
   if (base64 === undefined) return undefined;
   const body = Buffer.from(base64, "base64").subarray("openssh-key-v1\0".length);
   // The cipher, the key derivation and its options come first, then the number of keys.
   const header = splitSshStrings(body).slice(0, 3);
   const keysOffset = header.reduce((offset, field) => offset + 4 + field.length, 0) + 4;
-  const [publicKey] = splitSshStrings(body.subarray(keysOffset));
-  return publicKey && keyTypeOfBlob(publicKey);
+  return splitSshStrings(body.subarray(keysOffset))[0];
 }
 
 /** Returns the types of the FIDO security keys in the ssh agent's raw response to a request for its identities. */

@@ -1,6 +1,5 @@
 /** Chooses the login key for a connection. ssh tries several identity files, but a connection has only one key. */
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { KeySource } from "../../adopt/header";
 import type { Connection } from "../../common/connection";
@@ -9,7 +8,8 @@ import { AllFailedError, firstSuccessful } from "../../ssh/hedge";
 import { DEFAULT_SSH_TIMEOUTS } from "../../ssh/timeouts";
 import { keyFingerprint } from "../../ssh/hostKey";
 import { parseLoginKey } from "../../ssh/identity";
-import { detectUnsupportedKey } from "../../ssh/unsupportedKeys";
+import { detectUnsupportedKey, publicKeyOfKeyFile } from "../../ssh/unsupportedKeys";
+import { readText } from "../files";
 import { UsageError } from "../usage";
 import { runOpenSsh } from "./openSsh";
 import type { ResolvedHost } from "./resolve";
@@ -123,9 +123,7 @@ export async function describeUnsupportedFiles(hosts: readonly ResolvedHost[]): 
  * key.
  */
 async function describeUnsupportedFile(file: string): Promise<string | undefined> {
-  const text = await readFile(file, "utf8")
-    .catch(() => readFile(`${file}.pub`, "utf8"))
-    .catch(() => "");
+  const text = (await readKeyFile(file)) ?? (await readKeyFile(`${file}.pub`)) ?? "";
   const key = detectUnsupportedKey(text);
   if (!key || typeof parseLoginKey(text, undefined) === "object") return undefined;
   return key.kind === "PuTTY"
@@ -157,7 +155,7 @@ async function isRefused(cli: Cli, connection: Connection, { privateKey, source 
  * for the same key in the ssh agent. Returns undefined if the file is missing or neither works.
  */
 async function loadKey(file: string, agentKeys: AgentKeys): Promise<IdentityFileKey | undefined> {
-  const text = await readFile(file, "utf8").catch(() => undefined);
+  const text = await readKeyFile(file);
   const key = text === undefined ? undefined : parseLoginKey(text, undefined);
   if (text !== undefined && typeof key === "object" && key.isPrivateKey())
     return {
@@ -165,12 +163,20 @@ async function loadKey(file: string, agentKeys: AgentKeys): Promise<IdentityFile
       source: { file: resolve(file) },
       isInAgent: agentKeys.has(keyFingerprint(key.getPublicSSH())),
     };
-  const path = [file, `${file}.pub`].find((candidate) => existsSync(candidate));
-  if (path === undefined || agentKeys.size === 0) return undefined;
-  // ssh-keygen needs no passphrase to print a fingerprint.
-  const { stdout } = await runOpenSsh("ssh-keygen", ["-l", "-f", path]);
-  const publicKey = agentKeys.get(stdout.split(" ")[1] ?? "");
+  const blob = publicKeyOf(text) ?? publicKeyOf(await readKeyFile(`${file}.pub`));
+  const publicKey = blob && agentKeys.get(keyFingerprint(blob));
   return publicKey === undefined ? undefined : { privateKey: publicKey, source: { publicKey }, isInAgent: true };
+}
+
+/** Returns undefined if the file cannot be read, because ssh skips such a file. The name "-" is an ordinary file here. */
+const readKeyFile = (file: string): Promise<string | undefined> =>
+  readText(resolve(file), { isAscii: true }).catch(() => undefined);
+
+/** Returns the key of a public key file, or of an OpenSSH private key file even if it has a passphrase. */
+function publicKeyOf(text: string | undefined): Buffer | undefined {
+  if (text === undefined) return undefined;
+  const key = parseLoginKey(text, undefined);
+  return typeof key === "object" ? key.getPublicSSH() : publicKeyOfKeyFile(text);
 }
 
 /** Returns the output lines of `ssh-add -L`. As in ssh, an agent that does not respond is treated as having no keys. */

@@ -16,7 +16,7 @@ export interface OpenSshResult {
  * @throws WrongUsage if the program is not installed
  */
 export function runOpenSsh(
-  program: "ssh" | "ssh-add" | "ssh-keygen",
+  program: "ssh" | "ssh-add",
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<OpenSshResult> {

@@ -4,6 +4,7 @@ import { userInfo } from "node:os";
 import { maxJumpHosts } from "../../common/jumpHostLimit";
 import { UsageError } from "../usage";
 import { runOpenSsh } from "./openSsh";
+import { withReadableConfig, type ReadableConfig } from "./readableConfig";
 
 /** The ssh settings for one host name, as `ssh -G` reports them. */
 export interface ResolvedHost {
@@ -33,6 +34,8 @@ export interface SshOptions {
   readonly jumps?: string | undefined;
 }
 
+type QueryOptions = SshOptions & ReadableConfig;
+
 /** The values that `ssh -G` printed for each keyword. Keywords are in lower case. */
 type SshSettings = ReadonlyMap<string, readonly string[]>;
 
@@ -50,14 +53,14 @@ const unsupportedKeywords = {
 /**
  * Resolves a host name and, recursively, its jump hosts.
  *
- * @param hostsBehind the names of the hosts that are reached through this one, if it is a jump host
  * @throws WrongUsage if ssh fails, or if the host needs a setting that a connection does not support
  */
-export async function resolveHost(
-  alias: string,
-  options: SshOptions,
-  hostsBehind: readonly string[] = [],
-): Promise<ResolvedHost> {
+export function resolveHost(alias: string, options: SshOptions): Promise<ResolvedHost> {
+  return withReadableConfig(options.file, (config) => resolveHop(alias, { ...options, ...config }, []));
+}
+
+/** @param hostsBehind the names of the hosts that are reached through this one, if it is a jump host */
+async function resolveHop(alias: string, options: QueryOptions, hostsBehind: readonly string[]): Promise<ResolvedHost> {
   if (alias === "" || alias.startsWith("-")) throw new UsageError(`--ssh-config: "${alias}" is not a host name`);
   if (hostsBehind.length > maxJumpHosts) throw jumpChainError(hostsBehind);
   const settings = await querySsh(alias, options);
@@ -92,7 +95,7 @@ export async function resolveHost(
     jump:
       jumps === undefined
         ? undefined
-        : await resolveJump(expandTokens(jumps, tokens), options.file, [...hostsBehind, alias]),
+        : await resolveJump(expandTokens(jumps, tokens), options, [...hostsBehind, alias]),
   };
 }
 
@@ -111,14 +114,14 @@ function jumpChainError(chain: readonly string[]): UsageError {
 }
 
 /** Resolves a ProxyJump list. As in ssh, the last hop is resolved with the earlier hops as its own ProxyJump. */
-function resolveJump(jumps: string, file: string | undefined, hostsBehind: readonly string[]): Promise<ResolvedHost> {
+function resolveJump(jumps: string, config: ReadableConfig, hostsBehind: readonly string[]): Promise<ResolvedHost> {
   const hops = jumps.split(",");
   const last = hops.pop()!;
   const [, user, bracketedHost, plainHost, port] =
     /^(?:ssh:\/\/)?(?:(.+)@)?(?:\[(.+)\]|([^:]+))(?::(\w+))?$/.exec(last) ?? [];
-  return resolveHost(
+  return resolveHop(
     bracketedHost ?? plainHost ?? last,
-    { file, user, port, jumps: hops.join(",") || undefined },
+    { ...config, user, port, jumps: hops.join(",") || undefined },
     hostsBehind,
   );
 }
@@ -131,10 +134,11 @@ export function sshArguments({ file, user, port, jumps }: SshOptions): string[] 
 }
 
 /** Runs `ssh -G` for a host name, and parses its output. */
-async function querySsh(alias: string, options: SshOptions, extraArgs: readonly string[] = []): Promise<SshSettings> {
+async function querySsh(alias: string, options: QueryOptions, extraArgs: readonly string[] = []): Promise<SshSettings> {
   const args = ["-G", "-T", ...sshArguments(options), ...extraArgs, "--", alias];
   const { stdout, problem } = await runOpenSsh("ssh", args);
-  if (problem !== undefined) throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${problem}`);
+  if (problem !== undefined)
+    throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${options.withOriginalPaths(problem)}`);
   const settings = new Map<string, string[]>();
   for (const [, keyword = "", value = ""] of stdout.matchAll(/^(\S+) (.*)$/gm))
     settings.set(keyword, [...(settings.get(keyword) ?? []), value]);
@@ -145,7 +149,7 @@ async function querySsh(alias: string, options: SshOptions, extraArgs: readonly 
  * Expands `~`, tokens and variables in an IdentityFile path. `ssh -G` prints IdentityFile unexpanded, so the path is
  * passed as ControlPath, which supports the same tokens and variables and which ssh does expand.
  */
-async function expandPath(path: string, alias: string, options: SshOptions): Promise<string> {
+async function expandPath(path: string, alias: string, options: QueryOptions): Promise<string> {
   if (!/[%$]|^~[^/]/.test(path)) return expandHome(path);
   const option = `ControlPath="${path.replace(/["\\]/g, "\\$&")}"`;
   const settings = await querySsh(alias, options, ["-o", option]);
