@@ -1,11 +1,13 @@
 /** Computes the files that a node must have, from the declared Postfix configuration and the node's current files. */
 import { PacemakerError } from "../common/errors";
+import { recoverText } from "../common/textEncoding";
 import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
 import { editMainCf } from "./mainCf";
 import { editMasterCf } from "./masterCf";
 import { builtTableExtensions, findTableTypes } from "./maps";
-import { normalizeMapText } from "./mapText";
+import { textForPostfix } from "./declaredText";
+import { visitTextFiles, formatOfTableType } from "./textFormats";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
 import { findRedirects, supportedTypes } from "./tableRedirects";
 import { planTable } from "./desiredTable";
@@ -86,8 +88,8 @@ export function managedPostfixPaths(declared: DeclaredPostfix): string[] {
 }
 
 /**
- * Returns the declared maps, TLS files and other files, without the edits of main.cf and master.cf. Alias tables are
- * not final yet: `planPostfixFiles` adds their missing colons.
+ * Returns the declared maps, TLS files and other files, without the edits of main.cf and master.cf. Text that Postfix
+ * reads is not final yet: `planPostfixFiles` prepares it, because its format depends on the node's configuration.
  */
 export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
   const { folder, tls, files, maps } = declared;
@@ -96,15 +98,15 @@ export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
   return [
     ...Object.entries(maps).map(([name, { content, owner, group, mode }]) => ({
       path: resolvePostfixPath(folder, name),
-      content: normalizeMapText(content),
+      content,
       owner,
       group,
       mode,
     })),
     ...(tls
       ? [
-          { path: key, content: withFinalNewline(tls.key), ...rootOwnership, mode: "0600" },
-          { path: cert, content: withFinalNewline(tls.cert), ...rootOwnership, mode: "0644" },
+          { path: key, content: pemText(tls.key), ...rootOwnership, mode: "0600" },
+          { path: cert, content: pemText(tls.cert), ...rootOwnership, mode: "0644" },
         ]
       : []),
     ...Object.entries(files).map(([name, file]) => ({ ...file, path: resolvePostfixPath(folder, name) })),
@@ -120,7 +122,7 @@ const remedyForMissingType = (type: string): string =>
     ? `Write "$default_database_type:..." to use each node's default type.`
     : `Install the package postfix-${type} there.`;
 
-const withFinalNewline = (text: string): string => `${text.trimEnd()}\n`;
+const pemText = (given: string): string => `${recoverText(given).text.trimEnd()}\n`;
 
 /**
  * Returns the files that a node must have, with the steps that build and check the lookup tables. main.cf and master.cf
@@ -142,7 +144,11 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
   const values = mainParametersForNode(resource, declared, node.name);
   const ineffective = findIneffectiveParameters(node.effective, values);
   const newMain = editMainCf(main.text, values, ineffective);
-  const declaredFiles = declaredPostfixFiles(declared);
+  const declaredFiles = declaredPostfixFiles(declared).map((file) =>
+    file.path === mainPath || file.path === masterPath
+      ? { ...file, content: textForPostfix(resource, file, file.path === mainPath ? "settings" : "list") }
+      : file,
+  );
   const editedFiles = [
     withExistingPermissions(mainPath, newMain, main),
     withExistingPermissions(masterPath, editMasterCf(master.text, declared.master), master),
@@ -175,7 +181,9 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
     oldUses: findTableUses(main.text, master.text, defaults),
   };
   const maps = new Map(Object.entries(declared.maps).map(([name, map]) => [resolvePostfixPath(folder, name), map]));
-  const tables = declaredFiles.map((file) => planTable(context, file, maps.get(file.path)));
+  const tables = prepareTexts(resource, declaredFiles, maps, context.uses).map((file) =>
+    planTable(context, file, maps.get(file.path)),
+  );
   for (const { file, build } of tables)
     if (build && isBuiltSniTable(context.uses, file.path))
       throw new PacemakerError(
@@ -188,6 +196,27 @@ export function planPostfixFiles(resource: string, declared: DeclaredPostfix, no
     builds: tables.flatMap(({ build }) => build ?? []),
     checks: tables.flatMap(({ checks }) => checks),
   };
+}
+
+/** Prepares the maps, and the other files that Postfix reads as text. The remaining files keep every byte. */
+function prepareTexts(
+  resource: string,
+  files: readonly DesiredFile[],
+  maps: ReadonlyMap<string, MapInput>,
+  uses: readonly TableUse[],
+): DesiredFile[] {
+  const known = [
+    ...[...maps].map(([path, { type = "" }]) => ({ path, format: formatOfTableType(type) ?? "table" })),
+    // This is the default of alias_database.
+    { path: "/etc/aliases", format: "table" as const },
+  ];
+  const texts = new Map<string, string>();
+  visitTextFiles(uses, known, (path, format) => {
+    const file = files.find((candidate) => candidate.path === path);
+    if (file) texts.set(path, textForPostfix(resource, file, format, maps.has(path)));
+    return texts.get(path);
+  });
+  return files.map((file) => ({ ...file, content: texts.get(file.path) ?? file.content }));
 }
 
 /**

@@ -1,7 +1,9 @@
 /**
- * Prepares the text of a lookup table for the nodes. No function here adds or removes a line, so line numbers stay
- * valid.
+ * Prepares the text of a lookup table for the nodes. No function here adds or removes a line that an editor shows, so
+ * line numbers stay valid.
  */
+import { withPlainLines, withPlainSeparators } from "./separators";
+import type { TextFormat } from "./textFormats";
 
 /** Postfix skips blank lines and comments, whatever their indentation. */
 const isBlankOrComment = (line: string): boolean => /^[ \t\r]*(#|$)/.test(line);
@@ -15,12 +17,16 @@ function commonPrefix(a: string, b: string): string {
 }
 
 /**
- * Removes the indentation that all entries share, because Postfix reads an indented line as a continuation. Also
- * removes byte order marks, which Postfix would read as part of the key. These can start any line if the text was
- * joined from several files.
+ * Gives decoded text the separators that Postfix knows, and removes the indentation that all entries share, because
+ * Postfix reads an indented line as a continuation.
  */
-export function normalizeMapText(content: string): string {
-  const lines = content.split("\n").map((line) => line.replace(/^([ \t]*)\uFEFF+/, "$1"));
+export function normalizeMapText(content: string, format: TextFormat = "table"): string {
+  // The entries are told from their continuation lines only once the shared indentation is gone.
+  return withPlainSeparators(withoutCommonIndentation(withPlainLines(content, format)), format);
+}
+
+function withoutCommonIndentation(content: string): string {
+  const lines = content.split("\n");
   const indentations = lines.filter((line) => !isBlankOrComment(line)).map(indentationOf);
   const common = indentations.reduce(commonPrefix, indentations[0] ?? "");
   return lines.map((line) => line.slice(commonPrefix(common, line).length)).join("\n");

@@ -25,12 +25,13 @@ export function findTableUses(main: string, master: string, defaults: Readonly<R
 
 function findUses(values: ReadonlyMap<string, string>): TableUse[] {
   return [...values].flatMap(([parameter, value]) =>
-    [...expandVariables(value, values, [parameter]).matchAll(typeAndPathPattern)].map(([, type, path = ""]) => ({
-      parameter,
-      type,
-      path: posix.normalize(path),
-    })),
+    findPaths(expandVariables(value, values, [parameter])).map((use) => ({ parameter, ...use })),
   );
+}
+
+/** Returns the paths in a value or in a list, each with its table type. */
+export function findPaths(text: string): Omit<TableUse, "parameter">[] {
+  return [...text.matchAll(typeAndPathPattern)].map(([, type, path = ""]) => ({ type, path: posix.normalize(path) }));
 }
 
 /** Returns the parameters of main.cf and the defaults, with their variables expanded. */

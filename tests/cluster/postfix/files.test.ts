@@ -58,6 +58,7 @@ const maps = {
     `,
   },
   marked: { content: "\uFEFFfirst.example OK\n" },
+  separators: { content: "a.example\u00A0OK\rb.example\u00A0REJECT\r" },
   clients: { content: "2001:db8:: REJECT\n" },
   headers: {
     content: `
@@ -75,6 +76,10 @@ postalias -q staff hash:lists
 postmap -q a.example hash:transport
 postmap -q b.example hash:transport
 postmap -q first.example hash:marked
+postmap -q b.example hash:separators
+postmap -q first.example texthash:senders
+postmap -q first.example texthash:nested
+head -n 1 domains
 postmap -q 2001:db8:: hash:clients
 postmap -q 'Subject: an offer' regexp:headers
 postmap -q 2001:db8::1 cidr:networks`;
@@ -84,6 +89,10 @@ one@example.org, two@example.org
 smtp:[relay-a.example]
 smtp:[relay-b.example]
 OK
+REJECT
+OK
+OK
+first.example
 REJECT
 REJECT
 OK
@@ -103,9 +112,16 @@ const handwritten = {
     alias_maps: "hash:/etc/aliases, hash:$config_directory/lists",
     alias_database: "$alias_maps",
     header_checks: "regexp:/etc/postfix/headers",
+    smtpd_sender_restrictions: "check_sender_access texthash:/etc/postfix/senders",
+    relay_domains: "/etc/postfix/domains",
   },
   master: { "submission/inet": submission },
   maps,
+  files: {
+    senders: { content: "\uFEFFfirst.example OK\r\n" },
+    domains: { content: "\uFEFFfirst.example\rtexthash:/etc/postfix/nested\r" },
+    nested: { content: Buffer.from("\uFEFFfirst.example OK\r\n", "utf16le").toString() },
+  },
 };
 
 const postfixProgram = (inputs: object, options = "{}") =>

@@ -8,6 +8,7 @@ import { restartResource, resumeInterruptedRestart } from "../../operations/rest
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../postfix/remote/instance";
 import { PacemakerError } from "../../common/errors";
+import { recoverText } from "../../common/textEncoding";
 import { ownWords } from "../../model/files";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { describeExpiry } from "../../postfix/certificates";
@@ -95,7 +96,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   ...lifecycle,
   async preflight(request) {
     const { session, inputs } = request;
-    const expiry = inputs.tls && describeExpiry(inputs.tls.cert, Date.now());
+    const expiry = inputs.tls && describeExpiry(recoverText(inputs.tls.cert).text, Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
     await lifecycle.preflight(request);
   },
