@@ -4,6 +4,8 @@ import { join } from "node:path";
 import test, { describe } from "node:test";
 import * as pulumi from "@pulumi/pulumi";
 import { newCluster } from "../resources/fakeSsh";
+import { declaredPostfixFiles } from "../../provider/src/postfix/desiredFiles";
+import { savedAs } from "../support/encodings";
 import { postfixConfiguration } from "../support/provider";
 
 const read = (name: string): string => readFileSync(join(__dirname, "../outcome/fixtures", name), "utf8");
@@ -25,6 +27,25 @@ test("refuses a private key anywhere in the certificate file", async () => {
       "tls.cert contains a private key: remove the key from it",
     ]);
   assert.deepEqual(await refusals({ tls }), []);
+});
+
+test("accepts a key and a certificate in any encoding, and writes them as PEM", async () => {
+  for (const save of Object.values(savedAs)) {
+    const saved = { key: save(tls.key).toString(), cert: save(tls.cert).toString() };
+    assert.deepEqual(await refusals({ tls: saved }), []);
+    const files = declaredPostfixFiles({
+      folder: "/etc/postfix",
+      main: {},
+      master: {},
+      maps: {},
+      files: {},
+      tls: saved,
+    });
+    assert.deepEqual(
+      files.map(({ content }) => content.replaceAll("\r\n", "\n")),
+      [tls.key, tls.cert],
+    );
+  }
 });
 
 describe("a file that is declared in two places is refused with both", () => {

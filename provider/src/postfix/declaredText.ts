@@ -20,3 +20,6 @@ export function textForPostfix(resource: string, file: DesiredFile, format: Text
     ? normalizeMapText(text, format)
     : withPlainSeparators(withPlainLines(text, format), format);
 }
+
+/** Returns a key or a certificate as OpenSSL reads it. A lost character can only be outside of its PEM blocks. */
+export const normalizePem = (given: string): string => `${withPlainLines(recoverText(given).text, "text").trimEnd()}\n`;

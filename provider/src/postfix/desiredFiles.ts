@@ -1,12 +1,11 @@
 /** Computes the files that a node must have, from the declared Postfix configuration and the node's current files. */
 import { PacemakerError } from "../common/errors";
-import { recoverText } from "../common/textEncoding";
 import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
 import { editMainCf } from "./mainCf";
 import { editMasterCf } from "./masterCf";
 import { builtTableExtensions, findTableTypes } from "./maps";
-import { textForPostfix } from "./declaredText";
+import { normalizePem, textForPostfix } from "./declaredText";
 import { visitTextFiles, formatOfTableType } from "./textFormats";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
 import { findRedirects, supportedTypes } from "./tableRedirects";
@@ -105,8 +104,8 @@ export function declaredPostfixFiles(declared: DeclaredPostfix): DesiredFile[] {
     })),
     ...(tls
       ? [
-          { path: key, content: pemText(tls.key), ...rootOwnership, mode: "0600" },
-          { path: cert, content: pemText(tls.cert), ...rootOwnership, mode: "0644" },
+          { path: key, content: normalizePem(tls.key), ...rootOwnership, mode: "0600" },
+          { path: cert, content: normalizePem(tls.cert), ...rootOwnership, mode: "0644" },
         ]
       : []),
     ...Object.entries(files).map(([name, file]) => ({ ...file, path: resolvePostfixPath(folder, name) })),
@@ -121,8 +120,6 @@ const remedyForMissingType = (type: string): string =>
   ["btree", "cdb", "dbm", "hash", "lmdb", "sdbm"].includes(type)
     ? `Write "$default_database_type:..." to use each node's default type.`
     : `Install the package postfix-${type} there.`;
-
-const pemText = (given: string): string => `${recoverText(given).text.trimEnd()}\n`;
 
 /**
  * Returns the files that a node must have, with the steps that build and check the lookup tables. main.cf and master.cf

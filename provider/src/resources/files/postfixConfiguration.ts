@@ -8,10 +8,10 @@ import { restartResource, resumeInterruptedRestart } from "../../operations/rest
 import { cannotStopError } from "../../operations/stop";
 import { missingPostfixInstanceError } from "../../postfix/remote/instance";
 import { PacemakerError } from "../../common/errors";
-import { recoverText } from "../../common/textEncoding";
 import { ownWords } from "../../model/files";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
 import { describeExpiry } from "../../postfix/certificates";
+import { normalizePem } from "../../postfix/declaredText";
 import { postfixCheckScript } from "../../postfix/check";
 import { effectiveSettingsCommand, assertEffectiveSettings, parseEffectiveSettings } from "../../postfix/effective";
 import { parseInterfaceAddresses, addressChangeAdvice } from "../../postfix/hotStandby";
@@ -96,7 +96,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   ...lifecycle,
   async preflight(request) {
     const { session, inputs } = request;
-    const expiry = inputs.tls && describeExpiry(recoverText(inputs.tls.cert).text, Date.now());
+    const expiry = inputs.tls && describeExpiry(normalizePem(inputs.tls.cert), Date.now());
     if (expiry) session.reporter.warnOnce(inputs.resourceId, `the certificate in tls.cert ${expiry}.`);
     await lifecycle.preflight(request);
   },

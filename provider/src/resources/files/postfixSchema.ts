@@ -3,7 +3,7 @@
  */
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { z } from "zod";
-import { recoverText } from "../../common/textEncoding";
+import { normalizePem } from "../../postfix/declaredText";
 import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
 import { account, content, file, mode, namedFiles } from "./schema";
 import { text } from "../../lifecycle/schema";
@@ -71,7 +71,7 @@ const map = z.strictObject({
 });
 
 const tls = z.strictObject({ key: content, cert: content }).superRefine(({ key, cert }, context) => {
-  const problem = findTlsProblem(recoverText(key).text, recoverText(cert).text);
+  const problem = findTlsProblem(normalizePem(key), normalizePem(cert));
   if (problem) context.addIssue({ code: "custom", path: [problem.path], message: problem.message });
 });
 
