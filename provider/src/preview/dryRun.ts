@@ -287,6 +287,7 @@ async function simulateOperation(
           unseen: "stop",
         }),
     };
+  if (verb === "delete" && (await staysWithOwner(session, type, inputs))) return { outcome: "unchanged" };
   const isUnchanged = !hasWork({ type, verb, inputs, previous });
   if (type.outsideCib) {
     const agents = isUnchanged || verb === "delete" ? [] : (type.outsideCib.installedAgents?.(given) ?? []);
@@ -313,7 +314,6 @@ async function simulateOperation(
     };
 
   if (verb === "delete") {
-    if (await staysWithOwner(session, type, inputs)) return { outcome: "unchanged" };
     await type.delete({ session, state: inputs, urn, isRollback: false });
     return { outcome: "deleted" };
   }

@@ -47,7 +47,10 @@ onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
     second.writeProgram(program(`monitorInterval: "40s", adopt: "update"`));
     failedWith(await second.preview(), "belongs to the stack first/test, so this stack cannot change it");
     second.writeProgram("");
-    assert.doesNotMatch((await oursIn(second, ["preview"])).stdout, /stops/);
+    assert.match(
+      (await oursIn(second, ["preview"])).stdout,
+      /- limits +deleted\n +9 unchanged\nIn total: nothing stops/,
+    );
     const destroyed = succeeded(await second.destroy());
     assert.match(
       destroyed.output,
