@@ -29,7 +29,7 @@ export function parseLoginUser(stdout: string): { login: LoginUser; before: stri
 
 /** Whether a command must run with sudo. `sudoSetting` is the connection's `sudo` option. */
 export function needsSudo(rights: Rights, loginUser: LoginUser, sudoSetting: boolean | undefined): boolean {
-  if (loginUser.uid === 0 || sudoSetting === false) return false;
+  if (rights === "login" || loginUser.uid === 0 || sudoSetting === false) return false;
   if (sudoSetting === true) return true;
   return rights === "root" || (rights === "cluster" && !loginUser.groups.includes("haclient"));
 }

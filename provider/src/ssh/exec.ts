@@ -3,6 +3,8 @@ import type { SecretSet } from "../common/secretSet";
 
 /** The privileges that a remote command needs. */
 export type Rights =
+  /** The command must run as the login user, also with `sudo: true`, because it reads the ssh session's environment. */
+  | "login"
   /** Any login user can run the command. */
   | "none"
   /** The command needs access to the cluster: the user must be root or a member of the group haclient. */

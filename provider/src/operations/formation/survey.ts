@@ -250,7 +250,7 @@ async function planNode(survey: Survey, host: string): Promise<PlannedNode> {
  */
 async function sshAddress({ host }: Machine): Promise<string> {
   if (isIP(host.address)) return host.address;
-  const { stdout } = await host.exec(["/usr/bin/printenv", "SSH_CONNECTION"], { reads: true });
+  const { stdout } = await host.exec(["/usr/bin/printenv", "SSH_CONNECTION"], { reads: true, rights: "login" });
   return stdout.split(" ")[2] ?? host.address;
 }
 
