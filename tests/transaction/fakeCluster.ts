@@ -236,7 +236,7 @@ export class FakeCluster {
       case "/usr/sbin/cibadmin":
         return words[0] === "--query" ? ok(this.cib()) : this.patch(stdin);
       case "/bin/sh":
-        return this.stage(stdin);
+        return words[2] === "network" ? ok(this.network(node)) : this.stage(stdin);
       case "/usr/bin/systemctl":
         return this.systemctl(node, words);
       case "/bin/grep":
@@ -649,6 +649,15 @@ export class FakeCluster {
       "   0: 00000000:0016 00000000:0000 0A\n" +
       line("postfix", "0019") +
       line("nginx", "0050")
+    );
+  }
+
+  /** What cluster/preflight/network.sh prints. */
+  private network(node: FakeNode): string {
+    const nodes = this.nodes.map(({ name, address }) => `node {\nname: ${name}\nring0_addr: ${address}\n}\n`);
+    return (
+      `interfaces ${this.addresses(node)}\nssh 192.0.2.250 50000 ${node.address} 22\n` +
+      `corosync\nnodelist {\n${nodes.join("")}}\n`
     );
   }
 

@@ -24,6 +24,7 @@ import {
 } from "./resourceType";
 import { predecessorOf } from "./replacements";
 import { assertTextsSurvive } from "./cibText";
+import { assertAddressMayFloat } from "./floatingAddress";
 import { identityField } from "../cluster/nodes/identity";
 
 /** Records what a later step compares its result with. The connection of a `Cluster` may not lead to a cluster yet. */
@@ -42,6 +43,7 @@ export function applyChange(
   return session.pulumi.keepAliveDuring(async () => {
     // The preflight check is skipped while the cluster does not answer.
     await assertTextsSurvive(session, type, inputs);
+    await assertAddressMayFloat(session, type, inputs);
     await beforeChange(session, type);
     const former = previous ?? predecessorOf(session, inputs);
     if (!former || former[incomplete] === true) session.earlierIntake.recordNotReady(inputs.resourceId);

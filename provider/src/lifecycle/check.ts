@@ -9,6 +9,7 @@ import type { ClusterSession } from "../session/clusterSession";
 import { messageOf, toCheckFailure, withoutHiddenInputs } from "./boundary";
 import { changedInputs, touchesCluster } from "./changedInputs";
 import { asInputs, changeKey, sessionIfKnown, type HandlerContext } from "./context";
+import { findEarlyAddressRefusal } from "./floatingAddress";
 import { pickKeptField } from "./keptResources";
 import { jumpHostRefusal } from "./jumpHosts";
 import { withEarlierChanges } from "./lateRefusal";
@@ -56,6 +57,8 @@ export async function check(
   if (session) await recordResource(context, session, news, inputs, previous);
   const conflict = await findProgramConflict(type, info.displayName, { deployment, session, inputs, previous });
   if (conflict) return refused(conflict);
+  const addressRefusal = await findEarlyAddressRefusal(session, type, inputs, previous);
+  if (addressRefusal) return refused(addressRefusal);
 
   if (type.reviewChange) {
     // An existing resource is reviewed in `diff`, which has its stored outputs.

@@ -7,6 +7,7 @@ import type { PacemakerError } from "../common/errors";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs, type HandlerContext } from "./context";
 import { preflightAsOwner } from "./foreignObjects";
+import { assertAddressMayFloat } from "./floatingAddress";
 import { allowPendingFiles } from "./providedFiles";
 import { predecessorOf } from "./replacements";
 import type { Inputs, Properties, ResourceType } from "./resourceType";
@@ -31,6 +32,7 @@ export function runPreflight(
     session,
     async () => {
       await assertTextsSurvive(session, type, inputs);
+      await assertAddressMayFloat(session, type, inputs);
       const request = { session, inputs, previous };
       // The owner of an existing resource is checked in `diff`, which has its state.
       await allowPendingFiles(session, type, inputs, () =>

@@ -4,6 +4,7 @@ import type { ChangeOptions } from "../cluster/transaction/changes";
 import type { Connection } from "../common/connection";
 import type { PacemakerError } from "../common/errors";
 import type { Traits } from "../manifest/traits";
+import type { FloatingAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
 import type { Operation, OperationResult } from "../preview/dryRun";
@@ -204,8 +205,8 @@ export interface TypeFacts<Given> {
   readonly requiredFiles?: (inputs: Properties) => readonly string[];
   /** Returns the paths that the resource writes to the nodes, and that other resources may require. */
   readonly providedFiles?: (inputs: Properties) => readonly string[];
-  /** Returns the address that the resource brings up on the network. The preview checks that it is free. */
-  readonly networkAddress?: (inputs: Properties) => string | undefined;
+  /** Returns the address that the resource adds to a node, if it is known. It is refused if a machine needs it. */
+  readonly networkAddress?: (inputs: Properties) => FloatingAddress | undefined;
   /** Returns the assumption under which the preview of a new resource holds. */
   readonly previewProviso?: (inputs: Properties) => string | undefined;
   /** Whether the CIB has the resource as several objects, none of which has its id. */

@@ -1,7 +1,8 @@
 /** Finds the IP addresses and network interfaces that the cluster's resources manage. */
+import { isIP } from "node:net";
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "./cib";
-import { isLinkLocal, sameAddress } from "./network";
+import { addressKey, isLinkLocal, sameAddress } from "./network";
 
 /**
  * The resource agents that add an IP address to an interface. IPsrcaddr is not listed, because it only uses an existing
@@ -15,9 +16,44 @@ export const isAddressAgent = (agent: string): boolean => addressAgentPattern.te
  * Returns the IP address that a primitive adds to its node, without the prefix length. Returns undefined if the
  * primitive does not use an IP address agent.
  */
-export function managedIpAddress({ agent, options }: Primitive): string | undefined {
+export function managedIpAddress({ agent, options }: Pick<Primitive, "agent" | "options">): string | undefined {
   const address = options.ip ?? options.ipv6addr;
   return isAddressAgent(agent) ? address?.split("/")[0] : undefined;
+}
+
+/** An address that a resource adds to an interface of its node. */
+export interface FloatingAddress {
+  readonly ip: string;
+  readonly nic?: string | undefined;
+}
+
+/** Returns the address that a primitive adds to the node's own network namespace, if its options name one. */
+export function floatingAddressOf(primitive: Pick<Primitive, "agent" | "options">): FloatingAddress | undefined {
+  const ip = managedIpAddress(primitive);
+  if (ip === undefined || isIP(addressKey(ip)) === 0 || isInNetworkNamespace(primitive)) return undefined;
+  return { ip, nic: primitive.options.nic };
+}
+
+/** Returns the floating addresses of a cluster. A container in a bundle has its own network. */
+export function floatingAddressesOf({ primitives }: Pick<Cib, "primitives">): FloatingAddress[] {
+  return [...primitives.values()].flatMap((primitive) =>
+    primitive.parent?.kind === "bundle" ? [] : (floatingAddressOf(primitive) ?? []),
+  );
+}
+
+/** Servers behind a load balancer also hold the balancer's address, on a loopback or dummy interface. */
+export const isUnannounced = (nic: string | undefined): boolean => /^(lo|dummy)/.test(nic ?? "");
+
+/** Returns a key that changes if a resource takes another address, or announces it to a network that did not have it. */
+export function placeKey({ ip, nic }: FloatingAddress): string {
+  return JSON.stringify([addressKey(ip), isUnannounced(nic), isLinkLocal(ip) ? nic : undefined]);
+}
+
+/** Whether the CIB does not yet give this address to the primitive `id`. */
+export function isNewAddress({ primitives }: Pick<Cib, "primitives">, id: string, address: FloatingAddress): boolean {
+  const primitive = primitives.get(id);
+  const ip = primitive && managedIpAddress(primitive);
+  return ip === undefined || placeKey({ ip, nic: primitive?.options.nic }) !== placeKey(address);
 }
 
 /**
@@ -60,10 +96,7 @@ export function assertAddressNotInUse(
   for (const other of primitives.values()) {
     const address = managedIpAddress(other);
     const nics = [nic, other.options.nic];
-    const mayShareAddress =
-      (isLinkLocal(ip) && nics[0] !== nics[1]) ||
-      // Servers behind a load balancer also hold the balancer's address, on a loopback or dummy interface.
-      nics.some((name) => /^(lo|dummy)/.test(name ?? ""));
+    const mayShareAddress = (isLinkLocal(ip) && nics[0] !== nics[1]) || nics.some(isUnannounced);
     if (
       other.id === id ||
       address === undefined ||

@@ -42,6 +42,20 @@ export function canonicalAddress(ip: string): string {
   return [short, ...zone].join("%");
 }
 
+/**
+ * Returns a key that is equal for all spellings of an address on the wire: also with a zone id, as an IPv4-mapped IPv6
+ * address, or with the octal and hexadecimal numbers that `ip` accepts. Any other string is its own key.
+ */
+export function addressKey(text: string): string {
+  const [ip = ""] = text.split("%");
+  if (isIPv6(ip)) {
+    const short = canonicalAddress(ip);
+    return /^::ffff:\w+:\w+$/.test(short) ? ipv6Bytes(short).slice(12).join(".") : short;
+  }
+  const isDotted = /^((\d+|0x[\da-f]+)\.){3}(\d+|0x[\da-f]+)$/i.test(ip);
+  return isDotted && URL.canParse(`http://${ip}`) ? new URL(`http://${ip}`).hostname : text;
+}
+
 /** Whether the address is IPv6 link-local (fe80::/10). Such an address is unique only on its own interface. */
 export const isLinkLocal = (ip: string): boolean => /^fe[89ab]/i.test(ip);
 

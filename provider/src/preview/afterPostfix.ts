@@ -62,7 +62,7 @@ function toMember({ type, inputs }: CheckedResource): GroupMember {
   return {
     id: String(inputs.resourceId),
     unit: typeof unit === "string" ? unit : undefined,
-    ip: type.networkAddress?.(inputs),
+    ip: type.networkAddress?.(inputs)?.ip,
   };
 }
 

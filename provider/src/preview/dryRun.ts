@@ -20,6 +20,7 @@ import { type Properties, type ResourceType, type Inputs, objectKey, referenceNa
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
 import { applyAsOwner, staysWithOwner } from "../lifecycle/foreignObjects";
+import { assertAddressMayFloat } from "../lifecycle/floatingAddress";
 import { warnOfUnlistedMembers } from "../lifecycle/validate";
 import { fillSecretsFromCib } from "./hiddenValues";
 import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherClusters";
@@ -148,6 +149,9 @@ export async function dryRun(
         };
       if (operation.verb === "delete" && isRenamed(operation, operations)) return { operation, outcome: "unchanged" };
       try {
+        // This asks the real cluster: the copy loses the addresses that an earlier operation releases.
+        if (operation.verb !== "delete" && hasWork(operation) && !belongsToOtherCluster(operation))
+          await assertAddressMayFloat(session, operation.type, inputs);
         if (runsPreflight) await operation.type.preflight({ session: shadow.session, inputs, previous: undefined });
         return { operation, ...(await simulateOperation(shadow, cib, operation, inputs, previous)) };
       } catch (error) {

@@ -47,7 +47,7 @@ const addressInUseRule = "address-elsewhere";
 /**
  * Reports each new address that another machine already uses. Never throws.
  *
- * @param addresses by address: the id of the new resource that declares it
+ * @param addresses by address: the id of the resource that declares it
  */
 export async function reportAddressesInUse(
   session: ClusterSession,

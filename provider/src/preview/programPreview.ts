@@ -16,7 +16,7 @@ import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
-import { changesCluster, isNewResource, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
+import { changesCluster, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
 import type { Properties } from "../lifecycle/resourceType";
 import { asInputs, type HandlerContext, sessionIfKnown } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
@@ -24,6 +24,7 @@ import type { CheckedResource } from "../session/checkedResources";
 import type { Deployment } from "../session/deployment";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
+import { isUnannounced } from "../model/addresses";
 import { neededFile } from "../lifecycle/providedFiles";
 import { groupByCluster } from "../cluster/nodes/identity";
 
@@ -214,7 +215,7 @@ async function previewCluster(
     session,
     async () => {
       // Probing a free address has to wait for a timeout, so it runs in parallel with the dry run.
-      const addressCheck = reportAddressesInUse(session, newAddresses(changes));
+      const addressCheck = reportAddressesInUse(session, declaredAddresses(changes));
       const violations = await dryRunAndReport(session, operations, surviving, clusterSuffix).catch(
         (error: unknown) => {
           // A tool that fails on the copy of the CIB is only a warning. Other errors, such as unreachable nodes, are
@@ -236,12 +237,12 @@ function installsAgents(operation: Operation): boolean {
   return hasWork(operation) && (operation.type.outsideCib?.installedAgents?.(operation.inputs) ?? []).length > 0;
 }
 
-/** Returns, by network address, the id of the new resource that declares it. */
-function newAddresses(changes: readonly Operation[]): Map<string, string> {
+/** Returns, by network address, the id of the created or changed resource that announces it. */
+function declaredAddresses(changes: readonly Operation[]): Map<string, string> {
   return new Map(
-    changes.filter(isNewResource).flatMap(({ type, inputs }) => {
-      const address = type.networkAddress?.(inputs);
-      return address === undefined ? [] : [[address, String(inputs.resourceId)]];
+    changes.flatMap(({ verb, type, inputs }) => {
+      const address = verb === "delete" ? undefined : type.networkAddress?.(inputs);
+      return !address || isUnannounced(address.nic) ? [] : [[address.ip, String(inputs.resourceId)]];
     }),
   );
 }

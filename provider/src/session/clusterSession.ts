@@ -1,6 +1,7 @@
 /** One connection to one cluster, with everything that this run knows about that cluster. */
 import { CibCache, type Snapshot } from "../cluster/cibCache";
 import type { NodeSet, OpenHost } from "../cluster/nodes/nodeSet";
+import type { AddressSurvey } from "../cluster/preflight/reservedAddresses";
 import { SessionTransactions, TransactionQueue } from "../cluster/transaction/queue";
 import type { Connection } from "../common/connection";
 import { PromiseCache } from "../common/promiseCache";
@@ -47,6 +48,10 @@ export class ClusterSession {
     clusterOptions: new PromiseCache<AgentMetadata>(),
     /** By node: its addresses and listening sockets, with the time at which they were read. */
     networkState: new Map<string, CachedNetworkState>(),
+    /** The addresses that machines need. It has one entry. */
+    addressSurvey: new PromiseCache<AddressSurvey>(),
+    /** The floating addresses that the CIB has had in this run, by `placeKey`. A replacement removes one for a while. */
+    floatingAddresses: new Set<string>(),
   };
 
   /** @param original for a shadow session, the session of the real cluster */

@@ -179,6 +179,44 @@ onFileCluster(suite, "invalid inputs", (lab) => {
     assert.equal(await whereAre(lab(), ["lone_ip"]), on);
   });
 
+  test("refuses the address of another machine, and takes over one that was added by hand", async (t) => {
+    const second = lab().nodes[1]!;
+    const [gateway, client, byHand, byHand6, own6] = [
+      "192.0.2.254",
+      "192.0.2.1",
+      "192.0.2.80",
+      "2001:db8::80",
+      "2001:db8::12",
+    ];
+    const added = [`${own6}/64`, `${byHand6}/64`, `${byHand}/24`];
+    const undo = added.map((address) => `ip address delete ${address} dev eth0`).join("; ");
+    t.after(() => onEveryNode(lab(), `{ ip route delete 203.0.113.0/24; ${undo}; } 2>/dev/null || :`));
+    await onNode(lab(), second.name, "ip", "route", "add", "203.0.113.0/24", "via", gateway);
+    for (const address of added) await onNode(lab(), second.name, "ip", "address", "add", address, "dev", "eth0");
+    // With sudo for every command, which drops SSH_CONNECTION.
+    const asDeploy = `connection: { ...connection, user: "deploy", sudo: true }`;
+    const program = (ip: string, ip6 = byHand6): string =>
+      declare("FloatingIp", "web_ip", `${asDeploy}, ip: "${ip}"`) +
+      declare("FloatingIp", "web_ip6", `${asDeploy}, ip: "${ip6}", nic: "eth0", cidrNetmask: 64`);
+
+    const project = await makeProject(t, lab(), {
+      program: `new pacemaker.SmtpStack("smtp", { connection, ip: "${second.address}" });`,
+    });
+    const postfixStates = () => onEveryNode(lab(), "systemctl show -p UnitFileState -p ActiveState postfix postfix@-");
+    const [empty, states] = [await epoch(lab()), await postfixStates()];
+    failedWith(await project.up(["--skip-preview"]), `it is a corosync address of ${second.name}.`);
+    assert.equal(await epoch(lab()), empty);
+    assert.deepEqual(await postfixStates(), states);
+
+    project.writeProgram(program(byHand));
+    assert.doesNotMatch(succeeded(await project.up()).output, /could not compare|address-elsewhere/);
+    await assertRefused(project, [
+      [program(gateway), `it is a gateway of ${second.name}.`],
+      [program(client), "it is the address from which Pulumi connects to"],
+      [program(byHand, "2001:DB8:0::12"), `it is the primary address of ${second.name} on eth0.`],
+    ]);
+  });
+
   test("refuses a new unknown node or invalid rule, and only warns if the cluster already has it", async (t) => {
     const wrong = job(`options: { fake: "false" }, avoids: "node-1"`) + night("date-spec hours=22-6");
     const project = await makeProject(t, lab(), { program: job(`avoids: "node-1"`) });

@@ -5,7 +5,13 @@ import { assertPostfixNotBoundTo } from "../../postfix/remote/instance";
 import { checkAddresses, recheckEndpoints } from "../../cluster/await/serviceCheck";
 import { assertAgentAcceptsOptions } from "../../cluster/preflight/agents";
 import { findCommonStartedNode } from "../../cluster/await/start";
-import { isInNetworkNamespace, isClusterManagedInterface, assertAddressNotInUse } from "../../model/addresses";
+import {
+  isInNetworkNamespace,
+  isClusterManagedInterface,
+  assertAddressNotInUse,
+  isNewAddress,
+  placeKey,
+} from "../../model/addresses";
 import type { Cib } from "../../model/cib";
 import { networkKey, sameAddress } from "../../model/network";
 import { sameOption } from "../../model/options";
@@ -13,16 +19,8 @@ import { parsePrefix } from "../../model/values";
 import type { FloatingIpArgs, FloatingIpOutputs } from "../../sdk/floatingIp";
 import { maxDisruptionSchema, memberSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
-import {
-  asStrings,
-  attributes,
-  checkOwnId,
-  checkPrefix,
-  ip,
-  networkInterface,
-  prefix,
-  holdsUnknown,
-} from "../../lifecycle/schema";
+import { asStrings, attributes, checkOwnId, checkPrefix, ip, networkInterface, prefix } from "../../lifecycle/schema";
+import { declaredAddress } from "./declaredAddress";
 import { importedMemberInputs, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
@@ -107,8 +105,8 @@ export const floatingIp = define<FloatingIpOutputs>()({
     `FloatingIp for each of the nodes instead (examples/active-active), or a Primitive with agent ` +
     `"ocf:heartbeat:IPaddr2" if the nodes should share the address.`,
 
-  // An address on a loopback or dummy interface is not checked: a load balancer has the same address on purpose.
-  networkAddress: ({ ip, nic = "" }) => (holdsUnknown(ip) || /^(lo|dummy)/.test(String(nic)) ? undefined : String(ip)),
+  networkAddress: ({ ip, nic, options }) =>
+    declaredAddress("ocf:heartbeat:IPaddr2", { ...(typeof options === "object" && options), ip, nic }),
 
   importPrimitive(primitive) {
     if (primitive.agent !== "ocf:heartbeat:IPaddr2") return undefined;
@@ -162,13 +160,11 @@ export const floatingIp = define<FloatingIpOutputs>()({
 function assertNewAddressIsFree(
   cib: Cib,
   { resourceId, ip: address, nic }: Inputs,
-  previous: Pick<Inputs, "ip"> | undefined,
+  previous: Pick<Inputs, "ip" | "nic"> | undefined,
 ): void {
-  const configuredIp = cib.primitives.get(resourceId)?.options.ip;
-  const isNew =
-    (!previous || !sameAddress(previous.ip, address)) &&
-    (configuredIp === undefined || !sameAddress(configuredIp, address));
-  if (isNew) assertAddressNotInUse(cib, resourceId, address, nic);
+  const declared = { ip: address, nic };
+  const isChanged = !previous || placeKey(previous) !== placeKey(declared);
+  if (isChanged && isNewAddress(cib, resourceId, declared)) assertAddressNotInUse(cib, resourceId, address, nic);
 }
 
 /** Returns all the options that the primitive will have after the change, or undefined if none of them changes. */

@@ -21,6 +21,7 @@ import type { PrimitiveArgs, PrimitiveOutputs } from "../../sdk/primitive";
 import { maxDisruptionSchema, objectSchema } from "../commonSchema";
 import { define, inputsOf } from "../../lifecycle/define";
 import { asStrings, attributes, checkOwnId, id, strandedMail, text, unit } from "../../lifecycle/schema";
+import { assertChangedAddressIsFree, declaredAddress } from "./declaredAddress";
 import { importedMeta, importedValues } from "./importedInputs";
 import { readOptions } from "./optionSpellings";
 import { primitiveLifecycle } from "./lifecycle";
@@ -63,15 +64,17 @@ const lifecycle = primitiveLifecycle<Inputs>({
     assertNoDuplicate(cib, inputs);
     assertWholeUtilization(cib, inputs);
   },
-  checkOnNodes: (session, observation, inputs) =>
-    assertOptionsMatchMetadata(session, observation, {
+  async checkOnNodes(session, observation, inputs) {
+    assertChangedAddressIsFree(session, observation.cib, inputs);
+    await assertOptionsMatchMetadata(session, observation, {
       resource: inputs.resourceId,
       group: inputs.group,
       agent: inputs.agent,
       // Options that an operator has added in the CIB also count when the check looks for required options.
       options: asStrings(inputs.options),
       isMadeAnew: hasRecordedReplacement(session, inputs),
-    }),
+    });
+  },
 });
 
 export const primitive = define<PrimitiveOutputs>()({
@@ -103,6 +106,7 @@ export const primitive = define<PrimitiveOutputs>()({
   },
 
   requiredFiles: ({ agent }) => agentPaths(String(agent)),
+  networkAddress: ({ agent, options }) => declaredAddress(agent, options),
   asPrimitive: ({ agent, options, meta }) => ({ agent, options: asStrings(options), meta: asStrings(meta) }),
   // Pacemaker's first probe adopts a unit that already runs, or stops it if it runs on several nodes. Unlike
   // SystemdResource, this type does not check for that, so its preview states the assumption.
