@@ -26,6 +26,7 @@ test("decides when sudo is needed", () => {
     ["cluster", other, undefined, true],
     ["root", other, undefined, true],
     ["none", other, true, true],
+    ["login", other, true, false],
     ["cluster", member, true, true],
     ["root", other, false, false],
     ["cluster", other, false, false],

@@ -121,9 +121,8 @@ function isPrimary(
   const onInterface = ofNode.filter(isAlike);
   if (onInterface.find(isInSubnet) !== address) return false;
   if (otherNodes.some(({ addresses }) => hasAnother(addresses, isInSubnet))) return true;
-  const isOnlyForFloating = otherNodes.some(
-    ({ interfaces, addresses }) => interfaces.includes(address.nic) && !hasAnother(addresses, isAlike),
-  );
+  const peers = otherNodes.filter(({ interfaces }) => interfaces.includes(address.nic));
+  const isOnlyForFloating = peers.length > 0 && !peers.some(({ addresses }) => hasAnother(addresses, isAlike));
   return onInterface[0] === address && !isOnlyForFloating;
 }
 

@@ -181,18 +181,13 @@ onFileCluster(suite, "invalid inputs", (lab) => {
 
   test("refuses the address of another machine, and takes over one that was added by hand", async (t) => {
     const second = lab().nodes[1]!;
-    const [gateway, client, byHand, byHand6, own6] = [
-      "192.0.2.254",
-      "192.0.2.1",
-      "192.0.2.80",
-      "2001:db8::80",
-      "2001:db8::12",
-    ];
-    const added = [`${own6}/64`, `${byHand6}/64`, `${byHand}/24`];
-    const undo = added.map((address) => `ip address delete ${address} dev eth0`).join("; ");
-    t.after(() => onEveryNode(lab(), `{ ip route delete 203.0.113.0/24; ${undo}; } 2>/dev/null || :`));
+    const [gateway, client, byHand, byHand6] = ["192.0.2.254", "192.0.2.1", "192.0.2.80", "2001:db8::80"];
+    const undo = ["route flush 203.0.113.0/24", "address flush to 2001:db8::/64", `address flush to ${byHand}/32`];
+    t.after(() => onEveryNode(lab(), undo.map((words) => `ip ${words}`).join("; ")));
+    await onEveryNode(lab(), "ip address add 2001:db8::1$(uname -n | tail -c2)/64 dev eth0");
     await onNode(lab(), second.name, "ip", "route", "add", "203.0.113.0/24", "via", gateway);
-    for (const address of added) await onNode(lab(), second.name, "ip", "address", "add", address, "dev", "eth0");
+    for (const address of [`${byHand}/24`, `${byHand6}/64`])
+      await onNode(lab(), second.name, "ip", "address", "add", address, "dev", "eth0");
     // With sudo for every command, which drops SSH_CONNECTION.
     const asDeploy = `connection: { ...connection, user: "deploy", sudo: true }`;
     const program = (ip: string, ip6 = byHand6): string =>
@@ -200,7 +195,7 @@ onFileCluster(suite, "invalid inputs", (lab) => {
       declare("FloatingIp", "web_ip6", `${asDeploy}, ip: "${ip6}", nic: "eth0", cidrNetmask: 64`);
 
     const project = await makeProject(t, lab(), {
-      program: `new pacemaker.SmtpStack("smtp", { connection, ip: "${second.address}" });`,
+      program: `new pacemaker.SmtpStack("smtp", { connection, ip: "${second.address}", cidrNetmask: 24 });`,
     });
     const postfixStates = () => onEveryNode(lab(), "systemctl show -p UnitFileState -p ActiveState postfix postfix@-");
     const [empty, states] = [await epoch(lab()), await postfixStates()];

@@ -9,14 +9,16 @@ import sys
 from xml.etree import ElementTree
 
 REAL = "/run/file-cluster-tools/ip"
+CIB = "/run/file-cluster/cib.xml"
 
 
 def main() -> None:
-    if sys.argv[1:] != ["-json", "address", "show"]:
+    # The real program works for every user, so one who may not read the CIB sees the real addresses.
+    if sys.argv[1:] != ["-json", "address", "show"] or not os.access(CIB, os.R_OK):
         os.execv(REAL, ["ip", *sys.argv[1:]])
     interfaces = json.loads(subprocess.check_output([REAL, *sys.argv[1:]]))
     addresses = next(interface for interface in interfaces if interface["ifname"] == "eth0")["addr_info"]
-    cib = ElementTree.parse("/run/file-cluster/cib.xml")
+    cib = ElementTree.parse(CIB)
     for primitive in cib.findall(".//primitive[@type='IPaddr2']"):
         options = {pair.get("name"): pair.get("value", "") for pair in primitive.iter("nvpair")}
         if "ip" in options:
