@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { alert, floatingIp, primitive, stonithDevice, systemdResource, tag } from "../support/provider";
 import { sessionFor } from "../support/deployment";
+import { failed } from "../transaction/fakeCluster";
 import { declareResource } from "./declare";
 
 const stderr = captureStderr();
@@ -36,6 +37,19 @@ describe("check inspects the cluster", () => {
       };
     const { failures } = await floatingIp.check({}, { connection, ...address });
     assert.match(failures[0]?.reason ?? stderr.text, /^\[conflict\] web_ip exists in the cluster/);
+  });
+
+  test("a change to another Postfix instance looks at that instance, as a create does", async () => {
+    const { cluster, connection } = newCluster();
+    cluster.edit("resource create mail systemd:demo");
+    for (const node of cluster.nodes) {
+      node.units.set("demo", {}).set("postfix@out", {});
+      node.answer = (argv) => (argv[0] === "/bin/sh" && argv[1] === "-c" ? failed(1, "no such instance") : undefined);
+    }
+    const before = { connection, resourceId: "mail", unit: "demo", verifySync: true, monitorInterval: "30s" };
+    const { failures } = await systemdResource.check(before, { ...before, unit: "postfix@out" });
+    assert.deepEqual(failures, []);
+    assert.match(stderr.text, /mail: the Postfix configuration could not be compared on all nodes/);
   });
 
   test("a unit that is missing on one node is refused", async () => {

@@ -65,6 +65,15 @@ async function previewLines(
     .split("\n");
 }
 
+test("states the assumption about a systemd unit for a replacement, as for a new resource", async () => {
+  const inputs = { resourceId: "a", agent: "systemd:nginx" };
+  const lines = await previewLines(
+    [result("a", "created", { verb: "create", isReplacement: true, inputs }), result("b", "changed")],
+    [on("a", "restarts"), on("b", "restarts")],
+  );
+  assert.match(lines[0]!, /^a: is recreated, and .*, if systemd is not already running it on any node\.$/);
+});
+
 test("reports the effects of a single change in one sentence", async () => {
   assert.deepEqual(
     await previewLines(

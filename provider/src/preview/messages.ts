@@ -136,6 +136,13 @@ function describeAllEffects(
 
 const formatEffects = ({ effects }: Pick<ResourceOutcome, "effects">): string => effects.map(formatEffect).join("; ");
 
+/** Formats the effects on an object that is created, with the assumption under which they hold. */
+function formatStart(resourceOutcome: ResourceOutcome): string {
+  const { type, inputs } = resourceOutcome.operation;
+  const [text, proviso] = [formatEffects(resourceOutcome), type.previewProviso?.(inputs)];
+  return text === "" || proviso === undefined ? text : `${text}, ${proviso}`;
+}
+
 /**
  * Describes the outcome for a resource that is already in the state. Returns undefined for a group or a constraint,
  * whose effects are reported under the affected resources.
@@ -148,7 +155,7 @@ function describeExisting(
   allSimulated: boolean,
 ): string | undefined {
   const { operation, replaced, id } = resourceOutcome;
-  const effectsText = formatEffects(resourceOutcome);
+  const effectsText = operation.isReplacement ? formatStart(resourceOutcome) : formatEffects(resourceOutcome);
   if (replaced && replaced.effects.length > 0)
     return `replaces ${replaced.id}, which ${formatEffects(replaced)}${effectsText === "" ? "" : `; it ${effectsText}`}.`;
   if (!changesCluster(operation)) return effectsText === "" ? undefined : `is not changed, but ${effectsText}.`;
@@ -235,7 +242,6 @@ const isStart = ({ what }: Effect): boolean => what === "starts";
 function describeNew(resourceOutcome: ResourceOutcome, whyStopped: readonly string[] | undefined): string | undefined {
   const { outcome, operation } = resourceOutcome;
   const effectsText = formatEffects(resourceOutcome);
-  const proviso = operation.type.previewProviso?.(operation.inputs);
   switch (outcome) {
     case "taken over":
       return (
@@ -250,7 +256,7 @@ function describeNew(resourceOutcome: ResourceOutcome, whyStopped: readonly stri
     default:
       return effectsText === "" || whyStopped !== undefined
         ? undefined
-        : `is new, and ${effectsText}${proviso === undefined ? "" : `, ${proviso}`}.`;
+        : `is new, and ${formatStart(resourceOutcome)}.`;
   }
 }
 

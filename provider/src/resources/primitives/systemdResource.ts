@@ -169,7 +169,8 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
     if (isCreatedNext) session.journal.checks.recordUnit(resourceId, cib, units);
     await checkPostfix(session, status, inputs, units.unit);
     // Otherwise `previewWarnings` looks at the nodes, with the inputs in the state.
-    if (!previous) await warnOfPostfixSetup(session, inputs);
+    if (!previous || postfixInstanceOfResource(previous) !== postfixInstanceOfResource(inputs))
+      await warnOfPostfixSetup(session, inputs);
     else if (previous.verifySync !== true) await warnIfNodesDiffer(session, inputs);
     const wanted = toDeclaredPrimitive(inputs, units.unit, units.declared);
     const agent = cibWithoutReplaced.primitives.get(resourceId)?.agent ?? "";
