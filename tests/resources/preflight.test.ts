@@ -44,7 +44,10 @@ describe("check inspects the cluster", () => {
     cluster.edit("resource create mail systemd:demo");
     for (const node of cluster.nodes) {
       node.units.set("demo", {}).set("postfix@out", {});
-      node.answer = (argv) => (argv[0] === "/bin/sh" && argv[1] === "-c" ? failed(1, "no such instance") : undefined);
+      node.answer = (argv) => {
+        if (argv.includes("the folder of Postfix")) return { code: 0, stdout: "/etc/postfix-out\n", stderr: "" };
+        return argv[0] === "/bin/sh" && argv[1] === "-c" ? failed(1, "Permission denied") : undefined;
+      };
     }
     const before = { connection, resourceId: "mail", unit: "demo", verifySync: true, monitorInterval: "30s" };
     const { failures } = await systemdResource.check(before, { ...before, unit: "postfix@out" });
