@@ -16,6 +16,7 @@ import {
   succeeded,
   whereAre,
 } from "../harness";
+import { previewReport, savedPlan, savePlan } from "../life/previewCommand";
 import { assertRefused, createXml, declare, dummy, shell } from "./helpers";
 
 const invalidAddress = `new pacemaker.FloatingIp("1st", {
@@ -185,7 +186,6 @@ onFileCluster(suite, "invalid inputs", (lab) => {
     const undo = ["route flush 203.0.113.0/24", "address flush to 2001:db8::/64", `address flush to ${byHand}/32`];
     t.after(() => onEveryNode(lab(), undo.map((words) => `ip ${words}`).join("; ")));
     await onEveryNode(lab(), "ip address add 2001:db8::1$(uname -n | tail -c2)/64 dev eth0");
-    await onNode(lab(), second.name, "ip", "route", "add", "203.0.113.0/24", "via", gateway);
     for (const address of [`${byHand}/24`, `${byHand6}/64`])
       await onNode(lab(), second.name, "ip", "address", "add", address, "dev", "eth0");
     // With sudo for every command, which drops SSH_CONNECTION.
@@ -205,6 +205,12 @@ onFileCluster(suite, "invalid inputs", (lab) => {
 
     project.writeProgram(program(byHand));
     assert.doesNotMatch(succeeded(await project.up()).output, /could not compare|address-elsewhere/);
+    // A plan that was made before the address became a gateway.
+    project.writeProgram(program(gateway));
+    await savePlan(project);
+    await onNode(lab(), second.name, "ip", "route", "add", "203.0.113.0/24", "via", gateway);
+    const { results } = await previewReport(project, savedPlan, 1);
+    assert.match(results.find(({ outcome }) => outcome === "refused")?.why ?? "", /it is a gateway of/);
     await assertRefused(project, [
       [program(gateway), `it is a gateway of ${second.name}.`],
       [program(client), "it is the address from which Pulumi connects to"],

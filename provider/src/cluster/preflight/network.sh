@@ -1,3 +1,4 @@
+#!/bin/sh
 # Prints what a node knows of the addresses that machines need, one fact on each line.
 # It runs as the login user, because sudo drops SSH_CONNECTION. The content of corosync.conf comes last.
 set -eu
