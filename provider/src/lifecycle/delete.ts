@@ -9,14 +9,11 @@ import { staysWithOwner } from "./foreignObjects";
 import { releaseMarks, renameMarks } from "./ownerMarks";
 import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
-import { objectKey, type Inputs, type Properties, type ResourceType } from "./resourceType";
-import { forgetCommand, isForgotten, withAccessAdvice } from "./unreachable";
+import { objectKey, type Inputs, type Properties } from "./resourceType";
+import { isForgotten, withAccessAdvice } from "./unreachable";
 import { presentSession } from "./presentSession";
 import type { ClusterSession } from "../session/clusterSession";
-import { compareIdentities } from "../model/identity";
-import { identityOf } from "../cluster/nodes/identity";
-import { observeShared } from "../cluster/cibReader";
-import { PacemakerError } from "../common/errors";
+import { assertStoredCluster } from "./storedCluster";
 
 export async function deleteResource(context: HandlerContext, properties: Properties): Promise<void> {
   const stored = asInputs(withoutHiddenInputs(properties));
@@ -27,20 +24,6 @@ export async function deleteResource(context: HandlerContext, properties: Proper
   await deleteObject(context, session, context.type.ownsConnection ? stored : state).catch((error: unknown) => {
     throw withAccessAdvice(error, session, stored);
   });
-}
-
-/** A host name or an address may have passed to another cluster, which has an object with the same id. */
-async function assertStoredCluster(session: ClusterSession, type: ResourceType, state: Inputs): Promise<void> {
-  if (!state.__cluster) return;
-  if (!type.outsideCib) await observeShared(session);
-  if (compareIdentities(state.__cluster, await identityOf(session)) !== "different") return;
-  if (!(await type.read({ session, state }))) return;
-  throw new PacemakerError(
-    "conflict",
-    `${state.resourceId}: it was not deleted, because ${state.connection.hosts.join(", ")} now lead to other machines than ` +
-      `those that it was deployed on. If they have taken their place, run "pulumi refresh" first. If not, remove the ` +
-      `resources from the state only:\n    ${forgetCommand(session.pulumi, state.connection)}`,
-  );
 }
 
 async function deleteObject(
