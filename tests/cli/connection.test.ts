@@ -4,6 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { test, type TestContext } from "node:test";
+import { identityField } from "../../provider/src/cluster/nodes/identity";
 import { findConnection, formatConnectionOptions } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import { createStatusReader } from "../../provider/src/commands/status/command";
@@ -149,6 +150,22 @@ test("refuses to choose a connection if the stack has resources in two clusters"
   // A resource that was made before a node was added leads to the same one.
   stubPulumi(t, { "stack export": stack(connection, further) });
   assert.deepEqual(await findConnection(createCli(), {}), connection);
+});
+
+test("does not choose between a cluster and a copy of its disks, but knows one cluster at two addresses", async (t) => {
+  const deployedAt = async (host: string, boot: string) => {
+    const session = unreachableSession({ hosts: [host] });
+    session.nodes.identity = Promise.resolve({ nodes: ["a"], machines: { a: "1" }, boots: { a: boot } });
+    const outputs = await identityField(session);
+    return { ...resource("pacemaker:index:Tag", { connection: session.connection }), outputs };
+  };
+  const find = async (boot: string) => {
+    const resources = [await deployedAt("192.0.2.11", "x"), await deployedAt("192.0.2.21", boot)];
+    stubPulumi(t, { "stack export": { deployment: { resources } } });
+    return findConnection(createCli(), {});
+  };
+  await assert.rejects(find("y"), /resources in 2 clusters/);
+  assert.deepEqual(await find("x"), { hosts: ["192.0.2.11"] });
 });
 
 test("treats the same private addresses behind another jump host as another cluster", async () => {

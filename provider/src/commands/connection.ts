@@ -1,6 +1,6 @@
 /** Finds the cluster connection for a CLI command, from its options or from the Pulumi stack in the current folder. */
 import type { SshConfigUse } from "../adopt/header";
-import { haveCommonHost, type Connection } from "../common/connection";
+import type { Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { schemaFailures } from "../lifecycle/schema";
@@ -14,8 +14,7 @@ import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { UsageError } from "./usage";
 import type { Cli } from "./command";
-import { compareIdentities } from "../model/identity";
-import type { ClusterRef } from "../cluster/nodes/identity";
+import { guessFromStates, type ClusterRef } from "../cluster/nodes/identity";
 
 /** The connection options that most commands share, in the format of `parseArgs`. */
 export const connectionOptions = {
@@ -265,11 +264,8 @@ function findConnectionInState(resources: readonly ExportedResource[]): unknown 
     if (inputs?.connection === undefined) continue;
     const connection = revealExportedSecrets(inputs.connection) as Connection;
     const { __cluster } = (outputs ?? {}) as Partial<ClusterRef>;
-    const isKnown = distinct.some((known) => {
-      const sameness = compareIdentities(__cluster, known.__cluster);
-      return sameness === "unknown" ? haveCommonHost(connection, known.connection) : sameness === "same";
-    });
-    if (!isKnown) distinct.push({ connection, __cluster });
+    const ref = { connection, __cluster };
+    if (!distinct.some((known) => guessFromStates(ref, known) === "same")) distinct.push(ref);
   }
   const clusters = distinct.map(({ connection }) => connection);
   if (clusters.length > 1)

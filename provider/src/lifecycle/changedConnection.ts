@@ -4,7 +4,8 @@ import { observeShared } from "../cluster/cibReader";
 import { identityBehind, identityOf } from "../cluster/nodes/identity";
 import { routeName } from "../common/connection";
 import { PacemakerError } from "../common/errors";
-import { compareIdentities, type Sameness } from "../model/identity";
+import { quoteArgv } from "../common/quote";
+import { compareIdentities, looksSame, type Likeness } from "../model/identity";
 import type { ClusterSession } from "../session/clusterSession";
 import { toJson } from "./boundary";
 import { changedInputs, isUnfinished, touchesCluster } from "./changedInputs";
@@ -29,16 +30,9 @@ export async function tryConnection(
 ): Promise<void> {
   // Files can be managed while Pacemaker is stopped. `read` then tries the connection.
   const cib = type.outsideCib ? undefined : (await observeShared(session)).cib;
-  const sameness = await compareWithState(session, previous);
-  const refusal = (problem: string): PacemakerError =>
-    new PacemakerError(
-      "conflict",
-      `${previous.resourceId}: the changed connection (${session.connection.hosts.join(", ")}) ${problem}. Nothing was ` +
-        `changed. Correct the connection. If it is right, remove the resources of the former connection from the state ` +
-        `with the command below. They are not stopped, and the next "pulumi up" creates or adopts them at the new one.\n` +
-        `    ${forgetCommand(session.pulumi, previous.connection)}`,
-    );
-  if (sameness === "different") throw refusal("leads to another cluster than the one that has this resource");
+  const likeness = await compareWithState(session, previous);
+  const refusal = (problem: string): PacemakerError => refusalOf(session, previous, problem);
+  if (likeness === "different") throw refusal("leads to another cluster than the one that has this resource");
 
   const state = { ...previous, connection: session.connection };
   const hasElement = cib !== undefined && type.hasCibId !== false;
@@ -48,7 +42,8 @@ export async function tryConnection(
     touchesCluster(changedInputs(type, previous, inputs)) ||
     isUnfinished(type, state) ||
     needsReconcile(session, type, state);
-  if (sameness === "same" && (!hasElement || isAppliedAnyway)) return;
+  // The program names the new addresses for this very resource, so they need no proof that they are not a copy.
+  if (looksSame(likeness) && (!hasElement || isAppliedAnyway)) return;
   const found = await type.read({ session, state });
   // Every cluster has properties and a place for files, so only their values show that they are this resource.
   const hasValues = (current: Inputs): boolean =>
@@ -57,14 +52,31 @@ export async function tryConnection(
     throw refusal("leads to a cluster that does not have this resource");
 }
 
-async function compareWithState(session: ClusterSession, state: Inputs): Promise<Sameness> {
+function refusalOf({ connection, pulumi }: ClusterSession, previous: Inputs, problem: string): PacemakerError {
+  // A refresh does not follow the connection to other addresses.
+  const reinstalled =
+    routeName(previous.connection) === routeName(connection)
+      ? `If the nodes have been reinstalled, a refresh finds what they lack, and the update creates it again. The refresh ` +
+        `takes new keys only from pacemaker:connection in the stack's configuration.\n` +
+        `    ${quoteArgv(["pulumi", "up", "--refresh", ...pulumi.stackOptions()])}\nOtherwise, correct`
+      : "Correct";
+  return new PacemakerError(
+    "conflict",
+    `${previous.resourceId}: the changed connection (${connection.hosts.join(", ")}) ${problem}. Nothing was changed. ` +
+      `${reinstalled} the connection. If it is right, remove the resources of the former connection from the state ` +
+      `with the command below. They are not stopped, and the next "pulumi up" creates or adopts them at the new one.\n` +
+      `    ${forgetCommand(pulumi, previous.connection)}`,
+  );
+}
+
+async function compareWithState(session: ClusterSession, state: Inputs): Promise<Likeness> {
   const [former, changed] = [state.connection, session.connection];
   const identity = await identityOf(session);
   if (!identity) return "unknown";
   // The former credentials may be revoked, and a refused login can lock an account. They are the last resort.
   if (routeName(former) === routeName(changed)) {
-    const sameness = compareIdentities(state.__cluster, identity);
-    if (sameness !== "unknown") return sameness;
+    const likeness = compareIdentities(state.__cluster, identity);
+    if (likeness !== "unknown") return likeness;
     if (isDeepStrictEqual([former.hostKeys, former.knownHosts], [changed.hostKeys, changed.knownHosts])) return "same";
   }
   return compareIdentities(await identityBehind(session.deployment, state), identity);

@@ -4,6 +4,7 @@ import { withHosts, pinnedKey } from "../cluster/machines/reach";
 import { compareClusters } from "../cluster/nodes/identity";
 import { routeName, userOf, type Connection } from "../common/connection";
 import { connectionSchema } from "../common/connectionSchema";
+import { looksSame } from "../model/identity";
 import type { ClusterSession } from "../session/clusterSession";
 import { toJson } from "./boundary";
 import type { HandlerContext } from "./context";
@@ -13,14 +14,24 @@ import { accessOf } from "../cluster/nodes/access";
 /**
  * Returns a session for the cluster of a state. The program's connection comes first, because only its session knows the
  * manifest. Then follows the stored one, and if that is refused, the one in the stack's configuration.
+ *
+ * Other addresses than the stored ones need proof that they lead to the same cluster, and not to a copy of its disks.
+ * Only those that the program has for this very resource are taken if they look the same.
  */
-export async function presentSession({ deployment, type }: HandlerContext, state: Inputs): Promise<ClusterSession> {
+export async function presentSession(
+  { deployment, type, urn }: HandlerContext,
+  state: Inputs,
+): Promise<ClusterSession> {
   const stored = deployment.session(state.connection);
   if (deployment.isCheckedSession(stored)) return stored;
   const hasSameUser = ({ connection }: ClusterSession): boolean => userOf(connection) === userOf(stored.connection);
   const hasSameRoute = ({ connection }: ClusterSession): boolean => routeName(connection) === stored.nodes.key;
-  const isSameCluster = async (session: ClusterSession): Promise<boolean> =>
-    (await compareClusters(deployment, state, session)) === "same";
+  const ownConnection = deployment.owners.declaredConnection(urn);
+  const own = ownConnection && deployment.session(ownConnection);
+  const isSameCluster = async (session: ClusterSession): Promise<boolean> => {
+    const likeness = await compareClusters(deployment, state, session);
+    return session === own ? looksSame(likeness) : likeness === "same";
+  };
 
   const declared = type.ownsConnection ? [] : deployment.programSessions();
   const preferred = declared.filter(hasSameUser);

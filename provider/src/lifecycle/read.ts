@@ -4,7 +4,7 @@ import { asInputs, type HandlerContext } from "./context";
 import type { Properties } from "./resourceType";
 import { isForgotten, withAccessAdvice } from "./unreachable";
 import { presentSession } from "./presentSession";
-import { compareIdentities } from "../model/identity";
+import { compareIdentities, looksSame } from "../model/identity";
 import { identityField, identityOf } from "../cluster/nodes/identity";
 
 /** Returns a result without an id if the object no longer exists. Pulumi then removes the resource from the state. */
@@ -21,8 +21,9 @@ export async function read(
     throw withAccessAdvice(error, session, state);
   });
   if (current === undefined) return {};
-  // A state without an identity gets one in its next update, so that a refresh after an upgrade changes nothing.
-  const isOutdated = state.__cluster && compareIdentities(state.__cluster, await identityOf(session)) !== "same";
+  // A state without an identity gets one in its next update, so that a refresh after an upgrade changes nothing. New boot
+  // ids also wait for that, so that a refresh after a restart of the nodes changes nothing.
+  const isOutdated = state.__cluster && !looksSame(compareIdentities(state.__cluster, await identityOf(session)));
   const props = toJson({ ...state, ...current, ...(isOutdated && (await identityField(session))) });
   const declared = type.declaredInputs?.(props) ?? props;
   const inputs = Object.fromEntries(

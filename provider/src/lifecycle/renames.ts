@@ -47,13 +47,14 @@ export async function sharesClusterWith(
 ): Promise<boolean> {
   const answers = await Promise.all(owners.map((owner) => compareClusters(deployment, state, owner)));
   if (answers.includes("same")) return true;
-  const unclear = owners[answers.indexOf("unknown")];
+  const unclear = owners[answers.findIndex((answer) => answer !== "different")];
   if (!unclear) return false;
   throw new PacemakerError(
     "conflict",
     `${state.resourceId}: it was not deleted on ${state.connection.hosts.join(", ")}, because the program has a resource ` +
-      `with this id on ${unclear.connection.hosts.join(", ")}, which may be the same cluster. To tell, one node has to ` +
-      `answer through both connections. If it is the same cluster, remove the former resources from the state only:\n` +
+      `with this id on ${unclear.connection.hosts.join(", ")}, which may be the same cluster or a copy of it. To tell, one ` +
+      `node has to answer through both connections: start the machines that are switched off, and try again. If it is the ` +
+      `same cluster, or if the former machines are gone for good, remove their resources from the state only:\n` +
       `    ${forgetCommand(deployment.pulumi, state.connection)}`,
   );
 }

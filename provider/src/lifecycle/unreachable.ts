@@ -40,6 +40,7 @@ export function withAccessAdvice(error: unknown, session: ClusterSession, { conn
   return new PacemakerError(
     error.kind,
     `${error.message}\n` +
+      `If the machines are switched off, start them and try again.\n` +
       `If the addresses or the keys have changed, put them into the program or the stack's configuration, and store them ` +
       `first, with this resource still declared:\n    ${update}\n` +
       `If the machines are gone for good, remove their resources from the state:\n    ${forgetCommand(pulumi, connection)}`,

@@ -1,5 +1,5 @@
 import type { ClusterRef } from "../cluster/nodes/identity";
-import { routeName } from "../common/connection";
+import { routeName, type Connection } from "../common/connection";
 
 /** An object in one cluster. */
 export interface ClusterObject extends ClusterRef {
@@ -20,10 +20,18 @@ export interface Owner extends ClusterObject {
 export class ObjectOwners {
   /** By object key and route. Several routes may lead to one cluster, which only the cluster can tell. */
   private readonly owners = new Map<string, Map<string, Owner>>();
+  /** By URN. */
+  private readonly declaredConnections = new Map<string, Connection>();
 
   /** Records that Pulumi has checked a resource. Its object is not protected until `confirm` is called. */
   recordChecked(object: ClusterObject, urn: string): void {
     this.setOwner({ ...object, urn, isChecked: true, isConfirmed: false });
+    if (urn !== "") this.declaredConnections.set(urn, object.connection);
+  }
+
+  /** Returns the connection that the program has for this very resource, if Pulumi has checked it in this run. */
+  declaredConnection(urn: string | undefined): Connection | undefined {
+    return urn === undefined ? undefined : this.declaredConnections.get(urn);
   }
 
   /** Records that a resource was created, or was diffed and is not replaced. A checked owner keeps its object. */
