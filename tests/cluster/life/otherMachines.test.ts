@@ -1,10 +1,11 @@
 /** The nodes take the part of other machines: of a copy of their disks, and of a new installation. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { startNode, stopNode, waitOnline } from "../../../lab";
 import {
   cibText,
   failedWith,
-  freshFileCluster,
+  freshLab,
   labConnection,
   makeProject,
   nothingChanged,
@@ -15,15 +16,10 @@ import {
 } from "../harness";
 import { replaceAddresses } from "../harness/access";
 
-const bootId = "/proc/sys/kernel/random/boot_id";
 const hostKey = "/etc/ssh/ssh_host_ed25519_key";
 
-/** Returns the shell text that hides a file behind the output of a command, until it is unmounted. */
-const cover = (file: string, command: string) => `${command} >/run/test-cover; mount --bind /run/test-cover ${file}`;
-const uncover = (file: string) => `umount ${file}; rm /run/test-cover`;
-
 test("a stack whose connection leads to other machines", async (t) => {
-  const lab = await freshFileCluster(t, oneSuite("bookworm"));
+  const lab = await freshLab(t, oneSuite("bookworm"));
   const hasAddress = async () => (await cibText(lab)).includes(`id="smtp_ip"`);
   async function projectWith(name: string, inputs: string) {
     const program = `new pacemaker.FloatingIp("${name}", { resourceId: "smtp_ip", ip, cidrNetmask, ${inputs} });`;
@@ -33,19 +29,20 @@ test("a stack whose connection leads to other machines", async (t) => {
     return project;
   }
 
-  await t.test("a destroy of a copy that is switched off leaves the configured cluster alone", async (t) => {
-    // The copy has other addresses and boot ids, and everything else in common with the lab.
+  await t.test("a destroy of a copy that is switched off leaves the configured cluster alone", async () => {
+    // The nodes are the copy until they restart. They then have other boot ids, and have lost the copy's addresses.
     const project = await projectWith("staging", "connection");
     project.useConnection({ ...labConnection(lab), ...(await replaceAddresses(lab, 0)) });
-    t.after(() => onNode(lab, "node-01", "pcs", "resource", "delete", "--force", "smtp_ip"));
-    await onEveryNode(lab, cover(bootId, "cat /proc/sys/kernel/random/uuid"));
-    succeeded(await project.up(["--skip-preview"]).finally(() => onEveryNode(lab, uncover(bootId))));
-    // At the stored addresses, new boot ids are a restart.
-    nothingChanged(await project.refresh(["--skip-preview"]));
+    succeeded(await project.up(["--skip-preview"]));
+    for (const power of [stopNode, startNode]) await Promise.all(lab.nodes.map(({ name }) => power(lab, name)));
+    await waitOnline(lab);
 
-    await replaceAddresses(lab, 1);
     failedWith(await project.destroy(["--skip-preview", "--target", "**staging**"]), "192.0.2.211", "switched off");
     assert.ok(await hasAddress());
+
+    // At the stored addresses, new boot ids are a restart.
+    await replaceAddresses(lab, 0);
+    nothingChanged(await project.refresh(["--skip-preview", "--expect-no-changes"]));
   });
 
   await t.test("after all nodes are reinstalled, the command in the refusal deploys again", async (t) => {
@@ -54,12 +51,12 @@ test("a stack whose connection leads to other machines", async (t) => {
 
     await onNode(lab, "node-01", "pcs", "resource", "delete", "--force", "smtp_ip");
     const restoreKey = `mv ${hostKey}.old ${hostKey}; mv ${hostKey}.pub.old ${hostKey}.pub; systemctl restart ssh`;
-    t.after(() => onEveryNode(lab, `${uncover("/etc/machine-id")}; ${restoreKey}`));
+    t.after(() => onEveryNode(lab, `umount /etc/machine-id; ${restoreKey}`));
     const keys = await onEveryNode(
       lab,
       `mv ${hostKey} ${hostKey}.old; mv ${hostKey}.pub ${hostKey}.pub.old
       ssh-keygen -q -t ed25519 -N '' -f ${hostKey}; systemctl restart ssh; cat ${hostKey}.pub
-      ${cover("/etc/machine-id", "systemd-id128 new")}`,
+      systemd-id128 new >/run/new-machine-id; mount --bind /run/new-machine-id /etc/machine-id`,
     );
     const hostKeys = Object.fromEntries(lab.nodes.map(({ name, address }) => [address, keys[name]!.trim()]));
     await project.configure({}, { "pacemaker:connection": JSON.stringify({ ...labConnection(lab), hostKeys }) });
