@@ -57,6 +57,7 @@ test("declares an address, a service and their group", async () => {
     delete inputs.__manifest;
     delete inputs.__resource;
     delete inputs.__kept;
+    delete inputs.__component;
     assert.equal(typeof text, "string");
     return inputs;
   });

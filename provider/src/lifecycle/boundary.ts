@@ -6,7 +6,7 @@ import type { CheckFailure } from "./schema";
 /** Returns a copy without the inputs that only Pulumi or `check` reads. `__after` exists only to carry dependencies. */
 export function withoutHiddenInputs(properties: Properties): Properties {
   const visible = { ...properties };
-  for (const name of ["__provider", "__after", "__manifest", "__resource"]) delete visible[name];
+  for (const name of ["__provider", "__after", "__manifest", "__resource", "__component"]) delete visible[name];
   return visible;
 }
 

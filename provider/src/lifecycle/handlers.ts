@@ -15,6 +15,7 @@ import type { Properties, ResourceType } from "./resourceType";
 import type { CheckFailure } from "./schema";
 import { withMonitorsInOperations } from "./storedMonitors";
 import { update } from "./update";
+import { findComponentFailures } from "./wholeComponent";
 import { secretsOf } from "./inputSecrets";
 
 /** The functions that the dynamic provider process calls, with Pulumi's rules for each. */
@@ -68,6 +69,10 @@ export function createHandlers(deployment: Deployment, type: ResourceType, known
         const state = stored(olds);
         const result = await check(context, state, news);
         if (result.failures.length > 0) return result;
+        const failures = await findComponentFailures(context, state, news, (part, inputs) =>
+          createHandlers(part.deployment, part.type, part.urn).check({}, inputs),
+        );
+        if (failures.length > 0) return { ...result, failures };
         const refusal = await recordCheck(context, state, news, result.inputs);
         if (!refusal) return result;
         const failure = { property: "", reason: messageOf(refusal) };

@@ -1,6 +1,7 @@
 /**
  * How the manifest reaches the provider. A dynamic provider sees only the inputs of one resource, so every resource
- * carries two hidden inputs, which `check` reads and removes: `__manifest` and `__resource`.
+ * carries two hidden inputs, which `check` reads and removes: `__manifest` and `__resource`. Some parts of a
+ * component also carry `__component`.
  */
 import type { Declaration, Inventory, Manifest } from "./manifest";
 
@@ -33,6 +34,25 @@ export interface ResourceInfo {
   readonly secretPaths?: readonly (readonly string[])[];
   /** How many resources of this package the program declares. It is sent only in a preview. */
   readonly resourceCount?: number;
+}
+
+/** The `__component` input: the parts of the component that the resource belongs to. It is not sent in a preview. */
+export interface ComponentInfo {
+  readonly urn: string;
+  /** A list of `ComponentPart` as JSON, in which no part depends on a later one. Most runs need not parse it. */
+  readonly parts: string;
+  /** False if parts are left out, because their inputs were not known in time. */
+  readonly isComplete: boolean;
+}
+
+export interface ComponentPart {
+  readonly urn: string;
+  /** The name of its resource type, such as "floatingIp". */
+  readonly type: string;
+  readonly inputs: Record<string, unknown>;
+  /** Its `__manifest`. The parts that the plugin declares have none. */
+  readonly manifest?: Record<string, string>;
+  readonly secretPaths: NonNullable<ResourceInfo["secretPaths"]>;
 }
 
 /**
@@ -75,6 +95,12 @@ export function encodeManifest(excerpt: ManifestExcerpt): Record<string, string>
 export function resourceInfoOf({ __resource }: Readonly<Record<string, unknown>>): ResourceInfo {
   return typeof __resource === "object" && __resource !== null ? __resource : {};
 }
+
+export function componentInfoOf({ __component }: Readonly<Record<string, unknown>>): ComponentInfo | undefined {
+  return typeof __component === "object" && __component !== null ? (__component as ComponentInfo) : undefined;
+}
+
+export const partsOf = ({ parts }: ComponentInfo): ComponentPart[] => JSON.parse(parts) as ComponentPart[];
 
 const maxCachedSections = 20;
 

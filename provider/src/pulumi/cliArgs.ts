@@ -177,6 +177,9 @@ export const projectOptionsOf = (argv: readonly string[]): string[] => repeatOpt
 
 /** Returns the options of a command line that select the stack and its configuration. */
 export const stackOptionsOf = (argv: readonly string[]): string[] => [
-  ...repeatOption(argv, "--stack", "-s"),
+  ...stackNameOptionsOf(argv),
   ...repeatOption(argv, "--config-file"),
 ];
+
+/** The same for a command that reads no configuration, and therefore refuses `--config-file`. */
+export const stackNameOptionsOf = (argv: readonly string[]): string[] => repeatOption(argv, "--stack", "-s");

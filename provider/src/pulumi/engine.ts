@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import type { MessageSink } from "../common/reporter";
 import { isProgramUpdating, readCliArguments } from "./processTree";
 import { parseConfigObject, runPulumiCli } from "./cli";
-import { stackOptionsOf } from "./cliArgs";
+import { stackNameOptionsOf, stackOptionsOf } from "./cliArgs";
 
 export interface Engine {
   /** The arguments of the Pulumi CLI, or undefined if they cannot be read. */
@@ -17,6 +17,8 @@ export interface Engine {
   urnOf(properties: object): string | undefined;
   /** Reads `pacemaker:connection` as the stack has it now. */
   configuredConnection?(): Promise<unknown>;
+  /** Returns the output of `pulumi stack export`, or undefined if the stack is not known. */
+  exportState?(): Promise<string | undefined>;
   /** Shows a message under its resource. Undefined if Pulumi's modules could not be loaded. */
   readonly log?: MessageSink | undefined;
 }
@@ -70,6 +72,7 @@ export function connectEngine(): Engine | undefined {
   return {
     cliArguments,
     configuredConnection: lazy(() => readConfiguredConnection(cliArguments())),
+    exportState: lazy(() => exportState(cliArguments())),
     isUpdating: lazy(() => isProgramUpdating(address)),
     urnOf: (properties) => urns?.get(properties),
     log: modules && engineLog(modules, address),
@@ -84,6 +87,11 @@ async function readConfiguredConnection(args: readonly string[] | undefined): Pr
   if (!args) return undefined;
   const { text } = await runPulumiCli({}, ["config", "get", "pacemaker:connection", "--json", ...stackOptionsOf(args)]);
   return parseConfigObject(text);
+}
+
+/** The engine tells a provider only the state of the resource that a request is about, so the CLI is asked. */
+async function exportState(args: readonly string[] | undefined): Promise<string | undefined> {
+  return args && (await runPulumiCli({}, ["stack", "export", ...stackNameOptionsOf(args)])).text;
 }
 
 /** The address of the engine that started this process as a provider. Undefined in any other process. */

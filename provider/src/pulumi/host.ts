@@ -15,6 +15,7 @@ import {
   targetsOnlyConstraints,
 } from "./cliArgs";
 import type { Engine } from "./engine";
+import { parseStoredResources, type StoredResource } from "./storedResources";
 
 /** `pulumi-pacemaker preview` sets this environment variable to "1" for the `pulumi preview` that it runs. */
 export const cliPreviewVariable = "PACEMAKER_PREVIEW_FOR_COMMAND";
@@ -69,6 +70,11 @@ export class PulumiHost {
   /** Returns the stack's present `pacemaker:connection`, not validated, or undefined if it cannot be read. */
   async configuredConnection(): Promise<unknown> {
     return this.engine?.configuredConnection?.();
+  }
+
+  /** Returns this package's resources in the stack's state, or undefined if that cannot be read. It runs the Pulumi CLI. */
+  async storedResources(): Promise<StoredResource[] | undefined> {
+    return parseStoredResources((await this.engine?.exportState?.()) ?? "");
   }
 
   /** Whether `--target` or `--exclude` may limit the run to some of the resources. */

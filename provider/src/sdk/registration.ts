@@ -9,6 +9,9 @@ export function registerWithPlugin(): void {
   usesPlugin = true;
 }
 
+/** Returns the name of the provider's handlers for the last part of a type token. */
+export const handlersNameOf = (type: string): string => type.charAt(0).toLowerCase() + type.slice(1);
+
 /** What a resource is registered with, in addition to its declared inputs. */
 interface Registration {
   readonly token: string;
@@ -35,10 +38,9 @@ export function buildRegistration(type: string, manifestInputs: (token: string) 
       // The alias lets a program in another language take over resources that a TypeScript program created.
       aliases: [{ type: dynamicToken }],
     };
-  const handlersName = type.charAt(0).toLowerCase() + type.slice(1);
   return {
     token: dynamicToken,
-    hiddenInputs: { ...manifestInputs(dynamicToken), __provider: providerText(handlersName) },
+    hiddenInputs: { ...manifestInputs(dynamicToken), __provider: providerText(handlersNameOf(type)) },
     // The reverse alias. Without it, the plugin would delete the resources that this program has taken over.
     aliases: [{ type: `pacemaker:index:${type}` }],
   };

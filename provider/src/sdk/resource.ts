@@ -4,9 +4,10 @@ import type { Connection } from "../common/connection";
 import { connectionInput, connectionSecrets, type ConnectionArgs } from "./connection";
 import { buildResourceOptions } from "./options";
 import { declareResource } from "./collectManifest";
+import { declarePart } from "./componentParts";
 import type { PlacementName } from "./placement";
-import { knownId, recordKnownId, type ResourceReference } from "./reference";
-import { buildRegistration } from "./registration";
+import { knownId, recordDeclaredId, type ResourceReference } from "./reference";
+import { buildRegistration, handlersNameOf } from "./registration";
 import { markSecrets, type Secrets } from "./secrets";
 import type { Traits } from "../manifest/traits";
 import { describeResource } from "../manifest/manifest";
@@ -120,21 +121,21 @@ export function resourceClass<Args extends CommonArgs, Own>({
       const { token, hiddenInputs, aliases } = buildRegistration(type, (token) =>
         declareResource(declaration, { name, token, connection, inputs, isMember, options }),
       );
+      const allInputs = { ...markSecrets(inputs, secrets), connection, resourceId };
       super(
         token,
         name,
         {
-          ...markSecrets(inputs, secrets),
-          connection,
-          resourceId,
+          ...allInputs,
           ...Object.fromEntries(Object.keys(outputs).map((output) => [output, undefined])),
           ...hiddenInputs,
+          ...declarePart({ name, token, type: handlersNameOf(type), traits, inputs: allInputs, hiddenInputs, options }),
         },
         buildResourceOptions(options, aliases, secretOutputs(args)),
       );
 
       const outputsOfThis = this as unknown as { resourceId: object };
-      recordKnownId(this, outputsOfThis.resourceId, resourceId);
+      recordDeclaredId(this, outputsOfThis.resourceId, resourceId);
       createChildren?.(this as never, name, args, options?.retainOnDelete);
     }
   }

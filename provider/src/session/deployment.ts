@@ -6,6 +6,7 @@ import { routeName, pendingMembership, type Connection } from "../common/connect
 import { KeyedMutex } from "../common/keyedMutex";
 import { MessageLog, Reporter, type MessageSink } from "../common/reporter";
 import type { ResourceTypes } from "../lifecycle/resourceType";
+import type { CheckFailure } from "../lifecycle/schema";
 import { ManifestDecoder } from "../manifest/codec";
 import type { Engine } from "../pulumi/engine";
 import { PulumiHost } from "../pulumi/host";
@@ -52,6 +53,8 @@ export class Deployment {
   readonly owners = new ObjectOwners();
   readonly checkedResources = new CheckedResources();
   readonly changedResources = new ChangedResources();
+  /** By the URN of a component: why its create is refused. See lifecycle/wholeComponent.ts. */
+  readonly componentFailures = new Map<string, Promise<CheckFailure[]>>();
 
   /**
    * The helper process that runs pcs on a node (cluster/transaction/runner.py). The lock is keyed by host, because two
@@ -117,6 +120,17 @@ export class Deployment {
   programSessions(): ClusterSession[] {
     // The input of a Cluster lacks the host keys that the Cluster has recorded.
     return [...this.checkedSessions].filter(({ connection }) => connection.membershipId !== pendingMembership);
+  }
+
+  /** Returns a deployment that acts as a preview of this run. It shares only the transport, and reports nothing. */
+  scratchPreview(): Deployment {
+    const { engine } = this.pulumi;
+    return new Deployment({
+      transport: { ...this.transport, readInSessions: () => undefined },
+      resourceTypes: this.resourceTypes,
+      engine: engine && { ...engine, isUpdating: () => false },
+      sink: () => Promise.resolve(),
+    });
   }
 
   private sharedState(key: string): SharedClusterState {

@@ -7,6 +7,7 @@ import { Clone } from "../clone";
 import type { ConnectionArgs } from "../connection";
 import type { FloatingIp } from "../floatingIp";
 import { Primitive, type PrimitiveArgs } from "../primitive";
+import { deriveFromReferences } from "../reference";
 import { SynchronizedFiles } from "../synchronizedFiles";
 import type { SystemdResource } from "../systemdResource";
 import { deriveFromId } from "./deriveFromId";
@@ -35,9 +36,8 @@ export function lastToStart(
   floatingIp: FloatingIp,
   service: SystemdResource,
 ): pulumi.Output<string> {
-  return pulumi
-    .all([standby, floatingIp.resourceId, service.resourceId])
-    .apply(([kind, address, postfix]) => (kind === "hot" ? address : postfix));
+  const inputs = { kind: standby, address: floatingIp.resourceId, postfix: service.resourceId };
+  return deriveFromReferences(inputs, ({ kind, address, postfix }) => (kind === "hot" ? address : postfix));
 }
 
 /** A resource with an agent of its own. */
@@ -79,8 +79,8 @@ export function declareAgentFiles(
       connection,
       resourceId: deriveFromId(agents[0].id, (id) => `${id}_agent`),
       // As one secret, the files take one line of a diff. Otherwise each takes six, and its content is hidden anyway.
-      files: pulumi.secret(installed.files),
-      folders: installed.folders,
+      files: deriveFromReferences({ installed }, (given) => pulumi.secret(given.installed.files)),
+      folders: deriveFromReferences({ installed }, (given) => given.installed.folders),
       ...(check && { check }),
       activate: pulumi.all(ids).apply(reprobeCommand),
       removeOnDelete: true,

@@ -5,6 +5,7 @@ import { drainInputs } from "../../model/stackAgents";
 import { chooseDrainServices, type DrainChoice } from "../../postfix/drainServices";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { autoDrainFiles } from "../../postfix/stackAgents/files";
+import { deriveFromReferences } from "../reference";
 import { declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
@@ -54,9 +55,9 @@ export function declareAutoDrain(
   { ids, unit = "postfix", required, requiredIds }: DrainedStack,
 ): pulumi.Resource[] {
   const drain = identifyTask(owner, ids.service, "drain");
-  const installed = pulumi
-    .all([ids.service, ids.spool, unit, pulumi.all([...requiredIds])])
-    .apply(([service, spool, unitName, serviceIds]) => {
+  const installed = deriveFromReferences(
+    { service: ids.service, spool: ids.spool, unitName: unit, serviceIds: [...requiredIds] },
+    ({ service, spool, unitName, serviceIds }) => {
       const instance = postfixInstanceOfUnit(unitName);
       if (instance === undefined)
         throw refusal(
@@ -65,7 +66,8 @@ export function declareAutoDrain(
         );
       const services = chooseAmong(required).copied.map(({ index }) => serviceIds[index]!);
       return autoDrainFiles({ service, instance, services, known: [spool, ...serviceIds] });
-    });
+    },
+  );
   const { options, operations } = pulumi.output(ids.service).apply(drainInputs);
   const files = declareAgentFiles(owner, [drain], installed);
   return [

@@ -6,6 +6,7 @@ import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs } from 
 import { graceCheckCommand, graceFiles } from "../../postfix/stackAgents/files";
 import { ColocationConstraint } from "../colocationConstraint";
 import { OrderConstraint } from "../orderConstraint";
+import { deriveFromReferences } from "../reference";
 import {
   declareAgent,
   declareAgentFiles,
@@ -91,12 +92,10 @@ export function declareGracePeriod(
     ];
     if (members === undefined) return constraints;
     // A further member, such as a second address, also waits for the sessions. The task runs without it too.
-    const resources = pulumi
-      .all([floatingIp.resourceId, members])
-      .apply(([address, others = []]) => [
-        address,
-        ...others.map((one) => (typeof one === "string" ? one : one.id)).sort(),
-      ]);
+    const resources = deriveFromReferences(
+      { address: floatingIp.resourceId, others: members },
+      ({ address, others = [] }) => [address, ...others.map((one) => (typeof one === "string" ? one : one.id)).sort()],
+    );
     const sets = [{ resources, sequential: false }, { resources: [resource] }];
     return [
       ...constraints,

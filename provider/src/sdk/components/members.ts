@@ -1,5 +1,6 @@
 /** Puts the members of an SmtpStack's group in order. */
 import * as pulumi from "@pulumi/pulumi";
+import { deriveFromReferences } from "../reference";
 import { withoutStackTrace } from "./errorWithoutStack";
 import type { SmtpStackArgs } from "./smtpStack";
 
@@ -16,8 +17,8 @@ export function orderMembers(
   standby: SmtpStackArgs["standby"],
 ): pulumi.Input<pulumi.Input<string>[]> {
   if (extraMembers === undefined) return [...leading, ...services];
-  const inputs = pulumi.all([pulumi.all(leading), pulumi.all(services), extraMembers, standby]);
-  return inputs.apply(([leadingIds, serviceIds, declaredMembers, standbyKind]) => {
+  const inputs = { leadingIds: leading, serviceIds: services, declaredMembers: extraMembers, standbyKind: standby };
+  return deriveFromReferences(inputs, ({ leadingIds, serviceIds, declaredMembers, standbyKind }) => {
     const members = (declaredMembers ?? []).map((member) =>
       typeof member === "string" ? { id: member, place: undefined } : member,
     );

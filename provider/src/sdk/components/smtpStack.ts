@@ -2,6 +2,7 @@
 import { isIPv6 } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
 import { hotStandbyMeta, findDeclaredHotStandbyProblems } from "../../postfix/hotStandby";
+import { collectParts } from "../componentParts";
 import { connectionInput, type ConnectionArgs } from "../connection";
 import type { GateArgs, SurvivalArgs } from "../disruption";
 import type { VerifyArgs } from "../args";
@@ -244,6 +245,7 @@ export class SmtpStack extends pulumi.ComponentResource {
     super("pacemaker:index:SmtpStack", name, {}, options);
     const parent = { parent: this };
     const connection = connectionInput(args.connection, name);
+    const endParts = collectParts(this, connection);
     const prefix = withFallback(args.idPrefix, name);
     const prefixedId = (suffix: string): pulumi.Input<string> =>
       typeof prefix === "string" ? `${prefix}${suffix}` : pulumi.interpolate`${prefix}${suffix}`;
@@ -380,6 +382,7 @@ export class SmtpStack extends pulumi.ComponentResource {
       },
       { ...parent, dependsOn: constraints },
     );
+    endParts();
 
     this.ip = this.floatingIp.ip;
     this.cidrNetmask = this.floatingIp.cidrNetmask as pulumi.Output<number>;

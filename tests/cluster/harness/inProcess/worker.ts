@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { compileFunction } from "node:vm";
 import * as pacemaker from "../../../../provider/src";
 import { createHandlers, type Handlers } from "../../../../provider/src/lifecycle/handlers";
+import { runPulumiCli } from "../../../../provider/src/pulumi/cli";
 import { resourceTypes } from "../../../../provider/src/resources/registry";
 import { Deployment, type Transport } from "../../../../provider/src/session/deployment";
 import { createPool } from "../../../../provider/src/ssh/pool";
@@ -29,6 +30,7 @@ class Run {
       engine: {
         cliArguments: () => command.args,
         isUpdating: () => command.args[0] !== "preview",
+        exportState: async () => (await runPulumiCli(command, ["stack", "export"], 60, command.env)).text,
         urnOf: () => requestUrn.getStore(),
         log: (message) => this.log?.send(message) ?? Promise.resolve(),
       },
