@@ -121,15 +121,17 @@ export function resourceClass<Args extends CommonArgs, Own>({
       const { token, hiddenInputs, aliases } = buildRegistration(type, (token) =>
         declareResource(declaration, { name, token, connection, inputs, isMember, options }),
       );
-      const allInputs = { ...markSecrets(inputs, secrets), connection, resourceId };
+      const part = { name, token, type: handlersNameOf(type), traits, hiddenInputs, options };
       super(
         token,
         name,
         {
-          ...allInputs,
+          ...markSecrets(inputs, secrets),
+          connection,
+          resourceId,
           ...Object.fromEntries(Object.keys(outputs).map((output) => [output, undefined])),
           ...hiddenInputs,
-          ...declarePart({ name, token, type: handlersNameOf(type), traits, inputs: allInputs, hiddenInputs, options }),
+          ...declarePart({ ...part, inputs: { ...inputs, connection, resourceId } }),
         },
         buildResourceOptions(options, aliases, secretOutputs(args)),
       );
