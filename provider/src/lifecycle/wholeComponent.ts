@@ -11,13 +11,18 @@ import { postfixInstanceOfUnit } from "../postfix/instance";
 import { systemdUnitOf } from "../postfix/stacks";
 import type { StoredResource } from "../pulumi/storedResources";
 import type { Deployment } from "../session/deployment";
-import { withoutHiddenInputs } from "./boundary";
+import { toCheckFailure, withoutHiddenInputs } from "./boundary";
 import { asInputs, sessionIfKnown, type HandlerContext } from "./context";
 import type { Properties, ResourceType } from "./resourceType";
 import type { CheckFailure } from "./schema";
 
 /** Runs the ordinary `check` of a new resource in the context's deployment. */
 type CheckNew = (context: HandlerContext, news: Properties) => Promise<{ failures: CheckFailure[] }>;
+
+const failedInputs = toCheckFailure({
+  property: "",
+  reason: "it was not created, because an input of its component has failed. Correct the program's other error.",
+});
 
 /** Returns the failures of the first refused part, if the checked resource is a part of a component that is being created. */
 export async function findComponentFailures(
@@ -44,13 +49,15 @@ async function checkIfAdopting(
   checkNew: CheckNew,
 ): Promise<CheckFailure[]> {
   const parts = partsOf(component);
-  const session = parts[0] && deployment.session(connectionOf(parts[0]));
+  if (!parts[0]) return component.hasFailed ? [failedInputs] : [];
+  const session = deployment.session(connectionOf(parts[0]));
   // The checks and the creates of the parts report a cluster that does not answer.
-  const observation = session?.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
+  const observation = session.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
   if (!observation || !parts.some((part) => isInCluster(observation.cib, part))) return [];
   // A new part does not mean a new component: an update may add one, or create one again that an operator has deleted.
   const stored = await deployment.pulumi.storedResources();
   if (stored?.some((resource) => parts.some((part) => isStoredAs(resource, part)))) return [];
+  if (component.hasFailed) return [failedInputs];
 
   const scratch = deployment.scratchPreview();
   // With the count, the last check simulates all parts. Only `maxDisruption` can be refused by that.

@@ -43,6 +43,8 @@ export interface ComponentInfo {
   readonly parts: string;
   /** False if parts are left out, because their inputs were not known in time. */
   readonly isComplete: boolean;
+  /** Whether an input of a part has failed in the program, so that the part will never be registered. */
+  readonly hasFailed: boolean;
 }
 
 export interface ComponentPart {

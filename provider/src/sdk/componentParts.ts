@@ -30,17 +30,18 @@ type Component = pulumi.Resource & { [partsKey]?: ComponentParts };
 
 class ComponentParts {
   private readonly declared: DeclaredPart[] = [];
-  private readonly info: Promise<pulumi.Inputs>;
+  private readonly info: Promise<pulumi.Inputs | undefined>;
 
   constructor(
     private readonly component: Component,
     connection: unknown,
   ) {
     // No part can be registered before these two are known, so the time limit starts then.
-    this.info = resolve({ urn: component.urn, connection }).then(async ({ urn }) => ({
-      urn,
-      ...(await this.describeParts()),
-    }));
+    this.info = resolve({ urn: component.urn, connection }).then(
+      async ({ urn }) => ({ urn, ...(await this.describeParts()) }),
+      // Every part has these two, and fails with the same error.
+      () => undefined,
+    );
   }
 
   /** Adds a part. Only a part that depends on no other one gets the input, because Pulumi checks one of those first. */
@@ -52,15 +53,23 @@ class ComponentParts {
     return hasPredecessor ? {} : { __component: this.info };
   }
 
-  /** Stops at the first part whose inputs are late or unknown, because the check of a later one may rely on it. */
+  /** Stops at the first part whose inputs are late, unknown or failed, because the check of a later one may rely on it. */
   private async describeParts(): Promise<Record<Exclude<keyof ComponentInfo, "urn">, unknown>> {
     const described = this.declared.map((): ComponentPart | undefined => undefined);
-    const all = Promise.all(this.declared.map(async (part, index) => (described[index] = await this.describe(part))));
-    await withTimeoutFallback(inputsTimeoutMs, all, () => []);
+    let hasFailed = false;
+    const all = this.declared.map((part, index) =>
+      this.describe(part).then(
+        (description) => (described[index] = description),
+        // Pulumi reports the error itself.
+        () => (hasFailed = true),
+      ),
+    );
+    await withTimeoutFallback(inputsTimeoutMs, Promise.all(all), () => []);
     const firstMissing = described.indexOf(undefined);
     const isComplete = firstMissing < 0;
     return {
       isComplete,
+      hasFailed,
       parts: pulumi.secret(JSON.stringify(isComplete ? described : described.slice(0, firstMissing))),
     };
   }
@@ -87,11 +96,13 @@ class ComponentParts {
   }
 }
 
-/** Returns the values as a provider would get them. It rejects if one of them fails, so that no part is registered. */
+/** Returns the values as a provider would get them. */
 async function resolve<Values extends object>(values: Values): Promise<Record<keyof Values, unknown>> {
-  const plain = Object.entries(values).map(([name, value]) => [name, pulumi.unsecret(pulumi.output(value))]);
-  const resolved = await pulumi.runtime.serializeProperties("component", Object.fromEntries(plain) as pulumi.Inputs);
-  return resolved as Record<keyof Values, unknown>;
+  const entries = Object.entries(values).map(async ([name, value]): Promise<[string, unknown]> => [
+    name,
+    await pulumi.runtime.serializeProperty(name, pulumi.unsecret(pulumi.output(value))),
+  ]);
+  return Object.fromEntries(await Promise.all(entries)) as Record<keyof Values, unknown>;
 }
 
 /** Makes the children that the component declares its parts, until the returned function is called. */

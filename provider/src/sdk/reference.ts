@@ -28,8 +28,18 @@ export function deriveFromReferences<Inputs extends object, Value>(
   inputs: Inputs,
   derive: (inputs: pulumi.Unwrap<Inputs>) => Value,
 ): pulumi.Output<Value> {
-  const derived = pulumi.output(inputs).apply(derive);
-  declaredValues.set(derived, () => pulumi.output(withDeclaredIds(inputs) as Inputs).apply(derive));
+  // Both Outputs fail with one error object, so that Pulumi reports it once.
+  let failure: unknown;
+  const deriveOrFail = (resolved: pulumi.Unwrap<Inputs>): Value => {
+    try {
+      return derive(resolved);
+    } catch (error) {
+      failure ??= error;
+      throw failure;
+    }
+  };
+  const derived = pulumi.output(inputs).apply(deriveOrFail);
+  declaredValues.set(derived, () => pulumi.output(withDeclaredIds(inputs) as Inputs).apply(deriveOrFail));
   return derived;
 }
 

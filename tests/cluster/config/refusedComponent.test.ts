@@ -35,7 +35,7 @@ test("a second SmtpStack is refused as a whole", async (t) => {
   const before = await snapshot();
   const second = await makeProject(t, lab, { program: "" });
   const stack = (inputs: object) => program({ ...first, ...inputs });
-  const everything = { gracePeriod: "5s", autoDrain: true, members: [] };
+  const everything = { listeningPorts: [25], gracePeriod: "5s", autoDrain: true, members: [] };
 
   const refusals: Record<string, [program: string, message: RegExp]> = {
     "another address": [program({ listeningPorts: [], ip: otherIp }), /\[conflict\] smtp_ip\b/],
@@ -71,6 +71,13 @@ test("a second SmtpStack is refused as a whole", async (t) => {
       assert.deepEqual(await partsInState(second), []);
       assert.deepEqual(await snapshot(), before);
     });
+
+  await t.test("an input that fails in the program", async (t) => {
+    const text = stack({ members: [{ id: "other", place: "beside" }] });
+    const failing = await makeProject(t, lab, { program: text, ownProcesses: true });
+    failedWith(await failing.up(), 'the place of other is "beside"');
+    assert.deepEqual(await partsInState(failing), []);
+  });
 
   await t.test("in another language", async (t) => {
     const properties = {
