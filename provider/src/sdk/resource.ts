@@ -4,9 +4,10 @@ import type { Connection } from "../common/connection";
 import { connectionInput, connectionSecrets, type ConnectionArgs } from "./connection";
 import { buildResourceOptions } from "./options";
 import { declareResource } from "./collectManifest";
+import { declarePart } from "./componentParts";
 import type { PlacementName } from "./placement";
-import { knownId, recordKnownId, type ResourceReference } from "./reference";
-import { buildRegistration } from "./registration";
+import { knownId, recordDeclaredId, type ResourceReference } from "./reference";
+import { buildRegistration, handlersNameOf } from "./registration";
 import { markSecrets, type Secrets } from "./secrets";
 import type { Traits } from "../manifest/traits";
 import { describeResource } from "../manifest/manifest";
@@ -120,6 +121,7 @@ export function resourceClass<Args extends CommonArgs, Own>({
       const { token, hiddenInputs, aliases } = buildRegistration(type, (token) =>
         declareResource(declaration, { name, token, connection, inputs, isMember, options }),
       );
+      const part = { name, token, type: handlersNameOf(type), traits, hiddenInputs, options };
       super(
         token,
         name,
@@ -129,12 +131,13 @@ export function resourceClass<Args extends CommonArgs, Own>({
           resourceId,
           ...Object.fromEntries(Object.keys(outputs).map((output) => [output, undefined])),
           ...hiddenInputs,
+          ...declarePart({ ...part, inputs: { ...inputs, connection, resourceId } }),
         },
         buildResourceOptions(options, aliases, secretOutputs(args)),
       );
 
       const outputsOfThis = this as unknown as { resourceId: object };
-      recordKnownId(this, outputsOfThis.resourceId, resourceId);
+      recordDeclaredId(this, outputsOfThis.resourceId, resourceId);
       createChildren?.(this as never, name, args, options?.retainOnDelete);
     }
   }
