@@ -427,7 +427,7 @@ export class FakeCluster {
   }
 
   /** pcs, as far as the provider uses it. */
-  private apply(argv: readonly string[]): void {
+  protected apply(argv: readonly string[]): void {
     const [topic, verb, ...rest] = argv;
     const fail = (why: string): never => {
       throw new Error(`the fake cluster: ${argv.join(" ")}: ${why}`);
