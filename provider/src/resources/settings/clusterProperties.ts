@@ -11,7 +11,7 @@ import { readAttributes } from "../../plan/primitive";
 import type { OwnedValues } from "../../plan/values";
 import type { ClusterPropertiesArgs, SettingsOutputs } from "../../sdk/clusterProperties";
 import { define, inputsOf } from "../../lifecycle/define";
-import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
+import { resolveOriginalValues, transferOriginalValue, withoutMarked } from "./ownedValues";
 import { adopt, asStrings, attributes, connection, id } from "../../lifecycle/schema";
 import { pickKeysOf, keysWithEqualValues, settingsLifecycle } from "./lifecycle";
 import { sameIdReplacementInputs, predecessorOf } from "../../lifecycle/replacements";
@@ -40,6 +40,9 @@ type Inputs = z.output<typeof schema>;
 type State = Inputs & Partial<SettingsOutputs>;
 
 const propertyClaim = (name: string): string => `the property ${name}`;
+
+/** Both names of a property share one mark. */
+const propertyMark = (name: string): string => namedMark("property", propertyNames(name)[0]!);
 
 /**
  * Returns a claim for each property. A property with an old and a new name gets a second claim, which both names share.
@@ -114,11 +117,9 @@ export const clusterProperties = define<SettingsOutputs>()({
     const configured = unconditionalValues(propertySets(cib));
     return Object.entries(asStrings(properties)).map(([name, declared]) => {
       const { value } = findProperty(configured, name);
-      // Both names of a property share one mark.
-      const mark = namedMark("property", propertyNames(name)[0]!);
       return {
         name: propertyClaim(name),
-        mark,
+        mark: propertyMark(name),
         exists: value !== undefined,
         differs: !sameValue(name, value, declared),
       };
@@ -202,7 +203,7 @@ function planProperties(
   );
   return {
     commands,
-    outputs: { before },
+    outputs: { before: withoutMarked(cib, before, propertyMark) },
     warnings:
       changedByOthers.length > 0
         ? [

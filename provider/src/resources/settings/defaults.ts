@@ -5,6 +5,7 @@ import { observe, observeShared } from "../../cluster/cibReader";
 import { validateOperationAttributes, validateResourceMeta } from "../../model/metaNames";
 import { isRuleNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
 import { parseScore } from "../../model/score";
+import { objectMark } from "../../marks/owner";
 import { movingMark, stagedMark } from "../../marks/staged";
 import {
   originalDefaultValues,
@@ -21,6 +22,7 @@ import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, asStrings, attributes, connection, id, text } from "../../lifecycle/schema";
 import { sameIdReplacementInputs } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
+import { withoutMarked } from "./ownedValues";
 import { defaultsNodes } from "../nodeInputs";
 
 const expectedScore = `a whole number, "INFINITY" or "-INFINITY"`;
@@ -75,9 +77,11 @@ function defineDefaultsType(name: string, scope: DefaultsScope, validateValues: 
           : undefined;
       const isRecreated = left !== undefined;
       const adopts = inputs.adopt === "update" || isRecreated;
+      const originals = originalDefaultValues(cib, desired, baseline);
       return {
         commands: planDefaults(cib, desired, baseline, adopts),
-        outputs: { before: originalDefaultValues(cib, desired, baseline) },
+        // A value that an update finds in a marked set, and declares for the first time, is an operator's.
+        outputs: { before: baseline ? originals : withoutMarked(cib, originals, () => objectMark(desired.id)) },
       };
     },
     planRemoval(session, cib, state) {

@@ -22,7 +22,7 @@ import type { OwnedValues } from "../../plan/values";
 import { isSecretName } from "../../common/secretNames";
 import type { NodeAttributesArgs, NodeAttributesOutputs } from "../../sdk/nodeAttributes";
 import { define, inputsOf } from "../../lifecycle/define";
-import { resolveOriginalValues, transferOriginalValue } from "./ownedValues";
+import { resolveOriginalValues, transferOriginalValue, withoutMarked } from "./ownedValues";
 import { adopt, asStrings, attributes, connection, flag, id, text } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
 import { sameIdReplacementInputs, predecessorOf } from "../../lifecycle/replacements";
@@ -278,7 +278,12 @@ function planSettings(
   );
   return {
     commands,
-    outputs: { before },
+    outputs: {
+      before: {
+        attributes: withoutMarked(cib, before.attributes, (name) => namedMark("attribute", node, name)),
+        utilization: withoutMarked(cib, before.utilization, (name) => namedMark("utilization", node, name)),
+      },
+    },
     warnings:
       changedByOthers.length > 0
         ? [

@@ -1,7 +1,17 @@
-/** Passes the original value of a setting to its new owner when the setting moves between two resources in one run. */
+/** Decides which original value a setting has, also when it moves between two resources or two stacks. */
+import { ownerOf } from "../../marks/owner";
+import type { Cib } from "../../model/cib";
 import type { ClusterSession } from "../../session/clusterSession";
 
 type Values = Readonly<Record<string, string>>;
+
+/**
+ * Leaves out the settings that have an owner mark. A stack has created them, so the value that a resource finds is not
+ * an original one. Restoring it would keep the setting after its owner's delete, or bring it back.
+ */
+export function withoutMarked(cib: Cib, originals: Values, markOf: (name: string) => string): Values {
+  return Object.fromEntries(Object.entries(originals).filter(([name]) => ownerOf(cib, markOf(name)) === undefined));
+}
 
 /**
  * Records the original value of a setting for the resource that claims it now. If that resource was created first, as
