@@ -5,7 +5,7 @@ import { beforeChange } from "./apply";
 import { isPartialError, withoutHiddenInputs } from "./boundary";
 import { asInputs, setupKey, type HandlerContext } from "./context";
 import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
-import { staysWithOwner } from "./foreignObjects";
+import { assertMayReplace, staysWithOwner } from "./foreignObjects";
 import { releaseMarks, renameMarks } from "./ownerMarks";
 import { isRenamed } from "./renames";
 import { successorOf } from "./replacements";
@@ -36,6 +36,7 @@ async function deleteObject(
     await assertStoredCluster(session, type, state);
     if (await staysWithOwner(session, type, state)) return;
     const next = successorOf(session, state);
+    if (next) await assertMayReplace(session, type, state);
     await enforceMaxDisruption(
       session,
       type,

@@ -63,6 +63,9 @@ export async function diff(
     if (refusal) throw errorWithoutStack(messageOf(refusal));
   }
 
+  if (session && hasFormerStackName(session, olds))
+    session.program.formerStacks.set(previous.resourceId, String(olds.__stack));
+
   const isOutdated =
     known !== undefined &&
     ((await hasDroppedConstraints(known, olds, news)) ||

@@ -1,11 +1,21 @@
 /** A stack may adopt what another stack has created. It neither changes nor deletes that, until it is handed over. */
+import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { indent } from "../common/reporter";
 import { handOverCommand, isMarkedBy, markedIds, objectMark } from "../marks/owner";
+import { findContainerAndDependents } from "../marks/operations/abandonedGroup";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import { isUnfinished } from "./changedInputs";
-import { declaredContents, foreignAmong, partsOf, readMarkedCib, stackNames, type ForeignPart } from "./ownedParts";
+import {
+  declaredContents,
+  foreignAmong,
+  partsOf,
+  readMarkedCib,
+  stackNames,
+  waitingResources,
+  type ForeignPart,
+} from "./ownedParts";
 import { applyAndMark } from "./ownerMarks";
 import { predecessorOf } from "./replacements";
 import type { Applied, ChangeRequest, Inputs, Properties, ResourceType } from "./resourceType";
@@ -34,7 +44,7 @@ export async function applyAsOwner(type: ResourceType, request: Change): Promise
   const { cib, foreign } = await reviewOwners(type, request);
   if (!cib) return type.apply(request);
   const applied = foreign
-    ? await asAdoption(request, foreign, (adoption) => applyAndMark(type, adoption, cib))
+    ? await asAdoption(request, foreign, (adoption) => type.apply({ ...adoption, planMarks: refuseCommands(adoption) }))
     : await applyAndMark(type, request, cib);
   // A delete of files must know their owner also while Pacemaker is stopped.
   const outputs = type.outsideCib && { outputs: { ...applied.outputs, __otherOwner: foreign?.owner } };
@@ -63,6 +73,29 @@ export async function staysWithOwner(session: ClusterSession, type: ResourceType
       `${subjectOf(state, part)}${describeLeft(part.owner)} To delete it from this stack, declare it again. ${describeHandOver(names, part)}`,
     );
   return foreign.length > 0 && !type.declaredSettings;
+}
+
+/**
+ * A replacement stops the members that follow a resource, until its group has taken it back.
+ *
+ * @throws PacemakerError (conflict) if the group or one of these members belongs to another stack.
+ */
+export async function assertMayReplace(session: ClusterSession, type: ResourceType, state: Inputs): Promise<void> {
+  const names = stackNames(session, type, state);
+  if (names.length === 0 || type.outsideCib || type.hasCibId === false) return;
+  const { cib } = await observeShared(session);
+  const { container, dependents } = findContainerAndDependents(cib, state.resourceId);
+  const ids = [...(container ? [container.id] : []), ...dependents];
+  const [part] = foreignAmong(
+    cib,
+    ids.map((id) => ({ name: id, mark: objectMark(id), exists: true })),
+    names,
+  );
+  if (part)
+    throw new PacemakerError(
+      "conflict",
+      `${state.resourceId}: it was not replaced, because that changes ${part.name}. ${describeRefusal(names, state, part)}`,
+    );
 }
 
 /**
@@ -108,7 +141,12 @@ async function findAlteredPart(
   foreign: readonly ForeignPart[],
   names: readonly string[],
 ): Promise<ForeignPart | undefined> {
-  if (foreign.length === 0) return foreignAmong(cib, declaredContents(session, type, cib, inputs), names)[0];
+  if (foreign.length === 0) {
+    const waiting = type.traits.constrains ? waitingResources(cib, inputs) : [];
+    return foreignAmong(cib, [...declaredContents(session, type, cib, inputs), ...waiting], names).find(
+      ({ name, owner }) => owner !== session.program.formerStacks.get(name),
+    );
+  }
   if (!type.outsideCib) return foreign.find(({ differs }) => differs);
   const current = await type.read({ session: session.withoutMessages(), state: inputs });
   return !current || isUnfinished(type, current) ? foreign[0] : undefined;
@@ -128,6 +166,16 @@ async function asAdoption<Result>(
     throw new PacemakerError("conflict", `${error.message}\n${inputs.resourceId}: ${refusal}`, error.host);
   });
 }
+
+/**
+ * Returns a `planMarks` that refuses the transaction, which calls it only if it has commands. An object can be as
+ * declared and still need one, such as the start of a resource that its owner has left waiting for its group.
+ */
+const refuseCommands =
+  ({ inputs }: Change) =>
+  (): never => {
+    throw new PacemakerError("conflict", `${inputs.resourceId}: adopting it would change it in the cluster.`);
+  };
 
 /** Returns the start of a sentence about a part. It is empty for the resource itself, which the message names already. */
 const subjectOf = ({ resourceId }: Inputs, { name }: ForeignPart): string => (name === resourceId ? "" : `${name} `);

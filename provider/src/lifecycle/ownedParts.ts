@@ -2,6 +2,7 @@
 import { observeShared } from "../cluster/cibReader";
 import { describeResource } from "../manifest/manifest";
 import { namedMark, objectMark, ownerOf } from "../marks/owner";
+import { stagedMark } from "../marks/staged";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Inputs, Part, Properties, ResourceType } from "./resourceType";
@@ -24,6 +25,13 @@ export function declaredContents({ program }: ClusterSession, type: ResourceType
   return describeResource(type, inputs)
     .contents.filter((id) => program.isDeclared(id) && cib.ids.has(id))
     .map((id) => ({ name: id, mark: objectMark(id), exists: true }));
+}
+
+/** Returns the stopped resources that the create or update of this one would start. */
+export function waitingResources(cib: Cib, { resourceId }: Inputs): Part[] {
+  return [...cib.primitives.values()]
+    .filter(({ meta }) => meta[stagedMark] === resourceId)
+    .map(({ id }) => ({ name: id, mark: objectMark(id), exists: true }));
 }
 
 /**

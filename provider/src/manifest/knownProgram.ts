@@ -49,6 +49,8 @@ export class KnownProgram {
 
   /** The ids and the claims that belong to other stacks. This run deletes none of them. */
   private readonly foreign = new Set<string>();
+  /** By id: the former name of the stack, which the object's mark has until its resource is updated. */
+  readonly formerStacks = new Map<string, string>();
 
   /** @param original for a shadow session, what the real session knows. A dry run may cover only some of the resources. */
   constructor(readonly original?: KnownProgram) {}

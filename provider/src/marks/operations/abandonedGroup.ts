@@ -142,7 +142,7 @@ function findUncertainDependents(cib: Cib, id: string): readonly string[] {
 }
 
 /** Returns the group or hot-standby clone that a primitive belongs to, and the members that cannot run without it. */
-function findContainerAndDependents(
+export function findContainerAndDependents(
   cib: Cib,
   id: string,
 ): { container?: Container | undefined; dependents: readonly string[] } {
