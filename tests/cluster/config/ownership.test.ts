@@ -31,7 +31,6 @@ const handOverCommands = ({ output }: Outcome) => [...new Set(output.match(/crm_
 
 onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
   test("a second stack with the same program changes and deletes nothing, until the objects are handed over", async (t) => {
-    const empty = await configuration(lab());
     const program = (inputs = "") =>
       mail(`standby: "hot", healthCheck: {}, ${inputs}`) +
       defaults +
@@ -67,9 +66,7 @@ onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
     assert.equal(await epoch(lab()), handedOver);
     succeeded(await second.destroy());
     assert.deepEqual(await ownerMarks(lab()), {});
-    // A value that a stack has adopted is what it restores.
-    await shell(lab(), "pcs property unset migration-limit");
-    assert.doesNotMatch((await configuration(lab())).replace(empty, ""), /smtp/);
+    assert.doesNotMatch(await configuration(lab()), /smtp|stickiness|migration-limit/);
   });
 
   test("the constraint of one stack on the resource of another is deleted without a trace", async (t) => {
