@@ -3,6 +3,17 @@ import prettier from "eslint-config-prettier";
 import tseslint from "typescript-eslint";
 import { noModuleState } from "./scripts/eslint/noModuleState.mjs";
 
+const harnessUsers = ["tests", "soak", "bench", "scripts"];
+
+/** Forbids a folder to import from the users of the harness, except from itself and from the given modules. */
+function importsOnlyHarness(folder, { files = [`${folder}/**`], except = [] } = {}) {
+  const others = harnessUsers.filter((user) => user !== folder);
+  const allowed = except.map((path) => `(?!${path}$)`).join("");
+  const regex = `^(\\.\\./)+${allowed}(${others.join("|")})(/|$)`;
+  const message = "Move a helper that several folders use to harness/.";
+  return { files, rules: { "no-restricted-imports": ["error", { patterns: [{ regex, message }] }] } };
+}
+
 export default tseslint.config(
   { ignores: ["**/dist/", "**/node_modules/", "coverage/"] },
   js.configs.recommended,
@@ -19,6 +30,12 @@ export default tseslint.config(
       ],
     },
   },
+  ...["harness", "lab", "soak", "bench", "scripts"].map((folder) => importsOnlyHarness(folder)),
+  // These scenarios are the long runs of two subjects in tests/, whose recordings and measuring program they use.
+  importsOnlyHarness("soak", {
+    files: ["soak/scenarios/{adoptRoundTrip,transportFaults}.test.ts"],
+    except: ["tests/model/fixtures", "tests/cluster/transport/faults"],
+  }),
   { files: ["**/*.mjs"], languageOptions: { globals: { process: "readonly", console: "readonly" } } },
   {
     files: ["provider/src/**/*.ts"],

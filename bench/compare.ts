@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { labDown, labUp } from "../lab";
-import { REPO } from "../scripts/cli/places";
-import { copyModules, linkDependencies } from "../tests/cluster/harness/modules";
+import { REPO } from "../harness/places";
+import { copyModules, linkDependencies } from "../harness/cluster/modules";
 import { comparisons, compareUsage, formatComparison, parseCompareArguments } from "./comparisons";
 import { Figures, runInterleaved } from "./measure";
 

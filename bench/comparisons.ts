@@ -1,7 +1,7 @@
 /** What `npm run bench:compare` can measure with two versions of the package, and how it reports the result. */
 import { parseArgs } from "node:util";
 import { labReset, type Lab } from "../lab";
-import { smtpStack } from "../tests/cluster/harness/stack";
+import { smtpStack } from "../harness/cluster/stack";
 import { LabStack } from "./failover";
 import { measureOutage, prepareForIntake } from "./intake";
 import { intakeFaults, intakeFigure, intakeStandbys } from "./intakeFigures";

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { labReset, type Lab } from "../lab";
 import type { DrillKind } from "../provider/src/commands/drill/report";
-import { ours } from "../tests/cluster/postfix/command";
+import { ours } from "../harness/commands/command";
 import { runInterleaved, type Figures, type Benchmark } from "./measure";
 import {
   noFailoverFigure,

@@ -1,10 +1,10 @@
 /** From machines that have the packages to the first greeting, with a Cluster and by hand. Then a power cut. */
 import { randomBytes } from "node:crypto";
 import { labDown, labUp, stopNode, type Lab, type Suite } from "../lab";
-import { startProber } from "../scripts/demo/outage";
-import { whereAre } from "../tests/cluster/harness/cluster";
-import { snapshotModules } from "../tests/cluster/harness/modules";
-import { smtpStack } from "../tests/cluster/harness/stack";
+import { startProber } from "../harness/cluster/outage";
+import { whereAre } from "../harness/cluster/cluster";
+import { snapshotModules } from "../harness/cluster/modules";
+import { smtpStack } from "../harness/cluster/stack";
 import { formationFigures as names } from "./formationFigures";
 import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";

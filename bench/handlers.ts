@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { copyModules } from "../tests/cluster/harness/modules";
+import { copyModules } from "../harness/cluster/modules";
 
 /** Names the file that the notes go to. */
 const variable = "PACEMAKER_BENCH_NOTES";

@@ -1,13 +1,13 @@
 /** What a full queue and a hung policy server cost a client that sends whole messages, beside a hung Postfix. */
 import { randomUUID } from "node:crypto";
 import { labReset, type Lab } from "../lab";
-import type { Standby } from "../soak/arguments";
-import { isAccepted, sendMessage } from "../soak/intake/client";
-import { fullQueue, hungPostfix, hungServer, type Condition } from "../soak/intake/conditions";
-import { installPostgrey, mountSmallQueue, unmountSmallQueue } from "../soak/intake/nodes";
-import { greylisting, makeSticky, restore } from "../soak/intake/stack";
-import { onEveryNode } from "../tests/cluster/harness";
-import { addressNode, sh } from "../tests/cluster/postfix/stack";
+import type { Standby } from "../harness/postfix/standby";
+import { isAccepted, sendMessage } from "../harness/intake/client";
+import { fullQueue, hungPostfix, hungServer, type Condition } from "../harness/intake/conditions";
+import { installPostgrey, mountSmallQueue, unmountSmallQueue } from "../harness/intake/nodes";
+import { greylisting, makeSticky, restore } from "../harness/intake/stack";
+import { onEveryNode } from "../harness/cluster";
+import { addressNode, sh } from "../harness/postfix/stack";
 import { LabStack } from "./failover";
 import { intakeFaults, intakeFigure, intakeStandbys, type IntakeFault } from "./intakeFigures";
 import { runInterleaved, type Figures } from "./measure";

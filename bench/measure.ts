@@ -1,6 +1,6 @@
 /** Figures: taken in turns, so that what disturbs the machine disturbs all alike. */
 import { loadavg } from "node:os";
-import type { Machine } from "./machine";
+import type { Machine } from "../harness/figures/machine";
 
 /** How a part was measured. */
 export interface RunConditions {

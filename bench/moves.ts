@@ -1,13 +1,13 @@
 /** What a planned move, a crash and a hang cost ten clients, without and with `gracePeriod` and `autoDrain`. */
 import type { Lab } from "../lab";
-import { startProber } from "../scripts/demo/outage";
-import type { Standby } from "../soak/arguments";
-import { underLoad } from "../soak/delivery/load";
-import { deliveryInputs, recipient } from "../soak/delivery/stack";
-import { hungPostfix } from "../soak/intake/conditions";
-import { makeSticky, restore } from "../soak/intake/stack";
-import { startRelay } from "../soak/mail/relay";
-import { addressLeaves, addressNode, sh } from "../tests/cluster/postfix/stack";
+import { startProber } from "../harness/cluster/outage";
+import type { Standby } from "../harness/postfix/standby";
+import { underLoad } from "../harness/delivery/load";
+import { deliveryInputs, recipient } from "../harness/delivery/stack";
+import { hungPostfix } from "../harness/intake/conditions";
+import { makeSticky, restore } from "../harness/intake/stack";
+import { startRelay } from "../harness/mail/relay";
+import { addressLeaves, addressNode, sh } from "../harness/postfix/stack";
 import { LabStack } from "./failover";
 import { awaitEndOfCheck, type IntakeRun } from "./intake";
 import { runInterleaved, type Benchmark } from "./measure";

@@ -5,7 +5,7 @@ import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
 import { formationFigures } from "./formationFigures";
 import { intakeFaults, intakeFigure } from "./intakeFigures";
-import { describeMachine } from "./machine";
+import { describeMachine } from "../harness/figures/machine";
 import { shown, type Figures } from "./measure";
 import { moveFigure, moveMeasures } from "./movesFigures";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
@@ -13,7 +13,7 @@ import { intakeRatios, moveRatios, ratios, replicationRatios, sizeRatios, type D
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
-import { table } from "./table";
+import { table } from "../harness/figures/table";
 
 export const pageFile = join(__dirname, "../docs/measurements.md");
 

@@ -1,7 +1,7 @@
 /** Whether Postfix is ever alive on a node without its address: looked at every 50 ms, apart from the clocks. */
 import { labReset, type Lab } from "../lab";
-import { Sampler } from "../tests/cluster/harness/sampler";
-import { smtpStack } from "../tests/cluster/harness/stack";
+import { Sampler } from "../harness/cluster/sampler";
+import { smtpStack } from "../harness/cluster/stack";
 import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { byHand } from "./smtp";

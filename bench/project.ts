@@ -3,8 +3,8 @@ import { cpSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../lab";
-import { makeProject, type Project } from "../tests/cluster/harness/project";
-import { succeeded, type Outcome } from "../tests/cluster/harness/pulumi";
+import { makeProject, type Project } from "../harness/cluster/project";
+import { succeeded, type Outcome } from "../harness/cluster/pulumi";
 import { recordingModules, Notes } from "./handlers";
 
 let modules: string | undefined;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { suites } from "../lab";
 import { folderOf } from "./arguments";
 import { chart } from "./chart";
-import { describeMachine } from "./machine";
+import { describeMachine } from "../harness/figures/machine";
 import type { Figures } from "./measure";
 import { fillPage, pageFile, type FiguresBySuite } from "./page";
 import { panels } from "./panels";

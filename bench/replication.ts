@@ -1,9 +1,9 @@
 /** What a dead node costs a stack with a replicated spool, with the default timeouts and with those of the example. */
 import { labDown, resetsOf, startNode, stopNode, type Lab, type Log } from "../lab";
-import { deliver, sendMessages } from "../soak/machines/mail";
-import { clusterNodes, otherNode, waitRedundant } from "../soak/machines/observe";
-import { shortTimeouts, sourceOf } from "../soak/machines/program";
-import { deploy, openMachines } from "../soak/machines/project";
+import { deliver, sendMessages } from "../harness/machines/mail";
+import { clusterNodes, otherNode, waitRedundant } from "../harness/machines/observe";
+import { shortTimeouts, sourceOf } from "../harness/machines/program";
+import { deploy, openMachines } from "../harness/machines/project";
 import type { BenchOptions } from "./arguments";
 import { runInterleaved, type Figures } from "./measure";
 import { deadNodes, replicationFigure, type DeadNode } from "./replicationFigures";

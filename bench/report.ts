@@ -2,7 +2,7 @@
 import { median, shown, type Figures } from "./measure";
 import { columns, outageRows } from "./outages";
 import { comparisons } from "./ratios";
-import { table } from "./table";
+import { table } from "../harness/figures/table";
 
 export function tables(figures: Figures): string {
   const measured = [...figures.values].map(([name, values]) => [

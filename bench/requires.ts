@@ -1,7 +1,7 @@
 /** What `requires` adds to a planned failover, if the services move with Postfix and if they run on every node. */
 import type { Lab } from "../lab";
-import { cib, onNode } from "../tests/cluster/harness";
-import { all } from "../tests/cluster/harness/xml";
+import { cib, onNode } from "../harness/cluster";
+import { all } from "../harness/cluster/xml";
 import { drill, LabStack } from "./failover";
 import { runInterleaved, type Figures } from "./measure";
 import { BenchProject } from "./project";

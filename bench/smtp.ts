@@ -1,7 +1,7 @@
 /** The main job, an address and Postfix beside it, in all the ways that people have. */
 import { labReset, type Lab } from "../lab";
-import { Prober } from "../tests/cluster/harness/prober";
-import { smtpStack } from "../tests/cluster/harness/stack";
+import { Prober } from "../harness/cluster/prober";
+import { smtpStack } from "../harness/cluster/stack";
 import { ansible } from "./ansible";
 import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";

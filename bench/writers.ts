@@ -1,7 +1,7 @@
 /** Parties that write at the same time: whether any change is lost. */
 import { labReset, type Lab } from "../lab";
-import { onNode } from "../tests/cluster/harness/cluster";
-import { randomOf, Writers } from "../tests/cluster/transaction/writers";
+import { onNode } from "../harness/cluster/cluster";
+import { randomOf, Writers } from "../harness/transaction/writers";
 import type { Figures } from "./measure";
 
 /** Says now and then how far it is. */

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { apiReport, entryPoints } from "./api/report";
-import { REPO } from "./cli/places";
+import { REPO } from "../harness/places";
 
 for (const entryPoint of entryPoints) {
   writeFileSync(join(REPO, entryPoint.report), apiReport(REPO, entryPoint));

@@ -1,5 +1,5 @@
 // Shows that it works, on a real cluster on this machine: npm run demo [-- --down | pulumi ARGS...]
-import { cacheRoot, ensurePulumi } from "./cli";
+import { cacheRoot, ensurePulumi } from "../harness/pulumiCli";
 import { parseDemo, usage, UsageError } from "./demo/arguments";
 import { showOnNode } from "./demo/cluster";
 import { plannedMove } from "./demo/move";

@@ -2,8 +2,8 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { REPO } from "./cli/places";
-import { ensureConda, type CondaEnvironment } from "./testing/conda";
+import { REPO } from "../harness/places";
+import { ensureConda, type CondaEnvironment } from "../harness/tools/conda";
 
 const linters: CondaEnvironment = {
   name: "the set of Python and shell linters",

@@ -1,7 +1,7 @@
 // Runs the Pulumi CLI, bringing it first where there is none: node scripts/start.mjs scripts/pulumi.ts up
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { ensurePulumi, pathWith } from "./cli";
+import { ensurePulumi, pathWith } from "../harness/pulumiCli";
 
 async function main(): Promise<void> {
   const { bin } = await ensurePulumi((line) => console.error(line));

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
-import { REPO } from "./cli/places";
+import { REPO } from "../harness/places";
 import { readDeclared } from "./reference/declared";
 import { referencePage } from "./reference/page";
 import { publicProgram } from "./reference/program";

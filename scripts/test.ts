@@ -2,15 +2,15 @@
 // npm run test:all -- [--lanes N] [--suite NAME] [--restart] [fast | cluster | PART_OF_A_PATH...]
 import { parseArgs } from "node:util";
 import { suites } from "../lab";
-import { cacheRoot, REPO } from "./cli/places";
-import { prepareCluster, withLanes } from "./testing/cluster";
-import { cleanCommit, hasPassed, Progress } from "./testing/progress";
-import { runFiles, type FileResult } from "./testing/run";
-import { findTests, isUnitTest, select, UNIT_SUITE } from "./testing/select";
-import { abortOnSignals } from "./testing/signals";
+import { cacheRoot, REPO } from "../harness/places";
+import { prepareCluster, withLanes } from "../harness/runner/cluster";
+import { cleanCommit, hasPassed, Progress } from "../harness/runner/progress";
+import { runFiles, type FileResult } from "../harness/runner/run";
+import { findTests, isUnitTest, select, UNIT_SUITE } from "../harness/runner/select";
+import { abortOnSignals } from "../harness/runner/signals";
 import { ensureSshd } from "./testing/sshd";
-import { summarize } from "./testing/summary";
-import { isCI } from "./testing/tally";
+import { summarize } from "../harness/runner/summary";
+import { isCI } from "../harness/runner/tally";
 
 const FAST_TIMEOUT = 15 * 60_000;
 const CLUSTER_TIMEOUT = 40 * 60_000;

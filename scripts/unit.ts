@@ -1,8 +1,8 @@
 // npm run test:unit -- [--watch | --coverage] [--title PATTERN] [PART_OF_A_PATH...]
 import { spawnSync } from "node:child_process";
 import { parseArgs } from "node:util";
-import { REPO } from "./cli/places";
-import { filesNamedBy, findTests, isUnitTest, UNIT_SUITE } from "./testing/select";
+import { REPO } from "../harness/places";
+import { filesNamedBy, findTests, isUnitTest, UNIT_SUITE } from "../harness/runner/select";
 
 /** Node.js starts one process for each test file, so each lane has a file. */
 const LANES = ["scripts/testing/unitLanes/first.ts", "scripts/testing/unitLanes/second.ts"];

@@ -1,13 +1,11 @@
 /** Parses the command line of the soak. */
 import { parseArgs } from "node:util";
+import { standbys, type Standby } from "../harness/postfix/standby";
 import { suites, type Suite } from "../lab";
 import { faultKinds, type FaultKind } from "./chaos/faults";
 
 export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
-
-const standbys = ["cold", "hot"] as const;
-export type Standby = (typeof standbys)[number];
 
 const mailHalves = ["intake", "delivery"] as const;
 

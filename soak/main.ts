@@ -13,7 +13,7 @@ import {
   type Lab,
   type Suite,
 } from "../lab";
-import { endRunning } from "../tests/cluster/harness/pulumi";
+import { endRunning } from "../harness/cluster/pulumi";
 import { formatTable } from "../provider/src/commands/format/table";
 import { parseArguments, usage, type SoakOptions } from "./arguments";
 import { chaos } from "./chaos/run";

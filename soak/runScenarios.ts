@@ -1,12 +1,12 @@
 /** Runs the test files of soak/scenarios: cluster tests that are too long or too heavy for `npm run test:all`. */
 import { parseArgs } from "node:util";
 import { suites } from "../lab";
-import { REPO } from "../scripts/cli/places";
-import { prepareCluster, withLanes } from "../scripts/testing/cluster";
-import { runFiles, type FileResult } from "../scripts/testing/run";
-import { findTests, filesNamedBy } from "../scripts/testing/select";
-import { abortOnSignals } from "../scripts/testing/signals";
-import { summarize } from "../scripts/testing/summary";
+import { REPO } from "../harness/places";
+import { prepareCluster, withLanes } from "../harness/runner/cluster";
+import { runFiles, type FileResult } from "../harness/runner/run";
+import { findTests, filesNamedBy } from "../harness/runner/select";
+import { abortOnSignals } from "../harness/runner/signals";
+import { summarize } from "../harness/runner/summary";
 
 const timeout = 120 * 60_000;
 

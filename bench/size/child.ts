@@ -1,6 +1,6 @@
 /** Measures one command on both sizes, and prints the figures as JSON. */
 import { largeSize, sizeFigure, smallSize } from "./measure";
-import { runOnGenerated } from "./run";
+import { runOnGenerated } from "../../harness/generated/run";
 
 async function main(command: string): Promise<void> {
   const figures: Record<string, number> = {};

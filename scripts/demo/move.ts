@@ -1,7 +1,7 @@
 /** The demo's planned move under load. */
 import { execOnNode, type Lab } from "../../lab";
 import { waitUntil } from "../../lab/wait";
-import { clientCount, describeLoad, underLoad, type LoadSummary } from "../../soak/delivery/load";
+import { clientCount, describeLoad, underLoad, type LoadSummary } from "../../harness/delivery/load";
 import { nodeOf, readStatus, showOnNode } from "./cluster";
 import { say } from "./screen";
 import { activeNode, members } from "./tour";

@@ -7,8 +7,8 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { inNamespace, type Lab } from "../../lab";
 import { capture } from "../../lab/command";
-import { offlineEnv, pathWith } from "../cli";
-import { REPO } from "../cli/places";
+import { offlineEnv, pathWith } from "../../harness/pulumiCli";
+import { REPO } from "../../harness/places";
 
 export const stackName = "demo";
 

@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { REPO } from "../cli/places";
-import { UNIT_SUITE } from "../testing/select";
+import { REPO } from "../../harness/places";
+import { UNIT_SUITE } from "../../harness/runner/select";
 
 const TIMEOUT = 15 * 60_000;
 

@@ -7,9 +7,9 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { linkDependencies } from "../../tests/cluster/harness/modules";
-import { REPO } from "../cli/places";
-import { abortOnSignals } from "../testing/signals";
+import { linkDependencies } from "../../harness/cluster/modules";
+import { REPO } from "../../harness/places";
+import { abortOnSignals } from "../../harness/runner/signals";
 import { findFirstFailure, type RunOptions } from "./firstFailure";
 import { faults, type Fault } from "./list";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import ts from "typescript";
-import { REPO } from "../cli/places";
+import { REPO } from "../../harness/places";
 
 /** What a program imports. */
 export const index = join(REPO, "provider/src/index.ts");

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { format } from "prettier";
-import { REPO } from "../cli/places";
+import { REPO } from "../../harness/places";
 import { readClasses } from "./classes";
 import { componentSpec, resourceSpec, type ResourceSpec } from "./resources";
 import { Types } from "./types";

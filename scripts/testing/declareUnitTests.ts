@@ -13,7 +13,7 @@ const TIMEOUT = 5 * 60_000;
 const load = createRequire(__filename);
 
 /** The modules that have state, or that lead to the state of a program. Each file gets its own instances of them. */
-const statefulPaths = ["tests", "provider/src/sdk", "provider/src/plugin", "provider/src/index.ts"]
+const statefulPaths = ["tests", "harness", "provider/src/sdk", "provider/src/plugin", "provider/src/index.ts"]
   .map((path) => resolve(path))
   .concat(load.resolve("@pulumi/pulumi/proto/provider_grpc_pb"));
 

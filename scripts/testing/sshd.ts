@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { untilUnlocked } from "../../lab/host";
-import { command, findInPath, tail } from "../cli/command";
+import { command, findInPath, tail } from "../../harness/pulumiCli/command";
 
 const POLICY = "/usr/sbin/policy-rc.d";
 

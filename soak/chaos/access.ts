@@ -1,8 +1,8 @@
 /** Changes the addresses and the key of the stacks' connection between two rounds. The former ones stop working. */
 import type { Lab } from "../../lab";
-import { replaceAccess } from "../../tests/cluster/harness/access";
-import type { Project } from "../../tests/cluster/harness/project";
-import { happenedSince, momentOf } from "../../tests/cluster/life/happened";
+import { replaceAccess } from "../../harness/cluster/access";
+import type { Project } from "../../harness/cluster/project";
+import { happenedSince, momentOf } from "../../harness/life/happened";
 import { settled } from "../preview/manualChanges";
 
 /** Returns the problems: each `up` has to store the new connection, and nothing may start, stop or move. */

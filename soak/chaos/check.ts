@@ -1,8 +1,8 @@
 /** The checks at the end of a round. Each returns a description of every problem that it finds. */
 import { execOnNode, type Lab } from "../../lab";
-import { addresses, cibText, onEveryNode, statuses } from "../../tests/cluster/harness/cluster";
-import type { Outcome } from "../../tests/cluster/harness/pulumi";
-import { eventually } from "../../tests/cluster/harness/wait";
+import { addresses, cibText, onEveryNode, statuses } from "../../harness/cluster/cluster";
+import type { Outcome } from "../../harness/cluster/pulumi";
+import { eventually } from "../../harness/cluster/wait";
 import { foreignPrimitives } from "./foreign";
 import type { Programs } from "./plan";
 import { idOf, stackNames } from "./stacks";

@@ -1,7 +1,7 @@
 /** The faults of a round. Each is injected once, and its repair is safe even if it was not injected. */
 import { cutNode, execOnNode, healNode, startNode, stopNode, type Lab } from "../../lab";
-import { cibText } from "../../tests/cluster/harness/cluster";
-import { family } from "../../tests/cluster/life/interrupt";
+import { cibText } from "../../harness/cluster/cluster";
+import { family } from "../../harness/life/interrupt";
 import { ownId } from "./stacks";
 
 export const faultKinds = [

@@ -1,7 +1,7 @@
 /** Cluster objects that neither stack declares. They must be unchanged after every round. */
 import type { Lab } from "../../lab";
-import { cib, onNode } from "../../tests/cluster/harness/cluster";
-import { one, type Element } from "../../tests/cluster/harness/xml";
+import { cib, onNode } from "../../harness/cluster/cluster";
+import { one, type Element } from "../../harness/cluster/xml";
 import { generatedId } from "../constraints/program";
 import { ownId } from "./stacks";
 

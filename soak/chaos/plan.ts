@@ -8,7 +8,7 @@ import {
 } from "../constraints/evolve";
 import { nodeNames } from "../constraints/generate";
 import { sourceOf } from "../constraints/source";
-import { Random } from "../random";
+import { Random } from "../../harness/random";
 import { faultKinds, type FaultKind } from "./faults";
 import { evolve, initial, programFor, stackNames, type Evolution, type StackName, type StackState } from "./stacks";
 

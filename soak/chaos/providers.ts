@@ -1,7 +1,7 @@
 /** The provider processes that outlive a CLI. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Project } from "../../tests/cluster/harness/project";
+import type { Project } from "../../harness/cluster/project";
 import { settles } from "./check";
 
 /** The environment under which `leftProviders` can tell which processes have loaded the provider. */

@@ -1,6 +1,6 @@
 /** Restores a healthy cluster, using only the steps that an operator would take. */
 import { execOnNode, healNode, startNode, waitOnline, type Lab } from "../../lab";
-import { eventually } from "../../tests/cluster/harness/wait";
+import { eventually } from "../../harness/cluster/wait";
 import { faults, type FaultContext } from "./faults";
 import type { PlannedFault } from "./plan";
 

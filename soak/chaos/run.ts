@@ -2,11 +2,11 @@
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { execOnNode, labReset, type Lab } from "../../lab";
-import { onEveryNode } from "../../tests/cluster/harness/cluster";
-import { makeProject, type Project } from "../../tests/cluster/harness/project";
-import type { Outcome } from "../../tests/cluster/harness/pulumi";
-import { makeUnit } from "../../tests/cluster/life/programs";
-import { changesIn, watched, type Step } from "../../tests/cluster/life/interrupt";
+import { onEveryNode } from "../../harness/cluster/cluster";
+import { makeProject, type Project } from "../../harness/cluster/project";
+import type { Outcome } from "../../harness/cluster/pulumi";
+import { makeUnit } from "../../harness/life/programs";
+import { changesIn, watched, type Step } from "../../harness/life/interrupt";
 import { setTickets } from "../constraints/cluster";
 import { ticketNames } from "../constraints/generate";
 import { settled } from "../preview/manualChanges";
@@ -39,7 +39,7 @@ import {
 } from "./plan";
 import { leftProviders, recordingProviders } from "./providers";
 import { allUnits, stackNames, type StackName } from "./stacks";
-import { replaceAddresses, revokeKey } from "../../tests/cluster/harness/access";
+import { replaceAddresses, revokeKey } from "../../harness/cluster/access";
 import { changeAccess } from "./access";
 
 export interface ChaosOptions extends PlanOptions {

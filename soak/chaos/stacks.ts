@@ -1,6 +1,6 @@
 /** What the two stacks declare, and how a round changes it. Pure: a round's programs follow from the seed alone. */
-import { address, group, programOf, service, type Declaration } from "../../tests/cluster/life/programs";
-import type { Random } from "../random";
+import { address, group, programOf, service, type Declaration } from "../../harness/life/programs";
+import type { Random } from "../../harness/random";
 
 export const stackNames = ["a", "b"] as const;
 export type StackName = (typeof stackNames)[number];

@@ -1,7 +1,7 @@
 /** What the soaks do and read on a lab for a program with constraints. */
 import type { Lab } from "../../lab";
-import { cib, onNode } from "../../tests/cluster/harness/cluster";
-import { all, one, parseXml } from "../../tests/cluster/harness/xml";
+import { cib, onNode } from "../../harness/cluster/cluster";
+import { all, one, parseXml } from "../../harness/cluster/xml";
 import { brokenRules, servicesThatMustRun, type Instance } from "./allowed";
 import type { Deployment } from "./evolve";
 import { ticketNames } from "./generate";

@@ -1,5 +1,5 @@
 /** How a round changes a program with constraints. Everything here follows from the seed alone. */
-import type { Random } from "../random";
+import type { Random } from "../../harness/random";
 import { randomConstraint, randomPrimitive, randomService, ticketNames } from "./generate";
 import { isPlaceable } from "./placeable";
 import {

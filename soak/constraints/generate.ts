@@ -1,5 +1,5 @@
 /** Random services and constraints. */
-import type { Random } from "../random";
+import type { Random } from "../../harness/random";
 import type { Constraint, Primitive, Program, Service } from "./program";
 
 export const ticketNames = ["east", "west"] as const;

@@ -1,5 +1,5 @@
 /** The kinds of change that a round makes to a program. */
-import type { Random } from "../random";
+import type { Random } from "../../harness/random";
 import {
   lastManStanding,
   refusedByCorosync,

@@ -1,7 +1,7 @@
 /** Switches all nodes off and on again. */
 import { startNode, stopNode, type Lab } from "../../lab";
-import { namesOf } from "../../tests/cluster/formation/support";
-import { banner, eventually } from "../../tests/cluster/harness";
+import { namesOf } from "../../harness/formation/support";
+import { banner, eventually } from "../../harness/cluster";
 import { readPacemaker, readVotes } from "./observe";
 import type { Program } from "./program";
 import { judgePacemaker, judgeVotes } from "./verdict";

@@ -1,8 +1,8 @@
 /** A cluster with a mail service on new machines, which the rounds change. */
 import { labDown, labUp, type Suite } from "../../lab";
-import { long, namesOf, projectOf, shell } from "../../tests/cluster/formation/support";
-import { banner, Prober, succeeded, whereAre, type Outcome, type Project } from "../../tests/cluster/harness";
-import { InProcessHost } from "../../tests/cluster/harness/inProcess";
+import { long, namesOf, projectOf, shell } from "../../harness/formation/support";
+import { banner, Prober, succeeded, whereAre, type Outcome, type Project } from "../../harness/cluster";
+import { InProcessHost } from "../../harness/cluster/inProcess";
 import type { Cleanup } from "../chaos/run";
 import { observeCluster, takeSnapshot } from "./observe";
 import { deviceMachine, serviceNode, sourceOf, type Program } from "./program";

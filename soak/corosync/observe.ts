@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { execOnNode, type Lab } from "../../lab";
-import { namesOf, shell } from "../../tests/cluster/formation/support";
-import { onEveryNode } from "../../tests/cluster/harness";
-import { all, one, parseXml } from "../../tests/cluster/harness/xml";
+import { namesOf, shell } from "../../harness/formation/support";
+import { onEveryNode } from "../../harness/cluster";
+import { all, one, parseXml } from "../../harness/cluster/xml";
 import { serviceNode } from "./program";
 
 export type Reading<T> = { readonly value: T } | { readonly failure: string };

@@ -1,5 +1,5 @@
 /** The rounds of the corosync soak, as a pure function of the seed. */
-import { Random } from "../random";
+import { Random } from "../../harness/random";
 import { changes, corrected, type ChangeKind } from "./changes";
 import type { Program } from "./program";
 import { validityOf } from "./validity";

@@ -1,5 +1,5 @@
 /** A program of the corosync soak, as data and as source. */
-import { clusterProgram, hostsOf, noFencing, smtpAfterFencing } from "../../tests/cluster/formation/support";
+import { clusterProgram, hostsOf, noFencing, smtpAfterFencing } from "../../harness/formation/support";
 import type { Value } from "./options";
 
 /** The numbers of the lab's machines. The service's node is in every program. */

@@ -1,6 +1,6 @@
 /** Decides from the observations whether a round has passed. Each function returns one sentence for each problem. */
-import { namesOf } from "../../tests/cluster/formation/support";
-import type { Answer } from "../../tests/cluster/harness";
+import { namesOf } from "../../harness/formation/support";
+import type { Answer } from "../../harness/cluster";
 import type { ClusterState, Cmap, PacemakerState, Reading, Snapshot, Votes } from "./observe";
 import { lastManStanding, soakOptions, waitForAll } from "./options";
 import type { Program } from "./program";

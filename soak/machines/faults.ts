@@ -1,10 +1,10 @@
 /** Begins and ends the faults of the soak on virtual machines. */
 import { basePath, cutNode, healNode, inNamespace, replaceSecondDisk, startNode, stopNode, type Lab } from "../../lab";
 import { run } from "../../lab/command";
-import type { Project } from "../../tests/cluster/harness";
-import { clusterNodes, deviceNode, query, waitOn } from "./observe";
+import type { Project } from "../../harness/cluster";
+import { clusterNodes, deviceNode, query, waitOn } from "../../harness/machines/observe";
 import type { FaultKind } from "./plan";
-import { update } from "./project";
+import { update } from "../../harness/machines/project";
 
 export interface FaultContext {
   readonly lab: Lab;

@@ -1,5 +1,5 @@
 /** Draws the faults of each round of the soak on virtual machines. */
-import { Random } from "../random";
+import { Random } from "../../harness/random";
 
 export const faultKinds = [
   "power cut",

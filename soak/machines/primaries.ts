@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { resetsOf, type Lab } from "../../lab";
 import { nodePaths } from "../../lab/paths";
-import { clusterNodes } from "./observe";
+import { clusterNodes } from "../../harness/machines/observe";
 import type { RoleChange } from "./verdict";
 
 export class PrimaryWatch {

@@ -1,13 +1,13 @@
 /** Runs one round of the soak on virtual machines. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { stopNode } from "../../lab";
-import { succeeded, type Project } from "../../tests/cluster/harness";
+import { succeeded, type Project } from "../../harness/cluster";
 import { faults } from "./faults";
-import { deliver, sendMessages, startTraffic } from "./mail";
-import { otherNode, waitRedundant, waitSettled } from "./observe";
+import { deliver, sendMessages, startTraffic } from "../../harness/machines/mail";
+import { otherNode, waitRedundant, waitSettled } from "../../harness/machines/observe";
 import type { Fault } from "./plan";
 import { PrimaryWatch } from "./primaries";
-import { acceptLoss, update } from "./project";
+import { acceptLoss, update } from "../../harness/machines/project";
 import type { Observed } from "./verdict";
 
 /** @throws if the cluster does not recover. */

@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { labDown, type Lab, type Log, type Suite } from "../../lab";
 import { nodePaths } from "../../lab/paths";
-import type { Project } from "../../tests/cluster/harness";
+import type { Project } from "../../harness/cluster";
 import type { SoakOptions } from "../arguments";
-import { clusterNodes, query } from "./observe";
+import { clusterNodes, query } from "../../harness/machines/observe";
 import { describeFault, planRound } from "./plan";
-import { sourceOf } from "./program";
-import { deploy, openMachines } from "./project";
+import { sourceOf } from "../../harness/machines/program";
+import { deploy, openMachines } from "../../harness/machines/project";
 import { runRound } from "./round";
 import { judgeRound } from "./verdict";
 

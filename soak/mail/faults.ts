@@ -1,7 +1,7 @@
 /** The faults of the gateway soak. Each is undone afterwards, and the stack then runs as it did before. */
 import type { Lab } from "../../lab";
-import { eventually, isControllerIdle, onNode, remembered, whereAre } from "../../tests/cluster/harness";
-import { ours } from "../../tests/cluster/postfix/command";
+import { eventually, isControllerIdle, onNode, remembered, whereAre } from "../../harness/cluster";
+import { ours } from "../../harness/commands/command";
 
 /** All but the last are kinds of `npx pulumi-pacemaker drill`. */
 export const faults = ["standby", "kill", "hang", "stop-node", "cut", "kill-milter"] as const;

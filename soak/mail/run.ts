@@ -1,14 +1,14 @@
 /** Sends mail through examples/mail-gateway during failovers, and checks that it is kept, filtered and signed. */
 import type { Lab } from "../../lab";
-import { exampleProject } from "../../tests/cluster/examples/life";
-import { login, mailGatewaySettings } from "../../tests/cluster/examples/mailGatewaySettings";
-import { eventually, succeeded } from "../../tests/cluster/harness";
-import type { Standby } from "../arguments";
+import { exampleProject } from "../../harness/examples/life";
+import { login, mailGatewaySettings } from "../../harness/examples/mailGatewaySettings";
+import { eventually, succeeded } from "../../harness/cluster";
+import type { Standby } from "../../harness/postfix/standby";
 import { Cleanup } from "../chaos/run";
-import { emptyMailboxes, takeCensus } from "./census";
+import { emptyMailboxes, takeCensus } from "../../harness/mail/census";
 import { causeFault, faults, type Fault } from "./faults";
-import { judge, type SentMessage, type Verdict } from "./ledger";
-import { startSender } from "./sender";
+import { judge, type SentMessage, type Verdict } from "../../harness/mail/ledger";
+import { startSender } from "../../harness/mail/sender";
 
 export interface MailOptions {
   readonly standby: Standby;

@@ -2,7 +2,7 @@
 import { evolve, randomDeployment, someTickets, type Change, type Deployment } from "../constraints/evolve";
 import { nodeNames } from "../constraints/generate";
 import { emptyProgram } from "../constraints/program";
-import { Random } from "../random";
+import { Random } from "../../harness/random";
 
 export interface ConstraintRound extends Change {
   readonly number: number;

@@ -1,6 +1,6 @@
 /** One round of the preview soak on a program with constraints. */
 import type { Lab } from "../../lab";
-import type { Project } from "../../tests/cluster/harness/project";
+import type { Project } from "../../harness/cluster/project";
 import { differencesFrom, runningInstances, setTickets, watchLogs } from "../constraints/cluster";
 import { onlyDeletes } from "../constraints/evolve";
 import { violations } from "../constraints/invariant";

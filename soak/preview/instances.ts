@@ -1,5 +1,5 @@
 /** Formats predicted and observed effects alike, with one line for each instance of a clone. */
-import { choices, type Effects } from "../../tests/cluster/life/happened";
+import { choices, type Effects } from "../../harness/life/happened";
 import type { Action, Instance } from "../constraints/allowed";
 
 /** For each instance, the lines of which one must come true. Changes of role are left out. */

@@ -1,6 +1,6 @@
 /** Applies and undoes an operator's manual changes. */
 import type { Lab } from "../../lab";
-import { isControllerIdle, onNode } from "../../tests/cluster/harness/cluster";
+import { isControllerIdle, onNode } from "../../harness/cluster/cluster";
 import type { ManualChange, ManualChangeKind } from "./plan";
 
 interface Scripts {

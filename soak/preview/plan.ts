@@ -1,6 +1,6 @@
 /** Derives from the seed the operator's changes and the program's changes of each round. */
 import { evolve, idOf, type Handmade, type StackState } from "../chaos/stacks";
-import { Random } from "../random";
+import { Random } from "../../harness/random";
 
 /** The changes that an operator makes before the update, and undoes after it. */
 export const manualChangeKinds = [

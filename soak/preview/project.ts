@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "../../lab";
-import { labConnection, makeProject, type Project } from "../../tests/cluster/harness/project";
-import type { Effects } from "../../tests/cluster/life/happened";
-import { oursIn } from "../../tests/cluster/postfix/command";
+import { labConnection, makeProject, type Project } from "../../harness/cluster/project";
+import type { Effects } from "../../harness/life/happened";
+import { oursIn } from "../../harness/commands/command";
 import type { Cleanup } from "../chaos/run";
 
 /** What `pulumi-pacemaker preview --json` prints. */

@@ -1,8 +1,8 @@
 /** Compares the preview of random changes with what Pacemaker then does. */
 import { labReset, type Lab } from "../../lab";
-import type { Project } from "../../tests/cluster/harness/project";
-import { choices, happenedSince, momentOf } from "../../tests/cluster/life/happened";
-import { makeUnit } from "../../tests/cluster/life/programs";
+import type { Project } from "../../harness/cluster/project";
+import { choices, happenedSince, momentOf } from "../../harness/life/happened";
+import { makeUnit } from "../../harness/life/programs";
 import { makeResources } from "../chaos/handmade";
 import { Cleanup } from "../chaos/run";
 import { allUnits, initial, programFor } from "../chaos/stacks";

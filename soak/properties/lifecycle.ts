@@ -1,7 +1,7 @@
 /** Creates, updates and deletes the test's resources by calling the handlers as Pulumi does, and checks each step. */
 import fc from "fast-check";
-import type { Piece } from "./shapes";
-import { dateRule } from "./shapes";
+import type { Piece } from "../../harness/generated/shapes";
+import { dateRule } from "../../harness/generated/shapes";
 import { differenceOf, marksIn, unrelatedConfiguration, statesOf } from "./unrelated";
 import type { Call, SimulatedCluster } from "./simulated";
 

@@ -1,9 +1,9 @@
 /** Tests the property that the handlers change neither the configuration nor the state of unrelated resources. */
 import fc from "fast-check";
 import type { Lab } from "../../lab";
-import { cibText, onEveryNode } from "../../tests/cluster/harness/cluster";
+import { cibText, onEveryNode } from "../../harness/cluster/cluster";
 import { existingForms, runLifecycle, lifecycles, type Lifecycle } from "./lifecycle";
-import { cibWithPieces, shapes, type Piece } from "./shapes";
+import { cibWithPieces, shapes, type Piece } from "../../harness/generated/shapes";
 import { SimulatedCluster } from "./simulated";
 
 export interface PropertyOptions {

@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { join } from "node:path";
 import { inNamespace, type Lab } from "../../lab";
-import { cibText, onNode } from "../../tests/cluster/harness/cluster";
-import { FileCluster } from "../../tests/cluster/harness/fileCluster";
-import { labConnection } from "../../tests/cluster/harness/project";
+import { cibText, onNode } from "../../harness/cluster/cluster";
+import { FileCluster } from "../../harness/cluster/fileCluster";
+import { labConnection } from "../../harness/cluster/project";
 
 export interface Call {
   readonly kind: "floatingIp" | "systemdResource" | "resourceGroup";

@@ -1,5 +1,5 @@
 /** Normalizes the configuration and the status of everything except the test's own resources. */
-import { parseXml, one, all, type Element } from "../../tests/cluster/harness/xml";
+import { parseXml, one, all, type Element } from "../../harness/cluster/xml";
 
 const isOwn = (id: string | undefined): boolean => /^own[_-]/.test(id ?? "");
 

@@ -8,7 +8,7 @@ import { ModuleKind, ScriptTarget, transpile } from "typescript";
 import type { Lab } from "../../lab";
 import { adoptCib } from "../../provider/src/adopt";
 import { parseCib } from "../../provider/src/model/cib";
-import { cibWithPieces, shapes } from "../properties/shapes";
+import { cibWithPieces, shapes } from "../../harness/generated/shapes";
 import { fixture } from "../../tests/model/fixtures";
 import {
   cibText,
@@ -19,10 +19,10 @@ import {
   onEveryNode,
   oneSuite,
   succeeded,
-} from "../../tests/cluster/harness";
-import { FileCluster } from "../../tests/cluster/harness/fileCluster";
-import { oursIn } from "../../tests/cluster/postfix/command";
-import { newProject } from "../../tests/cluster/commands/adoptedProject";
+} from "../../harness/cluster";
+import { FileCluster } from "../../harness/cluster/fileCluster";
+import { oursIn } from "../../harness/commands/command";
+import { newProject } from "../../harness/commands/adoptedProject";
 import { factsOf } from "./configurationFacts";
 
 const folder = join(__dirname, "../../tests/adopt/fixtures");

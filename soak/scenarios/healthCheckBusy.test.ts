@@ -4,17 +4,9 @@ import { spawn } from "node:child_process";
 import { availableParallelism, loadavg } from "node:os";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { makeProject, onLab, oneSuite, onNode, succeeded } from "../../tests/cluster/harness";
-import { Operations } from "../../tests/cluster/life/operations";
-import {
-  addressNode,
-  checkLog,
-  everywhere,
-  program,
-  results,
-  sh,
-  waitForResults,
-} from "../../tests/cluster/postfix/stack";
+import { makeProject, onLab, oneSuite, onNode, succeeded } from "../../harness/cluster";
+import { Operations } from "../../harness/life/operations";
+import { addressNode, checkLog, everywhere, program, results, sh, waitForResults } from "../../harness/postfix/stack";
 
 const seconds = Number(process.env.PACEMAKER_WATCH_SECONDS ?? 60);
 const processLimit = 5;

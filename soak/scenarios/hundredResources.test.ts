@@ -12,10 +12,10 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../../tests/cluster/harness";
-import { remoteCommands } from "../../tests/cluster/life/commands";
-import { membersOf } from "../../tests/cluster/life/observe";
-import { group, programOf, type Declaration } from "../../tests/cluster/life/programs";
+} from "../../harness/cluster";
+import { remoteCommands } from "../../harness/life/commands";
+import { membersOf } from "../../harness/life/observe";
+import { group, programOf, type Declaration } from "../../harness/life/programs";
 
 const groups = ["many-1", "many-2", "many-3", "many-4", "many-5"];
 const membersIn = (name: string) => ["a", "b", "c"].map((letter) => `${name}_${letter}`);

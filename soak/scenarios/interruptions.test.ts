@@ -1,18 +1,10 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Lab } from "../../lab";
-import {
-  configuration,
-  makeProject,
-  oneSuite,
-  onEveryNode,
-  onLab,
-  succeeded,
-  whereAre,
-} from "../../tests/cluster/harness";
-import { changesIn, interrupted, slowStop, type Interruption, type Step } from "../../tests/cluster/life/interrupt";
-import { misordered, Operations } from "../../tests/cluster/life/operations";
-import { address, group, makeUnit, programOf, service } from "../../tests/cluster/life/programs";
+import { configuration, makeProject, oneSuite, onEveryNode, onLab, succeeded, whereAre } from "../../harness/cluster";
+import { changesIn, interrupted, slowStop, type Interruption, type Step } from "../../harness/life/interrupt";
+import { misordered, Operations } from "../../harness/life/operations";
+import { address, group, makeUnit, programOf, service } from "../../harness/life/programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];

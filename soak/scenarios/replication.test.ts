@@ -8,14 +8,22 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { growSecondDisk, rebuildMachine, replaceSecondDisk, resetsOf, startNode, stopNode, type Lab } from "../../lab";
 import { run } from "../../lab/command";
 import { virtualPaths } from "../../lab/virtual/paths";
-import { failedWith, oneSuite, succeeded, type Project } from "../../tests/cluster/harness";
-import { testLabName } from "../../tests/cluster/harness/labs";
-import { ours } from "../../tests/cluster/postfix/command";
+import { failedWith, oneSuite, succeeded, type Project } from "../../harness/cluster";
+import { testLabName } from "../../harness/cluster/labs";
+import { ours } from "../../harness/commands/command";
 import { cutReplication } from "../machines/faults";
-import { deliver, sendMessages, useRelay } from "../machines/mail";
-import { clusterNodes, deviceNode, otherNode, query, waitOn, waitRedundant, waitSettled } from "../machines/observe";
-import { shortTimeouts, sourceOf } from "../machines/program";
-import { acceptLoss, deploy, install, openMachines, update } from "../machines/project";
+import { deliver, sendMessages, useRelay } from "../../harness/machines/mail";
+import {
+  clusterNodes,
+  deviceNode,
+  otherNode,
+  query,
+  waitOn,
+  waitRedundant,
+  waitSettled,
+} from "../../harness/machines/observe";
+import { shortTimeouts, sourceOf } from "../../harness/machines/program";
+import { acceptLoss, deploy, install, openMachines, update } from "../../harness/machines/project";
 
 const suite = oneSuite("bookworm");
 

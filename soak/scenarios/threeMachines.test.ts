@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 import { resetsOf, secondDiskDevice, stopNode, type Lab } from "../../lab";
-import { startEmptyCluster } from "../../tests/cluster/formation/byHand";
-import { failedWith, oneSuite, onEveryNode, type Project } from "../../tests/cluster/harness";
-import { testLabName } from "../../tests/cluster/harness/labs";
-import { ours } from "../../tests/cluster/postfix/command";
-import { deliver, sendMessages } from "../machines/mail";
-import { clusterNodes, otherNode, query, waitOn, waitRedundant, waitSettled } from "../machines/observe";
-import { sourceOf } from "../machines/program";
-import { deploy, install, openMachines, update } from "../machines/project";
+import { startEmptyCluster } from "../../harness/formation/byHand";
+import { failedWith, oneSuite, onEveryNode, type Project } from "../../harness/cluster";
+import { testLabName } from "../../harness/cluster/labs";
+import { ours } from "../../harness/commands/command";
+import { deliver, sendMessages } from "../../harness/machines/mail";
+import { clusterNodes, otherNode, query, waitOn, waitRedundant, waitSettled } from "../../harness/machines/observe";
+import { sourceOf } from "../../harness/machines/program";
+import { deploy, install, openMachines, update } from "../../harness/machines/project";
 
 const suite = oneSuite("trixie");
 const all = [...clusterNodes, "node-03"];

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { oneSuite, onLab } from "../../tests/cluster/harness";
+import { oneSuite, onLab } from "../../harness/cluster";
 import type { Row } from "../../tests/cluster/transport/faults";
 
 onLab(oneSuite("bookworm"), "a first host that fails", (lab) => {

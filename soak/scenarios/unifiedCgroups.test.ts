@@ -10,7 +10,7 @@ import { enteringCgroups, machineName, mountRoot } from "../../lab/containers";
 import { makeLabFolder } from "../../lab/folder";
 import { installTools } from "../../lab/host";
 import { cacheRoot } from "../../lab/paths";
-import { testLabName } from "../../tests/cluster/harness/labs";
+import { testLabName } from "../../harness/cluster/labs";
 
 const checkout = join(__dirname, "../..");
 const log = (line: string): void => console.log(line);

@@ -1,4 +1,4 @@
-/** Property test of adopt on random configurations from soak/properties/shapes.ts. */
+/** Property test of adopt on random configurations from harness/generated/shapes.ts. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -9,7 +9,7 @@ import { parseCib, type Cib } from "../../provider/src/model/cib";
 import { configurationOf } from "../../provider/src/model/settings";
 import { child, descendants } from "../../provider/src/model/xml";
 import { readFencingLevels } from "../../provider/src/plan/stonithLevel";
-import { cibWithPieces, shapes, type Piece } from "../../soak/properties/shapes";
+import { cibWithPieces, shapes, type Piece } from "../../harness/generated/shapes";
 import { fixture } from "../model/fixtures";
 
 const empty = fixture("bookworm", "cib-smtp.xml").replace(/<resources>[^]*<\/resources>/, "<resources/>");

@@ -1,9 +1,9 @@
 /** The commands on generated clusters. The tests count operations; bench/ measures the time. */
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { generateCluster } from "../../bench/size/cluster";
-import { generatedNodes } from "../../bench/size/nodes";
-import { runOnGenerated } from "../../bench/size/run";
+import { generateCluster } from "../../harness/generated/cluster";
+import { generatedNodes } from "../../harness/generated/nodes";
+import { runOnGenerated } from "../../harness/generated/run";
 import { run } from "../../provider/src/commands/run";
 import { createPool } from "../../provider/src/ssh/pool";
 

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parsePulumiPreview } from "../../provider/src/commands/preview/steps";
-import { ensurePulumi, offlineEnv, pathWith } from "../../scripts/cli";
+import { ensurePulumi, offlineEnv, pathWith } from "../../harness/pulumiCli";
 import { commandArgv } from "./process";
 
 test("preview parses Pulumi's output when streaming JSON is enabled, and rejects a saved event stream with a specific error", async (t) => {

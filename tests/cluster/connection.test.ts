@@ -16,7 +16,7 @@ import {
   onLab,
   smtpStack,
   succeeded,
-} from "./harness";
+} from "../../harness/cluster";
 import { recordConnectionAttempts } from "./life/waits";
 
 const closedPort = 2021;

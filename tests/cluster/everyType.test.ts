@@ -16,7 +16,7 @@ import {
   succeeded,
   type Outcome,
   type Project,
-} from "./harness";
+} from "../../harness/cluster";
 
 /** Runs a check for each type, and fails with the names and the messages of all types that do not pass it. */
 function checkEveryType(check: (expectation: Expectation) => void): void {

@@ -7,7 +7,7 @@ import { testActiveActive } from "./examples/activeActive";
 import { testGateway } from "./examples/gateway";
 import { testMailGateway } from "./examples/mailGateway";
 import { testNfsMailSpool } from "./examples/nfsMailSpool";
-import { oneSuite, onLab } from "./harness";
+import { oneSuite, onLab } from "../../harness/cluster";
 
 onLab(oneSuite("bookworm"), "the examples", (lab) => {
   test("nfs-mail-spool takes its queue along to another node", (t) => testNfsMailSpool(t, lab()));

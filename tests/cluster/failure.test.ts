@@ -19,7 +19,7 @@ import {
   succeeded,
   whereAre,
   type Outcome,
-} from "./harness";
+} from "../../harness/cluster";
 import { noWaitTimedOut } from "./life/waits";
 
 const breakStart = "postconf -e inet_interfaces=203.0.113.1";

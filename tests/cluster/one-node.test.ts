@@ -11,7 +11,7 @@ import {
   oneSuite,
   smtpStack,
   succeeded,
-} from "./harness";
+} from "../../harness/cluster";
 
 const suite = oneSuite("trixie");
 

@@ -2,8 +2,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { execOnNode } from "../../lab";
-import { cib, configuration, makeProject, oneSuite, onLab, onNode, Sampler, smtpStack, succeeded } from "./harness";
-import { all } from "./harness/xml";
+import {
+  cib,
+  configuration,
+  makeProject,
+  oneSuite,
+  onLab,
+  onNode,
+  Sampler,
+  smtpStack,
+  succeeded,
+} from "../../harness/cluster";
+import { all } from "../../harness/cluster/xml";
 
 /** The ids are strings, so Pulumi sees no dependencies, and creates and deletes all three concurrently. */
 const program = `

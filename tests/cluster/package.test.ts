@@ -16,7 +16,7 @@ import {
   smtpStack,
   succeeded,
   type Project,
-} from "./harness";
+} from "../../harness/cluster";
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-test-install-")));
 after(() => rmSync(root, { recursive: true, force: true }));

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { REPO } from "../../scripts/cli/places";
-import { configuredConnection, makeProject, oneSuite, onLab, succeeded } from "./harness";
+import { REPO } from "../../harness/places";
+import { configuredConnection, makeProject, oneSuite, onLab, succeeded } from "../../harness/cluster";
 
 onLab(oneSuite("bookworm"), "a program in the checkout", (lab) => {
   for (const path of [".", "examples/smtp-stack"])

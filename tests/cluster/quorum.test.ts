@@ -11,8 +11,8 @@ import {
   smtpStack,
   statuses,
   succeeded,
-} from "./harness";
-import { remoteCommands } from "./life/commands";
+} from "../../harness/cluster";
+import { remoteCommands } from "../../harness/life/commands";
 import { noWaitTimedOut, recordConnectionAttempts } from "./life/waits";
 
 onLab(oneSuite("trixie"), "a cluster with nodes down", (lab) => {

@@ -14,7 +14,7 @@ import {
   Sampler,
   smtpStack,
   succeeded,
-} from "./harness";
+} from "../../harness/cluster";
 
 /** Puts the node into standby until another one serves, and returns that one. */
 async function failOver(lab: Lab, node: string): Promise<string> {

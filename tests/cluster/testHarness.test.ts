@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { labReset } from "../../lab";
-import { eventually, oneSuite, onLab, onlyOn, onNode, Sampler } from "./harness";
+import { eventually, oneSuite, onLab, onlyOn, onNode, Sampler } from "../../harness/cluster";
 
 onLab(oneSuite("bookworm"), "the harness", (lab) => {
   test("the sampler sees every start of Postfix on a node without the address, and reports its own end", async (t) => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 
 const folder = join(REPO, "docs");
 const read = (name: string): string => readFileSync(join(folder, name), "utf8");

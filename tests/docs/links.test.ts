@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { describe } from "node:test";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 import { docs, examples, pages, read } from "./pages";
 
 /** What the package contains besides its code. A link to anything else is dead in an installed package. */

@@ -1,7 +1,7 @@
 /** The Markdown pages of the repository. All paths are relative to its top. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 
 export const read = (path: string): string => readFileSync(join(REPO, path), "utf8");
 

@@ -90,7 +90,7 @@ const runs: Record<string, readonly [file: string, ...words: string[]]> = {
   "pcs cluster start": [drill, `"pcs cluster start"`],
   "pcs cluster stop": [drill, `"pcs cluster stop"`],
   "pcs cluster config update totem token=MS": [drill, "pcs cluster config update totem token=${value}"],
-  "pcs resource disable": ["soak/mail/census.ts", `"pcs", "resource", "disable"`],
+  "pcs resource disable": ["harness/mail/census.ts", `"pcs", "resource", "disable"`],
   "pcs status": [drill, `"pcs status"`],
   "postconf -Mx": [configuration, "postconf -Mx |"],
   "postconf -n": [configuration, "postconf -n |"],

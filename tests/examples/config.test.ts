@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { describe } from "node:test";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 
 const folder = join(REPO, "examples");
 const read = (...path: string[]): string => readFileSync(join(folder, ...path), "utf8");

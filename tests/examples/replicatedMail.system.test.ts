@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
-import { shortTimeouts } from "../../soak/machines/program";
+import { shortTimeouts } from "../../harness/machines/program";
 import { runExample, type Example } from "./mocked";
 
 describe("examples/replicated-mail", () => {

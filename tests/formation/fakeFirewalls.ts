@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { toBase64, type Machine } from "../../provider/src/cluster/machines/scripts";
 import { readNodeScript } from "../../provider/src/common/nodeScripts";
 import type { ExecResult, Host } from "../../provider/src/ssh/exec";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 import { factsOf } from "./support";
 
 const scriptOf = (name: string): string => readNodeScript(join(REPO, "provider/src/cluster/machines"), name);

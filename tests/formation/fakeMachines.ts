@@ -6,7 +6,7 @@ import { readNodeScript } from "../../provider/src/common/nodeScripts";
 import type { CorosyncConf } from "../../provider/src/model/corosync/conf";
 import type { ClusterRequest } from "../../provider/src/operations/formation/survey";
 import type { ClusterSpec } from "../../provider/src/plan/formation/spec";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 import { sessionFor, startRun } from "../support/deployment";
 import { confOf } from "./support";
 

@@ -101,7 +101,7 @@ test("a rule that pauses connections without a move is critical", async () => {
 });
 
 test("a certificate is a warning from seven days before its end", async () => {
-  const pem = readFileSync(join(__dirname, "../outcome/fixtures/mail.cert.pem"), "utf8");
+  const pem = readFileSync(join(__dirname, "../../harness/certificates/mail.cert.pem"), "utf8");
   const end = Date.parse(new X509Certificate(pem).validTo);
   const daysBefore = (days: number) =>
     line(remarksOf({}, { certificates: [{ path: "/c", pem }] }, inspection, end - days * 86_400_000));

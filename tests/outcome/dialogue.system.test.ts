@@ -16,7 +16,9 @@ import {
 } from "../../provider/src/postfix/dialogue";
 
 /** A certificate for mail.example.org, made for these tests. */
-const [key, cert] = ["key", "cert"].map((what) => readFileSync(join(__dirname, "fixtures", `mail.${what}.pem`)));
+const [key, cert] = ["key", "cert"].map((what) =>
+  readFileSync(join(__dirname, "../../harness/certificates", `mail.${what}.pem`)),
+);
 const material = { key: key!, cert: cert! };
 
 /** Thirty days before it ends. */

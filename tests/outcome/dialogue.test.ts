@@ -6,7 +6,9 @@ import test, { describe } from "node:test";
 import { findDialogueProblems, type Dialogue } from "../../provider/src/postfix/dialogue";
 
 /** A certificate for mail.example.org, made for these tests. */
-const [key, cert] = ["key", "cert"].map((what) => readFileSync(join(__dirname, "fixtures", `mail.${what}.pem`)));
+const [key, cert] = ["key", "cert"].map((what) =>
+  readFileSync(join(__dirname, "../../harness/certificates", `mail.${what}.pem`)),
+);
 const material = { key: key!, cert: cert! };
 
 /** Thirty days before it ends. */
@@ -37,7 +39,7 @@ describe("the checks of a TLS dialogue", () => {
   });
 
   test("accepts a certificate that is issued for an IP address", () => {
-    const made = readFileSync(join(__dirname, "fixtures/address.cert.pem"));
+    const made = readFileSync(join(__dirname, "../../harness/certificates/address.cert.pem"));
     const certificate = new X509Certificate(made).raw.toString("base64");
     const look = (name: string) =>
       findDialogueProblems({ ...encrypted, certificate }, { port: 25, certificate: { name, days: 0 } }, now);

@@ -6,7 +6,7 @@ import { join, posix } from "node:path";
 import { test } from "node:test";
 import manifest from "../../package.json";
 import { apiReport, entryPoints } from "../../scripts/api/report";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 
 /** The lines of a text that the other text lacks, or has less often. */
 function linesOnlyIn(text: string, other: string): string[] {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { basename, join, posix } from "node:path";
 import { before, test } from "node:test";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 import { run, workingTreeFiles } from "./install";
 
 const read = (path: string) => readFileSync(join(REPO, path), "utf8");

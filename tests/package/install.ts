@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import manifest from "../../package.json";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 
 /** Runs a program in a folder and returns its standard output. */
 export async function run(cwd: string, program: string, ...args: string[]): Promise<string> {

@@ -8,7 +8,7 @@ import { declaredPostfixFiles } from "../../provider/src/postfix/desiredFiles";
 import { savedAs } from "../support/encodings";
 import { postfixConfiguration } from "../support/provider";
 
-const read = (name: string): string => readFileSync(join(__dirname, "../outcome/fixtures", name), "utf8");
+const read = (name: string): string => readFileSync(join(__dirname, "../../harness/certificates", name), "utf8");
 const tls = { key: read("mail.key.pem"), cert: read("mail.cert.pem") };
 const text = { content: "a b\n" };
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pythonCommand } from "../../provider/src/common/python";
 import { deliveryProgram, type DeliveryReport } from "../../provider/src/postfix/delivery";
-import { ensurePython36 } from "../../scripts/testing/python36";
+import { ensurePython36 } from "../../harness/tools/python36";
 import { agentPath, needsPython36, rhel8Node } from "../python/node";
 
 interface Deferred {
@@ -209,7 +209,7 @@ test("the report of a node", needsPython36, async (t) => {
   });
 
   await t.test("only the server's own certificate is reported, and only if it offers TLS", async () => {
-    const pem = (name: string) => readFileSync(join(__dirname, "../outcome/fixtures", `${name}.pem`), "utf8");
+    const pem = (name: string) => readFileSync(join(__dirname, "../../harness/certificates", `${name}.pem`), "utf8");
     const path = node.write("chain.pem", pem("mail.key") + pem("mail.cert") + pem("address.cert"));
     const certificates = async (level: string) =>
       (await report({ main: { smtpd_tls_chain_files: path, smtpd_tls_security_level: level } })).certificates;

@@ -5,7 +5,7 @@ import test, { describe } from "node:test";
 import { collectPerNodeValues } from "../../provider/src/commands/perNode";
 import { describeSetupDifferences, type PostfixSetup } from "../../provider/src/postfix/sync";
 
-const certificate = readFileSync(join(__dirname, "../outcome/fixtures/mail.cert.pem"), "utf8");
+const certificate = readFileSync(join(__dirname, "../../harness/certificates/mail.cert.pem"), "utf8");
 
 function setup(node: string, more: Partial<PostfixSetup> = {}): PostfixSetup {
   return {

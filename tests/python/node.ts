@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import type { Exec, Host } from "../../provider/src/ssh/exec";
-import { ensurePython36, python36Obstacle } from "../../scripts/testing/python36";
+import { ensurePython36, python36Obstacle } from "../../harness/tools/python36";
 
 export const needsPython36 = { skip: python36Obstacle() ?? false };
 

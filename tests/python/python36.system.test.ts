@@ -17,7 +17,7 @@ import { dialogueRequest, smtpDialogueScript } from "../../provider/src/postfix/
 import { postfixSetupScript } from "../../provider/src/postfix/sync";
 import { pythonCommand } from "../../provider/src/common/python";
 import { createPool } from "../../provider/src/ssh/pool";
-import { ensurePython36 } from "../../scripts/testing/python36";
+import { ensurePython36 } from "../../harness/tools/python36";
 import { makeKey } from "../ssh/keys";
 import { startSshd } from "../ssh/sshd";
 import { connectionTo } from "../ssh/support";

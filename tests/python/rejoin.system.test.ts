@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ensurePython36 } from "../../scripts/testing/python36";
+import { ensurePython36 } from "../../harness/tools/python36";
 import { confOf } from "../formation/support";
 import { needsPython36 } from "./node";
 

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { ensurePython36 } from "../../scripts/testing/python36";
+import { ensurePython36 } from "../../harness/tools/python36";
 import { agentPath, needsPython36 } from "./node";
 
 const replying =

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { ensurePython36 } from "../../scripts/testing/python36";
+import { ensurePython36 } from "../../harness/tools/python36";
 import { agentPath, needsPython36 } from "./node";
 
 async function python(script: string, env: Record<string, string> = {}): Promise<string> {

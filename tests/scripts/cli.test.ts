@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "node:test";
 import type { Lab } from "../../lab";
-import { waysOut } from "../../scripts/cli";
-import { compile, goVersion } from "../../scripts/cli/build";
-import { misfit, sourcesToTry } from "../../scripts/cli/choose";
-import { offlineEnv, pathWith } from "../../scripts/cli/offline";
+import { waysOut } from "../../harness/pulumiCli";
+import { compile, goVersion } from "../../harness/pulumiCli/build";
+import { misfit, sourcesToTry } from "../../harness/pulumiCli/choose";
+import { offlineEnv, pathWith } from "../../harness/pulumiCli/offline";
 import { parseDemo } from "../../scripts/demo/arguments";
 import { stackOn } from "../../scripts/demo/stack";
-import { cacheRoot, npxVersionDir } from "../../scripts/cli/places";
-import { compareVersions, parseVersion, versionFits } from "../../scripts/cli/version";
+import { cacheRoot, npxVersionDir } from "../../harness/places";
+import { compareVersions, parseVersion, versionFits } from "../../harness/pulumiCli/version";
 
 suite("which Pulumi CLI fits", () => {
   for (const version of ["v3.216.0", "3.259.0", "v3.300.1\n", "v3.259.0-alpha.1"]) {

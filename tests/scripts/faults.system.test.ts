@@ -4,11 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { REPO } from "../../scripts/cli/places";
+import { REPO } from "../../harness/places";
 import { findFirstFailure } from "../../scripts/faults/firstFailure";
 import { faults } from "../../scripts/faults/list";
-import { findTests, isUnitTest } from "../../scripts/testing/select";
-import { linkDependencies } from "../cluster/harness/modules";
+import { findTests, isUnitTest } from "../../harness/runner/select";
+import { linkDependencies } from "../../harness/cluster/modules";
 
 test("the text of each fault occurs exactly once in its file", () => {
   for (const { name, file, text } of faults)

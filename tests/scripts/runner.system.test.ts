@@ -5,11 +5,11 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test, type TestContext } from "node:test";
-import { REPO } from "../../scripts/cli/places";
-import { isLaneLab } from "../../scripts/testing/lanes";
-import { findTests, select, STANDARD_CLUSTER_TESTS } from "../../scripts/testing/select";
-import { summarize } from "../../scripts/testing/summary";
-import { isCI } from "../../scripts/testing/tally";
+import { REPO } from "../../harness/places";
+import { isLaneLab } from "../../harness/runner/lanes";
+import { findTests, select, STANDARD_CLUSTER_TESTS } from "../../harness/runner/select";
+import { summarize } from "../../harness/runner/summary";
+import { isCI } from "../../harness/runner/tally";
 
 suite("the selection of test files", () => {
   const fast = ["tests/pcs/cib.test.ts", "tests/ssh/exec.test.ts"];
@@ -89,7 +89,8 @@ function checkout(t: TestContext, tests: Record<string, string>) {
   const root = mkdtempSync(join(tmpdir(), "pacemaker-runner-"));
   t.after(() => rmSync(root, { recursive: true, force: true }));
   const repo = join(root, "repo");
-  for (const folder of ["scripts", "lab"]) cpSync(join(REPO, folder), join(repo, folder), { recursive: true });
+  for (const folder of ["scripts", "harness", "lab"])
+    cpSync(join(REPO, folder), join(repo, folder), { recursive: true });
   symlinkSync(join(REPO, "node_modules"), join(repo, "node_modules"));
   mkdirSync(join(repo, "tests"));
   const log = join(root, "log");
@@ -193,7 +194,7 @@ suite("npm test", () => {
     const { repo } = checkout(t, { hangs: "setInterval(() => {}, 1000);" });
     writeFileSync(
       join(repo, "short.ts"),
-      `import { runFiles } from "./scripts/testing/run";
+      `import { runFiles } from "./harness/runner/run";
        void runFiles(["tests/hangs.system.test.ts"], {
          concurrency: 1, timeout: 500, signal: new AbortController().signal,
          onResult: ({ passed, failed }) => console.log({ passed, failed }),
@@ -277,7 +278,7 @@ suite("npm run test:all", () => {
 
 suite("--suite", () => {
   /** A test file that logs the releases that a cluster test would choose if it preferred bookworm. */
-  const choices = `import { bothSuites, oneSuite, onlyOn } from ${JSON.stringify(join(REPO, "tests/cluster/harness/suites"))};
+  const choices = `import { bothSuites, oneSuite, onlyOn } from ${JSON.stringify(join(REPO, "harness/cluster/suites"))};
     test("a", () => fs.appendFileSync(log, [
       "one=" + oneSuite("bookworm"), "both=" + bothSuites("bookworm"), "only=" + onlyOn("bookworm"),
     ].join(" ") + "\\n"));`;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { judge, type Observation } from "../../soak/intake/judge";
 import { movesIn } from "../../soak/intake/moves";
-import type { Attempt } from "../../soak/intake/traffic";
+import type { Attempt } from "../../harness/intake/traffic";
 
 const accepted: Attempt = {
   messageId: "<1@soak.lab.example>",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test, { describe } from "node:test";
-import { traceOf } from "../../soak/mail/headers";
-import { judge, type Place } from "../../soak/mail/ledger";
+import { traceOf } from "../../harness/mail/headers";
+import { judge, type Place } from "../../harness/mail/ledger";
 
 describe("the headers of a message", () => {
   const accepted = `Received: from client.lab.example (unknown [192.0.2.1])

@@ -9,7 +9,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { labReset, requireLab } from "../../lab";
 import { watchLogs } from "../../soak/constraints/cluster";
-import { designatedController, onNode } from "../cluster/harness/cluster";
+import { designatedController, onNode } from "../../harness/cluster/cluster";
 
 const dummy = (id: string, provider = "pacemaker"): string =>
   `<primitive id="${id}" class="ocf" provider="${provider}" type="Dummy"/>`;

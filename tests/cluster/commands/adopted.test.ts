@@ -1,10 +1,10 @@
 /** The program that `pulumi-pacemaker adopt` generates adopts a running cluster without changing it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { epoch, fenceAgent, onEveryNode, oneSuite, onLab, onNode } from "../harness";
+import { epoch, fenceAgent, onEveryNode, oneSuite, onLab, onNode } from "../../../harness/cluster";
 import { makeByHand, objects } from "../kinds/byHand";
-import { ours } from "../postfix/command";
-import { adoptInto, newProject, takenOverWhole } from "./adoptedProject";
+import { ours } from "../../../harness/commands/command";
+import { adoptInto, newProject, takenOverWhole } from "../../../harness/commands/adoptedProject";
 
 onLab(oneSuite("trixie"), "the program that adopt prints", (lab) => {
   test("adopts a whole manually configured cluster without changing it", async (t) => {

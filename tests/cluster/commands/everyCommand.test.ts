@@ -12,9 +12,9 @@ import {
   onNode,
   smtpStack,
   succeeded,
-} from "../harness";
-import { runInLab } from "../harness/pulumi";
-import { oursIn, remarksOn } from "../postfix/command";
+} from "../../../harness/cluster";
+import { runInLab } from "../../../harness/cluster/pulumi";
+import { oursIn, remarksOn } from "../../../harness/commands/command";
 
 test("each command works in the folder of a project", async (t) => {
   const lab = await freshLab(t, oneSuite("bookworm"));

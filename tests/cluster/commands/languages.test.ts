@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { pathWith } from "../../../scripts/cli";
-import { ensureLanguages } from "../../../scripts/cli/languages";
+import { pathWith } from "../../../harness/pulumiCli";
+import { ensureLanguages } from "../../../harness/pulumiCli/languages";
 import {
   configuration,
   configuredConnection,
@@ -18,8 +18,8 @@ import {
   succeeded,
   whereAre,
   type Project,
-} from "../harness";
-import { makeYamlProject, pluginFolder } from "../harness/yaml";
+} from "../../../harness/cluster";
+import { makeYamlProject, pluginFolder } from "../../../harness/cluster/yaml";
 import { goldens, stateFor } from "../life/golden";
 
 /** What the program of the golden state says, in YAML. */

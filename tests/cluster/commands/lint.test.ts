@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import { eventually, fenceAgent, installFenceAgent, oneSuite, onLab, onNode, statuses } from "../harness";
-import { ours } from "../postfix/command";
+import { eventually, fenceAgent, installFenceAgent, oneSuite, onLab, onNode, statuses } from "../../../harness/cluster";
+import { ours } from "../../../harness/commands/command";
 
 interface Finding {
   name: string;

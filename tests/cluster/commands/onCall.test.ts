@@ -4,9 +4,18 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "node:test";
 import { inNamespace } from "../../../lab";
-import { eventually, makeProject, oneSuite, onLab, onNode, smtpStack, statuses, succeeded } from "../harness";
+import {
+  eventually,
+  makeProject,
+  oneSuite,
+  onLab,
+  onNode,
+  smtpStack,
+  statuses,
+  succeeded,
+} from "../../../harness/cluster";
 import { dummy, meta, modify } from "../life/causes";
-import { ours, oursIn } from "../postfix/command";
+import { ours, oursIn } from "../../../harness/commands/command";
 
 /** Beside the stack that runs: one that is disabled, one that is banned from every node, and one that cannot start. */
 const stoppedResources = `<resources>

@@ -3,8 +3,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
 import { parseStatus } from "../../../provider/src/model/status";
-import { bothSuites, configuration, makeProject, onEveryNode, onFileCluster, succeeded } from "../harness";
-import { program, sh } from "../postfix/stack";
+import {
+  bothSuites,
+  configuration,
+  makeProject,
+  onEveryNode,
+  onFileCluster,
+  succeeded,
+} from "../../../harness/cluster";
+import { program, sh } from "../../../harness/postfix/stack";
 import { assertUpToDate, deploy } from "./helpers";
 
 const stack = (inputs: object) => program({ listeningPorts: [], healthCheck: {}, ...inputs });

@@ -13,9 +13,9 @@ import {
   onNode,
   statuses,
   succeeded,
-} from "../harness";
-import { byId, values } from "../life/observe";
-import { Operations } from "../life/operations";
+} from "../../../harness/cluster";
+import { byId, values } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
 import { assertUpToDate, createDummies, createXml, declare, deploy, dummy, groupOf, primitive, shell } from "./helpers";
 import { database, monitors } from "./promotableHelpers";
 

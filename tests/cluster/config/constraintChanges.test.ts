@@ -1,9 +1,17 @@
 /** Constraints stay in effect while their resources are created, replaced and deleted. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { configuration, makeProject, nothingChanged, oneSuite, onFileCluster, statuses, succeeded } from "../harness";
+import {
+  configuration,
+  makeProject,
+  nothingChanged,
+  oneSuite,
+  onFileCluster,
+  statuses,
+  succeeded,
+} from "../../../harness/cluster";
 import { constraintIds } from "../life/constraintPrograms";
-import { Operations } from "../life/operations";
+import { Operations } from "../../../harness/life/operations";
 import { constraint, createDummies, declare, deploy, dummies, dummy, groupOf, primitive, shell } from "./helpers";
 
 const ticketSet = (...ids: string[]) =>

@@ -12,9 +12,9 @@ import {
   onFileCluster,
   statuses,
   succeeded,
-} from "../harness";
-import { one } from "../harness/xml";
-import { Operations } from "../life/operations";
+} from "../../../harness/cluster";
+import { one } from "../../../harness/cluster/xml";
+import { Operations } from "../../../harness/life/operations";
 import { assertRefused, assertUpToDate, constraint, deploy, dummies, dummy, shell } from "./helpers";
 
 const rule = "#uname eq node-03 or (defined x and not_defined y)";

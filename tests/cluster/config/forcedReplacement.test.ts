@@ -10,11 +10,11 @@ import {
   onFileCluster,
   succeeded,
   whereAre,
-} from "../harness";
+} from "../../../harness/cluster";
 import { urnOf, urnsOf } from "./resourceUrns";
-import { membersOf } from "../life/observe";
-import { misordered, Operations } from "../life/operations";
-import { address, group, makeUnit, programOf, service } from "../life/programs";
+import { membersOf } from "../../../harness/life/observe";
+import { misordered, Operations } from "../../../harness/life/operations";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 
 // Pulumi does not call diff for a forced replacement. It deletes and creates, and the group's inputs do not change.
 onFileCluster(oneSuite("bookworm"), "a forced replacement", (lab) => {

@@ -11,10 +11,10 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { byId, membersOf } from "../life/observe";
-import { Operations } from "../life/operations";
-import { address, group, programOf, type Declaration } from "../life/programs";
+} from "../../../harness/cluster";
+import { byId, membersOf } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
+import { address, group, programOf, type Declaration } from "../../../harness/life/programs";
 
 onFileCluster(oneSuite("bookworm"), "a group whose members change", (lab) => {
   test("stops and starts only the affected members, in order", async (t) => {

@@ -1,7 +1,15 @@
 /** Program text and steps that the tests of config/ and kinds/ share. */
 import assert from "node:assert/strict";
 import type { Lab } from "../../../lab";
-import { epoch, failedWith, nothingChanged, onNode, succeeded, type Outcome, type Project } from "../harness";
+import {
+  epoch,
+  failedWith,
+  nothingChanged,
+  onNode,
+  succeeded,
+  type Outcome,
+  type Project,
+} from "../../../harness/cluster";
 
 /**
  * Declares a resource, and a variable for it whose name has "_" in place of "-".

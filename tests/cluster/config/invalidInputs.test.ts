@@ -15,7 +15,7 @@ import {
   onNode,
   succeeded,
   whereAre,
-} from "../harness";
+} from "../../../harness/cluster";
 import { previewReport, savedPlan, savePlan } from "../life/previewCommand";
 import { assertRefused, createXml, declare, dummy, shell } from "./helpers";
 

@@ -13,9 +13,9 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { byId, membersOf, operationsOf, values } from "../life/observe";
-import { address, group, makeUnit, programOf, service } from "../life/programs";
+} from "../../../harness/cluster";
+import { byId, membersOf, operationsOf, values } from "../../../harness/life/observe";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 import { assertUpToDate, shell } from "./helpers";
 
 const web = { group: "web" };

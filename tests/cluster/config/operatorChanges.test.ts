@@ -11,9 +11,9 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { byId, membersOf, values } from "../life/observe";
-import { address, group, makeUnit, programOf, service } from "../life/programs";
+} from "../../../harness/cluster";
+import { byId, membersOf, values } from "../../../harness/life/observe";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 import { noWaitTimedOut } from "../life/waits";
 import { assertUpToDate, declare, dummy, shell } from "./helpers";
 

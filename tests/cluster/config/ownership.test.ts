@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { REPO } from "../../../scripts/cli/places";
+import { REPO } from "../../../harness/places";
 import {
   configuration,
   epoch,
@@ -15,9 +15,9 @@ import {
   succeeded,
   whereAre,
   type Outcome,
-} from "../harness";
-import { oursIn } from "../postfix/command";
-import { installedFiles } from "../postfix/stack";
+} from "../../../harness/cluster";
+import { oursIn } from "../../../harness/commands/command";
+import { installedFiles } from "../../../harness/postfix/stack";
 import { constraint, declare, deploy, dummy, shell } from "./helpers";
 
 const mail = (inputs = "") =>

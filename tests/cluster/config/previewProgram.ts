@@ -1,6 +1,6 @@
 /** The program and the message filter that the tests of maxDisruption and survives share. */
-import type { Outcome } from "../harness";
-import { address, group, programOf, service } from "../life/programs";
+import type { Outcome } from "../../../harness/cluster";
+import { address, group, programOf, service } from "../../../harness/life/programs";
 
 export const web = { group: "web" };
 export const members = ["web_ip", "web_service"];

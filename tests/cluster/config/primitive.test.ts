@@ -10,9 +10,9 @@ import {
   onFileCluster,
   succeeded,
   whereAre,
-} from "../harness";
-import { byId, operationsOf, values } from "../life/observe";
-import { address, group, makeUnit, programOf, service } from "../life/programs";
+} from "../../../harness/cluster";
+import { byId, operationsOf, values } from "../../../harness/life/observe";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 import { assertRefused, createDummies, declare, deploy, dummy, previewOf, shell } from "./helpers";
 import { members, previewMessages, stack, web } from "./previewProgram";
 

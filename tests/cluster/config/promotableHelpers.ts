@@ -1,6 +1,6 @@
 /** Helpers for the file-backed and the live tests of promotable clones. */
 import { type Lab } from "../../../lab";
-import { cibText } from "../harness";
+import { cibText } from "../../../harness/cluster";
 import { parseCib } from "../../../provider/src/model/cib";
 
 export const database = (monitor?: string, promotedMax?: number) => `

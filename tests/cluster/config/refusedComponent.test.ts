@@ -11,10 +11,10 @@ import {
   onEveryNode,
   succeeded,
   type Project,
-} from "../harness";
-import { makeYamlProject } from "../harness/yaml";
-import { membersOf } from "../life/observe";
-import { program } from "../postfix/stack";
+} from "../../../harness/cluster";
+import { makeYamlProject } from "../../../harness/cluster/yaml";
+import { membersOf } from "../../../harness/life/observe";
+import { program } from "../../../harness/postfix/stack";
 import { assertUpToDate, deploy, shell } from "./helpers";
 
 const postfix = { main: { smtpd_banner: "second" } };

@@ -10,10 +10,10 @@ import {
   succeeded,
   whereAre,
   type Project,
-} from "../harness";
-import { byId, membersOf } from "../life/observe";
-import { Operations } from "../life/operations";
-import { program } from "../postfix/stack";
+} from "../../../harness/cluster";
+import { byId, membersOf } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
+import { program } from "../../../harness/postfix/stack";
 import { assertUpToDate, deploy, shell } from "./helpers";
 
 const urnOf = (name: string) => `**::${name}`;

@@ -5,10 +5,10 @@ import type { Lab } from "../../../lab";
 import { parseInspection, type ClusterInspection } from "../../../provider/src/diagnosis/inspectCluster";
 import { parseStatus } from "../../../provider/src/model/status";
 import { explainAsJson } from "../../onCall/situations";
-import { takenOverWhole } from "../commands/adoptedProject";
-import { makeProject, onEveryNode, oneSuite, onFileCluster, succeeded, whereAre } from "../harness";
-import { ours } from "../postfix/command";
-import { program as stackProgram, sh } from "../postfix/stack";
+import { takenOverWhole } from "../../../harness/commands/adoptedProject";
+import { makeProject, onEveryNode, oneSuite, onFileCluster, succeeded, whereAre } from "../../../harness/cluster";
+import { ours } from "../../../harness/commands/command";
+import { program as stackProgram, sh } from "../../../harness/postfix/stack";
 import { deploy, previewOf } from "./helpers";
 
 /** Returns the findings, except those that every stack on the file-backed cluster has. */

@@ -1,6 +1,6 @@
 /** Looks up URNs in a project's state. */
 import assert from "node:assert/strict";
-import type { Project } from "../harness";
+import type { Project } from "../../../harness/cluster";
 
 /** The URN of a resource by its Pulumi name. */
 export async function urnOf(project: Project, name: string): Promise<string> {

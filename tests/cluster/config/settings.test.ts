@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
 import { installFenceAgentFor } from "../everyType/program";
-import { cib, fenceAgent, makeProject, oneSuite, onFileCluster, statuses, succeeded } from "../harness";
-import { all, one } from "../harness/xml";
-import { byId, operationsOf, values } from "../life/observe";
+import { cib, fenceAgent, makeProject, oneSuite, onFileCluster, statuses, succeeded } from "../../../harness/cluster";
+import { all, one } from "../../../harness/cluster/xml";
+import { byId, operationsOf, values } from "../../../harness/life/observe";
 import { assertRefused, assertUpToDate, createDummies, createXml, declare, deploy, previewOf, shell } from "./helpers";
 
 const { password } = fenceAgent;

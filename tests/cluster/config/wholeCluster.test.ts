@@ -12,9 +12,9 @@ import {
   onFileCluster,
   succeeded,
   oneSuite,
-} from "../harness";
-import { all } from "../harness/xml";
-import { makeYamlProject } from "../harness/yaml";
+} from "../../../harness/cluster";
+import { all } from "../../../harness/cluster/xml";
+import { makeYamlProject } from "../../../harness/cluster/yaml";
 import { makeByHand, objects, type One } from "../kinds/byHand";
 
 /** Returns a program in which the objects refer to each other by their resourceId outputs. */

@@ -1,9 +1,9 @@
 /** For each resource type: how to read its object from a snapshot, what each revision must give, and how to make drift. */
 import assert from "node:assert/strict";
 import type { Lab } from "../../../lab";
-import { fenceAgent, onNode } from "../harness";
-import { all, type Element } from "../harness/xml";
-import { values } from "../life/observe";
+import { fenceAgent, onNode } from "../../../harness/cluster";
+import { all, type Element } from "../../../harness/cluster/xml";
+import { values } from "../../../harness/life/observe";
 import { synchronizedFile } from "./program";
 import { element, startedOn, type Snapshot } from "./snapshot";
 

@@ -1,7 +1,7 @@
 /** A Pulumi program that declares every resource type of the package, and what it needs on the lab. */
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import { fenceAgent, installFenceAgent, onEveryNode, onNode } from "../harness";
+import { fenceAgent, installFenceAgent, onEveryNode, onNode } from "../../../harness/cluster";
 
 /**
  * "updated" changes an input of every type, and each of these changes is made in place. "replaced" is "updated" with

@@ -1,7 +1,7 @@
 /** What Pacemaker's tools and the nodes report about the objects of the program, read without the provider. */
 import type { Lab } from "../../../lab";
-import { cib, configuration, onEveryNode, onNode } from "../harness";
-import { all, one, parseXml, type Element } from "../harness/xml";
+import { cib, configuration, onEveryNode, onNode } from "../../../harness/cluster";
+import { all, one, parseXml, type Element } from "../../../harness/cluster/xml";
 import { synchronizedFile } from "./program";
 
 /** Shell commands that print one fact about a node each. */

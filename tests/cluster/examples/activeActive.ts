@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import { eventually, onNode, statuses, type Watched } from "../harness";
+import { eventually, onNode, statuses, type Watched } from "../../../harness/cluster";
 import { fetched } from "./client";
-import { exampleLife } from "./life";
+import { exampleLife } from "../../../harness/examples/life";
 
 const addresses = { www1: "192.0.2.81", www2: "192.0.2.82" };
 

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
-import { REPO } from "../../../scripts/cli/places";
+import { REPO } from "../../../harness/places";
 import {
   activeUnits,
   addresses,
@@ -15,10 +15,10 @@ import {
   succeeded,
   whereAre,
   type Watched,
-} from "../harness";
-import { processOf } from "../life/observe";
+} from "../../../harness/cluster";
+import { processOf } from "../../../harness/life/observe";
 import { addClientIp6, fetched, serveInLab } from "./client";
-import { exampleLife } from "./life";
+import { exampleLife } from "../../../harness/examples/life";
 
 const ip = "192.0.2.80";
 const ip6 = "2001:db8::80";
@@ -26,7 +26,7 @@ const members = ["gateway_ip", "gateway_ip6"];
 /** Servers on the lab's client. */
 const backends = [8080, 8081].map((port) => ({ port, at: `192.0.2.1:${port}`, answer: `from ${port}` }));
 
-const fixture = (name: string) => readFileSync(join(REPO, "tests/outcome/fixtures", name), "utf8");
+const fixture = (name: string) => readFileSync(join(REPO, "harness/certificates", name), "utf8");
 
 /** The node that holds both addresses, once the gateway answers at each with the answer of a backend. */
 async function serves(lab: Lab, answer: string): Promise<string> {

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import { execOnNode, type Lab } from "../../../lab";
-import { traceOf } from "../../../soak/mail/headers";
-import { eventually, onEveryNode, onNode, servesHot } from "../harness";
-import { exampleLife } from "./life";
-import { backendPort, login, mailGatewaySettings } from "./mailGatewaySettings";
+import { traceOf } from "../../../harness/mail/headers";
+import { eventually, onEveryNode, onNode, servesHot } from "../../../harness/cluster";
+import { exampleLife } from "../../../harness/examples/life";
+import { backendPort, login, mailGatewaySettings } from "../../../harness/examples/mailGatewaySettings";
 
 /** A reset of the lab does not restore these files. */
 async function restoreFilesAfterwards(t: TestContext, lab: Lab): Promise<void> {

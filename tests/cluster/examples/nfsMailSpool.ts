@@ -7,10 +7,19 @@ import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import type { Lab } from "../../../lab";
 import { installFenceAgentFor } from "../everyType/program";
-import { addresses, banner, eventually, fenceAgent, onEveryNode, onNode, shareFolder, whereAre } from "../harness";
-import { membersOf } from "../life/observe";
-import { oursIn } from "../postfix/command";
-import { exampleLife } from "./life";
+import {
+  addresses,
+  banner,
+  eventually,
+  fenceAgent,
+  onEveryNode,
+  onNode,
+  shareFolder,
+  whereAre,
+} from "../../../harness/cluster";
+import { membersOf } from "../../../harness/life/observe";
+import { oursIn } from "../../../harness/commands/command";
+import { exampleLife } from "../../../harness/examples/life";
 
 const ip = "192.0.2.25";
 const members = ["mail_spool", "mail_ip", "mail_postfix"];

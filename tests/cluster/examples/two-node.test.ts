@@ -2,10 +2,18 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { execOnNode, labDown, startNode, stopNode, waitOnline, type Lab } from "../../../lab";
-import { bringUp, eventually, fenceAgent, installFenceAgent, oneSuite, onNode, whereAre } from "../harness";
-import { byId, values } from "../life/observe";
+import {
+  bringUp,
+  eventually,
+  fenceAgent,
+  installFenceAgent,
+  oneSuite,
+  onNode,
+  whereAre,
+} from "../../../harness/cluster";
+import { byId, values } from "../../../harness/life/observe";
 import { fetched } from "./client";
-import { exampleLife } from "./life";
+import { exampleLife } from "../../../harness/examples/life";
 
 const ip = "192.0.2.80";
 

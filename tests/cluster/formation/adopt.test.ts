@@ -3,10 +3,19 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { startNode, stopNode, waitBooted, type Lab } from "../../../lab";
-import { adoptInto, configure, newProject } from "../commands/adoptedProject";
-import { banner, eventually, failedWith, freshMachines, onEveryNode, oneSuite, succeeded, whereAre } from "../harness";
-import { oursIn } from "../postfix/command";
-import { removeDefaultClusters, startEmptyCluster } from "./byHand";
+import { adoptInto, configure, newProject } from "../../../harness/commands/adoptedProject";
+import {
+  banner,
+  eventually,
+  failedWith,
+  freshMachines,
+  onEveryNode,
+  oneSuite,
+  succeeded,
+  whereAre,
+} from "../../../harness/cluster";
+import { oursIn } from "../../../harness/commands/command";
+import { removeDefaultClusters, startEmptyCluster } from "../../../harness/formation/byHand";
 import {
   assertNodes,
   clusterProgram,
@@ -18,7 +27,7 @@ import {
   shell,
   votes,
   withoutMissedGreeting,
-} from "./support";
+} from "../../../harness/formation/support";
 
 async function setUpWithPcs(lab: Lab): Promise<void> {
   await removeDefaultClusters(lab);

@@ -1,7 +1,15 @@
 /** Changes of corosync that could leave a cluster down. Each subtest continues from the one before it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cibText, eventually, failedWith, freshMachines, onEveryNode, oneSuite, succeeded } from "../harness";
+import {
+  cibText,
+  eventually,
+  failedWith,
+  freshMachines,
+  onEveryNode,
+  oneSuite,
+  succeeded,
+} from "../../../harness/cluster";
 import {
   assertNodes,
   clusterProgram,
@@ -15,7 +23,7 @@ import {
   smtpAfterFencing,
   votes,
   withoutMissedGreeting,
-} from "./support";
+} from "../../../harness/formation/support";
 
 const file = "/etc/corosync/corosync.conf";
 const claim = "/var/lib/pulumi-pacemaker/qnetd/mail";

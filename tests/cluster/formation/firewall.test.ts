@@ -6,9 +6,18 @@ import { closeRule, inspectFirewall, openRule, shareRule } from "../../../provid
 import { isListed, rulesFor } from "../../../provider/src/model/firewall";
 import { findMissingRules } from "../../../provider/src/operations/replicationPort";
 import type { Host } from "../../../provider/src/ssh/exec";
-import { freshMachines, onEveryNode, oneSuite, succeeded } from "../harness";
+import { freshMachines, onEveryNode, oneSuite, succeeded } from "../../../harness/cluster";
 import { installFirewall } from "./firewallPackages";
-import { assertNodes, clusterProgram, hostsOf, long, namesOf, projectOf, shell, votes } from "./support";
+import {
+  assertNodes,
+  clusterProgram,
+  hostsOf,
+  long,
+  namesOf,
+  projectOf,
+  shell,
+  votes,
+} from "../../../harness/formation/support";
 
 /** The ports that have a rule: in two zones of firewalld on node-01, and in ufw on the others. */
 async function rulesOf(lab: Lab): Promise<Record<string, string>> {

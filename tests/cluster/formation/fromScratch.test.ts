@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { execOnNode, startNode, stopNode, type Lab } from "../../../lab";
 import { packageSource } from "../../../lab/recipes";
-import { REPO } from "../../../scripts/cli/places";
+import { REPO } from "../../../harness/places";
 import {
   banner,
   configuredConnection,
@@ -16,9 +16,9 @@ import {
   onEveryNode,
   oneSuite,
   succeeded,
-} from "../harness";
-import { makeYamlProject, writeYaml, type YamlProgram } from "../harness/yaml";
-import { assertNodes, hostsOf, long, namesOf, shell } from "./support";
+} from "../../../harness/cluster";
+import { makeYamlProject, writeYaml, type YamlProgram } from "../../../harness/cluster/yaml";
+import { assertNodes, hostsOf, long, namesOf, shell } from "../../../harness/formation/support";
 
 const holdDpkgLock = `
 import fcntl, time

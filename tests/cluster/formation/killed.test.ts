@@ -12,8 +12,8 @@ import {
   oneSuite,
   succeeded,
   type Project,
-} from "../harness";
-import { endRunning } from "../harness/pulumi";
+} from "../../../harness/cluster";
+import { endRunning } from "../../../harness/cluster/pulumi";
 import {
   assertNodes,
   clusterProgram,
@@ -27,7 +27,7 @@ import {
   smtpAfterFencing,
   votes,
   withoutMissedGreeting,
-} from "./support";
+} from "../../../harness/formation/support";
 
 /** Each action on a node starts with `mktemp`. This one holds the action named in /run/hold, and then makes it fail. */
 const holdingMktemp = `#!/bin/sh

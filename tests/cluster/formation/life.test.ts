@@ -15,7 +15,7 @@ import {
   oneSuite,
   succeeded,
   type Project,
-} from "../harness";
+} from "../../../harness/cluster";
 import {
   assertNodes,
   clusterProgram,
@@ -29,7 +29,7 @@ import {
   smtpAfterFencing,
   votes,
   withoutMissedGreeting,
-} from "./support";
+} from "../../../harness/formation/support";
 
 const dropInput = (match: string): string =>
   `nft add table inet test; nft 'add chain inet test input { type filter hook input priority 0; }'; nft add rule inet test input ${match} drop`;

@@ -14,8 +14,8 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { oursIn } from "../postfix/command";
+} from "../../../harness/cluster";
+import { oursIn } from "../../../harness/commands/command";
 import {
   assertNodes,
   clusterProgram,
@@ -26,7 +26,7 @@ import {
   shell,
   smtpAfterFencing,
   withoutMissedGreeting,
-} from "./support";
+} from "../../../harness/formation/support";
 
 const members = ["smtp_ip", "smtp_service"];
 

@@ -1,6 +1,6 @@
 /** A manually configured cluster with objects of every type: the pcs commands, and the equivalent declarations. */
 import type { Lab } from "../../../lab";
-import { fenceAgent, installFenceAgent, onEveryNode, onNode } from "../harness";
+import { fenceAgent, installFenceAgent, onEveryNode, onNode } from "../../../harness/cluster";
 
 /** One object of the cluster: the command that creates it, and its declaration. */
 export interface One {

@@ -15,8 +15,8 @@ import {
   onNode,
   statuses,
   watchArguments,
-} from "../harness";
-import { byId, values } from "../life/observe";
+} from "../../../harness/cluster";
+import { byId, values } from "../../../harness/life/observe";
 
 const { password } = fenceAgent;
 const canary = "canary-of-an-option";

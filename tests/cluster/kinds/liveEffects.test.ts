@@ -14,10 +14,10 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { byId, values } from "../life/observe";
-import { Operations } from "../life/operations";
-import { oursIn } from "../postfix/command";
+} from "../../../harness/cluster";
+import { byId, values } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
+import { oursIn } from "../../../harness/commands/command";
 
 const events = "/run/alert-events";
 

@@ -14,8 +14,14 @@ import {
   succeeded,
   oneSuite,
   whereAre,
-} from "../harness";
-import { everywhere, filesOnNodes, hasReportedFailure, installed, watchReports } from "../harness/crashReport";
+} from "../../../harness/cluster";
+import {
+  everywhere,
+  filesOnNodes,
+  hasReportedFailure,
+  installed,
+  watchReports,
+} from "../../../harness/cluster/crashReport";
 
 const units = {
   // It ignores SIGTERM, so every requested stop ends with SIGKILL. SIGHUP is a clean exit for systemd.

@@ -13,8 +13,8 @@ import {
   onLab,
   succeeded,
   watchArguments,
-} from "../harness";
-import { address, group, makeUnit, programOf, service } from "./programs";
+} from "../../../harness/cluster";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 
 const web = { group: "web" };
 const program = (interval: string) =>

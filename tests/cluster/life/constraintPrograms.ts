@@ -1,6 +1,6 @@
 /** Program text for the tests of constraints. */
 import type { Lab } from "../../../lab";
-import { configuration } from "../harness";
+import { configuration } from "../../../harness/cluster";
 
 export const dummy = (id: string, inputs = "", options = "{}"): string =>
   `const ${id} = new pacemaker.Primitive("${id}", { connection, agent: "ocf:pacemaker:Dummy", ${inputs} }, ${options});\n`;

@@ -15,13 +15,13 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
+} from "../../../harness/cluster";
 import { constraint, constraintIds, dummy } from "./constraintPrograms";
-import { choices, happenedSince, momentOf } from "./happened";
-import { byId, membersOf } from "./observe";
-import { Operations } from "./operations";
+import { choices, happenedSince, momentOf } from "../../../harness/life/happened";
+import { byId, membersOf } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
 import { previewReport, savedPlan } from "./previewCommand";
-import { address, group, makeUnit, programOf, service } from "./programs";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ownNamespace, relayTo, suites, type Lab, type Relay } from "../../../lab";
-import { pathWith } from "../../../scripts/cli";
+import { pathWith } from "../../../harness/pulumiCli";
 import {
   addresses,
   configuration,
@@ -16,11 +16,11 @@ import {
   succeeded,
   whereAre,
   type LabConnection,
-} from "../harness";
-import { copyModules } from "../harness/modules";
-import { ensureNode, ensureSdk, otherVersions } from "../harness/otherVersions";
-import { membersOf } from "./observe";
-import { address, group, programOf } from "./programs";
+} from "../../../harness/cluster";
+import { copyModules } from "../../../harness/cluster/modules";
+import { ensureNode, ensureSdk, otherVersions } from "../../../harness/cluster/otherVersions";
+import { membersOf } from "../../../harness/life/observe";
+import { address, group, programOf } from "../../../harness/life/programs";
 
 test("two stacks are deployed at the same time, with other versions of Node.js and @pulumi/pulumi", async (t) => {
   const lab = await freshLab(t, oneSuite("trixie"));

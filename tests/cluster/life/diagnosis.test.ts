@@ -7,7 +7,7 @@ import { transact } from "../../../provider/src/cluster/transaction/transact";
 import type { PacemakerError } from "../../../provider/src/common/errors";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { observe } from "../../../provider/src/cluster/cibReader";
-import { eventually, isControllerIdle, oneSuite, onLab, onNode, statuses } from "../harness";
+import { eventually, isControllerIdle, oneSuite, onLab, onNode, statuses } from "../../../harness/cluster";
 import { clusterAs, commandsIn, diagnose, dummy, meta, modify } from "./causes";
 
 const nodes = "node-01, node-02 and node-03";

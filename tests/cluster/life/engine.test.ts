@@ -13,10 +13,17 @@ import {
   onLab,
   succeeded,
   whereAre,
-} from "../harness";
-import { changesIn, family, interrupted, slowStop, type Interruption, type Step } from "./interrupt";
-import { misordered, Operations } from "./operations";
-import { address, group, makeUnit, programOf, service } from "./programs";
+} from "../../../harness/cluster";
+import {
+  changesIn,
+  family,
+  interrupted,
+  slowStop,
+  type Interruption,
+  type Step,
+} from "../../../harness/life/interrupt";
+import { misordered, Operations } from "../../../harness/life/operations";
+import { address, group, makeUnit, programOf, service } from "../../../harness/life/programs";
 
 const web = { group: "web" };
 const members = ["web_ip", "web_service"];

@@ -22,10 +22,10 @@ import {
   succeeded,
   whereAre,
   type Project,
-} from "../harness";
-import { all } from "../harness/xml";
-import { ours } from "../postfix/command";
-import { everywhere, sh, waitForResults } from "../postfix/stack";
+} from "../../../harness/cluster";
+import { all } from "../../../harness/cluster/xml";
+import { ours } from "../../../harness/commands/command";
+import { everywhere, sh, waitForResults } from "../../../harness/postfix/stack";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {
@@ -38,8 +38,8 @@ import {
   waitingMember,
   type Recording,
 } from "./golden/recording";
-import { byId, processOf, values } from "./observe";
-import { Operations } from "./operations";
+import { byId, processOf, values } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
 
 /** A project with the stored program, into which the stored state is imported. */
 async function importStack(

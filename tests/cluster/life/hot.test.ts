@@ -20,10 +20,10 @@ import {
   servesHot,
   smtpStack,
   succeeded,
-} from "../harness";
-import { all, parseXml } from "../harness/xml";
-import { processOf } from "./observe";
-import { Operations } from "./operations";
+} from "../../../harness/cluster";
+import { all, parseXml } from "../../../harness/cluster/xml";
+import { processOf } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
 import { previewReport, savedPlan, savePlan } from "./previewCommand";
 
 const stackOf = (standby: string, more = "") => `

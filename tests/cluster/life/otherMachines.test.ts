@@ -13,8 +13,8 @@ import {
   oneSuite,
   onNode,
   succeeded,
-} from "../harness";
-import { replaceAddresses } from "../harness/access";
+} from "../../../harness/cluster";
+import { replaceAddresses } from "../../../harness/cluster/access";
 
 const hostKey = "/etc/ssh/ssh_host_ed25519_key";
 

@@ -13,10 +13,10 @@ import {
   smtpStack,
   succeeded,
   type LabConnection,
-} from "../harness";
-import { replaceAccess, replaceAddresses, replaceKey, revokeKey } from "../harness/access";
-import { runInLab } from "../harness/pulumi";
-import { oursIn } from "../postfix/command";
+} from "../../../harness/cluster";
+import { replaceAccess, replaceAddresses, replaceKey, revokeKey } from "../../../harness/cluster/access";
+import { runInLab } from "../../../harness/cluster/pulumi";
+import { oursIn } from "../../../harness/commands/command";
 
 const program = (name: string, more = "") =>
   `new pacemaker.SmtpStack("${name}", { ip, cidrNetmask, healthCheck: { acceptsMail: true }, ${more} });`;

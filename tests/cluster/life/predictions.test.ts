@@ -14,11 +14,11 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { choices, happenedSince, momentOf } from "./happened";
-import { Operations } from "./operations";
+} from "../../../harness/cluster";
+import { choices, happenedSince, momentOf } from "../../../harness/life/happened";
+import { Operations } from "../../../harness/life/operations";
 import { predictionsIn, previewReport, savedPlan, savePlan, type Report } from "./previewCommand";
-import { address, dummy, group, makeUnit, programOf, service, type Declaration } from "./programs";
+import { address, dummy, group, makeUnit, programOf, service, type Declaration } from "../../../harness/life/programs";
 
 const web = { group: "web" };
 

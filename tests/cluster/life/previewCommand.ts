@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { cliPreviewVariable } from "../../../provider/src/pulumi/host";
-import { labConnection, succeeded, type Outcome, type Project } from "../harness";
-import { oursIn } from "../postfix/command";
-import type { Effects } from "./happened";
+import { labConnection, succeeded, type Outcome, type Project } from "../../../harness/cluster";
+import { oursIn } from "../../../harness/commands/command";
+import type { Effects } from "../../../harness/life/happened";
 
 export interface Report extends Effects {
   results: { resourceId: string; outcome: string; why?: string }[];

@@ -11,10 +11,10 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { remoteCommands } from "./commands";
+} from "../../../harness/cluster";
+import { remoteCommands } from "../../../harness/life/commands";
 import { predictionsIn, runPreviewCommand } from "./previewCommand";
-import { address, dummy, group, makeUnit, programOf } from "./programs";
+import { address, dummy, group, makeUnit, programOf } from "../../../harness/life/programs";
 
 /** Every input is an output of a resource that does not exist in the first preview. */
 const unknownInputs = (version: number) => `

@@ -17,12 +17,12 @@ import {
   succeeded,
   whereAre,
   type Project,
-} from "../harness";
-import { ours } from "../postfix/command";
+} from "../../../harness/cluster";
+import { ours } from "../../../harness/commands/command";
 import { dummy, meta, modify } from "./causes";
-import { byId } from "./observe";
-import { address, group, makeUnits, programOf, service } from "./programs";
-import { runInLab, type Outcome } from "../harness/pulumi";
+import { byId } from "../../../harness/life/observe";
+import { address, group, makeUnits, programOf, service } from "../../../harness/life/programs";
+import { runInLab, type Outcome } from "../../../harness/cluster/pulumi";
 
 /** By node: whether each unit is active and enabled, and its main process. */
 function states(lab: Lab, ...units: string[]): Promise<Record<string, string>> {

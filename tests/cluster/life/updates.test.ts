@@ -23,12 +23,12 @@ import {
   statuses,
   succeeded,
   whereAre,
-} from "../harness";
-import { remoteCommands } from "./commands";
-import { changesIn } from "./interrupt";
-import { byId, membersOf, operationsOf, processOf, values } from "./observe";
-import { Operations } from "./operations";
-import { address, group, makeUnit, programOf, service, type Declaration } from "./programs";
+} from "../../../harness/cluster";
+import { remoteCommands } from "../../../harness/life/commands";
+import { changesIn } from "../../../harness/life/interrupt";
+import { byId, membersOf, operationsOf, processOf, values } from "../../../harness/life/observe";
+import { Operations } from "../../../harness/life/operations";
+import { address, group, makeUnit, programOf, service, type Declaration } from "../../../harness/life/programs";
 
 test("updates of a running group", async (t) => {
   const lab = await freshLab(t, oneSuite("trixie"));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Outcome, Project } from "../harness";
+import type { Outcome, Project } from "../../../harness/cluster";
 
 /** Asserts that no wait for the cluster reached its time limit. */
 export function noWaitTimedOut({ output }: Outcome): void {

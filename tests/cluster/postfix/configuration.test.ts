@@ -15,10 +15,10 @@ import {
   succeeded,
   watchArguments,
   type Outcome,
-} from "../harness";
-import { oursIn } from "./command";
+} from "../../../harness/cluster";
+import { oursIn } from "../../../harness/commands/command";
 import { startListener } from "./listener";
-import { everywhere, masters, otherNodes, program, reloadCounts, sh } from "./stack";
+import { everywhere, masters, otherNodes, program, reloadCounts, sh } from "../../../harness/postfix/stack";
 
 const suite = oneSuite("bookworm");
 

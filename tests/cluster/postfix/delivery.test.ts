@@ -1,13 +1,13 @@
 /** The README's program under load: nobody notices a planned move, and every message arrives. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { underLoad } from "../../../soak/delivery/load";
-import { deliveryInputs, recipient } from "../../../soak/delivery/stack";
-import { makeSticky } from "../../../soak/intake/stack";
-import { missingAfter, startRelay } from "../../../soak/mail/relay";
-import { makeProject, nothingChanged, oneSuite, succeeded } from "../harness";
-import { Operations } from "../life/operations";
-import { checkLine } from "./command";
+import { underLoad } from "../../../harness/delivery/load";
+import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
+import { makeSticky } from "../../../harness/intake/stack";
+import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { makeProject, nothingChanged, oneSuite, succeeded } from "../../../harness/cluster";
+import { Operations } from "../../../harness/life/operations";
+import { checkLine } from "../../../harness/commands/command";
 import {
   addressLeaves,
   addressNode,
@@ -18,7 +18,7 @@ import {
   ourTables,
   program,
   sh,
-} from "./stack";
+} from "../../../harness/postfix/stack";
 
 const suite = oneSuite("bookworm");
 

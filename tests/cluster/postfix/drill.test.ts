@@ -13,10 +13,10 @@ import {
   onEveryNode,
   smtpStack,
   succeeded,
-} from "../harness";
-import { ours } from "./command";
+} from "../../../harness/cluster";
+import { ours } from "../../../harness/commands/command";
 import { linesBelow } from "./runbook";
-import { drill, drillLeftovers, otherNodes, sh } from "./stack";
+import { drill, drillLeftovers, otherNodes, sh } from "../../../harness/postfix/stack";
 
 // Debian 12 is the harder case: its unit names no main process, and its systemd can damage the command of a timer.
 const suite = oneSuite("bookworm");

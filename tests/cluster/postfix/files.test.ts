@@ -4,9 +4,18 @@ import { test } from "node:test";
 import { startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../../lab";
 import { pythonCommand } from "../../../provider/src/common/python";
 import { formatArgvForMessage } from "../../../provider/src/ssh/command";
-import { failedWith, makeProject, nothingChanged, oneSuite, onEveryNode, onLab, onNode, succeeded } from "../harness";
-import { remoteCommands } from "../life/commands";
-import { everywhere, sh } from "./stack";
+import {
+  failedWith,
+  makeProject,
+  nothingChanged,
+  oneSuite,
+  onEveryNode,
+  onLab,
+  onNode,
+  succeeded,
+} from "../../../harness/cluster";
+import { remoteCommands } from "../../../harness/life/commands";
+import { everywhere, sh } from "../../../harness/postfix/stack";
 
 const canary = "canary-in-a-file";
 

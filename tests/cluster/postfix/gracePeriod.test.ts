@@ -4,10 +4,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test, type TestContext } from "node:test";
 import { inNamespace, type Lab } from "../../../lab";
-import { startLoad, summarize, underLoad } from "../../../soak/delivery/load";
-import { deliveryInputs, recipient } from "../../../soak/delivery/stack";
-import { awaitIdle, makeSticky, restore } from "../../../soak/intake/stack";
-import { startRelay } from "../../../soak/mail/relay";
+import { startLoad, summarize, underLoad } from "../../../harness/delivery/load";
+import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
+import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
+import { startRelay } from "../../../harness/mail/relay";
 import { addClientIp6 } from "../examples/client";
 import { installFirewall } from "../formation/firewallPackages";
 import {
@@ -19,9 +19,9 @@ import {
   oneSuite,
   onEveryNode,
   succeeded,
-} from "../harness";
-import { Operations } from "../life/operations";
-import { checkLine, ours } from "./command";
+} from "../../../harness/cluster";
+import { Operations } from "../../../harness/life/operations";
+import { checkLine, ours } from "../../../harness/commands/command";
 import {
   addressLeaves,
   addressNode,
@@ -32,7 +32,7 @@ import {
   ourTables,
   program,
   sh,
-} from "./stack";
+} from "../../../harness/postfix/stack";
 
 const suite = oneSuite("trixie");
 const pauseTable = "pulumi-pacemaker-smtp_service-pause";

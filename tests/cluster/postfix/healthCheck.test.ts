@@ -1,7 +1,7 @@
 /** With `healthCheck`, the cluster notices a hung or dead Postfix in cold standby, and the check never takes mail down. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readOnlyQueue } from "../../../soak/intake/conditions";
+import { readOnlyQueue } from "../../../harness/intake/conditions";
 import {
   banner,
   configuration,
@@ -15,10 +15,10 @@ import {
   onEveryNode,
   smtpStack,
   succeeded,
-} from "../harness";
-import { hasReportedFailure, watchReports } from "../harness/crashReport";
-import { Operations } from "../life/operations";
-import { checkLine, ours, oursIn } from "./command";
+} from "../../../harness/cluster";
+import { hasReportedFailure, watchReports } from "../../../harness/cluster/crashReport";
+import { Operations } from "../../../harness/life/operations";
+import { checkLine, ours, oursIn } from "../../../harness/commands/command";
 import {
   addressLeaves,
   addressNode,
@@ -36,7 +36,7 @@ import {
   sh,
   unblockCheck,
   waitForResults,
-} from "./stack";
+} from "../../../harness/postfix/stack";
 
 // On Debian 12, the unit of Postfix names no main process, so a crash is harder to notice there.
 const suite = oneSuite("bookworm");

@@ -1,9 +1,9 @@
 /** A hot standby with a Postfix configuration and a health check: reloads, refusals, and failovers that lose no mail. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { emptyMailboxes, takeCensus } from "../../../soak/mail/census";
-import { judge } from "../../../soak/mail/ledger";
-import { startSender } from "../../../soak/mail/sender";
+import { emptyMailboxes, takeCensus } from "../../../harness/mail/census";
+import { judge } from "../../../harness/mail/ledger";
+import { startSender } from "../../../harness/mail/sender";
 import {
   banner,
   epoch,
@@ -15,8 +15,8 @@ import {
   Prober,
   servesHot,
   succeeded,
-} from "../harness";
-import { Operations } from "../life/operations";
+} from "../../../harness/cluster";
+import { Operations } from "../../../harness/life/operations";
 import {
   addressLeaves,
   addressNode,
@@ -35,7 +35,7 @@ import {
   tls,
   unblockCheck,
   waitForResults,
-} from "./stack";
+} from "../../../harness/postfix/stack";
 
 const suite = oneSuite("trixie");
 

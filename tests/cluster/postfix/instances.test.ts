@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab, Suite } from "../../../lab";
-import { underLoad } from "../../../soak/delivery/load";
+import { underLoad } from "../../../harness/delivery/load";
 import {
   activeUnits,
   bothSuites,
@@ -13,11 +13,18 @@ import {
   onEveryNode,
   succeeded,
   whereAre,
-} from "../harness";
-import { Operations } from "../life/operations";
-import { ours } from "./command";
+} from "../../../harness/cluster";
+import { Operations } from "../../../harness/life/operations";
+import { ours } from "../../../harness/commands/command";
 import { linesBelow } from "./runbook";
-import { everywhere, freshLabForChecks, installedFiles, otherNodes, reloadCounts, sh } from "./stack";
+import {
+  everywhere,
+  freshLabForChecks,
+  installedFiles,
+  otherNodes,
+  reloadCounts,
+  sh,
+} from "../../../harness/postfix/stack";
 
 /** The units of the two instances, how the release ties them together, and where docs/postfix-instances.md separates them. */
 const releases = {

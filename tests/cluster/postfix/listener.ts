@@ -1,5 +1,5 @@
 import type { Lab } from "../../../lab";
-import { onNode } from "../harness";
+import { onNode } from "../../../harness/cluster";
 
 /**
  * Makes systemd listen on a port or a path of a node, and close each connection. Returns the function that ends it.

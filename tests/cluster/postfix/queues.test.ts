@@ -14,10 +14,10 @@ import {
   oneSuite,
   smtpStack,
   succeeded,
-} from "../harness";
-import { ours, oursIn } from "./command";
+} from "../../../harness/cluster";
+import { ours, oursIn } from "../../../harness/commands/command";
 import { removeFilters, setUpFilters, submitMessage } from "./filters";
-import { everywhere, otherNodes, sh } from "./stack";
+import { everywhere, otherNodes, sh } from "../../../harness/postfix/stack";
 
 const suite = oneSuite("trixie");
 

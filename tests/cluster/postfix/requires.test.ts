@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Answers } from "../../../provider/src/commands/explain/answer";
-import { emptyMailboxes } from "../../../soak/mail/census";
-import { startSender } from "../../../soak/mail/sender";
+import { emptyMailboxes } from "../../../harness/mail/census";
+import { startSender } from "../../../harness/mail/sender";
 import { declare, deploy, previewOf } from "../config/helpers";
 import {
   eventually,
@@ -15,9 +15,9 @@ import {
   servesHot,
   succeeded,
   whereAre,
-} from "../harness";
-import { ours } from "./command";
-import { addressNode, everywhere, masters, program, sh } from "./stack";
+} from "../../../harness/cluster";
+import { ours } from "../../../harness/commands/command";
+import { addressNode, everywhere, masters, program, sh } from "../../../harness/postfix/stack";
 
 const suite = oneSuite("bookworm");
 

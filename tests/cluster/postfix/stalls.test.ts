@@ -2,15 +2,23 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Lab } from "../../../lab";
-import { blockRelay, unblockRelay } from "../../../soak/delivery/events";
-import { deliveryInputs, recipient } from "../../../soak/delivery/stack";
-import { awaitIdle, makeSticky, restore } from "../../../soak/intake/stack";
-import { missingAfter, startRelay } from "../../../soak/mail/relay";
-import { eventually, failedWith, makeProject, oneSuite, onEveryNode, succeeded } from "../harness";
-import { installPackage } from "../harness/packages";
-import { Operations } from "../life/operations";
-import { checkLine, ours } from "./command";
-import { addressLeaves, addressNode, freshLabForChecks, handIn, otherNodes, program, sh } from "./stack";
+import { blockRelay, unblockRelay } from "../../../harness/delivery/events";
+import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
+import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
+import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { eventually, failedWith, makeProject, oneSuite, onEveryNode, succeeded } from "../../../harness/cluster";
+import { installPackage } from "../../../harness/cluster/packages";
+import { Operations } from "../../../harness/life/operations";
+import { checkLine, ours } from "../../../harness/commands/command";
+import {
+  addressLeaves,
+  addressNode,
+  freshLabForChecks,
+  handIn,
+  otherNodes,
+  program,
+  sh,
+} from "../../../harness/postfix/stack";
 
 const suite = oneSuite("bookworm");
 

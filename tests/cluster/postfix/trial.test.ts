@@ -12,10 +12,10 @@ import { editMasterCf, type MasterChanges } from "../../../provider/src/postfix/
 import { postfixTrial } from "../../../provider/src/postfix/trial";
 import type { ServerExpectation } from "../../../provider/src/postfix/trial/expectation";
 import { postfixConfiguration } from "../../support/provider";
-import { bringUp, eventually, linesInLogs, oneSuite, onNode } from "../harness";
+import { bringUp, eventually, linesInLogs, oneSuite, onNode } from "../../../harness/cluster";
 import { startRun } from "../../support/deployment";
 import { startListener } from "./listener";
-import { tls } from "./stack";
+import { tls } from "../../../harness/postfix/stack";
 
 const smtpd = (...options: string[]) => ["n - y - - smtpd", ...options.map((one) => `-o ${one}`)].join(" ");
 const access = (table: string) => ({ smtpd_recipient_restrictions: `check_recipient_access ${table}` });

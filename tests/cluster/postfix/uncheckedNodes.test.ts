@@ -2,11 +2,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { labDown, labUp } from "../../../lab";
-import { banner, eventually, hotUnits, labConnection, makeProject, oneSuite, succeeded } from "../harness";
-import { watchReports } from "../harness/crashReport";
-import { testLabName } from "../harness/labs";
-import { installPackage } from "../harness/packages";
-import { checkLine } from "./command";
+import {
+  banner,
+  eventually,
+  hotUnits,
+  labConnection,
+  makeProject,
+  oneSuite,
+  succeeded,
+} from "../../../harness/cluster";
+import { watchReports } from "../../../harness/cluster/crashReport";
+import { testLabName } from "../../../harness/cluster/labs";
+import { installPackage } from "../../../harness/cluster/packages";
+import { checkLine } from "../../../harness/commands/command";
 import {
   addressLeaves,
   addressNode,
@@ -21,7 +29,7 @@ import {
   sh,
   unblockCheck,
   waitForResults,
-} from "./stack";
+} from "../../../harness/postfix/stack";
 
 const suite = oneSuite("trixie");
 const remote = "node-03";

@@ -4,11 +4,11 @@ import { after, before, beforeEach, describe, test, type TestContext } from "nod
 import { execOnNode, labDown, labReset, type Lab } from "../../../lab";
 import { quoteArgv } from "../../../provider/src/common/quote";
 import { intakeProgram, type Intake, type IntakeRequest } from "../../../provider/src/postfix/intake";
-import { readOnlyQueue } from "../../../soak/intake/conditions";
-import { useNameServer } from "../../../soak/intake/configure";
-import { databaseTable, installDatabase } from "../../../soak/intake/databases";
-import { addClientAddresses, sharedMachines } from "../../../soak/intake/network";
-import { queue, writeFile } from "../../../soak/intake/nodes";
+import { readOnlyQueue } from "../../../harness/intake/conditions";
+import { useNameServer } from "../../../harness/intake/configure";
+import { databaseTable, installDatabase } from "../../../harness/intake/databases";
+import { addClientAddresses, sharedMachines } from "../../../harness/intake/network";
+import { queue, writeFile } from "../../../harness/intake/nodes";
 import {
   endpointOf,
   installSmallServers,
@@ -16,11 +16,11 @@ import {
   stopServers,
   unitOf,
   type Server,
-} from "../../../soak/intake/servers";
-import { domains, recipientIn, type DomainClass } from "../../../soak/intake/site";
-import { Traffic } from "../../../soak/intake/traffic";
-import { bringUp, hotUnits, oneSuite } from "../harness";
-import { sh } from "./stack";
+} from "../../../harness/intake/servers";
+import { domains, recipientIn, type DomainClass } from "../../../harness/intake/site";
+import { Traffic } from "../../../harness/intake/traffic";
+import { bringUp, hotUnits, oneSuite } from "../../../harness/cluster";
+import { sh } from "../../../harness/postfix/stack";
 
 const suite = oneSuite("trixie");
 const dead = "inet:127.0.0.1:1";

@@ -1,5 +1,5 @@
 /** For each input that takes free text: a resource that has a given text there. */
-import { fenceAgent } from "../harness";
+import { fenceAgent } from "../../../harness/cluster";
 
 /** Returns the resource's inputs. `id` is its id. */
 type Case = (text: string, id: string, round: number) => Record<string, unknown>;

@@ -6,7 +6,7 @@ import { execOnNode, suites, type Lab } from "../../../lab";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
 import { handlersOf, startRun } from "../../support/deployment";
 import { installFenceAgentFor } from "../everyType/program";
-import { cibText, freshFileCluster, onEveryNode, oneSuite, onNode } from "../harness";
+import { cibText, freshFileCluster, onEveryNode, oneSuite, onNode } from "../../../harness/cluster";
 import { cibCases, device, dummy, fileInputs, folder, otherInputs } from "./cases";
 import { freeTextInputs } from "./freeText";
 

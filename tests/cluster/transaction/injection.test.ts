@@ -6,7 +6,7 @@ import { parseStagingOutput, buildStagingScript } from "../../../provider/src/cl
 import { createPrimitive } from "../../../provider/src/pcs/commands";
 import { parseXml, type XmlElement } from "../../../provider/src/model/xml";
 import { metaAttributes } from "../../../provider/src/lifecycle/schema";
-import { cibText, configuration, freshLab, onEveryNode, oneSuite } from "../harness";
+import { cibText, configuration, freshLab, onEveryNode, oneSuite } from "../../../harness/cluster";
 
 const canary = "/tmp/pacemaker-canary";
 const hostile = [

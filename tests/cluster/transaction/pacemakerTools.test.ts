@@ -17,7 +17,7 @@ import { parseCib } from "../../../provider/src/model/cib";
 import { parseSimulatedActions } from "../../../provider/src/model/simulatedActions";
 import { parseStatus } from "../../../provider/src/model/status";
 import { descendants, parseXml } from "../../../provider/src/model/xml";
-import { bothSuites, cibText, freshLab } from "../harness";
+import { bothSuites, cibText, freshLab } from "../../../harness/cluster";
 import { stageOn } from "./staging";
 
 const address = (id: string, last: number, more = ""): string =>

@@ -18,7 +18,7 @@ import {
   type PcsCommand,
 } from "../../../provider/src/pcs/commands";
 import { heldStoppedMeta, releaseHeldStoppedCommands } from "../../../provider/src/marks/staged";
-import { bothSuites, cibText, eventually, freshLab, oneSuite, onNode } from "../harness";
+import { bothSuites, cibText, eventually, freshLab, oneSuite, onNode } from "../../../harness/cluster";
 import { differenceOf, stageOn } from "./staging";
 
 const primitive = (id: string, more = ""): string =>

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { transact } from "../../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../../provider/src/pcs/commands";
 import { execOnNode } from "../../../lab";
-import { cib, eventually, oneSuite, onLab, onNode } from "../harness";
-import { randomOf, Writers } from "./writers";
+import { cib, eventually, oneSuite, onLab, onNode } from "../../../harness/cluster";
+import { randomOf, Writers } from "../../../harness/transaction/writers";
 import { sessionFor } from "../../support/deployment";
 
 const rounds = 4;

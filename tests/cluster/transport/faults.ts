@@ -11,7 +11,7 @@ import type { Host } from "../../../provider/src/ssh/exec";
 import { createPool, type Pool } from "../../../provider/src/ssh/pool";
 import { answer, listen, startFake, type FakeOptions } from "../../ssh/fake";
 import { makeKey } from "../../ssh/keys";
-import { eventually, labConnection, onNode } from "../harness";
+import { eventually, labConnection, onNode } from "../../../harness/cluster";
 import { watchHandover, type Handover } from "./handover";
 import { open, shut } from "./lab";
 import { sessionFor } from "../../support/deployment";

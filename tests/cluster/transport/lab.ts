@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { execOnNode, inNamespace, type Lab } from "../../../lab";
 import { listen, type Listener } from "../../ssh/fake";
-import { onNode } from "../harness";
+import { onNode } from "../../../harness/cluster";
 
 /** The text of the lab's key for logging in as root, operator or deploy. */
 export function privateKey(lab: Lab): string {

@@ -18,7 +18,7 @@ import {
   smtpStack,
   statuses,
   succeeded,
-} from "../harness";
+} from "../../../harness/cluster";
 import { intoLab, privateKey, writeOn } from "./lab";
 
 /** The sudoers lines that the documentation gives: for a user in haclient, and what another one needs besides. */

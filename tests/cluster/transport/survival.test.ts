@@ -13,7 +13,7 @@ import {
   onNode,
   statuses,
   succeeded,
-} from "../harness";
+} from "../../../harness/cluster";
 import { open, shut } from "./lab";
 
 const program = `new pacemaker.FloatingIp("plain", { connection, ip, cidrNetmask });`;

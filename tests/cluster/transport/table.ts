@@ -10,8 +10,8 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
-import { describeMachine, thisMachine } from "../../../bench/machine";
-import { table } from "../../../bench/table";
+import { describeMachine, thisMachine } from "../../../harness/figures/machine";
+import { table } from "../../../harness/figures/table";
 import { inNamespace, requireLab } from "../../../lab";
 import { measure, type Row } from "./faults";
 

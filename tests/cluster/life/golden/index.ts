@@ -1,7 +1,7 @@
 /** States that released versions wrote, and the programs that they belong to. What a lab makes anew is left out of them. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { labConnection } from "../../harness";
+import { labConnection } from "../../../../harness/cluster";
 import type { Lab } from "../../../../lab";
 import { credentialStandIns, type Credentials } from "./credentials";
 

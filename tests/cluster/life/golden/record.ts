@@ -23,12 +23,20 @@ import { after, test, type TestContext } from "node:test";
 import { format } from "prettier";
 import { withoutKeys } from ".";
 import { labReset, requireLab, type Lab } from "../../../../lab";
-import { REPO } from "../../../../scripts/cli/places";
-import { sourceOf } from "../../../../soak/machines/program";
+import { REPO } from "../../../../harness/places";
+import { sourceOf } from "../../../../harness/machines/program";
 import { everyTypeProgram, prepareLab } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
-import { cib, copyModules, makeProject, nothingChanged, onEveryNode, onNode, succeeded } from "../../harness";
-import { all } from "../../harness/xml";
+import {
+  cib,
+  copyModules,
+  makeProject,
+  nothingChanged,
+  onEveryNode,
+  onNode,
+  succeeded,
+} from "../../../../harness/cluster";
+import { all } from "../../../../harness/cluster/xml";
 import type { Credentials } from "./credentials";
 import {
   exportConfiguration,

@@ -14,8 +14,8 @@ import type { TestContext } from "node:test";
 import { execOnNode, type Lab, type Suite } from "../../../../lab";
 import { installFenceAgentFor } from "../../everyType/program";
 import { waitUntilIdle } from "../../everyType/snapshot";
-import { removeDefaultClusters, startEmptyCluster } from "../../formation/byHand";
-import { onEveryNode, onNode } from "../../harness";
+import { removeDefaultClusters, startEmptyCluster } from "../../../../harness/formation/byHand";
+import { onEveryNode, onNode } from "../../../../harness/cluster";
 import { withCredentials, type Credentials } from "./credentials";
 
 /** The names of the recordings. "format-2" was written by commit 4d8eda8; later ones name their commit. */

@@ -1,0 +1,64 @@
+/** Installs a Debian package on a lab's node. The lab has no route to a mirror, so the packages are cached here. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { basePath, execOnNode, type Lab, type Suite } from "../../lab";
+import { mirrorAmong } from "../../lab/base";
+import { run } from "../../lab/command";
+import { withLock } from "../../lab/lock";
+import { cacheRoot, nodePaths } from "../../lab/paths";
+
+const timeoutMs = 600_000;
+
+/** Downloads the packages, with the dependencies that the base lacks, into `folder`. */
+async function download(suite: Suite, names: readonly string[], folder: string): Promise<void> {
+  const format = "$(ORIGIN)|$(LABEL)|$(COMPONENT)|$(SITE)";
+  const [mirror] = mirrorAmong(await run(["apt-get", "indextargets", "--format", format, "Created-By: Packages"]));
+  if (mirror === undefined) throw new Error(`apt knows no mirror of Debian on this machine. Run "apt-get update".`);
+  const base = basePath(suite);
+  const work = mkdtempSync(`${folder}-unfinished-`);
+  try {
+    const keyring = join(base, "usr/share/keyrings/debian-archive-keyring.gpg");
+    writeFileSync(join(work, "sources.list"), `deb [signed-by=${keyring}] ${mirror} ${suite} main\n`);
+    mkdirSync(join(work, "lists/partial"), { recursive: true });
+    const apt = [
+      `Dir::Etc::SourceList=${work}/sources.list`,
+      `Dir::Etc::SourceParts=${work}/none`,
+      `Dir::State::Lists=${work}/lists`,
+      `Dir::State::status=${base}/var/lib/dpkg/status`,
+      `Dir::Cache=${work}`,
+      "Debug::NoLocking=true",
+      "APT::Sandbox::User=root",
+      "Acquire::Languages=none",
+    ].flatMap((option) => ["-o", option]);
+    await run(["apt-get", ...apt, "update"], { timeoutMs });
+    const archives = join(work, "packages");
+    mkdirSync(join(archives, "partial"), { recursive: true });
+    const options = ["-o", `Dir::Cache::Archives=${archives}`, "--yes", "--download-only", "--no-install-recommends"];
+    await run(["apt-get", ...apt, ...options, "install", ...names], { timeoutMs });
+    renameSync(archives, folder);
+  } finally {
+    rmSync(work, { recursive: true, force: true });
+  }
+}
+
+/**
+ * @param packages one package, or several that are installed together
+ * @param then a shell command that runs on the node after the installation
+ */
+export async function installPackage(
+  lab: Lab,
+  node: string,
+  packages: string | readonly string[],
+  then: string,
+): Promise<void> {
+  const names = [packages].flat();
+  const name = names.join("+");
+  const folder = join(cacheRoot(), `${name}-${basename(basePath(lab.suite))}`);
+  await withLock("_packages", async () => (existsSync(folder) ? undefined : download(lab.suite, names, folder)), {
+    timeoutMs,
+  });
+  cpSync(folder, join(nodePaths(lab.name, node).root, "root", name), { recursive: true });
+  const install = `DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o Dpkg::Options::=--force-unsafe-io /root/${name}/*.deb`;
+  const { code, stderr } = await execOnNode(lab, node, ["/bin/sh", "-ec", `${install}; ${then}`], { timeoutMs });
+  if (code !== 0) throw new Error(`${name} could not be installed on ${node}: ${stderr}`);
+}
