@@ -1,61 +1,61 @@
-// Enforces the layers of provider/src. docs/architecture.md describes them.
+// Enforces the layers of provider/src, also for imports of types. docs/architecture.md describes them.
+// .dependency-cruiser.runtime.mjs has the rules on what is loaded at run time.
 
-/** From the bottom up. A folder may import those in its own row and in the rows before it. */
+/** From the bottom up. Each layer may import only those before it, so that the folders cannot form a circle. */
 const layers = [
-  ["common", "ssh"],
-  ["pcs"],
-  ["model", "marks/(?!operations/)"],
-  ["postfix/(?!remote/)"],
-  ["plan"],
-  ["pulumi", "manifest"],
-  ["sdk"],
-  ["cluster", "diagnosis", "postfix/remote"],
-  ["session"],
-  ["operations", "marks/operations", "lint"],
-  ["lifecycle", "preview"],
-  ["resources"],
-  ["adopt"],
-  ["plugin", "commands"],
+  "common/",
+  "ssh/",
+  "pcs/",
+  "model/",
+  "marks/",
+  "postfix/",
+  "plan/",
+  "manifest/",
+  "pulumi/",
+  "sdk/",
+  "index.ts",
+  "cluster/",
+  "remotePostfix/",
+  "diagnosis/",
+  "preflight/",
+  "lint/",
+  "session/",
+  "await/",
+  "files/",
+  "operations/",
+  "lifecycle/",
+  "preview/",
+  "handlers/",
+  "resources/",
+  "adopt/",
+  "provider.ts",
+  "plugin/",
+  "commands/",
 ];
 
-const folders = (names) => `^provider/src/(${names.map((name) => (name.endsWith(")") ? name : `${name}/`)).join("|")})`;
+/** Returns the pattern for these folders and files of provider/src. */
+export const sources = (names) => `^provider/src/(${names.join("|").replaceAll(".", "\\.")})`;
 
-const forbid = (name, comment, from, to) => ({ name, comment, severity: "error", from, to });
+export const forbid = (name, comment, from, to) => ({ name, comment, severity: "error", from, to });
 
 export default {
   forbidden: [
     ...layers
       .slice(0, -1)
-      .map((row, index) =>
+      .map((layer, index) =>
         forbid(
-          `layer-${row[0].split("/")[0]}`,
-          "A layer must not load a higher one. Only types may be imported from above.",
-          { path: folders(row) },
-          { path: folders(layers.slice(index + 1).flat()) },
+          `layer-${layer.replace("/", "")}`,
+          "A layer must not import a higher one, not even a type. Move the type down, or declare the part that you need.",
+          { path: sources([layer]) },
+          { path: sources(layers.slice(index + 1)) },
         ),
       ),
     forbid(
-      "program-loads-no-provider",
-      "A program loads the classes, which must not load zod, ssh2 or the handlers.",
-      { path: "^provider/src/index\\.ts$" },
-      { path: `node_modules/(zod|ssh2|saxes)/|${folders(["ssh", "cluster", "lifecycle"])}`, reachable: true },
-    ),
-    forbid(
-      "ssh2-only-in-ssh",
-      "Other code reaches the nodes through the Host interface.",
-      { pathNot: folders(["ssh"]) },
-      { path: "node_modules/ssh2/" },
-    ),
-    forbid(
-      "pulumi-only-at-the-edge",
-      "The handlers must also run in the CLI and in tests, without Pulumi's SDK.",
-      { pathNot: folders(["sdk", "plugin"]) },
-      { path: "node_modules/@pulumi/" },
+      "folder-without-layer",
+      "Give each new top-level folder or file a place in .dependency-cruiser.mjs.",
+      {},
+      { path: "^provider/src/", pathNot: sources(layers) },
     ),
   ],
-  options: {
-    doNotFollow: { path: "node_modules" },
-    // Imports of types are erased by the compiler, and so are not seen.
-    tsPreCompilationDeps: false,
-  },
+  options: { doNotFollow: { path: "node_modules" }, tsPreCompilationDeps: true },
 };

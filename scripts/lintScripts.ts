@@ -14,9 +14,9 @@ const linters: CondaEnvironment = {
 const exempt = [
   "lab/recipe/customize.sh",
   "lab/recipe/essential.sh",
-  "provider/src/cluster/files/node.py",
+  "provider/src/files/node.py",
   "provider/src/lint/collect/batch.py",
-  "provider/src/cluster/preflight/echo.py",
+  "provider/src/preflight/echo.py",
   "provider/src/preview/shadow/transition.py",
   "provider/src/cluster/transaction/alike.py",
   "provider/src/cluster/transaction/runner.py",

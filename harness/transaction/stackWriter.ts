@@ -6,7 +6,7 @@ import { PacemakerError } from "../../provider/src/common/errors";
 import type { Cib } from "../../provider/src/model/cib";
 import { addToGroup, createPrimitive, setMeta, type PcsCommand } from "../../provider/src/pcs/commands";
 import { resourceTypes } from "../../provider/src/resources/registry";
-import { Deployment } from "../../provider/src/session/deployment";
+import { Deployment } from "../../provider/src/lifecycle/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
 import type { Change, Verdict } from "./writers";
 

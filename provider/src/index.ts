@@ -36,7 +36,7 @@ export { OrderConstraint, type OrderConstraintArgs } from "./sdk/orderConstraint
 export { TicketConstraint, type TicketConstraintArgs } from "./sdk/ticketConstraint";
 export { type ResourceReference } from "./sdk/reference";
 export { type ResourceRole, type ResourceSetArgs } from "./sdk/constraint";
-export { type AfterArgs, type NodeScoreArgs, type PlacementArgs, type WithArgs } from "./sdk/placement";
+export { type AfterArgs, type NodeScoreArgs, type PlacementArgs, type WithArgs } from "./sdk/placementArgs";
 export { FloatingIp, type FloatingIpArgs } from "./sdk/floatingIp";
 export { NodeAttributes, type NodeAttributesArgs } from "./sdk/nodeAttributes";
 export type { AgentOptions } from "./sdk/agentOptions";

@@ -2,9 +2,9 @@
  * The entry point of the dynamic provider. Every state loads it as `pulumi-pacemaker/provider`, so its exports are
  * permanent. The handlers accept the state of every earlier release.
  */
-import { createHandlers, type Handlers } from "./lifecycle/handlers";
+import { createHandlers, type Handlers } from "./handlers/handlers";
 import { resourceTypes } from "./resources/registry";
-import { startProviderDeployment } from "./session/providerProcess";
+import { startProviderDeployment } from "./handlers/providerProcess";
 
 const deployment = startProviderDeployment(resourceTypes);
 

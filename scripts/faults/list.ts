@@ -42,7 +42,7 @@ export const faults: readonly Fault[] = [
   {
     name: "colocated-dependent-not-held",
     harm: "A resource with a mandatory colocation starts on its own while the resource that it needs is replaced.",
-    file: "provider/src/marks/operations/holdDependents.ts",
+    file: "provider/src/operations/marks/holdDependents.ts",
     text: "score >= infinityScore",
     replacement: "score > infinityScore",
     tests: ["tests/resources/replace.test.ts"],
@@ -58,7 +58,7 @@ export const faults: readonly Fault[] = [
   {
     name: "rollback-deletes-adopted",
     harm: "A rollback deletes a resource that existed before Pulumi adopted it.",
-    file: "provider/src/lifecycle/create.ts",
+    file: "provider/src/handlers/create.ts",
     text: "applied.existed ? { stoppedBefore } : { rollBack }",
     replacement: "applied.existed ? { stoppedBefore, rollBack } : { rollBack }",
     tests: ["tests/resources/members.test.ts"],
@@ -66,7 +66,7 @@ export const faults: readonly Fault[] = [
   {
     name: "failed-change-stored-as-complete",
     harm: "After a resource has failed to start, the next `pulumi up` reports no change and leaves it down.",
-    file: "provider/src/lifecycle/apply.ts",
+    file: "provider/src/handlers/apply.ts",
     text: "...state, [incomplete]: true, __provider",
     replacement: "...state, __provider",
     tests: ["tests/resources/handlers.test.ts"],
@@ -74,7 +74,7 @@ export const faults: readonly Fault[] = [
   {
     name: "rename-deletes-resource",
     harm: "Renaming a resource in the program deletes the running resource from the cluster.",
-    file: "provider/src/lifecycle/delete.ts",
+    file: "provider/src/handlers/delete.ts",
     text: "if (await isRenamed(context, state)) return;",
     replacement: "if ((await isRenamed(context, state)) && !context.urn) return;",
     tests: ["tests/resources/renamed.test.ts"],
@@ -82,7 +82,7 @@ export const faults: readonly Fault[] = [
   {
     name: "unreachable-read-as-gone",
     harm: "A refresh that cannot reach the cluster removes its resources from the state.",
-    file: "provider/src/lifecycle/read.ts",
+    file: "provider/src/handlers/read.ts",
     text: "throw withAccessAdvice(error, session, state);",
     replacement: "return void withAccessAdvice(error, session, state);",
     tests: ["tests/resources/handlers.test.ts"],
@@ -138,7 +138,7 @@ export const faults: readonly Fault[] = [
   {
     name: "mail-of-stopped-node-stranded",
     harm: "Postfix is deleted although a node on which it is stopped still has queued mail.",
-    file: "provider/src/postfix/remote/strandedMail.ts",
+    file: "provider/src/remotePostfix/strandedMail.ts",
     text: "isAffected(node, queue) && countQueuedMessages(queue) > 0",
     replacement: "isAffected(node, queue) && queue.runs && countQueuedMessages(queue) > 0",
     tests: ["tests/resources/members.test.ts"],

@@ -1,7 +1,7 @@
 /** Types of TypeScript as Pulumi's schema has them. */
 import * as ts from "typescript";
 import { z } from "zod";
-import { connectionSchema } from "../../provider/src/common/connectionSchema";
+import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
 import type { Secrets } from "../../provider/src/sdk/secrets";
 import { described, enumerationKey } from "./classes";
 

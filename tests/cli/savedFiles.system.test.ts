@@ -10,7 +10,7 @@ import { run } from "../../provider/src/commands/run";
 import { withReadableConfig } from "../../provider/src/commands/sshConfig/readableConfig";
 import { resolveHost } from "../../provider/src/commands/sshConfig/resolve";
 import type { Connection } from "../../provider/src/common/connection";
-import { connectionSchema } from "../../provider/src/common/connectionSchema";
+import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
 import { loadSshCredentials } from "../../provider/src/ssh/identity";
 import { createPool } from "../../provider/src/ssh/pool";
 import { makeKey, scratch } from "../ssh/keys";

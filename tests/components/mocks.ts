@@ -8,7 +8,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { startRun } from "../support/deployment";
 import * as handlers from "../support/provider";
 import { FakeCluster } from "../transaction/fakeCluster";
-import type { Handlers } from "../../provider/src/lifecycle/handlers";
+import type { Handlers } from "../../provider/src/handlers/handlers";
 
 type Properties = Record<string, unknown>;
 

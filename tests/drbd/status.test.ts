@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { describeReplicas, diagnoseReplicas } from "../../provider/src/diagnosis/replicas";
 import { parseCib } from "../../provider/src/model/cib";
 import type { ClusterStatus } from "../../provider/src/model/status";
-import { toReplication } from "../../provider/src/postfix/remote/replicas";
+import { toReplication } from "../../provider/src/remotePostfix/replicas";
 import { generationLine, generations, procLines } from "./support";
 
 const cib = parseCib(`<cib epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources>

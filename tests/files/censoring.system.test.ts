@@ -5,7 +5,7 @@ import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
-import { buildFileScript } from "../../provider/src/cluster/files/script";
+import { buildFileScript } from "../../provider/src/files/script";
 import { ownWords } from "../../provider/src/model/files";
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-secret-")));

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, realpathSync, rmSync, statSync, writeFileSync
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
-import { buildFileScript } from "../../provider/src/cluster/files/script";
+import { buildFileScript } from "../../provider/src/files/script";
 
 function setUp(t: TestContext) {
   const root = realpathSync(mkdtempSync(join(tmpdir(), "pacemaker-folders-")));

@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import { buildFileScript } from "../../provider/src/cluster/files/script";
+import { buildFileScript } from "../../provider/src/files/script";
 import { fileDifferences, contentDigest, type ObservedFile } from "../../provider/src/model/files";
 
 const owner = String(userInfo().uid);

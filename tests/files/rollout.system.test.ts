@@ -7,9 +7,9 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { NodeRollout } from "../../provider/src/cluster/files/rollout";
-import { inspectFilesOnAllNodes } from "../../provider/src/cluster/files/inspect";
-import { runCensored } from "../../provider/src/cluster/files/script";
+import { inspectFilesOnAllNodes } from "../../provider/src/files/inspect";
+import type { NodeRollout } from "../../provider/src/files/nodeRollout";
+import { runCensored } from "../../provider/src/files/script";
 import { PacemakerError } from "../../provider/src/common/errors";
 import {
   filesLifecycle,

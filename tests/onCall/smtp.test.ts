@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findSmtpTargets } from "../../provider/src/postfix/remote/intake";
+import { findSmtpTargets } from "../../provider/src/remotePostfix/intake";
 import { buildStatusReport } from "../../provider/src/commands/status/status";
 import type { Intake, IntakeDefect } from "../../provider/src/postfix/intake";
 import { explainAsJson, nightOn } from "./situations";

@@ -6,7 +6,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import test, { describe } from "node:test";
 import { TLSSocket } from "node:tls";
-import { runLocalSmtpDialogue } from "../../provider/src/postfix/remote/dialogue";
+import { runLocalSmtpDialogue } from "../../provider/src/remotePostfix/dialogue";
 import {
   findDialogueProblems,
   dialogueRequest,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { findFailedResources } from "../../provider/src/operations/member";
-import { findCommonStartedNode } from "../../provider/src/cluster/await/start";
+import { findCommonStartedNode } from "../../provider/src/await/start";
 import { parseStatus } from "../../provider/src/model/status";
 
 test("a failed, unmanaged resource counts as started unless it is blocked", () => {

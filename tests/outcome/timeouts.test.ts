@@ -1,7 +1,7 @@
 import { test } from "node:test";
 import assert from "node:assert/strict";
 import { waitUntilStopped } from "../../provider/src/operations/stop";
-import { startTimeoutSeconds, waitForStart } from "../../provider/src/cluster/await/start";
+import { startTimeoutSeconds, waitForStart } from "../../provider/src/await/start";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";

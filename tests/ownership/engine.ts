@@ -1,13 +1,13 @@
 /** A small model of Pulumi's engine, which calls the real handlers. */
 import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
 import { haveCommonHost, type Connection } from "../../provider/src/common/connection";
-import { createHandlers, type Handlers } from "../../provider/src/lifecycle/handlers";
-import type { Properties } from "../../provider/src/lifecycle/resourceType";
+import { createHandlers, type Handlers } from "../../provider/src/handlers/handlers";
 import { encodeManifest, excerptFor } from "../../provider/src/manifest/codec";
+import type { Properties } from "../../provider/src/manifest/inputs";
 import { buildManifest, describeResource } from "../../provider/src/manifest/manifest";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { providerText } from "../../provider/src/sdk/providerText";
-import { Deployment } from "../../provider/src/session/deployment";
+import { Deployment } from "../../provider/src/lifecycle/deployment";
 import { kinds, type Declared, type Place } from "./program";
 
 /** A resource in a stack's state. */

@@ -1,7 +1,7 @@
 /** Objects that a stack has created, and that another resource then finds in the cluster. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { Properties } from "../../provider/src/lifecycle/resourceType";
+import type { Properties } from "../../provider/src/manifest/inputs";
 import { Command, type RunOptions, type Stack } from "./engine";
 import type { Declared, Kind } from "./program";
 import { Site } from "./site";

@@ -1,7 +1,7 @@
 /** The owner marks, with the handlers of two stacks on a cluster in memory. */
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { Properties } from "../../provider/src/lifecycle/resourceType";
+import type { Properties } from "../../provider/src/manifest/inputs";
 import { namedMark } from "../../provider/src/marks/owner";
 import { captureStderr } from "../resources/captureStderr";
 import { newCluster } from "../resources/fakeSsh";

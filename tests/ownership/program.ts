@@ -1,6 +1,6 @@
 /** The programs that the stacks run. All of them use the same few ids, so that they meet in a cluster. */
 import type { Connection } from "../../provider/src/common/connection";
-import type { Properties } from "../../provider/src/lifecycle/resourceType";
+import type { Properties } from "../../provider/src/manifest/inputs";
 
 export const kinds = ["address", "service", "group", "constraint", "defaults", "properties"] as const;
 export type Kind = (typeof kinds)[number];

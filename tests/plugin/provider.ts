@@ -2,8 +2,8 @@
 import type { Provider } from "@pulumi/pulumi/provider";
 import { createProvider } from "../../provider/src/plugin/provider";
 import { PluginConfig } from "../../provider/src/plugin/service";
-import type { Deployment } from "../../provider/src/session/deployment";
-import { sessionFor } from "../support/deployment";
+import type { Deployment } from "../../provider/src/lifecycle/deployment";
+import { currentRun } from "../support/deployment";
 
 export const config = new PluginConfig();
 
@@ -11,8 +11,7 @@ const providers = new WeakMap<Deployment, Provider>();
 
 /** Returns the provider of the current run. Each run has its own, as each plugin process does. */
 function currentProvider(): Provider {
-  // Creating a session contacts no node.
-  const { deployment } = sessionFor({ hosts: ["unused.invalid"] });
+  const deployment = currentRun();
   if (!providers.has(deployment)) providers.set(deployment, createProvider(deployment, config));
   return providers.get(deployment)!;
 }

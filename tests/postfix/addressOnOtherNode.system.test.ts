@@ -1,4 +1,5 @@
 /** Postfix's tools on a node where main.cf names an address that is on another node, and does not set mynetworks. */
+import type { ClusterNode } from "../../provider/src/cluster/nodes/clusterNode";
 import { newCluster } from "../resources/fakeSsh";
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -8,8 +9,7 @@ import { join } from "node:path";
 import test, { describe } from "node:test";
 import { readFailoverLogScript } from "../../provider/src/commands/drill/fault";
 import { buildInspectionScript } from "../../provider/src/lint/collect/probe";
-import type { ClusterNode } from "../../provider/src/cluster/nodes/nodeSet";
-import { readPostfixSettings } from "../../provider/src/postfix/remote/instance";
+import { readPostfixSettings } from "../../provider/src/remotePostfix/instance";
 import { ownWords } from "../../provider/src/model/files";
 import { postfixCheckScript } from "../../provider/src/postfix/check";
 import { countQueueCommand } from "../../provider/src/postfix/queues";

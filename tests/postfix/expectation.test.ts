@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { FilesNode } from "../../provider/src/cluster/files/inspect";
+import type { FilesNode } from "../../provider/src/files/inspect";
 import { KnownProgram } from "../../provider/src/manifest/knownProgram";
 import { packageAgent } from "../../provider/src/model/healthCheck";
 import { expectServers, type TrialSituation } from "../../provider/src/postfix/trial/expectation";

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { formatQueueTable } from "../../provider/src/commands/queues";
-import { findNode, isSameHost } from "../../provider/src/postfix/remote/queues";
+import { findNode, isSameHost } from "../../provider/src/remotePostfix/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { countDrained, endDrainScript, startDrainScript, parseDrainOutput } from "../../provider/src/postfix/drain";
 import { parseQueueDenial, describeQueue, parseQueue, countQueueCommand } from "../../provider/src/postfix/queues";

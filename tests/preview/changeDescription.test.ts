@@ -1,7 +1,7 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import { describeTransitionDiff, formatWordList } from "../../provider/src/preview/transitionDiff";
-import { findPostfixMoves } from "../../provider/src/postfix/remote/moveWarnings";
+import { findPostfixMoves } from "../../provider/src/remotePostfix/moveWarnings";
 import { parseCib } from "../../provider/src/model/cib";
 import { parseSimulatedActions } from "../../provider/src/model/simulatedActions";
 import { cibWith } from "../model/fixtures";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import type { ClusterNode } from "../../provider/src/cluster/nodes/nodeSet";
-import { assertValidClusterProperties } from "../../provider/src/cluster/preflight/properties";
-import type { Observation } from "../../provider/src/cluster/cibReader";
+import type { ClusterNode } from "../../provider/src/cluster/nodes/clusterNode";
+import type { Observation } from "../../provider/src/cluster/observation";
+import { assertValidClusterProperties } from "../../provider/src/preflight/properties";
 import { parseCib } from "../../provider/src/model/cib";
 import { cibWith } from "../model/fixtures";
 import { createCli } from "../support/cli";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatEffect, type Effect } from "../../provider/src/preview/effects";
-import type { ShadowState } from "../../provider/src/preview/shadow/cluster";
 import { withAssumedScores, withAwaitedPromotions } from "../../provider/src/preview/shadow/promotion";
 import { parsePlacement } from "../../provider/src/model/placement";
+import type { ShadowState } from "../../provider/src/preview/shadow/state";
 
 const cib = (attributes = "") => `<cib><configuration>
   <nodes><node id="1" uname="one"/><node id="2" uname="two"/></nodes>

@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import type { ShadowState, ShadowCluster } from "../../provider/src/preview/shadow/cluster";
+import type { Operation, OperationResult } from "../../provider/src/preview/operation";
+import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { estimateTextWidth } from "../../provider/src/commands/format/svg";
+import type { ShadowState } from "../../provider/src/preview/shadow/state";
 import { stoppedUnitEffects } from "../../provider/src/preview/shadow/systemd";
 import type { ClusterStatus } from "../../provider/src/model/status";
 import { formatPreviewMarkdown } from "../../provider/src/commands/preview/markdown";
 import { formatPreviewSvg } from "../../provider/src/commands/preview/svg";
 import { buildPreviewReport } from "../../provider/src/commands/preview/report";
 import { formatPreviewTable } from "../../provider/src/commands/preview/table";
-import { shadowEffects, type Operation, type OperationResult } from "../../provider/src/preview/dryRun";
+import { shadowEffects } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
 
 const moment = (places: Record<string, string[]>): ShadowState => ({

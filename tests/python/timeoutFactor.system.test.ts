@@ -1,11 +1,11 @@
 /** The time limits inside the Python code that runs on a node. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { buildFileScript } from "../../provider/src/cluster/files/script";
-import type { FilesNode } from "../../provider/src/cluster/files/inspect";
+import { buildFileScript } from "../../provider/src/files/script";
+import type { FilesNode } from "../../provider/src/files/inspect";
 import { pythonCommand } from "../../provider/src/common/python";
 import { timeoutAdvice } from "../../provider/src/common/timeoutFactor";
-import { postfixTrial } from "../../provider/src/postfix/trial";
+import { postfixTrial } from "../../provider/src/resources/files/postfixTrial";
 import { needsPython36, rhel8Node } from "./node";
 
 test("node.py scales the limit of a command, and names the factor", needsPython36, async (t) => {

@@ -1,10 +1,11 @@
 /** Dry runs of whole programs, against a cluster in memory whose simulation schedules nothing. */
+import type { Operation } from "../../provider/src/preview/operation";
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clone, primitive, resourceGroup } from "../support/provider";
 import { unknownValue } from "../../provider/src/lifecycle/schema";
-import { dryRun, type Operation } from "../../provider/src/preview/dryRun";
+import { dryRun } from "../../provider/src/preview/dryRun";
 import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";

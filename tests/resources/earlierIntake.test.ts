@@ -3,10 +3,10 @@ import { newCluster } from "./fakeSsh";
 import { captureStderr } from "./captureStderr";
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { createHandlers } from "../../provider/src/lifecycle/handlers";
+import { createHandlers } from "../../provider/src/handlers/handlers";
 import { intakeProgram, type Intake, type IntakeDefect } from "../../provider/src/postfix/intake";
 import { resourceTypes } from "../../provider/src/resources/registry";
-import { sessionFor, startRun } from "../support/deployment";
+import { startRun, currentRun } from "../support/deployment";
 import { floatingIp, resourceGroup, systemdResource } from "../support/provider";
 
 const stderr = captureStderr();
@@ -67,7 +67,7 @@ async function deployed(before: Intake, checkLevel?: number) {
   Object.assign(postfix, { says: before, tests: 0 });
   /** Changes files, with another login, after which Postfix answers `after`. */
   const changeFiles = (after: Intake): Promise<unknown> =>
-    createHandlers(sessionFor(connection).deployment, {
+    createHandlers(currentRun(), {
       ...resourceTypes.get("synchronizedFiles")!,
       apply: () => {
         postfix.says = after;

@@ -2,14 +2,14 @@ import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { createHandlers } from "../../provider/src/lifecycle/handlers";
+import { createHandlers } from "../../provider/src/handlers/handlers";
 import { resourceTypes } from "../../provider/src/resources/registry";
-import { sessionFor } from "../support/deployment";
+import { currentRun } from "../support/deployment";
 
 test("creating SynchronizedFiles does not require Pacemaker to run on any node", async () => {
   const { cluster, connection } = newCluster();
   for (const node of cluster.nodes) node.openFails = new PacemakerError("connect", "Pacemaker runs nowhere");
-  const files = createHandlers(sessionFor(connection).deployment, {
+  const files = createHandlers(currentRun(), {
     ...resourceTypes.get("synchronizedFiles")!,
     apply: () => Promise.resolve({ existed: true, outputs: {} }),
   } as never);

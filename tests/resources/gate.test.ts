@@ -1,3 +1,4 @@
+import type { Operation } from "../../provider/src/preview/operation";
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, describe } from "node:test";
@@ -7,7 +8,6 @@ import { floatingIp, resourceGroup } from "../support/provider";
 import { disruptionError, effectiveDisruptionLimit } from "../../provider/src/preview/disruption/error";
 import { findViolations, hasDisruptionLimit } from "../../provider/src/preview/disruption/violations";
 import { findViolationsOfOthers } from "../../provider/src/preview/disruption/limits";
-import type { Operation } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { encodeManifest } from "../../provider/src/manifest/codec";
 

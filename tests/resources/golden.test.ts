@@ -2,7 +2,7 @@ import { newCluster } from "./fakeSsh";
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
 import * as provider from "../support/provider";
-import type { Handlers } from "../../provider/src/lifecycle/handlers";
+import type { Handlers } from "../../provider/src/handlers/handlers";
 import { goldens, resourcesOf, type Golden, type GoldenResource } from "../cluster/life/golden";
 import { readRecording, recordings } from "../cluster/life/golden/recording";
 import { resourceTypes } from "../../provider/src/resources/registry";

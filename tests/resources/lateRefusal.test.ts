@@ -1,8 +1,8 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createHandlers } from "../../provider/src/lifecycle/handlers";
-import { withEarlierChanges } from "../../provider/src/lifecycle/lateRefusal";
+import { createHandlers } from "../../provider/src/handlers/handlers";
+import { withEarlierChanges } from "../../provider/src/handlers/lateRefusal";
 import { disruptionError } from "../../provider/src/preview/disruption/error";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { startRun } from "../support/deployment";

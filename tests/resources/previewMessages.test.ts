@@ -1,4 +1,6 @@
 /** The messages that preview prints after simulating a whole program. */
+import type { Outcome } from "../../provider/src/manifest/typeFacts";
+import type { Operation, OperationResult } from "../../provider/src/preview/operation";
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,7 +8,6 @@ import type { Effect } from "../../provider/src/preview/effects";
 import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { observe } from "../../provider/src/cluster/cibReader";
 import { reportDryRun } from "../../provider/src/preview/messages";
-import type { Operation, Outcome, OperationResult } from "../../provider/src/preview/dryRun";
 import { captureStderr } from "./captureStderr";
 import { sessionFor } from "../support/deployment";
 import { resourceTypes } from "../../provider/src/resources/registry";
@@ -52,7 +53,7 @@ async function previewLines(
     "resource create c ocf:heartbeat:Dummy",
   );
   const cluster = sessionFor(connection);
-  if (isUntold) cluster.preview.expectWholeProgram();
+  if (isUntold) cluster.previewsWholeProgram = true;
   const { fullXml: text, status } = await observe(cluster);
   const first = { text, status };
   const shadow = { initial: first, now: () => first, skippedCommands: [] } as unknown as ShadowCluster;

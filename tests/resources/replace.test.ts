@@ -3,7 +3,7 @@ import { stopsSlowly } from "./slow";
 import test, { afterEach, beforeEach, describe, mock } from "node:test";
 import assert from "node:assert/strict";
 import { holdsIn } from "../../provider/src/marks/holds";
-import { markDependentsDirty } from "../../provider/src/marks/operations/restore";
+import { markDependentsDirty } from "../../provider/src/operations/marks/restore";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
 import { parseCib } from "../../provider/src/model/cib";
 import type { Connection } from "../../provider/src/common/connection";

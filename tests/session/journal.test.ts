@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { CreatingChange } from "../../provider/src/cluster/transaction/replay";
+import type { CreatingChange } from "../../provider/src/cluster/transaction/writer";
 import { deferred } from "../../provider/src/common/deferred";
 import { parseCib } from "../../provider/src/model/cib";
 import type { ClusterStatus } from "../../provider/src/model/status";

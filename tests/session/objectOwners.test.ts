@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ObjectOwners } from "../../provider/src/session/objectOwners";
+import { ObjectOwners } from "../../provider/src/lifecycle/objectOwners";
 
 const object = { key: "ip", connection: { hosts: ["10.9.0.1", "10.9.0.2"] } };
 

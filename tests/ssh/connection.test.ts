@@ -2,7 +2,7 @@ import test from "node:test";
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { portOf, userOf } from "../../provider/src/common/connection";
-import { connectionSchema } from "../../provider/src/common/connectionSchema";
+import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
 import { ed25519 as key } from "./publicKeys";
 
 /** The problems found, as "path: message". */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Connection } from "../../provider/src/common/connection";
-import { connectionSchema } from "../../provider/src/common/connectionSchema";
+import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
 import { scaleLimit, timeoutAdvice } from "../../provider/src/common/timeoutFactor";
 import { createPool } from "../../provider/src/ssh/pool";
 import { DEFAULT_SSH_TIMEOUTS, scaleSshTimeouts } from "../../provider/src/ssh/timeouts";

@@ -8,7 +8,7 @@ import test, { after, before, describe, type TestContext } from "node:test";
 import { findConnection } from "../../provider/src/commands/connection";
 import { run } from "../../provider/src/commands/run";
 import type { Connection } from "../../provider/src/common/connection";
-import { connectionSchema } from "../../provider/src/common/connectionSchema";
+import { connectionSchema } from "../../provider/src/ssh/connectionSchema";
 import { createPool } from "../../provider/src/ssh/pool";
 import { makeKey, scratch } from "./keys";
 import { makePuttyKey, makeSecurityKey, securityKeyTypes } from "./otherKeys";

@@ -2,11 +2,11 @@
 import type { OpenHost } from "../../provider/src/cluster/nodes/nodeSet";
 import type { Connection } from "../../provider/src/common/connection";
 import type { MessageSink } from "../../provider/src/common/reporter";
-import { createHandlers, type Handlers } from "../../provider/src/lifecycle/handlers";
+import { createHandlers, type Handlers } from "../../provider/src/handlers/handlers";
 import { resourceTypes } from "../../provider/src/resources/registry";
-import { ChangedResources } from "../../provider/src/session/changedResources";
+import { ChangedResources } from "../../provider/src/lifecycle/changedResources";
 import type { ClusterSession } from "../../provider/src/session/clusterSession";
-import { Deployment } from "../../provider/src/session/deployment";
+import { Deployment } from "../../provider/src/lifecycle/deployment";
 import { createPool } from "../../provider/src/ssh/pool";
 import { PacemakerError } from "../../provider/src/common/errors";
 
@@ -23,6 +23,10 @@ function create(openHost: OpenHost, sink?: MessageSink): Deployment {
 /** Starts a new run, as a new provider process would: nothing of the previous run is remembered. */
 export function startRun(open: OpenHost = current.open, sink?: MessageSink): Deployment {
   current = { open, deployment: create(open, sink) };
+  return current.deployment;
+}
+
+export function currentRun(): Deployment {
   return current.deployment;
 }
 

@@ -1,7 +1,7 @@
 /** A change that depends on an object joins the transaction that creates that object. */
 import test from "node:test";
 import assert from "node:assert/strict";
-import type { Plan } from "../../provider/src/cluster/transaction/changes";
+import type { Plan } from "../../provider/src/cluster/transaction/plan";
 import { transact, transactBlocked } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { asResourceDeletion } from "../../provider/src/pcs/commands";

@@ -652,7 +652,7 @@ export class FakeCluster {
     );
   }
 
-  /** What cluster/preflight/network.sh prints. */
+  /** What preflight/network.sh prints. */
   private network(node: FakeNode): string {
     const nodes = this.nodes.map(({ name, address }) => `node {\nname: ${name}\nring0_addr: ${address}\n}\n`);
     return (

@@ -1,7 +1,7 @@
 /** Tests the progress line that a long wait prints. */
 import { test } from "node:test";
 import assert from "node:assert/strict";
-import { waitForStart } from "../../provider/src/cluster/await/start";
+import { waitForStart } from "../../provider/src/await/start";
 import { sessionFor } from "../support/deployment";
 import { FakeCluster } from "./fakeCluster";
 

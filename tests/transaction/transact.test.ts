@@ -1,10 +1,10 @@
 import test from "node:test";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Observation } from "../../provider/src/cluster/observation";
 import { reserveBatchSlot } from "../../provider/src/cluster/transaction/batchSlots";
-import type { Plan } from "../../provider/src/cluster/transaction/changes";
+import type { Plan } from "../../provider/src/cluster/transaction/plan";
 import { waitForPush } from "../../provider/src/cluster/transaction/push";
-import type { Observation } from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { PacemakerError } from "../../provider/src/common/errors";
 import { FakeCluster, failed, type FakeNode } from "./fakeCluster";

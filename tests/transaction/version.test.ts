@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { inspectFiles } from "../../provider/src/cluster/files/script";
+import { inspectFiles } from "../../provider/src/files/script";
 import { observe } from "../../provider/src/cluster/cibReader";
 import type { ExecResult } from "../../provider/src/ssh/exec";
 import { fixture, suites } from "../model/fixtures";

@@ -1,9 +1,9 @@
 import { describe, test } from "node:test";
 import assert from "node:assert/strict";
-import { waitFor } from "../../provider/src/cluster/await/wait";
-import { waitForClone } from "../../provider/src/cluster/await/clone";
-import { waitForScheduledActions } from "../../provider/src/cluster/await/idle";
-import { findCommonStartedNode, waitForStart } from "../../provider/src/cluster/await/start";
+import { waitFor } from "../../provider/src/await/wait";
+import { waitForClone } from "../../provider/src/await/clone";
+import { waitForScheduledActions } from "../../provider/src/await/idle";
+import { findCommonStartedNode, waitForStart } from "../../provider/src/await/start";
 import { observe, observeRecent, observeShared, observeStatus } from "../../provider/src/cluster/cibReader";
 import { transact } from "../../provider/src/cluster/transaction/transact";
 import { setMeta } from "../../provider/src/pcs/commands";

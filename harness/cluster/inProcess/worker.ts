@@ -5,11 +5,11 @@ import { Module } from "node:module";
 import { join } from "node:path";
 import { compileFunction } from "node:vm";
 import * as pacemaker from "../../../provider/src";
-import { createHandlers, type Handlers } from "../../../provider/src/lifecycle/handlers";
+import { createHandlers, type Handlers } from "../../../provider/src/handlers/handlers";
 import { runPulumiCli } from "../../../provider/src/pulumi/cli";
 import { resourceTypes } from "../../../provider/src/resources/registry";
-import { Deployment, type Transport } from "../../../provider/src/session/deployment";
-import { createPool } from "../../../provider/src/ssh/pool";
+import { Deployment } from "../../../provider/src/lifecycle/deployment";
+import { createPool, type Transport } from "../../../provider/src/ssh/pool";
 import type { Command, Ports, Request } from "./index";
 import { connectLog, serveProgram, serveProvider } from "./servers";
 

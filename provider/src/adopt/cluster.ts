@@ -1,6 +1,6 @@
 /** Declares a running cluster as a Cluster, for `adopt --cluster`. */
 import { inspectMachine } from "../cluster/machines/scripts";
-import type { ClusterNode } from "../cluster/nodes/nodeSet";
+import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import { PacemakerError } from "../common/errors";
 import { CorosyncConf } from "../model/corosync/conf";
 import { toOptionInputs } from "../model/corosync/options";

@@ -1,7 +1,7 @@
 /** What a session remembers of the CIB and the cluster status between reads. The readers beside this file fill it. */
 import type { SchedulerSnapshot } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
-import type { Observation } from "./cibReader";
+import type { Observation } from "./observation";
 import { SharedRead } from "./sharedRead";
 
 export interface Snapshot {

@@ -1,20 +1,21 @@
 /** Reads the CIB and the cluster status, and shares recent reads between callers. */
-import { parseCib, type Cib } from "../model/cib";
+import { parseCib } from "../model/cib";
 import type { ClusterStatus } from "../model/status";
-import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type ClusterNode } from "./nodes/nodeSet";
-import type { ClusterSession } from "../session/clusterSession";
-import type { Snapshot } from "./cibCache";
+import type { NodeCache } from "./nodeCache";
+import type { ClusterNode } from "./nodes/clusterNode";
+import { withNodeFailover, parseToolOutput, runClusterCommand, readStatus, type NodeClient } from "./nodes/nodeSet";
+import type { Snapshot, CibCache } from "./cibCache";
 import { scaleLimit } from "../common/timeoutFactor";
 import { withPrintableReasons } from "./nodes/cibSecrets";
+import type { Observation } from "./observation";
 
-/** The CIB and the cluster status at one moment, as read through one node of the quorate partition. */
-export interface Observation {
-  /** The node through which the cluster was read. */
-  readonly member: ClusterNode;
-  readonly cib: Cib;
-  readonly status: ClusterStatus;
-  /** The XML of the complete CIB, including the status section that `cib` omits. */
-  readonly fullXml: string;
+/** What it takes to read a cluster, and to share recent answers between callers. */
+export interface ClusterReader extends NodeClient {
+  readonly cibCache: CibCache;
+  readonly nodeCache: NodeCache;
+  /** Whether the commands go to a copy of the CIB, for a dry run. */
+  readonly isShadow: boolean;
+  readonly previewsWholeProgram: boolean;
 }
 
 export const cibadmin = "/usr/sbin/cibadmin";
@@ -38,7 +39,7 @@ const charactersPerMillisecond = 300;
  * @throws PacemakerError if no host of the connection is such a node. The error kind is "quorum" or that of the SSH
  *   failure.
  */
-export async function observe(session: ClusterSession): Promise<Observation> {
+export async function observe(session: ClusterReader): Promise<Observation> {
   return observeCached(session, 0);
 }
 
@@ -48,7 +49,7 @@ export async function observe(session: ClusterSession): Promise<Observation> {
  * A stale observation is safe for planning, because the compare-and-swap rejects a patch that is based on an old CIB.
  * If the plan is empty, another writer's change counts as having happened right after ours.
  */
-export async function observeRecent(session: ClusterSession): Promise<Observation> {
+export async function observeRecent(session: ClusterReader): Promise<Observation> {
   return observeCached(session, recentMaxAgeMs);
 }
 
@@ -56,12 +57,12 @@ export async function observeRecent(session: ClusterSession): Promise<Observatio
  * Like `observe`, but reuses an observation for up to ten seconds, or a minute in a preview, unless this process changes
  * the CIB. Resources that are read at about the same time therefore share one query.
  */
-export async function observeShared(session: ClusterSession): Promise<Observation> {
-  return observeCached(session, session.preview.coversWholeProgram() ? previewMaxAgeMs : sharedMaxAgeMs);
+export async function observeShared(session: ClusterReader): Promise<Observation> {
+  return observeCached(session, session.previewsWholeProgram ? previewMaxAgeMs : sharedMaxAgeMs);
 }
 
 /** Returns the cached observation if it is fresh enough. Otherwise starts a new read and caches it. */
-function observeCached(session: ClusterSession, maxAgeMs: number): Promise<Observation> {
+function observeCached(session: ClusterReader, maxAgeMs: number): Promise<Observation> {
   const { cibCache } = session;
   const cached = cibCache.snapshot;
   // Only this process changes a shadow cluster, and each change clears the cache, so the cache is always valid.
@@ -81,7 +82,7 @@ function observeCached(session: ClusterSession, maxAgeMs: number): Promise<Obser
  * Whether a cached observation can be reused. A read that is still running always can. The age counts from the end of
  * the read: otherwise a slow read would expire before it is used, and each extra read would slow down the others.
  */
-function isFresh(session: ClusterSession, { read }: Snapshot, maxAgeMs: number): boolean {
+function isFresh(session: ClusterReader, { read }: Snapshot, maxAgeMs: number): boolean {
   // No other writer changes a shadow cluster.
   if (!read || session.isShadow) return true;
   const maxAgeForSizeMs = Math.min(sharedMaxAgeMs, read.size / charactersPerMillisecond);
@@ -90,7 +91,7 @@ function isFresh(session: ClusterSession, { read }: Snapshot, maxAgeMs: number):
 }
 
 /** Reads the status and the DC's copy of the CIB. To save a round trip, the last known DC is queried in parallel. */
-async function readObservation(session: ClusterSession): Promise<Observation> {
+async function readObservation(session: ClusterReader): Promise<Observation> {
   return withNodeFailover(session, async (member, freshStatus) => {
     const query = (dc: string | undefined): Promise<string> =>
       runClusterCommand(member, [cibadmin, "--query", ...dcQueryOptions(member, { dc })]);
@@ -123,7 +124,7 @@ export function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: stri
 }
 
 /** Reads the cluster status without the CIB. */
-export function observeStatus(session: ClusterSession): Promise<ClusterStatus> {
+export function observeStatus(session: ClusterReader): Promise<ClusterStatus> {
   const { cibCache } = session;
   return cibCache.statusReads.run(async () => (cibCache.lastStatus = await withNodeFailover(session, readStatus)));
 }

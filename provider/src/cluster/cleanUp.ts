@@ -1,22 +1,21 @@
 /** Clears the failures that Pacemaker has recorded for a resource. */
 import { withNodeFailover, runClusterCommand } from "./nodes/nodeSet";
-import type { ClusterSession } from "../session/clusterSession";
-import { observeRecent } from "./cibReader";
+import { observeRecent, type ClusterReader } from "./cibReader";
 
 const crmResource = "/usr/sbin/crm_resource";
 
 /** Clears the failures of a resource (`crm_resource --cleanup`) on one node or on all nodes. It is safe to repeat. */
-export function cleanUpResource(session: ClusterSession, id: string, node?: string): Promise<void> {
+export function cleanUpResource(session: ClusterReader, id: string, node?: string): Promise<void> {
   return clearHistory(session, "--cleanup", id, node);
 }
 
 /** Like `cleanUpResource`, but Pacemaker probes the resource on the node even if it knows of no failure there. */
-export function reprobeResource(session: ClusterSession, id: string, node: string): Promise<void> {
+export function reprobeResource(session: ClusterReader, id: string, node: string): Promise<void> {
   return clearHistory(session, "--refresh", id, node);
 }
 
 async function clearHistory(
-  session: ClusterSession,
+  session: ClusterReader,
   verb: "--cleanup" | "--refresh",
   id: string,
   node: string | undefined,

@@ -2,10 +2,11 @@
 import { dropOrphanHistory } from "../model/resourceHistory";
 import { parseSchedulerSnapshot, type SchedulerSnapshot } from "../model/simulatedActions";
 import type { ClusterStatus } from "../model/status";
-import { withNodeFailover, parseToolOutput, runClusterCommand, type ClusterNode } from "./nodes/nodeSet";
-import type { ClusterSession } from "../session/clusterSession";
+import type { ClusterNode } from "./nodes/clusterNode";
+import { withNodeFailover, parseToolOutput, runClusterCommand } from "./nodes/nodeSet";
+import type { Observation } from "./observation";
 import { simulate } from "./simulate";
-import { cibadmin, dcQueryOptions, type Observation } from "./cibReader";
+import { cibadmin, dcQueryOptions, type ClusterReader } from "./cibReader";
 
 const crmAdmin = "/usr/sbin/crmadmin";
 
@@ -13,7 +14,7 @@ const crmAdmin = "/usr/sbin/crmadmin";
  * Returns the actions that the scheduler would still run if nothing else changed. They are computed from the DC's copy
  * of the CIB, because another node may not have received our change yet.
  */
-export const observeScheduledActions = (session: ClusterSession, status: ClusterStatus): Promise<SchedulerSnapshot> =>
+export const observeScheduledActions = (session: ClusterReader, status: ClusterStatus): Promise<SchedulerSnapshot> =>
   session.cibCache.scheduledActionReads.run(() =>
     withNodeFailover(session, async (member, freshStatus) => {
       const stdin = await runClusterCommand(member, [
@@ -27,7 +28,7 @@ export const observeScheduledActions = (session: ClusterSession, status: Cluster
   );
 
 /** Returns the actions that the scheduler plans for the observed CIB. The result is cached per observation. */
-export function scheduledActionsFor(session: ClusterSession, observation: Observation): Promise<SchedulerSnapshot> {
+export function scheduledActionsFor(session: ClusterReader, observation: Observation): Promise<SchedulerSnapshot> {
   const actions =
     session.cibCache.scheduledActions.get(observation) ??
     withNodeFailover(session, (member) => readScheduledActions(member, observation.fullXml));
@@ -45,7 +46,7 @@ async function readScheduledActions(member: ClusterNode, cibXml: string): Promis
 }
 
 /** Whether the DC has finished its transition (state S_IDLE). Returns false if there is no DC or it does not answer. */
-export const isDcIdle = (session: ClusterSession, status: ClusterStatus): Promise<boolean> =>
+export const isDcIdle = (session: ClusterReader, status: ClusterStatus): Promise<boolean> =>
   session.cibCache.idleReads.run(() =>
     withNodeFailover(session, async (member, freshStatus) => {
       const { dc } = freshStatus ?? status;

@@ -1,6 +1,7 @@
 /** Builds and runs every call of crm_simulate, which runs Pacemaker's scheduler without changing the cluster. */
 import type { ExecOptions } from "../ssh/exec";
-import { runClusterCommand, type ClusterNode } from "./nodes/nodeSet";
+import type { ClusterNode } from "./nodes/clusterNode";
+import { runClusterCommand } from "./nodes/nodeSet";
 
 export const crmSimulatePath = "/usr/sbin/crm_simulate";
 

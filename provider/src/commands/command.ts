@@ -3,7 +3,7 @@ import { parseArgs, type ParseArgsConfig } from "node:util";
 import { addSshConfigPlaceholder, looksLikeFile } from "./sshConfig/option";
 import { UsageError } from "./usage";
 import type { Pool } from "../ssh/pool";
-import type { Deployment } from "../session/deployment";
+import type { Deployment } from "../lifecycle/deployment";
 
 /** Writes to the command's standard output and standard error. */
 export interface Output {

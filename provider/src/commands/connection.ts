@@ -1,7 +1,9 @@
 /** Finds the cluster connection for a CLI command, from its options or from the Pulumi stack in the current folder. */
 import type { SshConfigUse } from "../adopt/header";
 import type { Connection } from "../common/connection";
-import { connectionSchema } from "../common/connectionSchema";
+import type { ClusterRef } from "../model/identity";
+import { guessFromStates } from "../session/sameCluster";
+import { connectionSchema } from "../ssh/connectionSchema";
 import { hasTooManyJumpHosts, tooManyJumpHosts } from "../common/jumpHostLimit";
 import { schemaFailures } from "../lifecycle/schema";
 import type { ClusterRecord } from "../plan/formation/spec";
@@ -14,7 +16,6 @@ import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { UsageError } from "./usage";
 import type { Cli } from "./command";
-import { guessFromStates, type ClusterRef } from "../cluster/nodes/identity";
 
 /** The connection options that most commands share, in the format of `parseArgs`. */
 export const connectionOptions = {

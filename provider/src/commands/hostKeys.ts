@@ -1,6 +1,6 @@
 /** `pulumi-pacemaker host-keys`: fetches the SSH host keys of the nodes and prints them for use in a connection. */
 import type { Connection } from "../common/connection";
-import { connectionSchema, timeoutFactorSchema } from "../common/connectionSchema";
+import { connectionSchema, timeoutFactorSchema } from "../ssh/connectionSchema";
 import { PacemakerError } from "../common/errors";
 import { DEFAULT_SSH_TIMEOUTS, scaleSshTimeouts } from "../ssh/timeouts";
 import { endpointOf } from "../ssh/endpoint";

@@ -2,8 +2,8 @@
  * `pulumi-pacemaker queues`: shows the mail queue of each node, and drains the queue of a node where Postfix is
  * stopped.
  */
-import { drainQueue, type DrainResult } from "../postfix/remote/drain";
-import { readQueues, type Queues } from "../postfix/remote/queues";
+import { drainQueue, type DrainResult } from "../remotePostfix/drain";
+import { readQueues, type Queues } from "../remotePostfix/queues";
 import { observeShared } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
 import { describeSpool, locateSpool, type SpoolLocation } from "../postfix/spool/locate";

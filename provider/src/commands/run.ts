@@ -15,7 +15,7 @@ import { addSshConfigPlaceholder } from "./sshConfig/option";
 import { statusCommand } from "./status/command";
 import { UsageError } from "./usage";
 import { type Pool, createPool } from "../ssh/pool";
-import { Deployment } from "../session/deployment";
+import { Deployment } from "../lifecycle/deployment";
 import { resourceTypes } from "../resources/registry";
 
 const commands: Readonly<Record<string, Command>> = {

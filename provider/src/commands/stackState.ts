@@ -1,5 +1,6 @@
 /** Reads the resources in a stack's state with `pulumi stack export`. */
 import { z } from "zod";
+import { guessSameness } from "../session/sameCluster";
 import type { StackResource } from "./status/drift";
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { containsExportedSecret, revealExportedSecrets } from "./connection";
@@ -8,7 +9,6 @@ import { runPulumiCli, type StackChoice } from "../pulumi/cli";
 import type { ClusterSession } from "../session/clusterSession";
 import { secretsOf } from "../lifecycle/inputSecrets";
 import { asInputs } from "../lifecycle/context";
-import { guessSameness } from "../cluster/nodes/identity";
 import { hostsOf } from "../preview/otherClusters";
 
 const stackExportSchema = z.object({
@@ -47,7 +47,7 @@ export async function parseClusterResources(text: string, session: ClusterSessio
         .map((name) => (name === "monitors" ? "operations" : name)),
     };
   });
-  session.deployment.secrets.add(() => resources.flatMap(({ state }) => secretsOf(state)), "stack");
+  session.secrets.add(() => resources.flatMap(({ state }) => secretsOf(state)), "stack");
   const isHere = await Promise.all(
     resources.map(async ({ state }) => hostsOf(state) && (await guessSameness(session, asInputs(state))) === "same"),
   );

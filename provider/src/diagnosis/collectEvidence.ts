@@ -1,9 +1,8 @@
 /** Reads the evidence with which a failed wait explains why a resource is not running. */
 import { parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
-import { withNodeFailover, runClusterCommand } from "../cluster/nodes/nodeSet";
+import { withNodeFailover, runClusterCommand, type NodeClient } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
-import type { ClusterSession } from "../session/clusterSession";
 import { simulate } from "../cluster/simulate";
 
 /**
@@ -11,7 +10,7 @@ import { simulate } from "../cluster/simulate";
  *
  * @returns Undefined if they cannot be read, so that a second error does not hide the error that is being explained.
  */
-export async function collectEvidence(session: ClusterSession): Promise<Evidence | undefined> {
+export async function collectEvidence(session: NodeClient): Promise<Evidence | undefined> {
   try {
     return await withNodeFailover(session, async (member) => {
       const [cib, simulation] = await Promise.all([

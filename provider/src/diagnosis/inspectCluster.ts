@@ -1,4 +1,5 @@
 /** Reads the state of a cluster for the commands `explain`, `status` and `graph`. */
+import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { parseCib, type Cib } from "../model/cib";
 import { parseOperationHistory, type PastOperation } from "../model/history";
@@ -11,10 +12,9 @@ import {
   runClusterCommand,
   readStatus,
   readPartitionStatus,
-  type ClusterNode,
+  type NodeClient,
 } from "../cluster/nodes/nodeSet";
 import type { Evidence } from "./causes/evidence";
-import type { ClusterSession } from "../session/clusterSession";
 import { simulate } from "../cluster/simulate";
 import { onEachNode } from "../cluster/nodes/onEach";
 import { withPrintableReasons } from "../cluster/nodes/cibSecrets";
@@ -42,7 +42,7 @@ const noQuorumErrorKinds: readonly ErrorKind[] = ["quorum", "trust", "auth", "ri
  *
  * @throws PacemakerError if Pacemaker answers on no node.
  */
-export async function inspectCluster(session: ClusterSession): Promise<ClusterInspection> {
+export async function inspectCluster(session: NodeClient): Promise<ClusterInspection> {
   try {
     return await withNodeFailover(session, async (member, knownStatus) =>
       inspectFromNode(member, knownStatus ?? (await readStatus(member))),
@@ -93,7 +93,7 @@ interface Partition {
 }
 
 /** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
-async function readPartitions(session: ClusterSession): Promise<Partition[]> {
+async function readPartitions(session: NodeClient): Promise<Partition[]> {
   const views = await onEachNode(session, (member) =>
     readPartitionStatus(member).then(
       (status) => [{ member, status }],

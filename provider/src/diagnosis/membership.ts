@@ -1,13 +1,13 @@
 /** Diagnoses the losses of redundancy that only corosync knows of: the vote of a quorum device, and a second link. */
+import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
 import { PacemakerError } from "../common/errors";
 import { findNodesWithoutDeviceVote, missingVoteRemedy } from "../model/votes";
-import type { ClusterSession } from "../session/clusterSession";
 import { joinWithAnd } from "./causes/evidence";
 import type { Diagnostic } from "./diagnostic";
 
 /** Finds nothing if the login user may not ask corosync. */
-export async function inspectMembership(session: ClusterSession, node: string): Promise<Diagnostic[]> {
+export async function inspectMembership(session: NodeClient, node: string): Promise<Diagnostic[]> {
   const found = await queryNodes(session, [node], async ({ host }) => {
     const ask = (tool: string, rights: "cluster" | "none"): Promise<string> =>
       host.exec([`/usr/sbin/${tool}`, "-s"], { rights, reads: true }).then(

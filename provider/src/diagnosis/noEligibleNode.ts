@@ -1,11 +1,11 @@
 /** Checks whether any node could run a service that is not in the cluster yet. */
+import type { Observation } from "../cluster/observation";
 import { parseCib, type Cib } from "../model/cib";
 import { resolveMeta } from "../model/inherited";
 import { isFalse, isTrue, parsePlacement } from "../model/placement";
 import { parseSimulatedStatus } from "../model/simulatedStatus";
 import { parseSimulatedActions } from "../model/simulatedActions";
 import { withHypotheticalService, type HypotheticalService } from "../model/hypothetical";
-import type { Observation } from "../cluster/cibReader";
 import { optInRemedy } from "./causes/location";
 import { formatDiagnostic, type Diagnostic } from "./diagnostic";
 import { diagnoseNotStarted } from "./explain";

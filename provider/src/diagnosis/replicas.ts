@@ -2,7 +2,7 @@
 import { splitBrainRemedy } from "../model/drbd/remedies";
 import type { Standing } from "../model/drbd/standing";
 import { isConnected } from "../model/drbd/state";
-import type { JudgedReplica, Replicas, Replication } from "../postfix/remote/replicas";
+import type { JudgedReplica, Replicas, Replication } from "../remotePostfix/replicas";
 import type { Diagnostic } from "./diagnostic";
 
 /** Returns a remark for each replica that is behind or has failed, and for each that has lost the other one. */

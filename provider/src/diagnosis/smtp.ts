@@ -1,6 +1,6 @@
 /** Diagnoses what Pacemaker's status does not show about Postfix: whether it takes mail, and its health check. */
-import type { SmtpProbe } from "../postfix/remote/intake";
-import type { UnmanagedService } from "../postfix/remote/unmanaged";
+import type { SmtpProbe } from "../remotePostfix/intake";
+import type { UnmanagedService } from "../remotePostfix/unmanaged";
 import { joinWithAnd } from "./causes/evidence";
 import { healthBanDiagnostic } from "./causes/location";
 import type { ClusterInspection } from "./inspectCluster";

@@ -1,8 +1,8 @@
 /** Diagnoses mail that a queue on a spool leaves out of sight. */
 import type { Cib } from "../model/cib";
 import { countQueuedMessages, describeQueue } from "../postfix/queues";
-import type { Queues } from "../postfix/remote/queues";
-import { formatDrainCommand } from "../postfix/remote/strandedMail";
+import type { Queues } from "../remotePostfix/queues";
+import { formatDrainCommand } from "../remotePostfix/strandedMail";
 import { isOnSpool, locateSpool } from "../postfix/spool/locate";
 import { commandRemedy, type Diagnostic } from "./diagnostic";
 

@@ -1,6 +1,6 @@
 /** Converts properties and errors between Pulumi's conventions and ours. */
 import { PacemakerError, type ErrorKind } from "../common/errors";
-import type { Properties } from "./resourceType";
+import type { Properties } from "../manifest/inputs";
 import type { CheckFailure } from "./schema";
 
 /** Returns a copy without the inputs that only Pulumi or `check` reads. `__after` exists only to carry dependencies. */

@@ -1,7 +1,8 @@
 /** Finds the inputs that differ between the state and the program, and whether the difference affects the cluster. */
 import { isDeepStrictEqual } from "node:util";
+import type { Inputs, Properties } from "../manifest/inputs";
 import { holdsUnknown } from "./schema";
-import type { Inputs, Properties, ResourceType } from "./resourceType";
+import type { ResourceType } from "./resourceType";
 import { asInputs } from "./context";
 
 /** Inputs that control how the provider works. A change of only these inputs does not touch the cluster. */

@@ -1,8 +1,9 @@
 /** What every verb receives beside Pulumi's properties. */
 import type { Connection } from "../common/connection";
+import type { Inputs, Properties } from "../manifest/inputs";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Deployment } from "../session/deployment";
-import type { Inputs, Properties, ResourceType } from "./resourceType";
+import type { Deployment } from "./deployment";
+import type { ResourceType } from "./resourceType";
 import { holdsUnknown } from "./schema";
 
 export interface HandlerContext {

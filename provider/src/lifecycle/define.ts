@@ -1,8 +1,9 @@
 /** Helpers that define a resource type, and check at compile time that its schema matches its documented inputs. */
 import type * as pulumi from "@pulumi/pulumi";
 import { z } from "zod";
-import type { PlacementName } from "../sdk/placement";
-import type { CommonInputs, Properties, ResourceType } from "./resourceType";
+import type { CommonInputs, Properties } from "../manifest/inputs";
+import type { PlacementName } from "../sdk/placementArgs";
+import type { ResourceType } from "./resourceType";
 
 /** Inputs that the resource class fills in if the program omits them. */
 type FilledByClass = "connection" | "resourceId";

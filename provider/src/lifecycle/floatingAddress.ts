@@ -1,13 +1,14 @@
 /** Refuses a floating address that a node, or a machine on which the cluster depends, needs for itself. */
 import { observeShared } from "../cluster/cibReader";
-import { findPreflightError } from "../cluster/preflight/preflight";
-import { connectionAddresses, surveyAddresses } from "../cluster/preflight/reservedAddresses";
+import type { Properties } from "../manifest/inputs";
+import { findPreflightError } from "../preflight/preflight";
+import { connectionAddresses, surveyAddresses } from "../preflight/reservedAddresses";
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import { floatingAddressesOf, placeKey, type FloatingAddress } from "../model/addresses";
 import { findReserved, type ReservedAddress } from "../model/reservedAddresses";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Properties, ResourceType } from "./resourceType";
+import type { ResourceType } from "./resourceType";
 import { holdsUnknown, unknownValue } from "./schema";
 
 /**

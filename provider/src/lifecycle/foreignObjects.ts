@@ -2,8 +2,9 @@
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { indent } from "../common/reporter";
+import type { Inputs, Properties } from "../manifest/inputs";
 import { handOverCommand, isMarkedBy, markedIds, objectMark } from "../marks/owner";
-import { findContainerAndDependents } from "../marks/operations/abandonedGroup";
+import { findContainerAndDependents } from "../operations/marks/abandonedGroup";
 import type { Cib } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
 import { isUnfinished } from "./changedInputs";
@@ -18,7 +19,7 @@ import {
 } from "./ownedParts";
 import { applyAndMark } from "./ownerMarks";
 import { predecessorOf } from "./replacements";
-import type { Applied, ChangeRequest, Inputs, Properties, ResourceType } from "./resourceType";
+import type { Applied, ChangeRequest, ResourceType } from "./resourceType";
 
 type Change = ChangeRequest<Inputs, Inputs | undefined>;
 

@@ -3,9 +3,9 @@
  * values, so the class sends the paths of the secret inputs. The state keeps them for a refresh and a destroy.
  */
 import { nestedTexts } from "../common/texts";
+import type { Properties } from "../manifest/inputs";
 import { isPackageFile } from "../model/files";
 import { likelySecrets } from "../model/secrets";
-import type { Properties } from "./resourceType";
 
 /** Each path is a list of keys and indexes. Everything below it is secret. */
 export type SecretPaths = readonly (readonly string[])[];
@@ -32,7 +32,7 @@ export function secretsOf(properties: Properties, paths: SecretPaths = []): stri
   return [
     ...declaredSecrets(properties, [...paths, ...((properties.__secrets ?? []) as SecretPaths), ["credentials"]]),
     ...nestedTexts(properties)
-      // The node masks the words of files that not everybody may read (cluster/files/node.py).
+      // The node masks the words of files that not everybody may read (files/node.py).
       .filter(({ path }) => !path[0]!.startsWith("__") && !path.includes("content"))
       .flatMap(({ path, text }) => likelySecrets(path.at(-1)!, text)),
   ];

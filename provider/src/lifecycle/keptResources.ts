@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Reporter } from "../common/reporter";
+import type { Properties } from "../manifest/inputs";
 import type { Kept } from "../sdk/collectManifest";
-import type { Properties } from "./resourceType";
 
 /** Returns an object with only the `__kept` field, or an empty object, for spreading into other properties. */
 export const pickKeptField = ({ __kept }: Properties): Properties => (__kept === undefined ? {} : { __kept });

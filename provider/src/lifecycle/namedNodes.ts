@@ -2,14 +2,15 @@
  * Checks the node names in the inputs of every resource type. Pacemaker ignores an unknown name, so a misspelled one
  * would silently disable a ban, a preference or the fencing of a node.
  */
-import { findPreflightError } from "../cluster/preflight/preflight";
+import type { Properties } from "../manifest/inputs";
+import { findPreflightError } from "../preflight/preflight";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import { includesNode, isBundleNode, nodeNames, nodesDefinedBy } from "../model/nodeNames";
 import { changedInputs, touchesCluster } from "./changedInputs";
 import { holdsUnknown } from "./schema";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Properties, ResourceType } from "./resourceType";
+import type { ResourceType } from "./resourceType";
 import { primitivesDeclared } from "../manifest/queries";
 
 /**

@@ -1,11 +1,13 @@
 /** Finds what a resource has in the cluster, and which stack owns each part. See marks/owner.ts. */
 import { observeShared } from "../cluster/cibReader";
+import type { Inputs, Properties } from "../manifest/inputs";
 import { describeResource } from "../manifest/manifest";
+import type { Part } from "../manifest/typeFacts";
 import { namedMark, objectMark, ownerOf } from "../marks/owner";
-import { stagedMark } from "../marks/staged";
 import type { Cib } from "../model/cib";
+import { stagedMark } from "../model/markNames";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Inputs, Part, Properties, ResourceType } from "./resourceType";
+import type { ResourceType } from "./resourceType";
 
 /** A part that another stack has created. */
 export interface ForeignPart extends Part {

@@ -1,5 +1,7 @@
 /** Writes the owner marks of what a stack creates, keeps them up to date with its name, and removes them. */
 import { transact } from "../cluster/transaction/transact";
+import type { Inputs, Properties } from "../manifest/inputs";
+import type { Part } from "../manifest/typeFacts";
 import { isMarkedBy, markedIds, objectMark, ownerOf } from "../marks/owner";
 import type { Cib } from "../model/cib";
 import { propertySets, unconditionalValues } from "../model/settings";
@@ -9,7 +11,7 @@ import type { ClusterSession } from "../session/clusterSession";
 import { messageOf } from "./boundary";
 import { partsOf, readMarkedCib, stackNames } from "./ownedParts";
 import { isBeingReplaced } from "./replacements";
-import type { Applied, ChangeRequest, Inputs, Part, Properties, ResourceType } from "./resourceType";
+import type { Applied, ChangeRequest, ResourceType } from "./resourceType";
 
 const writeMarks = (parts: readonly Part[], stack: string): PcsCommand[] =>
   parts.length === 0 ? [] : [writeClusterMarks(Object.fromEntries(parts.map(({ mark }) => [mark, stack])))];

@@ -1,12 +1,13 @@
 /** Files that one resource of a program delivers and another one needs, such as a systemd unit or a resource agent. */
 import { PacemakerError } from "../common/errors";
+import type { Properties } from "../manifest/inputs";
+import type { TypeDescription } from "../manifest/typeFacts";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Properties, ResourceType } from "./resourceType";
 import { onEachNode } from "../cluster/nodes/onEach";
 import { isPackageFile } from "../model/files";
 
 interface Resource {
-  readonly type: ResourceType;
+  readonly type: TypeDescription;
   readonly inputs: Properties;
 }
 
@@ -24,7 +25,7 @@ export const needsPackageFile = ({ type, inputs }: Resource): boolean =>
 /** Runs a preflight check. If it fails because a file is missing that the program will deliver, it only warns. */
 export async function allowPendingFiles(
   session: ClusterSession,
-  type: ResourceType,
+  type: TypeDescription,
   inputs: Properties,
   preflight: () => Promise<void>,
 ): Promise<void> {

@@ -6,12 +6,14 @@
  * state rename`: an object that a resource of the program has created or kept in this run is not deleted. Before Pulumi
  * replaces that resource, it checks it again as a new one, which ends the protection.
  */
-import type { ClusterObject } from "../session/objectOwners";
+import type { Inputs } from "../manifest/inputs";
+import type { ClusterRef } from "../model/identity";
+import { compareClusters } from "../session/sameCluster";
+import type { ClusterObject } from "./objectOwners";
 import type { HandlerContext } from "./context";
-import { objectKey, type Inputs } from "./resourceType";
-import { compareClusters, type ClusterRef } from "../cluster/nodes/identity";
+import { objectKey } from "./resourceType";
 import { PacemakerError } from "../common/errors";
-import type { Deployment } from "../session/deployment";
+import type { Deployment } from "./deployment";
 import { forgetCommand } from "./unreachable";
 
 function objectOf({ type }: HandlerContext, { connection, resourceId, __cluster }: Inputs): ClusterObject {

@@ -3,9 +3,9 @@
  * the replacement as a new resource.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { CommonInputs, Properties } from "../manifest/inputs";
 import type { Cib, ParentResource } from "../model/cib";
 import type { ClusterSession } from "../session/clusterSession";
-import type { CommonInputs, Properties } from "./resourceType";
 
 /**
  * Records the paths of a resource's `replaceOnChanges` option, so that `diff` can apply them.

@@ -2,11 +2,11 @@
 import { isIP } from "node:net";
 import { z } from "zod";
 import type { Connection } from "../common/connection";
-import { connectionSchema } from "../common/connectionSchema";
-import { disruptions } from "../preview/effects";
+import { disruptions } from "../model/disruption";
+import { movingMark, stagedMark } from "../model/markNames";
+import { connectionSchema } from "../ssh/connectionSchema";
 import type { StandbyKind } from "../sdk/args";
 import { isPcsDuration, parseDuration } from "../model/duration";
-import { movingMark, stagedMark } from "../marks/staged";
 
 /**
  * Pulumi's placeholder for a value that is unknown during a preview (`pulumi.runtime.unknownValue`). It is part of

@@ -3,7 +3,7 @@
  * `operations`. The handlers expect the list in `operations.monitor`, so code that reads a state of the plugin converts
  * it here.
  */
-import type { Properties } from "./resourceType";
+import type { Properties } from "../manifest/inputs";
 
 /** Returns the properties with `monitors` moved to `operations.monitor`. They must not contain wrapped secrets. */
 export function withMonitorsInOperations(properties: Properties): Properties {

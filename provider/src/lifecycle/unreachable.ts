@@ -1,11 +1,11 @@
 /** What a refresh or a delete says if it cannot log in to the cluster of a state, and the way to give that cluster up. */
 import { routeName, type Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
+import type { Inputs } from "../manifest/inputs";
 import { forgetVariable, type PulumiHost } from "../pulumi/host";
 import type { ClusterSession } from "../session/clusterSession";
 import { quoteArgv } from "../common/quote";
 import type { HandlerContext } from "./context";
-import type { Inputs } from "./resourceType";
 
 /** Returns the command that removes the resources with this connection from the state, and contacts none of its hosts. */
 export function forgetCommand(pulumi: PulumiHost, connection: Connection): string {

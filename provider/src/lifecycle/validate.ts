@@ -2,12 +2,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { observeShared } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
+import type { Inputs, Properties } from "../manifest/inputs";
 import type { KnownProgram } from "../manifest/knownProgram";
 import { hasStagedMark } from "../marks/staged";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "./context";
 import { checkNodeNames } from "./namedNodes";
-import { objectKey, type Inputs, type Properties, type ResourceType, type ValidateRequest } from "./resourceType";
+import { objectKey, type ResourceType, type ValidateRequest } from "./resourceType";
 import { holdsUnknown } from "./schema";
 
 /** Returns the first reason why the program cannot have this resource, although its inputs pass the schema. */

@@ -1,11 +1,12 @@
 /** What a session knows about the program: the manifest excerpts received so far, and the resources checked so far. */
-import type { Inputs, ResourceType } from "../lifecycle/resourceType";
 import type { ManifestExcerpt } from "./codec";
+import type { Inputs } from "./inputs";
 import { describeResource, type Inventory, type Manifest } from "./manifest";
+import type { TypeDescription } from "./typeFacts";
 
 /** A resource whose inputs Pulumi has passed to `check`. */
 export interface DeclaredResource {
-  readonly type: ResourceType;
+  readonly type: TypeDescription;
   readonly inputs: Inputs;
 }
 
@@ -68,7 +69,7 @@ export class KnownProgram {
   }
 
   /** Records the inputs of a checked resource. */
-  add(type: ResourceType, inputs: Inputs): void {
+  add(type: TypeDescription, inputs: Inputs): void {
     const id = inputs.resourceId;
     const { group, contents } = describeResource(type, inputs);
     this.declaredIds.add(id);

@@ -7,7 +7,8 @@ import {
   type findHotStandby,
   type StandbyConstraint,
 } from "../model/hotStandby";
-import { isDisabled, stagedMark, releaseHeldStoppedCommands } from "./staged";
+import { stagedMark } from "../model/markNames";
+import { isDisabled, releaseHeldStoppedCommands } from "./staged";
 import { addToGroup, clearMeta, setMeta, type PcsCommand } from "../pcs/commands";
 
 /** A snapshot of a group, taken when the first of its members was deleted. */

@@ -3,26 +3,10 @@
  * commands that set and clear them.
  */
 import type { Cib, Primitive } from "../model/cib";
+import { stagedMark, movingMark } from "../model/markNames";
 import { clearMeta, type PcsCommand } from "../pcs/commands";
 import { indexBy, type Lookup } from "../model/lookup";
 import { setMarks } from "../model/cibEdits";
-
-/**
- * The meta attribute that marks a resource as held stopped by this provider, which will start it later. The provider
- * and an operator (`pcs resource disable`) both stop resources with target-role=Stopped, and this mark tells the two
- * apart.
- *
- * The value is the id of the object that the resource waits for: its group, or a resource (itself or an earlier group
- * member) that was stopped briefly for a change. It can also be a comma-separated list of ids: see waiting.ts.
- */
-export const stagedMark = "pulumi-staged";
-
-/**
- * The meta attribute that marks a group member as declared in another group, or in none. The member stays in its
- * current group until that group releases it or the new group takes it. The value is the id of the new group, or the
- * member's own id if it will be standalone. The mark does not affect whether the resource runs.
- */
-export const movingMark = "pulumi-moves-to";
 
 /**
  * The meta attribute that marks a service during a change from hot to cold standby. It is set until Pacemaker has

@@ -3,12 +3,13 @@
  * then never starts on a node that a constraint forbids. Its `pulumi-staged` mark lists the ids of these objects, and
  * the object that is written last starts the resource.
  */
+import { stagedMark } from "../model/markNames";
 import type { PcsCommand } from "../pcs/commands";
 import type { Cib } from "../model/cib";
 import { holdsWaitingFor, removeHolds } from "./holds";
 import { indexById } from "../model/lookup";
 import type { Reference } from "../model/references";
-import { primitivesWaitingFor, stagedMark, releaseHeldStoppedCommands } from "./staged";
+import { primitivesWaitingFor, releaseHeldStoppedCommands } from "./staged";
 
 /**
  * Returns the value of the `pulumi-staged` mark for a resource that waits for these objects. Ids cannot contain commas.

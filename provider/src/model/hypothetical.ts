@@ -2,7 +2,7 @@
  * Builds a hypothetical CIB in which a service is configured and may start, so that the scheduler can show where it
  * would run.
  */
-import { movingMark, stagedMark } from "../marks/staged";
+import { movingMark, stagedMark } from "./markNames";
 import { child, descendants, parseXml, renderXml, type XmlElement } from "./xml";
 
 /** A systemd service that is about to be added to the cluster. */

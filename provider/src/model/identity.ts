@@ -1,4 +1,5 @@
 /** What a cluster says about who it is, and whether two such answers come from the same cluster. */
+import type { Connection } from "../common/connection";
 
 /** It is stored in the state as `__cluster`, with `recorded` in the place of `boots`. */
 export interface ClusterIdentity {
@@ -15,6 +16,13 @@ export interface ClusterIdentity {
    * still has its boot id is the same machine. Another boot id means nothing, because the node may have been restarted.
    */
   readonly recorded?: { readonly route: string; readonly boots: ByNode } | undefined;
+}
+
+/** The part of a resource's inputs or state that says which cluster it is in. */
+export interface ClusterRef {
+  readonly connection: Connection;
+  /** Inputs lack it, and so do states up to format 4. */
+  readonly __cluster?: ClusterIdentity | undefined;
 }
 
 type ByNode = Readonly<Record<string, string>>;

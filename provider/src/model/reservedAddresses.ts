@@ -38,7 +38,7 @@ interface IpLink {
 }
 
 /**
- * Parses the output of cluster/preflight/network.sh.
+ * Parses the output of preflight/network.sh.
  *
  * @throws SyntaxError if it does not list the interfaces.
  */

@@ -83,3 +83,9 @@ function parseHistoryDeletions(transition: XmlElement | undefined): SimulatedAct
 function optionalProperty<Key extends string>(key: Key, value: string | undefined): Partial<Record<Key, string>> {
   return value === undefined ? {} : ({ [key]: value } as Record<Key, string>);
 }
+
+/** The actions that the scheduler plans without a change (`before`) and with it (`after`). */
+export interface TransitionDiff {
+  readonly before: readonly SimulatedAction[];
+  readonly after: readonly SimulatedAction[];
+}

@@ -1,4 +1,7 @@
 /** Hands a systemd unit over to Pacemaker, and changes the unit of an existing systemd resource. */
+import type { Observation } from "../cluster/observation";
+import type { Plan } from "../cluster/transaction/plan";
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
 import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import { changeAgentType } from "../pcs/commands";
@@ -8,10 +11,9 @@ import { disableUnit, findUnitsRunningOutsideCluster } from "../cluster/systemd/
 import type { UnitOnNodes } from "../cluster/systemd/findUnit";
 import { findOperatorHold } from "../diagnosis/explain";
 import { explainNoEligibleNode } from "../diagnosis/noEligibleNode";
-import { observe, observeRecent, type Observation } from "../cluster/cibReader";
+import { observe, observeRecent } from "../cluster/cibReader";
 import type { PreCommitHook } from "../cluster/transaction/preCommit";
 import { validateOnCopy, transact } from "../cluster/transaction/transact";
-import type { Plan } from "../cluster/transaction/changes";
 import { earlyStartNodes } from "./requiredService";
 import { withStoppedResourcesInError, stopResources } from "./stop";
 import type { ClusterSession } from "../session/clusterSession";
@@ -118,7 +120,7 @@ function findUnitManager(cib: Cib, unit: string): Primitive | undefined {
  *   change is rejected, in which case the stopped resources are started again with the old unit.
  */
 export async function changeUnit(
-  session: ClusterSession,
+  session: ClusterWriter,
   id: string,
   unit: string,
   followUp: Plan,

@@ -1,10 +1,13 @@
 /** Stops a primitive and removes it from the CIB. */
+import type { NodeClient } from "../cluster/nodes/nodeSet";
+import type { Plan } from "../cluster/transaction/plan";
 import { PacemakerError } from "../common/errors";
 import { scaleLimit } from "../common/timeoutFactor";
 import { withLaterGroupMembers, type Cib, type Primitive } from "../model/cib";
+import { stagedMark } from "../model/markNames";
 import { assertNotInCloneOrBundle, assertNoSharedParts } from "../model/unsupported";
 import { removeFromTagsCommands, deletePrimitiveCommand, deletePrimitiveByXPathCommands } from "../model/removal";
-import { isTargetRoleStopped, stagedMark, releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
+import { isTargetRoleStopped, releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import { findHotStandby } from "../model/hotStandby";
 import { asResourceDeletion } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
@@ -16,14 +19,13 @@ import {
   warnAboutEmptiedGroup,
   warnAboutLostReferences,
 } from "./references";
-import { holdDependents } from "../marks/operations/holdDependents";
+import { holdDependents } from "./marks/holdDependents";
 import { hasStopped, withStoppedResourcesInError, stopResources, stopTimeoutSeconds, waitUntilStopped } from "./stop";
 import { waitForDependentDeletes } from "./deleteOrder";
-import type { Plan } from "../cluster/transaction/changes";
 import { transact } from "../cluster/transaction/transact";
-import { markDependentsDirty, recordPosition } from "../marks/operations/restore";
+import { markDependentsDirty, recordPosition } from "./marks/restore";
 import { snapshotHotStandby } from "../marks/groupPosition";
-import { waitFor } from "../cluster/await/wait";
+import { waitFor } from "../await/wait";
 import type { ClusterSession } from "../session/clusterSession";
 
 /**
@@ -209,7 +211,7 @@ function assertRemovable(cib: Cib, id: string, ownGroup: string | undefined, own
 }
 
 /** Warns that the running members after the primitive in its group must stop for its removal. */
-function warnAboutLaterMembers(session: ClusterSession, status: ClusterStatus, cib: Cib, id: string): void {
+function warnAboutLaterMembers(session: NodeClient, status: ClusterStatus, cib: Cib, id: string): void {
   const stopping = withLaterGroupMembers(cib, id).filter(
     (member) => member !== id && (status.resources.get(member)?.nodes ?? []).length > 0,
   );

@@ -3,9 +3,11 @@
  * concurrently.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
+import { observeRecent, observeShared, type ClusterReader } from "../cluster/cibReader";
+import type { NodeClient } from "../cluster/nodes/nodeSet";
+import type { Observation } from "../cluster/observation";
+import type { ChangeOptions, Plan } from "../cluster/transaction/plan";
 import { waitForPush } from "../cluster/transaction/push";
-import type { ChangeOptions, Plan } from "../cluster/transaction/changes";
 import { replayLostCreates, transactBlocked } from "../cluster/transaction/transact";
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
@@ -14,7 +16,7 @@ import { poll, pollNeverEnds } from "../common/poll";
 import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
 
 /** How long to wait for a missing object to appear in the CIB. */
-export const dependencyTimeoutSeconds = ({ connection }: ClusterSession): number => scaleLimit(connection, 120);
+export const dependencyTimeoutSeconds = ({ connection }: NodeClient): number => scaleLimit(connection, 120);
 
 /**
  * The polling interval while waiting for an object that this process will create. Our own push wakes the waiter, but
@@ -44,7 +46,7 @@ export async function waitForDependencies(
   }: {
     readonly signal?: AbortSignal;
     readonly shouldPoll?: () => boolean;
-    readonly firstRead?: (session: ClusterSession) => Promise<Observation>;
+    readonly firstRead?: (session: ClusterReader) => Promise<Observation>;
   } = {},
 ): Promise<Observation> {
   let { pushCount } = session.cibCache;

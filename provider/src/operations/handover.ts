@@ -2,16 +2,17 @@
  * Hands a systemd unit or an IP address over from one resource of a program to another, in whichever order Pulumi
  * updates them.
  */
+import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
 import { indexBy, type Lookup } from "../model/lookup";
 import { canonicalAddress, sameAddress } from "../model/network";
 import { shortUnitName } from "../model/unit";
-import { waitTimeoutSeconds } from "../cluster/await/timeout";
+import { waitTimeoutSeconds } from "../await/timeout";
 import { diagnoseNotStopped } from "../diagnosis/explain";
-import { waitFor } from "../cluster/await/wait";
+import { waitFor } from "../await/wait";
 import { stopTimeoutSeconds } from "./stop";
-import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
+import { observeRecent, observeShared, type ClusterReader } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { poll, pollNeverEnds } from "../common/poll";
 import { timeoutAdvice } from "../common/timeoutFactor";
@@ -83,7 +84,7 @@ export async function awaitHandover(session: ClusterSession, request: HandoverRe
  * Waits until the cluster has settled. A reconfigured resource keeps its old unit or address until Pacemaker has
  * stopped it.
  */
-async function waitUntilReleased(session: ClusterSession, cib: Cib, resources: readonly string[]): Promise<void> {
+async function waitUntilReleased(session: ClusterReader, cib: Cib, resources: readonly string[]): Promise<void> {
   await waitFor(session, {
     description: `${resources.join(" and ")} to release the previous unit or address`,
     resources,

@@ -3,13 +3,13 @@
  * resource is managed again. Here the next probe or monitor would look for the new address and report the resource as
  * stopped, and nothing would remove the old address.
  */
+import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
 import type { Primitive } from "../model/cib";
 import { isFalse, isTrue } from "../model/placement";
 import { sameValue } from "../model/values";
 import type { DeclaredPrimitive } from "../plan/primitive";
 import { findOperatorHold, findMaintenanceHold } from "../diagnosis/explain";
-import type { Observation } from "../cluster/cibReader";
 
 type Values = Readonly<Record<string, string>>;
 

@@ -1,5 +1,7 @@
 /** Takes members out of a group, and starts those that become standalone resources. */
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import type { Cib, Group } from "../model/cib";
+import { movingMark, stagedMark } from "../model/markNames";
 import { removeMembersCommands } from "../model/removal";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
 import { formatWaitingMark } from "../marks/waiting";
@@ -9,14 +11,12 @@ import {
   finishMoveCommands,
   isDisabled,
   hasStagedMark,
-  movingMark,
-  stagedMark,
   holdStoppedCommands,
   releaseHeldStoppedCommands,
 } from "../marks/staged";
 import { observe, observeRecent } from "../cluster/cibReader";
 import { untagEmptiedGroupCommands, assertNoDisabledGroupEmptied, warnAboutEmptiedGroup } from "./references";
-import { waitForStart } from "../cluster/await/start";
+import { waitForStart } from "../await/start";
 import { assertStoppable, waitUntilStopped } from "./stop";
 import { transact } from "../cluster/transaction/transact";
 import type { ClusterSession } from "../session/clusterSession";
@@ -101,7 +101,7 @@ export function planBlockedStarts(
  * @throws PacemakerError if a resource does not start.
  */
 export async function startStandalone(
-  session: ClusterSession,
+  session: ClusterWriter,
   members: readonly string[],
   findBlockers: FindStartBlockers = () => [],
 ): Promise<void> {

@@ -3,18 +3,19 @@
  * failures.
  */
 import { PacemakerError } from "../common/errors";
-import { findNodeByName } from "../cluster/nodes/nodeSet";
+import { findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
 import { systemctl } from "../cluster/systemd/inspect";
 import { failedStopDiagnostic, findFailedUnitStops, type FailedUnitStop } from "../diagnosis/causes/failedStop";
 import { formatDiagnostic } from "../diagnosis/diagnostic";
 import type { Cib } from "../model/cib";
-import { hasStagedMark, movingMark } from "../marks/staged";
+import { hasStagedMark } from "../marks/staged";
+import { movingMark } from "../model/markNames";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { normalizeRole } from "../model/values";
 import { cleanUpResource } from "../cluster/cleanUp";
-import { observeRecent, observeShared } from "../cluster/cibReader";
+import { observeRecent, observeShared, type ClusterReader } from "../cluster/cibReader";
 import { leaveGroup, startStandalone } from "./leaveGroup";
-import { recordFailedFollowers } from "../cluster/await/start";
+import { recordFailedFollowers } from "../await/start";
 import type { ClusterSession } from "../session/clusterSession";
 import type { Membership } from "../session/journal/groupMembers";
 
@@ -93,7 +94,7 @@ async function leaveFormerGroup(
  * cannot know whether the cause has been fixed.
  */
 export async function cleanUpFailures(
-  session: ClusterSession,
+  session: ClusterReader,
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
@@ -107,7 +108,7 @@ export async function cleanUpFailures(
  * @param before the status before the change. A resource that was running then is only restarting, so its old failures
  *   are kept and still ban it from those nodes.
  */
-export async function cleanUpAfterChange(session: ClusterSession, id: string, before: ClusterStatus): Promise<void> {
+export async function cleanUpAfterChange(session: ClusterReader, id: string, before: ClusterStatus): Promise<void> {
   const role = before.resources.get(id)?.role;
   if (role === undefined || isRunning(role)) return;
   const { status } = await observeRecent(session);
@@ -116,7 +117,7 @@ export async function cleanUpAfterChange(session: ClusterSession, id: string, be
 
 /** Cleans up the failures of cloned primitives that run on some nodes and have failed on others. */
 export async function cleanUpFailedInstances(
-  session: ClusterSession,
+  session: ClusterReader,
   { resources, failures }: ClusterStatus,
   primitives: readonly string[],
 ): Promise<void> {
@@ -153,7 +154,7 @@ const isRunning = (role: string): boolean => ["started", "promoted", "unpromoted
  * @throws PacemakerError (cluster) if systemd is still stopping one of their units.
  */
 export async function cleanUpBlocked(
-  session: ClusterSession,
+  session: ClusterReader,
   status: ClusterStatus,
   resources: readonly string[],
 ): Promise<void> {
@@ -164,7 +165,7 @@ export async function cleanUpBlocked(
 }
 
 /** A cleanup during the stop would erase the cause, and Pacemaker would then wait for minutes on its probe. */
-async function assertStopHasEnded(session: ClusterSession, stop: FailedUnitStop): Promise<void> {
+async function assertStopHasEnded(session: NodeClient, stop: FailedUnitStop): Promise<void> {
   const member = await findNodeByName(session, stop.node);
   const state = await member?.host.exec([systemctl, "show", "--property=ActiveState", "--", stop.unit], {
     reads: true,

@@ -1,12 +1,12 @@
 /** The part that files and systemd units have in adding a node to a Cluster. See model/nodeSetup.ts. */
-import { observeRecent } from "../cluster/cibReader";
+import { observeRecent, type ClusterReader } from "../cluster/cibReader";
 import { findNodeByName } from "../cluster/nodes/nodeSet";
 import { transact } from "../cluster/transaction/transact";
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { joiningBans, registerSetup, removeBans, unregisterSetup } from "../model/nodeSetup";
-import type { ClusterSession } from "../session/clusterSession";
 
 /** Only a connection that comes from a Cluster takes part, so other programs leave no marks. */
-const takesPart = ({ connection, isShadow }: ClusterSession): boolean =>
+const takesPart = ({ connection, isShadow }: ClusterReader): boolean =>
   connection.membershipId !== undefined && !isShadow;
 
 /**
@@ -16,7 +16,7 @@ const takesPart = ({ connection, isShadow }: ClusterSession): boolean =>
  * @param pendingNodes the nodes that it has not set up
  */
 export async function confirmNodeSetup(
-  session: ClusterSession,
+  session: ClusterWriter,
   resource: string,
   pendingNodes: readonly string[],
 ): Promise<void> {
@@ -33,7 +33,7 @@ export async function confirmNodeSetup(
 }
 
 /** Unregisters a deleted resource, so that no node waits for it. */
-export async function withdrawNodeSetup(session: ClusterSession, resource: string): Promise<void> {
+export async function withdrawNodeSetup(session: ClusterWriter, resource: string): Promise<void> {
   if (!takesPart(session)) return;
   await transact(session, `delete ${resource}`, ({ cib }) => [
     ...unregisterSetup(cib, resource),

@@ -1,4 +1,5 @@
 /** Handles orphans: resources that still run although they are no longer in the CIB. */
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { PacemakerError } from "../common/errors";
 import { poll } from "../common/poll";
 import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
@@ -6,12 +7,11 @@ import type { Cib } from "../model/cib";
 import { hasFinishedOperation, parseOperationHistory } from "../model/history";
 import type { PcsCommand } from "../pcs/commands";
 import { diagnoseNotStopped } from "../diagnosis/explain";
-import { waitFor } from "../cluster/await/wait";
+import { waitFor } from "../await/wait";
 import { cleanUpResource } from "../cluster/cleanUp";
-import { observe, observeRecent } from "../cluster/cibReader";
+import { observe, observeRecent, type ClusterReader } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
 import { describeFailures, assertStoppable, stopTimeoutSeconds } from "./stop";
-import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Puts a running orphan back into the CIB, so that it can be stopped and deleted like any other resource. An orphan
@@ -20,7 +20,7 @@ import type { ClusterSession } from "../session/clusterSession";
  * @param recreateCommands returns the commands that create the primitive as it was, but stopped
  */
 export async function restoreOrphan(
-  session: ClusterSession,
+  session: ClusterWriter,
   id: string,
   recreateCommands: (cib: Cib) => readonly PcsCommand[],
 ): Promise<void> {
@@ -54,7 +54,7 @@ export async function restoreOrphan(
  * Waits until those of the nodes that are online have a result for the resource again. A cleanup erases the operation
  * history, so a running resource is shown as stopped until its probe ends. crm_simulate does not list probes as actions.
  */
-async function waitUntilProbed(session: ClusterSession, id: string, nodes: readonly string[]): Promise<void> {
+async function waitUntilProbed(session: ClusterReader, id: string, nodes: readonly string[]): Promise<void> {
   const limitSeconds = scaleLimit(session.connection, stopTimeoutSeconds);
   for await (const round of poll({ intervalMs: 100 })) {
     const { fullXml, status } = await observe(session);

@@ -3,15 +3,15 @@
  * by a probe, for example after `pcs resource refresh`, does not know these and passes the new ones. The agent would then
  * leave the old address on the interface.
  */
+import type { Observation } from "../cluster/observation";
+import type { Plan } from "../cluster/transaction/plan";
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { parseOperationHistory } from "../model/history";
 import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
 import type { DeclaredPrimitive } from "../plan/primitive";
-import type { Plan } from "../cluster/transaction/changes";
-import type { Observation } from "../cluster/cibReader";
 import { validateOnCopy, transact } from "../cluster/transaction/transact";
 import { changesAddress } from "./heldAddress";
 import { withStoppedResourcesInError, stopResources } from "./stop";
-import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Commits a change to a primitive. If the change alters an address that its node knows only from a probe, the address
@@ -21,7 +21,7 @@ import type { ClusterSession } from "../session/clusterSession";
  * @param commit writes the change
  */
 export async function withProbedAddressStopped<Result>(
-  session: ClusterSession,
+  session: ClusterWriter,
   observation: Observation,
   desired: DeclaredPrimitive,
   plan: Plan,

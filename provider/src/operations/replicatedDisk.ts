@@ -1,10 +1,11 @@
 /** Sets up and removes DRBD on the nodes of a ReplicatedDisk. Starting and promoting it is left to Pacemaker. */
-import { observeRecent } from "../cluster/cibReader";
+import { observeRecent, type ClusterReader } from "../cluster/cibReader";
 import { cleanUpResource } from "../cluster/cleanUp";
 import { fenceHandlerText, inspectReplica, runReplicaAction } from "../cluster/drbd/replica";
 import { openRule } from "../cluster/machines/firewall";
 import { allFinished, toBase64 } from "../cluster/machines/scripts";
-import { findNodeByName, type ClusterNode } from "../cluster/nodes/nodeSet";
+import type { ClusterNode } from "../cluster/nodes/clusterNode";
+import { findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
 import { onEachNode } from "../cluster/nodes/onEach";
 import { PacemakerError } from "../common/errors";
 import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
@@ -15,7 +16,6 @@ import { findSoleWriter } from "../model/drbd/standing";
 import { isConnected, parseReplicaState } from "../model/drbd/state";
 import type { RecordedRule } from "../model/firewall";
 import { choosePair, planReplicatedDisk, type DiskPlan } from "../plan/replicatedDisk/plan";
-import type { ClusterSession } from "../session/clusterSession";
 import { closeReplicationPort, findMissingRules } from "./replicationPort";
 
 /** A plan, with the nodes for which it was made. */
@@ -35,7 +35,7 @@ const connectTimeoutSeconds = 40;
  * @throws PacemakerError if the plan refuses it, or if a node that is online cannot be reached.
  */
 export async function surveyDisk(
-  session: ClusterSession,
+  session: ClusterReader,
   spec: DiskSpec,
   record: DiskRecord | undefined,
 ): Promise<DiskSurvey> {
@@ -80,7 +80,7 @@ export async function surveyDisk(
 }
 
 /** Does the work of a plan. After an interruption, the next plan continues it. */
-export async function setUpDisk(session: ClusterSession, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
+export async function setUpDisk(session: ClusterReader, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
   const { work, members, factsByNode, isNew } = survey;
   const handler = toBase64(fenceHandlerText());
   for (const [node, rules] of survey.missingRules)
@@ -105,7 +105,7 @@ export async function setUpDisk(session: ClusterSession, spec: DiskSpec, survey:
 
 /** @param action "connect" also brings DRBD up, which is otherwise left to Pacemaker */
 async function connectReplicas(
-  { connection }: ClusterSession,
+  { connection }: NodeClient,
   spec: DiskSpec,
   { replicas, members }: DiskSurvey,
   action: "connect" | "wait",
@@ -123,7 +123,7 @@ async function connectReplicas(
 }
 
 /** Connects the two new replicas, formats them, and takes them down again. Only then are they marked as replicas. */
-async function createFileSystem(session: ClusterSession, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
+async function createFileSystem(session: NodeClient, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
   const pair = survey.replicas.map(({ node }) => survey.members.get(node)!);
   const onBoth = (...action: [string, ...string[]]): Promise<string[]> =>
     allFinished(pair.map((member) => runReplicaAction(member, spec, action)));
@@ -140,7 +140,7 @@ async function createFileSystem(session: ClusterSession, spec: DiskSpec, survey:
 }
 
 /** Pacemaker does not retry an instance whose start has failed, as it does on a disk without metadata. */
-async function retryFailedInstances(session: ClusterSession, { name }: DiskSpec): Promise<void> {
+async function retryFailedInstances(session: ClusterReader, { name }: DiskSpec): Promise<void> {
   const { cib, status } = await observeRecent(session);
   for (const { id, agent, options } of cib.primitives.values())
     if (
@@ -153,7 +153,7 @@ async function retryFailedInstances(session: ClusterSession, { name }: DiskSpec)
 
 /** Removes the configuration from the nodes that answer. The disks keep their data and their metadata. */
 export async function removeDiskConfiguration(
-  session: ClusterSession,
+  session: NodeClient,
   spec: DiskSpec,
   record: DiskRecord | undefined,
 ): Promise<void> {

@@ -3,11 +3,13 @@
  * it depends on starts or stops. The required service is therefore started first, and the dependency is written
  * afterwards. A start that fails then leaves the group alone.
  */
-import { nodesRunningService, waitForHotStandby } from "../cluster/await/hotStandby";
-import { waitForStart } from "../cluster/await/start";
-import { observeRecent, type Observation } from "../cluster/cibReader";
+import { nodesRunningService, waitForHotStandby } from "../await/hotStandby";
+import { waitForStart } from "../await/start";
+import { observeRecent } from "../cluster/cibReader";
+import type { Observation } from "../cluster/observation";
 import { transact } from "../cluster/transaction/transact";
-import { findRestorableConstraints, restoreConstraintsCommands } from "../marks/operations/restore";
+import type { ClusterWriter } from "../cluster/transaction/writer";
+import { findRestorableConstraints, restoreConstraintsCommands } from "./marks/restore";
 import { hasStagedMark, releaseHeldStoppedCommands } from "../marks/staged";
 import type { Cib } from "../model/cib";
 import {
@@ -97,7 +99,7 @@ export function earlyStartCommands(session: ClusterSession, observation: Observa
  *
  * @throws PacemakerError with a diagnosis if the member does not start.
  */
-export async function joinOnceStarted(session: ClusterSession, member: Member): Promise<void> {
+export async function joinOnceStarted(session: ClusterWriter, member: Member): Promise<void> {
   const { resourceId: id } = member;
   const { cib: before } = await observeRecent(session);
   const join = findPendingJoin(before, member);

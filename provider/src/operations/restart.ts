@@ -1,17 +1,17 @@
 /** Restarts a resource through Pacemaker, and resumes a restart that was interrupted. */
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { withLaterGroupMembers } from "../model/cib";
 import { releaseHeldStoppedCommands, idsWaitingOnlyFor } from "../marks/staged";
-import { waitForStart } from "../cluster/await/start";
+import { waitForStart } from "../await/start";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
 import { withStoppedResourcesInError, stopResources } from "./stop";
-import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Starts the resources that an interrupted restart has left stopped. Resources that an operator has disabled stay
  * stopped.
  */
-export async function resumeInterruptedRestart(session: ClusterSession, id: string): Promise<void> {
+export async function resumeInterruptedRestart(session: ClusterWriter, id: string): Promise<void> {
   const { cib: cibBefore } = await observeRecent(session);
   if (idsWaitingOnlyFor(cibBefore, id).length === 0) return;
   await transact(session, `start ${id} again`, ({ cib }) => releaseHeldStoppedCommands(idsWaitingOnlyFor(cib, id)));
@@ -24,7 +24,7 @@ export async function resumeInterruptedRestart(session: ClusterSession, id: stri
  *
  * @throws PacemakerError if a resource does not stop, or does not start again.
  */
-export async function restartResource(session: ClusterSession, id: string): Promise<void> {
+export async function restartResource(session: ClusterWriter, id: string): Promise<void> {
   const { cib: cibBefore } = await observeRecent(session);
   let stopped = withLaterGroupMembers(cibBefore, id);
   await withStoppedResourcesInError(session, stopped, async () => {

@@ -1,18 +1,19 @@
 /** Stops resources through Pacemaker, waits for them, and explains why a resource does not stop. */
+import type { Observation } from "../cluster/observation";
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
-import { waitTimeoutSeconds } from "../cluster/await/timeout";
+import { waitTimeoutSeconds } from "../await/timeout";
 import { findOperatorHold, type OperatorHold, diagnoseNotStopped } from "../diagnosis/explain";
-import { findDisablingResource } from "../cluster/await/start";
+import { findDisablingResource } from "../await/start";
 import { explainFreezingTickets } from "../diagnosis/causes/dependencies";
 import { findFailedUnitStops } from "../diagnosis/causes/failedStop";
 import { resourceAndAncestors, parsePlacement } from "../model/placement";
 import { hasStagedMark, holdStoppedCommands, releaseHeldStoppedCommands } from "../marks/staged";
 import type { ClusterStatus } from "../model/status";
-import { observe, type Observation } from "../cluster/cibReader";
+import { observe, type ClusterReader } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
-import { waitFor } from "../cluster/await/wait";
-import type { ClusterSession } from "../session/clusterSession";
+import { waitFor } from "../await/wait";
 
 /** The base timeout for a stop. It must exceed the stop timeout of 100 s that pcs gives a systemd resource. */
 export const stopTimeoutSeconds = 180;
@@ -26,7 +27,7 @@ export const stopTimeoutSeconds = 180;
  * @throws PacemakerError if a resource does not stop. The resource stays in the CIB.
  */
 export async function stopResources(
-  session: ClusterSession,
+  session: ClusterWriter,
   subject: string,
   selectResources: (cib: Cib) => readonly string[],
   starter?: string,
@@ -55,7 +56,7 @@ export async function stopResources(
  * Returns the resources that are still meant to stop. Another change in this run may have moved and started some of
  * them.
  */
-async function filterStillStopping(session: ClusterSession, stopping: readonly string[]): Promise<readonly string[]> {
+async function filterStillStopping(session: ClusterReader, stopping: readonly string[]): Promise<readonly string[]> {
   const observation = await observe(session).catch(() => undefined);
   return stopping.filter((id) => {
     const primitive = observation?.cib.primitives.get(id);
@@ -70,7 +71,7 @@ async function filterStillStopping(session: ClusterSession, stopping: readonly s
  * @param resources the resources that the work stops
  */
 export async function withStoppedResourcesInError<Result>(
-  session: ClusterSession,
+  session: ClusterReader,
   resources: readonly string[],
   work: () => Promise<Result>,
 ): Promise<Result> {
@@ -122,7 +123,7 @@ export function cannotStopError(
  * it by hand.
  */
 async function cancelStopIfUnmanaged(
-  session: ClusterSession,
+  session: ClusterWriter,
   subject: string,
   stopping: readonly string[],
 ): Promise<void> {
@@ -139,7 +140,7 @@ async function cancelStopIfUnmanaged(
 }
 
 /** Waits until none of the resources runs. Throws if one is blocked or the timeout expires. */
-export async function waitUntilStopped(session: ClusterSession, cib: Cib, stopping: readonly string[]): Promise<void> {
+export async function waitUntilStopped(session: ClusterReader, cib: Cib, stopping: readonly string[]): Promise<void> {
   await waitFor(session, {
     description: `${stopping.join(" and ")} to stop`,
     resources: stopping,

@@ -5,14 +5,14 @@
  * event can abort that transition, such as the change of a node attribute. The next one then recovers the member that
  * is still active twice, and restarts the members after it.
  */
-import { waitTimeoutSeconds } from "../cluster/await/timeout";
-import { waitFor } from "../cluster/await/wait";
+import { waitTimeoutSeconds } from "../await/timeout";
+import { waitFor } from "../await/wait";
 import { observeRecent } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
+import type { ClusterWriter } from "../cluster/transaction/writer";
 import { diagnoseNotStopped } from "../diagnosis/explain";
 import type { ClusterStatus } from "../model/status";
 import { planSurplusBans, releaseSurplusBans } from "../plan/requiredServices";
-import type { ClusterSession } from "../session/clusterSession";
 import { hasStopped, stopTimeoutSeconds } from "./stop";
 
 /**
@@ -22,7 +22,7 @@ import { hasStopped, stopTimeoutSeconds } from "./stop";
  * @param activeNode the node on which the services go on. Without one, there is no service to protect.
  */
 export async function withSurplusInstancesStopped<Result>(
-  session: ClusterSession,
+  session: ClusterWriter,
   services: readonly string[],
   activeNode: string | undefined,
   dissolve: () => Promise<Result>,

@@ -1,11 +1,11 @@
 /** Refuses to take a required service away from a Postfix whose configuration still names it. */
-import { nodesRunningService } from "../cluster/await/hotStandby";
-import type { Observation } from "../cluster/cibReader";
+import { nodesRunningService } from "../await/hotStandby";
+import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
 import { inspectPostfix } from "../lint/collect/collect";
 import { findUsesServedBy } from "../lint/servers/owners";
 import { findServerUses } from "../lint/servers/uses";
-import { findSystemdUnitName } from "../postfix/remote/strandedMail";
+import { findSystemdUnitName } from "../remotePostfix/strandedMail";
 import { findPostfixStacks } from "../postfix/stacks";
 import type { ClusterSession } from "../session/clusterSession";
 

@@ -1,7 +1,8 @@
 /** Plans the creation, update and deletion of a clone. */
 import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, elementNameOf, type Cib } from "../model/cib";
-import { stagedMark, releaseHeldStoppedCommands } from "../marks/staged";
+import { releaseHeldStoppedCommands } from "../marks/staged";
+import { stagedMark } from "../model/markNames";
 import { deleteReferencesCommands, removeFromTagsCommands, uncloneCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { releaseWaitersCommands, formatWaitingMark } from "../marks/waiting";

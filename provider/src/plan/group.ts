@@ -1,11 +1,12 @@
 /** Plans the creation and update of a resource group: its members, their order and its meta attributes. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Group } from "../model/cib";
+import { movingMark, stagedMark } from "../model/markNames";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { formatWaitingMark } from "../marks/waiting";
 import { setAttributes, setMarks } from "../model/cibEdits";
 import { addToGroup, removeFromGroup, setMeta, type PcsCommand } from "../pcs/commands";
-import { finishMoveCommands, hasStagedMark, movingMark, stagedMark } from "../marks/staged";
+import { finishMoveCommands, hasStagedMark } from "../marks/staged";
 import { diffAttributes } from "./primitive";
 import { releaseJoined } from "./requiredServices";
 

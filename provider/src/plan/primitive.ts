@@ -1,6 +1,7 @@
 /** Plans the creation and update of a primitive, and reads its attributes back for a refresh. */
 import { PacemakerError } from "../common/errors";
 import type { Cib, Primitive } from "../model/cib";
+import { movingMark, stagedMark } from "../model/markNames";
 import { assertNotInCloneOrBundle } from "../model/unsupported";
 import { respelledOptions, sameOption } from "../model/options";
 import { sameText, sameValue, type ValueComparison } from "../model/values";
@@ -12,8 +13,6 @@ import { planOperations, operationDifferences, operationsToCreate, type Operatio
 import {
   hasStagedMark,
   hasUnfinishedMark,
-  movingMark,
-  stagedMark,
   heldStoppedMeta,
   releaseHeldStoppedCommands,
   idsWaitingOnlyFor,

@@ -1,9 +1,10 @@
 /** Builds the manifest in the plugin, which knows only the resources that Pulumi has checked so far in this run. */
 import { haveCommonHost, type Connection } from "../common/connection";
 import { asInputs } from "../lifecycle/context";
-import type { Inputs, Properties, ResourceType } from "../lifecycle/resourceType";
+import type { ResourceType } from "../lifecycle/resourceType";
 import { holdsUnknown } from "../lifecycle/schema";
 import { encodeManifest, type ManifestExcerpt } from "../manifest/codec";
+import type { Inputs, Properties } from "../manifest/inputs";
 import { buildManifest, describeResource, type Declaration } from "../manifest/manifest";
 import { displayName } from "../sdk/collectManifest";
 import { resourceNameFromUrn, classNameFromUrn } from "./typeTokens";

@@ -2,12 +2,12 @@
 import type { CheckResult } from "@pulumi/pulumi/provider";
 import { unknownValue, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
+import type { Properties } from "../manifest/inputs";
 import { connectionSecrets } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import { jumpHostRefusal } from "../lifecycle/jumpHosts";
 import { isObject, omitNullsDeep, wrapSecret } from "./secrets";
 import type { PluginConfig } from "./service";
-import type { Properties } from "../lifecycle/resourceType";
 
 export const isProviderUrn = (urn: string): boolean => /[:$]pulumi:providers:pacemaker::/.test(urn);
 

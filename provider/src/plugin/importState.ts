@@ -4,16 +4,15 @@
  */
 import { convertObjects } from "../adopt";
 import { isDeclaration, type Declaration, type ConvertedObject } from "../adopt/declaration";
+import type { Properties } from "../manifest/inputs";
 import { isSecretInput } from "../model/secrets";
 import { selectableNames } from "../adopt/select";
 import { omit } from "../adopt/spelling";
-import { observeShared } from "../cluster/cibReader";
+import { observeShared, type ClusterReader } from "../cluster/cibReader";
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
 import { classNameToTypeName, typeNameToClassName, resourceTypeFor } from "./typeTokens";
 import { isObject, wrapSecret } from "./secrets";
-import type { Properties } from "../lifecycle/resourceType";
-import type { ClusterSession } from "../session/clusterSession";
 
 /**
  * Returns the state of a resource that declares the CIB object exactly as it is.
@@ -22,7 +21,7 @@ import type { ClusterSession } from "../session/clusterSession";
  * @throws PacemakerError if the cluster has no such object. With an empty result, Pulumi would tell the user to update
  *   the plugin.
  */
-export async function readImportedState(session: ClusterSession, className: string, id: string): Promise<Properties> {
+export async function readImportedState(session: ClusterReader, className: string, id: string): Promise<Properties> {
   const { outsideCib, normalize, importPrimitive, importedOutputs } = resourceTypeFor(className).type;
   if (outsideCib) throw new PacemakerError("validation", `${id}: ${outsideCib.importRefusal(className)}`);
   const { cib } = await observeShared(session);

@@ -3,7 +3,7 @@ import { main } from "@pulumi/pulumi/provider";
 import { registerWithPlugin } from "../sdk/registration";
 import { schema, version } from "./schema";
 import { patchProviderService, PluginConfig } from "./service";
-import { startProviderDeployment } from "../session/providerProcess";
+import { startProviderDeployment } from "../handlers/providerProcess";
 import { resourceTypes } from "../resources/registry";
 import { createProvider } from "./provider";
 

@@ -4,9 +4,9 @@
  */
 import { isRpcSecret, unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import { holdsUnknown } from "../lifecycle/schema";
+import type { Properties } from "../manifest/inputs";
 import { classNameToTypeName } from "./typeTokens";
 import { isObject, wrapSecret } from "./secrets";
-import type { Properties } from "../lifecycle/resourceType";
 import { resourceTypes } from "../resources/registry";
 
 /** Whether resources of a type, such as "Primitive", have the input `monitors`. */

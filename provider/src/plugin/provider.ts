@@ -5,6 +5,7 @@ import type { CheckResult, DiffResult, Provider, ReadResult } from "@pulumi/pulu
 import { unwrapRpcSecret } from "@pulumi/pulumi/runtime/rpc";
 import type { Connection } from "../common/connection";
 import { atBoundary, toCheckFailure, errorWithoutStack } from "../lifecycle/boundary";
+import type { Properties } from "../manifest/inputs";
 import { missingConnectionError } from "../sdk/connection";
 import { markSecrets } from "../sdk/secrets";
 import type { CheckFailure } from "../lifecycle/schema";
@@ -32,9 +33,8 @@ import {
 } from "./secrets";
 import { encodeChangedInputs, type PluginConfig } from "./service";
 import { checkProviderConfig, configuredConnection, isProviderUrn } from "./configuration";
-import type { Properties } from "../lifecycle/resourceType";
-import type { Deployment } from "../session/deployment";
-import { type Handlers, createHandlers } from "../lifecycle/handlers";
+import type { Deployment } from "../lifecycle/deployment";
+import { type Handlers, createHandlers } from "../handlers/handlers";
 import { lintSettings } from "../sdk/lintSettings";
 import { declaredSecrets } from "../lifecycle/inputSecrets";
 import { sharesClusterWith } from "../lifecycle/renames";

@@ -12,9 +12,9 @@ import { mainParametersForNode, type DeclaredPostfix } from "../postfix/desiredF
 import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../postfix/instance";
 import { joinServiceFields } from "../postfix/masterCf";
 import type { PostfixSetup } from "../postfix/sync";
-import type { CheckedResource } from "../session/checkedResources";
+import type { CheckedResource } from "../lifecycle/checkedResources";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Deployment } from "../session/deployment";
+import type { Deployment } from "../lifecycle/deployment";
 import { observeForLint } from "./lintFindings";
 
 const isGroup = ({ type }: CheckedResource): boolean => type.traits.container === "group";

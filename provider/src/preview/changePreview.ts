@@ -1,37 +1,17 @@
 /** Previews the changes of individual resources, for runs in which the whole program cannot be simulated. */
-import { clearFailureRecords, type PcsCommand } from "../pcs/commands";
+import type { Observation } from "../cluster/observation";
+import type { TransitionDiff } from "../model/simulatedActions";
+import { clearFailureRecords } from "../pcs/commands";
 import { findOperatorHold } from "../diagnosis/explain";
-import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
-import { describeChange, actionsCausedByChange, type TransitionDiff } from "./transitionDiff";
+import { warnOfPostfixMoves } from "../remotePostfix/moveWarnings";
+import type { ChangeStep, PendingChange } from "./pendingChange";
+import { PreviewState } from "./previewState";
+import { describeChange, actionsCausedByChange } from "./transitionDiff";
 import { findFailedResources, findBlockedResources } from "../operations/member";
 import { stageOnNode } from "../cluster/transaction/stageOnNode";
-import { observeShared, type Observation } from "../cluster/cibReader";
+import { observeShared } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { scaleLimit } from "../common/timeoutFactor";
-
-/** The pcs commands that represent a change in a single simulated step. */
-export interface ChangeStep {
-  readonly commands: readonly PcsCommand[];
-  /**
-   * Set if the commands only stop the resource: whether the same resource starts again afterwards, or a replacement
-   * does.
-   */
-  readonly afterStop?: "restart" | "replacement";
-}
-
-/** A change of one resource that is to be previewed. */
-export interface PendingChange {
-  /** The name under which messages about the change are reported. */
-  readonly what: string;
-  /** The ids of the cluster resources that the change affects. */
-  readonly resources: readonly string[];
-  /**
-   * Plans the change.
-   *
-   * @throws PacemakerError if the current state of the cluster does not allow the change.
-   */
-  readonly step: (observation: Observation) => ChangeStep | Promise<ChangeStep>;
-}
 
 /**
  * The total time that one run may spend on these simulations. It is limited because Pulumi diffs resources one after
@@ -49,8 +29,8 @@ const simulationBudgetMs = 20_000;
  * begun to change the cluster, or once the simulations have taken 20 s.
  */
 export function previewChange(session: ClusterSession, change: PendingChange): Promise<void> {
-  const { preview } = session;
-  if (session.transactions.hasBegun || preview.coversWholeProgram()) return Promise.resolve();
+  const preview = session.stateOf(PreviewState);
+  if (session.transactions.hasBegun || session.previewsWholeProgram) return Promise.resolve();
   const budgetMs = scaleLimit(session.connection, simulationBudgetMs);
   return preview.simulateInBatch(change, async (changes) => {
     if (preview.totalSimulationMs() > budgetMs) return;

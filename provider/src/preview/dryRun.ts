@@ -2,21 +2,25 @@
  * The dry run: calls the real resource handlers on a shadow cluster, in the order that Pulumi would use, to find out
  * what a program's changes would do.
  */
-import { parseRestartDurations, computeEffects, type Disruption, type Effect } from "./effects";
-import { isClusterUnreachableError } from "../cluster/preflight/preflight";
-import { createShadowCluster, type ShadowState, type ShadowCluster } from "./shadow/cluster";
+import type { Properties, Inputs } from "../manifest/inputs";
+import type { Prediction } from "../manifest/typeFacts";
+import { parseRestartDurations, computeEffects, type Effect } from "./effects";
+import { isClusterUnreachableError } from "../preflight/preflight";
+import type { Operation, OperationResult, DryRunResult } from "./operation";
+import { createShadowCluster, type ShadowCluster } from "./shadow/cluster";
 import { withPlacementAlternatives } from "./alternatives";
+import type { ShadowState } from "./shadow/state";
 import { stoppedUnitEffects } from "./shadow/systemd";
 import { unmanagedAddressEffects } from "./unmanaged";
 import { parseCib, type Cib } from "../model/cib";
 import { child, descendants, parseXml, renderXml, type XmlElement } from "../model/xml";
 import { withoutHiddenInputs } from "../lifecycle/boundary";
 import { secretPlaceholder } from "./secrets";
-import { holdDependentsOnReplace } from "../marks/operations/replacementHolds";
+import { holdDependentsOnReplace } from "../operations/marks/replacementHolds";
 import { changedInputs, hasAddedHosts, isUnfinished, touchesCluster } from "../lifecycle/changedInputs";
 import { holdsUnknown } from "../lifecycle/schema";
 import { describeResource, buildManifest } from "../manifest/manifest";
-import { type Properties, type ResourceType, type Inputs, objectKey, referenceNames } from "../lifecycle/resourceType";
+import { type ResourceType, objectKey, referenceNames } from "../lifecycle/resourceType";
 import type { ClusterSession } from "../session/clusterSession";
 import { asInputs } from "../lifecycle/context";
 import { applyAsOwner, staysWithOwner } from "../lifecycle/foreignObjects";
@@ -26,59 +30,7 @@ import { fillSecretsFromCib } from "./hiddenValues";
 import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherClusters";
 import { indexPredecessors, comesBefore, createsDependency } from "./order";
 import { explainStoppedResources } from "./stoppedResources";
-import type { Sameness } from "../model/identity";
 import { needsPackageFile } from "../lifecycle/providedFiles";
-
-/** One operation that Pulumi is going to perform on a resource. */
-export interface Operation {
-  readonly urn: string;
-  readonly name: string;
-  readonly type: ResourceType;
-  /**
-   * "same" means that the diff is empty. Such a resource is applied only if it is dirty, or if a stopped resource waits
-   * for it.
-   */
-  readonly verb: "create" | "update" | "delete" | "same";
-  /** The declared inputs. For a delete, the stored ones. */
-  readonly inputs: Properties;
-  /** The stored inputs and outputs. */
-  readonly previous?: Properties;
-  /** Whether this is the delete or the create of a replacement. The delete runs first. */
-  readonly isReplacement: boolean;
-  /** The URNs of the operations that must finish first. For a delete, these are other deletes. */
-  readonly after: readonly string[];
-  /** How the resource's cluster compares to that of the dry run. `locateOperations` sets it, unless it is "same". */
-  readonly cluster?: Sameness;
-}
-
-export type Outcome =
-  | "created"
-  | "taken over"
-  | "changed"
-  | "deleted"
-  | "unchanged"
-  /** For this outcome and the next two, the `why` property of the result has the reason. */
-  | "refused"
-  | "not reached"
-  | "not looked at";
-
-/** The result of one operation in a dry run. */
-export interface OperationResult {
-  readonly operation: Operation;
-  readonly outcome: Outcome;
-  readonly why?: string;
-  /** If the operation could not be simulated: the worst disruption that it may cause. */
-  readonly unseen?: Disruption;
-  /** If the resource belongs to another cluster: the hosts of that cluster. */
-  readonly elsewhere?: readonly string[];
-}
-
-export interface DryRunResult {
-  readonly shadow: ShadowCluster;
-  readonly results: readonly OperationResult[];
-  /** By id of each declared resource that would not run afterwards: the reasons, one sentence per entry. */
-  readonly stopped: ReadonlyMap<string, readonly string[]>;
-}
 
 /**
  * Performs Pulumi's planned operations on a shadow copy of the cluster. The real cluster is not changed.
@@ -279,7 +231,7 @@ async function simulateOperation(
   { type, verb, urn, inputs: given, cluster = "same" }: Operation,
   inputs: Inputs,
   previous: Inputs | undefined,
-): Promise<Omit<OperationResult, "operation">> {
+): Promise<Prediction> {
   if (cluster !== "same")
     return {
       outcome: "not looked at",

@@ -2,13 +2,9 @@
  * Reduces the transitions of a dry run to their net effect on each resource, such as a restart or a move, and formats
  * those effects.
  */
+import { disruptions, type Disruption } from "../model/disruption";
 import type { SimulatedAction } from "../model/simulatedActions";
 import type { ResourceStatus } from "../model/status";
-
-/** The disruption levels, from the least to the most severe. */
-export const disruptions = ["none", "reload", "restart", "move", "stop"] as const;
-
-export type Disruption = (typeof disruptions)[number];
 
 /** What happens to one resource over all transitions of a dry run. */
 export interface Effect {

@@ -1,6 +1,6 @@
 /** Replaces the secrets that Pulumi's preview hides with the values in the CIB, so that a dry run can use the inputs. */
+import type { Properties } from "../manifest/inputs";
 import type { Cib } from "../model/cib";
-import type { Properties } from "../lifecycle/resourceType";
 import { secretPlaceholder } from "./secrets";
 import { unknownValue } from "../lifecycle/schema";
 

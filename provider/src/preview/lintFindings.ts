@@ -1,6 +1,7 @@
 /** Reports the findings of `pulumi-pacemaker lint` for a resource of the program when Pulumi diffs that resource. */
-import { findAddressesInUse } from "../cluster/preflight/addresses";
-import { observeShared, type Observation } from "../cluster/cibReader";
+import type { Observation } from "../cluster/observation";
+import { findAddressesInUse } from "../preflight/addresses";
+import { observeShared } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
 import { scaleLimit } from "../common/timeoutFactor";
 import { createLintEvidence, parsePromisedOutage } from "../lint/evidence";
@@ -8,6 +9,7 @@ import { addressInUseProblem } from "../lint/rules/nodes";
 import { runLintRules, lintRules, type Finding } from "../lint";
 import type { ClusterSession } from "../session/clusterSession";
 import type { ManifestExcerpt } from "../manifest/codec";
+import { PreviewState } from "./previewState";
 
 /** Reads the stack's `pacemaker:ignore` and `pacemaker:longestOutage`, and warns once about each invalid value. */
 export function readLintSettings(
@@ -35,7 +37,7 @@ const lintTimeoutMs = 5000;
 
 /** Reports the lint findings for an existing resource. The cluster is linted once per session. Never throws. */
 export async function reportLintFindings(session: ClusterSession, resourceId: string): Promise<void> {
-  const findings = await session.preview.lintFindings(() => lintCluster(session));
+  const findings = await session.stateOf(PreviewState).lintFindings(() => lintCluster(session));
   for (const [index, finding] of findings.entries())
     // Pulumi diffs a resource again if it depends on a replaced one.
     if (finding.object === resourceId && session.reporter.isFirst("finding", String(index)))

@@ -1,13 +1,15 @@
 /** Builds and reports the messages that `pulumi preview` shows after a dry run of the whole program. */
+import type { ClusterReader } from "../cluster/cibReader";
+import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { findOperatorHold } from "../diagnosis/explain";
-import { warnOfPostfixMoves } from "../postfix/remote/moveWarnings";
+import { warnOfPostfixMoves } from "../remotePostfix/moveWarnings";
+import type { Operation, OperationResult, DryRunResult } from "./operation";
 import { describeChange, effectsToTransitionDiff, formatWordList } from "./transitionDiff";
 import { formatEffectCounts, formatEffect, type Effect } from "./effects";
 import type { ShadowCluster } from "./shadow/cluster";
 import { formatSkippedCommands } from "./shadow/systemd";
 import { parseCib, type Cib } from "../model/cib";
-import { hasWork, type Operation, type DryRunResult, type OperationResult } from "./dryRun";
-import type { ClusterSession } from "../session/clusterSession";
+import { hasWork } from "./dryRun";
 import { describeResource } from "../manifest/manifest";
 import { simulateSurvival } from "./stoppedResources";
 
@@ -33,7 +35,7 @@ export function isNewResource({ verb, isReplacement }: Operation): boolean {
  * @param clusterSuffix " in the cluster of ..." if the program has several clusters, otherwise empty
  */
 export async function reportDryRun(
-  session: ClusterSession,
+  session: ClusterReader,
   run: DryRunResult,
   effects: readonly Effect[],
   clusterSuffix: string,
@@ -64,7 +66,7 @@ export async function reportDryRun(
   };
   // If the user selected only part of the program, changes of existing resources have already been reported
   // individually.
-  const reportsExisting = session.preview.coversWholeProgram();
+  const reportsExisting = session.previewsWholeProgram;
   for (const resourceOutcome of outcomes) {
     if (!reportsExisting && !isNewResource(resourceOutcome.operation)) continue;
     const message = describeOutcome(resourceOutcome);
@@ -173,7 +175,7 @@ function describeUnsimulated({ outcome, why: reasons }: ResourceOutcome): string
 
 /** Warns about each resource that the program creates, changes or stops, and that would not run afterwards. */
 function warnOfStopped(
-  session: ClusterSession,
+  session: NodeClient,
   outcomes: readonly ResourceOutcome[],
   stopped: DryRunResult["stopped"],
 ): void {
@@ -204,7 +206,7 @@ function warnOfStopped(
 const maxNamedInSummary = 10;
 
 function reportSummary(
-  session: ClusterSession,
+  session: NodeClient,
   outcomes: readonly ResourceOutcome[],
   effects: readonly Effect[],
   hasCommands: boolean,
@@ -262,7 +264,7 @@ function describeNew(resourceOutcome: ResourceOutcome, whyStopped: readonly stri
 
 /** Warns about each node loss that a group would not survive although its `survives` input requires it. */
 export async function warnOfUnsurvivedLosses(
-  session: ClusterSession,
+  session: NodeClient,
   run: DryRunResult,
   surviving: readonly Operation[],
 ): Promise<void> {

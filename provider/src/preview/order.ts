@@ -1,7 +1,7 @@
 /** The order in which a dry run applies Pulumi's operations. */
-import type { Operation } from "./dryRun";
 import { neededFile } from "../lifecycle/providedFiles";
 import { describeResource } from "../manifest/manifest";
+import type { Operation } from "./operation";
 
 /**
  * Returns a function that gives the indexes of an operation's possible predecessors: the operations with its own URN or

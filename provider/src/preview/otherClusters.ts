@@ -1,11 +1,11 @@
 /** Recognizes the resources of a plan that belong to another cluster than the one in the dry run. */
-import { guessSameness, type ClusterRef } from "../cluster/nodes/identity";
 import type { Connection } from "../common/connection";
-import type { Properties } from "../lifecycle/resourceType";
 import { holdsUnknown } from "../lifecycle/schema";
-import type { Sameness } from "../model/identity";
+import type { Properties } from "../manifest/inputs";
+import type { Sameness, ClusterRef } from "../model/identity";
 import type { ClusterSession } from "../session/clusterSession";
-import type { Operation } from "./dryRun";
+import { guessSameness } from "../session/sameCluster";
+import type { Operation } from "./operation";
 import { secretPlaceholder } from "./secrets";
 
 export function hostsOf({ connection }: Properties): string[] | undefined {

@@ -3,7 +3,10 @@
  * single dry run simulates all changes, reports the outcome for each resource, and refuses changes that exceed
  * `maxDisruption`.
  */
-import { findPreflightError, type PreflightTimeout } from "../cluster/preflight/preflight";
+import type { Properties } from "../manifest/inputs";
+import { findPreflightError, type PreflightTimeout } from "../preflight/preflight";
+import { groupByCluster } from "../session/sameCluster";
+import type { Operation } from "./operation";
 import { warmUpDryRun } from "./warmUp";
 import { observeShared } from "../cluster/cibReader";
 import type { Connection } from "../common/connection";
@@ -15,18 +18,16 @@ import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
 import { reportAddressesInUse } from "./lintFindings";
-import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type Operation } from "./dryRun";
+import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
 import { changesCluster, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
-import type { Properties } from "../lifecycle/resourceType";
 import { asInputs, type HandlerContext, sessionIfKnown } from "../lifecycle/context";
 import { resourceInfoOf } from "../manifest/codec";
-import type { CheckedResource } from "../session/checkedResources";
-import type { Deployment } from "../session/deployment";
+import type { CheckedResource } from "../lifecycle/checkedResources";
+import type { Deployment } from "../lifecycle/deployment";
 import type { ClusterSession } from "../session/clusterSession";
 import { describeResource } from "../manifest/manifest";
 import { isUnannounced } from "../model/addresses";
 import { neededFile } from "../lifecycle/providedFiles";
-import { groupByCluster } from "../cluster/nodes/identity";
 
 /**
  * The time limit for previewing the whole program. It is long because that takes several steps, each with its own
@@ -118,6 +119,7 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
     // Resources with different connections to one cluster are simulated together, through the session of the last one.
     const session = sessionIfKnown(deployment, here.at(-1)!.inputs)!;
     const refused = await previewCluster(
+      deployment,
       session,
       toOperations(here),
       clusters.length > 1 ? ` in the cluster of ${session.connection.hosts.join(", ")}` : "",
@@ -158,14 +160,18 @@ function toOperations(checked: readonly CheckedResource[]): Operation[] {
  * Infers the deletes of groups, which Pulumi does not reveal to a provider during a preview. A group counts as deleted
  * if the program no longer declares it, and declares all its members as standalone or in other groups.
  */
-async function inferGroupDeletes(session: ClusterSession, operations: readonly Operation[]): Promise<Operation[]> {
+async function inferGroupDeletes(
+  deployment: Deployment,
+  session: ClusterSession,
+  operations: readonly Operation[],
+): Promise<Operation[]> {
   const formerGroups = new Set(
     operations.flatMap(({ verb, previous, inputs }) =>
       verb === "update" && previous?.group !== inputs.group ? (previous?.group ?? []) : [],
     ),
   );
   if (formerGroups.size === 0) return [];
-  const { connection, deployment } = session;
+  const { connection } = session;
   const type = [...deployment.resourceTypes.values()].find(({ traits }) => traits.container === "group")!;
   const observation = await observeShared(session).catch(() => undefined);
   return [...formerGroups].flatMap((id): Operation[] => {
@@ -197,11 +203,12 @@ async function inferGroupDeletes(session: ClusterSession, operations: readonly O
  * @param clusterSuffix names the cluster in messages if the program has several
  */
 async function previewCluster(
+  deployment: Deployment,
   session: ClusterSession,
   requested: readonly Operation[],
   clusterSuffix: string,
 ): Promise<PacemakerError | undefined> {
-  const operations = [...requested, ...(await inferGroupDeletes(session, requested))];
+  const operations = [...requested, ...(await inferGroupDeletes(deployment, session, requested))];
   const changes = operations.filter(({ verb }) => verb !== "same");
   const checksSurvival = changes.length > 0 || session.pulumi.isPreviewCommand();
   const surviving = checksSurvival

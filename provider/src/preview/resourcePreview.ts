@@ -1,5 +1,5 @@
 /** Plans the commands with which the change of a single primitive or group is previewed. */
-import { previewChange, type PendingChange, type ChangeStep } from "./changePreview";
+import { previewChange } from "./changePreview";
 import type { Cib } from "../model/cib";
 import { createPlaceholderPrimitive, removeFromGroup, type PcsCommand } from "../pcs/commands";
 import { holdStoppedCommands } from "../marks/staged";
@@ -8,6 +8,7 @@ import { departingMembers, type DeclaredGroup } from "../plan/group";
 import { hotStandbyParts, planGroupOrHotStandby, type PreviousGroup } from "../plan/hotStandby";
 import type { ClusterSession } from "../session/clusterSession";
 import { isOwnOn } from "../manifest/queries";
+import type { PendingChange, ChangeStep } from "./pendingChange";
 
 /**
  * Reports what a change of a primitive will make the cluster do.

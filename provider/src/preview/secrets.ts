@@ -8,7 +8,7 @@ import { z } from "zod";
 import type { MessageLog } from "../common/reporter";
 import { touchesCluster } from "../lifecycle/changedInputs";
 import { unknownValue } from "../lifecycle/schema";
-import type { Properties } from "../lifecycle/resourceType";
+import type { Properties } from "../manifest/inputs";
 
 /** The text that Pulumi's preview prints in place of a secret. */
 export const secretPlaceholder = "[secret]";

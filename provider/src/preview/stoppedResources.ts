@@ -1,5 +1,5 @@
 /** Finds the declared resources that would not run after a dry run, or after a further loss of nodes. */
-import type { Operation, DryRunResult, OperationResult } from "./dryRun";
+import type { Operation, OperationResult, DryRunResult } from "./operation";
 import { belongsToOtherCluster } from "./otherClusters";
 import { simulateNodeLosses } from "./survival";
 import type { ShadowCluster } from "./shadow/cluster";
@@ -7,7 +7,7 @@ import { collectEvidence } from "../diagnosis/collectEvidence";
 import { parseCib, type Cib } from "../model/cib";
 import { diagnoseNotStarted } from "../diagnosis/explain";
 import { formatDiagnostic } from "../diagnosis/diagnostic";
-import { attributeDampeningMs } from "../cluster/await/dampening";
+import { attributeDampeningMs } from "../await/dampening";
 import { splitStatusSection } from "../model/resourceHistory";
 
 /** The result of simulating the loss of some nodes. */

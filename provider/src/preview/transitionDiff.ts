@@ -1,12 +1,6 @@
 /** Compares the scheduler's actions without and with a change, and describes the difference. */
-import type { SimulatedAction } from "../model/simulatedActions";
+import type { SimulatedAction, TransitionDiff } from "../model/simulatedActions";
 import { parseRestartDurations, type Effect } from "./effects";
-
-/** The actions that the scheduler plans without a change (`before`) and with it (`after`). */
-export interface TransitionDiff {
-  readonly before: readonly SimulatedAction[];
-  readonly after: readonly SimulatedAction[];
-}
 
 /**
  * Describes the actions that a change causes, for example "restart smtp_ip and smtp_service on node-01". Returns

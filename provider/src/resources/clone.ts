@@ -1,20 +1,21 @@
 /** The Clone resource type, which runs a primitive or a group (its "content") on several nodes. */
 import type { z } from "zod";
 import type * as pulumi from "@pulumi/pulumi";
+import type { Observation } from "../cluster/observation";
+import type { Plan } from "../cluster/transaction/plan";
 import { cleanUpFailures, cleanUpFailedInstances, cleanUpBlocked } from "../operations/member";
-import { abandonContainer, reclaimContainer } from "../marks/operations/abandonedGroup";
+import { abandonContainer, reclaimContainer } from "../operations/marks/abandonedGroup";
 import { convertToDisabledCommands } from "../operations/leaveGroup";
-import { restoreContainerCommands, markDependentsDirty } from "../marks/operations/restore";
-import { holdDependents } from "../marks/operations/holdDependents";
+import { restoreContainerCommands, markDependentsDirty } from "../operations/marks/restore";
+import { holdDependents } from "../operations/marks/holdDependents";
 import { warnAboutLostReferences } from "../operations/references";
 import { withStoppedResourcesInError, stopResources } from "../operations/stop";
 import { waitForDependentDeletes } from "../operations/deleteOrder";
-import { waitForClone, findCloneInstances, findMisconfiguredProbes } from "../cluster/await/clone";
+import { waitForClone, findCloneInstances, findMisconfiguredProbes } from "../await/clone";
 import { cleanUpResource } from "../cluster/cleanUp";
-import { waitForStart } from "../cluster/await/start";
+import { waitForStart } from "../await/start";
 import { previewChange } from "../preview/changePreview";
-import { observeRecent, observeShared, type Observation } from "../cluster/cibReader";
-import type { Plan } from "../cluster/transaction/changes";
+import { observeRecent, observeShared } from "../cluster/cibReader";
 import { transact } from "../cluster/transaction/transact";
 import { PacemakerError } from "../common/errors";
 import { clonedPrimitives, type Cib } from "../model/cib";
@@ -32,7 +33,7 @@ import { isBeingReplaced, replacedId, previousIfSameObject, withoutReplaced } fr
 import { dependencyTimeoutSeconds, waitForDependencies } from "../operations/dependencies";
 import type { ClusterSession } from "../session/clusterSession";
 import { keptResourcesOf } from "../lifecycle/keptResources";
-import { recordStartBlockers } from "../marks/operations/startBlockers";
+import { recordStartBlockers } from "../operations/marks/startBlockers";
 import { isOwnOn } from "../manifest/queries";
 import { cloneTraits } from "../manifest/traits";
 

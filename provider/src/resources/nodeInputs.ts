@@ -1,6 +1,7 @@
 /** Where the inputs of each resource type name cluster nodes. lifecycle/namedNodes.ts checks these names. */
 import { holdsUnknown } from "../lifecycle/schema";
-import type { Properties, NodeInputs } from "../lifecycle/resourceType";
+import type { Properties } from "../manifest/inputs";
+import type { NodeInputs } from "../manifest/typeFacts";
 import { type XmlElement, children } from "../model/xml";
 import { formatRule } from "../model/ruleText";
 import { nodesInRule, nodesInDelays, nodesInFenceOptions } from "../model/nodeNames";

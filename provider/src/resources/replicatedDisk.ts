@@ -1,6 +1,8 @@
 /** The resource type behind `ReplicatedDisk`. */
 import { z } from "zod";
-import { findPreflightError } from "../cluster/preflight/preflight";
+import type { ClusterReader } from "../cluster/cibReader";
+import type { NodeClient } from "../cluster/nodes/nodeSet";
+import { findPreflightError } from "../preflight/preflight";
 import { PacemakerError } from "../common/errors";
 import { define, inputsOf } from "../lifecycle/define";
 import { IncompleteChangeError } from "../lifecycle/resourceType";
@@ -12,7 +14,6 @@ import { describeRules } from "../model/firewall";
 import { removeDiskConfiguration, setUpDisk, surveyDisk, type DiskSurvey } from "../operations/replicatedDisk";
 import type { DiskPlan, NodeWork } from "../plan/replicatedDisk/plan";
 import type { ReplicatedDiskArgs, ReplicatedDiskOutputs } from "../sdk/replicatedDisk";
-import type { ClusterSession } from "../session/clusterSession";
 
 const expectedNodes = `the names of two different nodes, such as ["node-01", "node-02"]`;
 
@@ -136,7 +137,7 @@ function describeWork({ disk }: Inputs, { isNew, work, replicas, missingRules }:
 
 /** A refusal counts as drift, so that a refresh succeeds and the next update reports it. */
 async function findDrift(
-  session: ClusterSession,
+  session: ClusterReader,
   state: Inputs & Partial<DiskState>,
 ): Promise<{ drift: Record<string, string>; pendingNodes?: readonly string[] }> {
   try {
@@ -151,7 +152,7 @@ async function findDrift(
 }
 
 function warnOfWhatIsLeft(
-  { reporter }: ClusterSession,
+  { reporter }: NodeClient,
   { resourceId, port }: Inputs,
   { isNew, work, pendingNodes }: DiskPlan,
   hasExisted: boolean,

@@ -1,6 +1,6 @@
 /**
  * Collects the parts of a component for the hidden input `__component`, with which the provider checks all of them before
- * it creates the first (lifecycle/wholeComponent.ts). The input adds no dependency, and is not sent in a preview.
+ * it creates the first (handlers/wholeComponent.ts). The input adds no dependency, and is not sent in a preview.
  */
 import * as pulumi from "@pulumi/pulumi";
 import { withTimeoutFallback } from "../common/deferred";

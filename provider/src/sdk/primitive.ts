@@ -2,7 +2,8 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { AgentOptions } from "./agentOptions";
 import type { AttributeValue, ResourceArgs } from "./args";
 import type { GateArgs } from "./disruption";
-import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "./placement";
+import type { PlacementArgs } from "./placementArgs";
 import { resourceClass, type CommonOutputs } from "./resource";
 import { primitiveTraits } from "../manifest/traits";
 

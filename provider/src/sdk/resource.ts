@@ -5,7 +5,7 @@ import { connectionInput, connectionSecrets, type ConnectionArgs } from "./conne
 import { buildResourceOptions } from "./options";
 import { declareResource } from "./collectManifest";
 import { declarePart } from "./componentParts";
-import type { PlacementName } from "./placement";
+import type { PlacementName } from "./placementArgs";
 import { knownId, recordDeclaredId, type ResourceReference } from "./reference";
 import { buildRegistration, handlersNameOf } from "./registration";
 import { markSecrets, type Secrets } from "./secrets";

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs, SurvivalArgs } from "./disruption";
-import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "./placement";
+import type { PlacementArgs } from "./placementArgs";
 import { resourceClass, type CommonOutputs } from "./resource";
 import type { ResourceArgs, StandbyKind } from "./args";
 import { groupTraits } from "../manifest/traits";

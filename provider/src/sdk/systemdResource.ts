@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { GateArgs } from "./disruption";
-import { createPlacementConstraints, validatePlacementArgs, withoutPlacement, type PlacementArgs } from "./placement";
+import { createPlacementConstraints, validatePlacementArgs, withoutPlacement } from "./placement";
+import type { PlacementArgs } from "./placementArgs";
 import { resourceClass, type MemberOutputs } from "./resource";
 import type { MemberArgs, Queue, StandbyKind } from "./args";
 import { systemdUnitTraits } from "../manifest/traits";

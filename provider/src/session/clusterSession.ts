@@ -1,20 +1,21 @@
 /** One connection to one cluster, with everything that this run knows about that cluster. */
 import { CibCache, type Snapshot } from "../cluster/cibCache";
+import { NodeCache } from "../cluster/nodeCache";
 import type { NodeSet, OpenHost } from "../cluster/nodes/nodeSet";
-import type { AddressSurvey } from "../cluster/preflight/reservedAddresses";
-import { SessionTransactions, TransactionQueue } from "../cluster/transaction/queue";
+import {
+  SessionTransactions,
+  TransactionQueue,
+  type ClusterWriter,
+  type PcsRunner,
+} from "../cluster/transaction/writer";
 import type { Connection } from "../common/connection";
-import { PromiseCache } from "../common/promiseCache";
-import { Reporter } from "../common/reporter";
+import { Reporter, type MessageLog } from "../common/reporter";
+import type { SecretSet } from "../common/secretSet";
 import { KnownProgram } from "../manifest/knownProgram";
-import type { AgentValidation } from "../model/agent";
-import type { AgentMetadata } from "../model/metadata";
-import type { CachedNetworkState } from "../cluster/await/serviceCheck";
 import type { PulumiHost } from "../pulumi/host";
-import type { Deployment } from "./deployment";
+import type { Transport } from "../ssh/pool";
 import { EarlierIntake } from "./earlierIntake";
 import { RunJournal } from "./journal/runJournal";
-import { PreviewState } from "./previewState";
 
 /** The state that all sessions to the same nodes share, whatever their credentials. */
 export interface SharedClusterState {
@@ -24,39 +25,45 @@ export interface SharedClusterState {
   readonly earlierIntake: EarlierIntake;
 }
 
-/** Most functions that read or change a cluster take a session as their first parameter. */
-export class ClusterSession {
+/** What the sessions of one run share. The `Deployment` of lifecycle/deployment.ts provides it. */
+export interface SessionOwner {
+  readonly transport: Transport;
+  readonly pulumi: PulumiHost;
+  readonly log: MessageLog;
+  readonly secrets: SecretSet;
+  readonly pcsRunner: PcsRunner;
+  /** The stack of this run, as PROJECT/STACK, once it is known. */
+  readonly stack: string | undefined;
+  recordStackOf(urn: string | undefined): void;
+  session(connection: Connection): ClusterSession;
+  isCheckedSession(session: ClusterSession): boolean;
+}
+
+/**
+ * Most functions that read or change a cluster take a session as their first parameter. Those that need neither the
+ * program nor the journal take it as a `NodeClient`, a `ClusterReader` or a `ClusterWriter`.
+ */
+export class ClusterSession implements ClusterWriter {
   readonly connection: Connection;
   readonly pulumi: PulumiHost;
+  readonly secrets: SecretSet;
   readonly cibCache: CibCache;
+  readonly nodeCache = new NodeCache();
   readonly queue: TransactionQueue;
+  readonly pcsRunner: PcsRunner;
   readonly earlierIntake: EarlierIntake;
   readonly transactions = new SessionTransactions();
   readonly program: KnownProgram;
   readonly journal = new RunJournal();
-  readonly preview = new PreviewState();
   /** Whether the session works on a copy of the CIB, for a dry run. Nothing else changes that copy. */
   readonly isShadow: boolean;
-
-  /** Answers of the nodes, which several resources would otherwise ask for again. */
-  readonly nodeCache = {
-    /** By node, agent and options: the result of the agent's `validate-all` action. */
-    agentValidations: new PromiseCache<AgentValidation | undefined>(),
-    /** By node and agent. */
-    agentMetadata: new PromiseCache<AgentMetadata | undefined>(),
-    /** By node: the cluster properties that its Pacemaker knows. */
-    clusterOptions: new PromiseCache<AgentMetadata>(),
-    /** By node: its addresses and listening sockets, with the time at which they were read. */
-    networkState: new Map<string, CachedNetworkState>(),
-    /** The addresses that machines need. It has one entry. */
-    addressSurvey: new PromiseCache<AddressSurvey>(),
-    /** The floating addresses that the CIB has had in this run, by `placeKey`. A replacement removes one for a while. */
-    floatingAddresses: new Set<string>(),
-  };
+  /** Whether one dry run of the whole program will follow, so that single changes need no preview of their own. */
+  previewsWholeProgram = false;
+  private readonly states = new Map<new () => object, object>();
 
   /** @param original for a shadow session, the session of the real cluster */
   constructor(
-    readonly deployment: Deployment,
+    readonly deployment: SessionOwner,
     readonly nodes: NodeSet,
     shared: SharedClusterState,
     readonly reporter: Reporter,
@@ -64,11 +71,19 @@ export class ClusterSession {
   ) {
     this.connection = nodes.connection;
     this.pulumi = deployment.pulumi;
+    this.secrets = deployment.secrets;
     this.cibCache = new CibCache(shared.snapshots);
     this.queue = shared.queue;
+    this.pcsRunner = deployment.pcsRunner;
     this.earlierIntake = shared.earlierIntake;
     this.program = new KnownProgram(original?.program);
     this.isShadow = original !== undefined;
+  }
+
+  /** Returns this session's one instance of a class in which a higher layer keeps its state. */
+  stateOf<State extends object>(kind: new () => State): State {
+    if (!this.states.has(kind)) this.states.set(kind, new kind());
+    return this.states.get(kind) as State;
   }
 
   /** Returns this session with a muted reporter, for a query whose warnings would mislead. */

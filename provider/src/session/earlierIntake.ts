@@ -1,6 +1,6 @@
 /** What the intake test said of a cluster's Postfix stacks before this run changed anything. */
 import { PromiseCache } from "../common/promiseCache";
-import type { SmtpProbe } from "../postfix/remote/intake";
+import type { SmtpProbe } from "../remotePostfix/intake";
 
 export class EarlierIntake {
   private readonly taking = new PromiseCache<void>();

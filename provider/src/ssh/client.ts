@@ -7,7 +7,14 @@ import { closedDuringLoginError, toLoginError, loginTimeoutError, type SshError,
 import { createLoginSteps, type SshCredentials, type LoginRecord } from "./identity";
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import type { HostKeyVerifier } from "./trust";
-import type { Wire } from "./wire";
+import type { Duplex } from "node:stream";
+
+/** The byte stream that carries an ssh connection. It keeps the process alive until `unref` is called. */
+export interface Wire {
+  stream: Duplex;
+  ref(): void;
+  unref(): void;
+}
 
 /** An authenticated ssh connection. */
 export interface SshClient {

@@ -2,7 +2,7 @@
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import type { SshTimeouts } from "./timeouts";
-import { loginOverSsh } from "./client";
+import { loginOverSsh, type Wire } from "./client";
 import { createWarningLogger } from "./debug";
 import { endpointOf, passwordCacheKey, type Endpoint } from "./endpoint";
 import { DroppedError } from "./failures";
@@ -11,7 +11,6 @@ import { createCachingKeyParser, loadSshCredentials, type SshCredentials } from 
 import { createPooledLink, type PooledLink } from "./link";
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import { loadHostTrust, mayHaveOtherPinnedKey, createHostKeyVerifier, type HostKeyVerifier } from "./trust";
-import type { Wire } from "./wire";
 
 /** Opens new connections for a pool. It remembers between them which passwords were accepted. */
 export class Connector {

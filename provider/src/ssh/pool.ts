@@ -4,6 +4,7 @@
 import type { Connection } from "../common/connection";
 import { PacemakerError, type ErrorKind } from "../common/errors";
 import { timeoutAdvice } from "../common/timeoutFactor";
+import type { Wire } from "./client";
 import { DEFAULT_SSH_TIMEOUTS, scaleSshTimeouts, type SshTimeouts } from "./timeouts";
 import { Connector } from "./connector";
 import { connectionCacheKey, endpointOf, type Endpoint } from "./endpoint";
@@ -12,7 +13,6 @@ import type { PooledLink } from "./link";
 import { fetchHostKey } from "./presentedKeys";
 import { openRoutedWire } from "./route";
 import { createHostExec } from "./run";
-import type { Wire } from "./wire";
 
 export interface Pool {
   /**
@@ -32,6 +32,9 @@ export interface Pool {
    */
   readInSessions(): void;
 }
+
+/** How a deployment reaches the nodes: an SSH connection pool, or a fake in tests. */
+export type Transport = Pick<Pool, "openHost" | "presentedKey" | "readInSessions">;
 
 interface PoolEntry {
   /** The connection attempt. After a failure, this promise is rejected with the cached error. */

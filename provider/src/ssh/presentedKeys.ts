@@ -1,10 +1,10 @@
 /** Fetches a host's public key without logging in, like ssh-keyscan. */
 import { PacemakerError } from "../common/errors";
 import { DEFAULT_SSH_TIMEOUTS, type SshTimeouts } from "./timeouts";
-import { loginOverSsh } from "./client";
+import { loginOverSsh, type Wire } from "./client";
 import type { Endpoint } from "./endpoint";
 import { hostKeyAlgorithms, keyFingerprint, formatPublicKeyLine, keyTypeOfBlob } from "./hostKey";
-import { openTcpWire, type Wire } from "./wire";
+import { openTcpWire } from "./wire";
 
 /** The key that a host presented. It has not been verified. */
 export interface PresentedKey {

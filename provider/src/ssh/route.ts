@@ -2,11 +2,11 @@
 import type { Connection } from "../common/connection";
 import { PacemakerError } from "../common/errors";
 import type { SshTimeouts } from "./timeouts";
-import type { SshClient } from "./client";
+import type { SshClient, Wire } from "./client";
 import type { Endpoint } from "./endpoint";
 import { AllFailedError, firstSuccessful } from "./hedge";
 import type { PooledLink } from "./link";
-import { openJumpWire, SilentJumpError, openTcpWire, type Wire } from "./wire";
+import { openJumpWire, SilentJumpError, openTcpWire } from "./wire";
 
 /** Returns the pooled connection to a jump host. */
 type Acquire = (proxy: Connection, address: string) => Promise<PooledLink>;

@@ -4,16 +4,9 @@ import type { Duplex } from "node:stream";
 import { PacemakerError } from "../common/errors";
 import { timeoutAdvice } from "../common/timeoutFactor";
 import { formatMsAsSeconds, type SshTimeouts } from "./timeouts";
-import type { SshClient } from "./client";
+import type { SshClient, Wire } from "./client";
 import type { Endpoint } from "./endpoint";
 import { socketError, loginTimeoutError, type SshError } from "./failures";
-
-/** The byte stream that carries an ssh connection. It keeps the process alive until `unref` is called. */
-export interface Wire {
-  stream: Duplex;
-  ref(): void;
-  unref(): void;
-}
 
 /**
  * Opens a TCP connection. We do this instead of ssh2 in order to control the timeout, the socket options and the

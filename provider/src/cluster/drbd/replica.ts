@@ -3,7 +3,8 @@ import { readNodeScript } from "../../common/nodeScripts";
 import type { DiskSpec } from "../../model/drbd/config";
 import { parseReplicaFacts, type ReplicaFacts } from "../../model/drbd/facts";
 import { outputOf } from "../machines/scripts";
-import { parseToolOutput, type ClusterNode } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/clusterNode";
+import { parseToolOutput } from "../nodes/nodeSet";
 
 /** Long enough to write the metadata and the file system of a large disk. */
 const actionTimeoutSeconds = 600;

@@ -2,10 +2,11 @@
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
 import { poll, pollNeverEnds } from "../../common/poll";
+import type { Reporter } from "../../common/reporter";
 import { scaleLimit, timeoutAdvice } from "../../common/timeoutFactor";
-import type { ClusterSession } from "../../session/clusterSession";
 import type { Host } from "../../ssh/exec";
 import { trustedHostKeys } from "../../ssh/knownKeys";
+import type { Transport } from "../../ssh/pool";
 
 export type HostKey = string | string[];
 
@@ -48,12 +49,12 @@ export function withHosts(
 }
 
 /** @throws PacemakerError (timeout) if the machine does not answer in time, or the error of the login. */
-export async function reachHost(session: ClusterSession, request: ReachRequest): Promise<ReachedHost> {
+export async function reachHost(transport: Transport, reporter: Reporter, request: ReachRequest): Promise<ReachedHost> {
   const { address } = request;
   const waitSeconds = scaleLimit(request.connection, request.waitSeconds);
   for await (const round of poll({ intervalMs: 1000 })) {
     try {
-      return await connect(session, request);
+      return await connect(transport, request);
     } catch (error) {
       if (waitSeconds === 0 || !isDownError(error)) throw error;
       if (round.isPast(waitSeconds))
@@ -63,14 +64,14 @@ export async function reachHost(session: ClusterSession, request: ReachRequest):
           address,
         );
       if (round.isProgressDue())
-        session.reporter.progress(`${address} to answer ssh`, round.elapsedMs() / 1000, waitSeconds, error.message);
+        reporter.progress(`${address} to answer ssh`, round.elapsedMs() / 1000, waitSeconds, error.message);
     }
   }
   return pollNeverEnds();
 }
 
 async function connect(
-  { deployment: { transport } }: ClusterSession,
+  transport: Transport,
   { connection, address, recordedKey, trustOnFirstUse }: ReachRequest,
 ): Promise<ReachedHost> {
   const only = (key: HostKey | undefined): Connection => withHosts(connection, [address], () => key);

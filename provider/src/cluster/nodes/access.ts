@@ -1,21 +1,17 @@
 /** Finds out whether the hosts of a connection let us in. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { scaleLimit } from "../../common/timeoutFactor";
-import type { ClusterSession } from "../../session/clusterSession";
-import { asPacemakerError, noUsableHostError } from "./nodeSet";
-
-/** With "partial", a host refuses the credentials or has another host key. A host that is down does not count. */
-export type Access = "granted" | "partial" | "none";
+import { asPacemakerError, noUsableHostError, type Access, type NodeClient } from "./nodeSet";
 
 /** How long the other hosts may take to refuse, once one has accepted the login. */
 const graceMs = 1000;
 
 /** The hosts are tried once for each session. */
-export function accessOf(session: ClusterSession): Promise<Access> {
+export function accessOf(session: NodeClient): Promise<Access> {
   return (session.nodes.access ??= tryHosts(session));
 }
 
-async function tryHosts({ connection, nodes }: ClusterSession): Promise<Access> {
+async function tryHosts({ connection, nodes }: NodeClient): Promise<Access> {
   const logins = connection.hosts.map((address) => nodes.open(connection, address));
   if (!(await Promise.any(logins).catch(() => undefined))) return "none";
   const errors = await Promise.all(
@@ -31,7 +27,7 @@ async function tryHosts({ connection, nodes }: ClusterSession): Promise<Access> 
 }
 
 /** Resolves as soon as one host accepts the login. Pacemaker does not have to run. */
-export async function assertLogin({ connection, nodes }: ClusterSession): Promise<void> {
+export async function assertLogin({ connection, nodes }: NodeClient): Promise<void> {
   const { hosts } = connection;
   await Promise.any(hosts.map((address) => nodes.open(connection, address))).catch(({ errors }: AggregateError) => {
     throw noUsableHostError(hosts, new Map(hosts.map((address, index) => [address, asPacemakerError(errors[index])])));

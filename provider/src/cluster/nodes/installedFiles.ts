@@ -1,15 +1,15 @@
 /** Inspects the files that `healthCheck` and `reportCrashes` install on the nodes. This needs no privileges. */
 import { createHash } from "node:crypto";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
-import type { ClusterNode } from "./nodeSet";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { ClusterNode } from "./clusterNode";
+import type { NodeClient } from "./nodeSet";
 import { onEachNode } from "./onEach";
 
 /**
  * Returns the nodes where a file of the health check agent is missing or differs from this version's. Unreachable nodes
  * are omitted.
  */
-export async function findNodesWithOutdatedAgent(session: ClusterSession, check: string): Promise<string[]> {
+export async function findNodesWithOutdatedAgent(session: NodeClient, check: string): Promise<string[]> {
   const stdin = Object.entries(healthCheckAgentFiles(check).files)
     .map(([path, { content }]) => {
       const hash = createHash("sha256").update(content).digest("hex");

@@ -1,26 +1,20 @@
 /** Connects to a cluster's hosts, chooses the node that runs commands, and fails over to another if it is lost. */
 import { routeName, type Connection } from "../../common/connection";
 import { PacemakerError, type ErrorKind } from "../../common/errors";
+import type { Reporter } from "../../common/reporter";
+import type { SecretSet } from "../../common/secretSet";
 import { scaleLimit } from "../../common/timeoutFactor";
 import { parseStatus, findCrmMonError, type ClusterStatus } from "../../model/status";
 import { XmlDepthError } from "../../model/xml";
 import { AllFailedError, firstSuccessful } from "../../ssh/hedge";
 import type { ExecOptions, Host } from "../../ssh/exec";
+import type { ClusterNode } from "./clusterNode";
 import { commandError, assertCibVisible } from "./refusal";
 import { checkPacemakerVersion } from "./version";
-import type { ClusterSession } from "../../session/clusterSession";
 import { printable } from "../../common/toolOutput";
 import { formatArgvForMessage } from "../../ssh/command";
 import type { ClusterIdentity } from "../../model/identity";
 import { guardCibSecrets, withPrintableReasons } from "./cibSecrets";
-import type { Access } from "./access";
-
-/** A cluster node that is reachable over SSH. */
-export interface ClusterNode {
-  readonly host: Host;
-  /** The node's name in Pacemaker. */
-  readonly node: string;
-}
 
 /** The result of connecting to one host: its cluster node, or the error. */
 export type HostAttempt =
@@ -31,6 +25,9 @@ export type HostAttempt =
       /** Set if the SSH login succeeded but the node's name could not be read from Pacemaker. */
       readonly host?: Host;
     };
+
+/** With "partial", a host refuses the credentials or has another host key. A host that is down does not count. */
+export type Access = "granted" | "partial" | "none";
 
 /** Opens an SSH connection to one address of a connection. */
 export type OpenHost = (connection: Connection, address: string) => Promise<Host>;
@@ -77,6 +74,15 @@ export class NodeSet {
   }
 }
 
+/** What it takes to run commands on the nodes of a cluster, and to tell the user about them. */
+export interface NodeClient {
+  readonly connection: Connection;
+  readonly nodes: NodeSet;
+  readonly reporter: Reporter;
+  /** The secrets that this run has seen, which must not appear in a message. */
+  readonly secrets: SecretSet;
+}
+
 /** The node that was chosen to run commands, and the status that was read to choose it. */
 interface ChosenNode {
   readonly member: ClusterNode;
@@ -102,12 +108,12 @@ const slowReadMs = 4000;
  * Connects to all hosts in parallel and reads their node names. Returns one promise per host. The promises never
  * reject: a failure is returned in the result.
  */
-export function connectToAllHosts(session: ClusterSession): Promise<HostAttempt>[] {
+export function connectToAllHosts(session: NodeClient): Promise<HostAttempt>[] {
   return session.connection.hosts.map((address) => connectToHost(session, address));
 }
 
 /** Connects to one host and reads its node name. It never rejects: a failure is returned in the result. */
-export async function connectToHost(session: ClusterSession, address: string): Promise<HostAttempt> {
+export async function connectToHost(session: NodeClient, address: string): Promise<HostAttempt> {
   let host: Host | undefined;
   try {
     host = await session.nodes.open(session.connection, address);
@@ -124,7 +130,7 @@ export async function connectToHost(session: ClusterSession, address: string): P
  * @param attempts the result of `connectToAllHosts`, if the caller has already started connecting
  */
 export async function findNodeByName(
-  session: ClusterSession,
+  session: NodeClient,
   node: string,
   attempts = connectToAllHosts(session),
 ): Promise<ClusterNode | undefined> {
@@ -144,7 +150,7 @@ export async function findNodeByName(
  * @param work also receives the cluster status if it was just read in order to choose the node
  */
 export async function withNodeFailover<Result>(
-  session: ClusterSession,
+  session: NodeClient,
   work: (member: ClusterNode, freshStatus?: ClusterStatus) => Promise<Result>,
   attemptsLeft = session.connection.hosts.length,
 ): Promise<Result> {
@@ -192,14 +198,14 @@ export function isNodeLostError(error: unknown): boolean {
 }
 
 /** Moves a node to the end of the order of preference, so that the next command uses another node if there is one. */
-export function deprioritizeNode(session: ClusterSession, member: ClusterNode): void {
+export function deprioritizeNode(session: NodeClient, member: ClusterNode): void {
   session.nodes.deprioritizedHosts.add(member.host.address);
   // A concurrent caller may already have replaced this node. Keep the new choice in that case.
   if (session.nodes.member === member) delete session.nodes.chosen;
 }
 
 /** Returns the chosen node, and chooses one first if necessary. A failed choice is not cached. */
-function getChosenNode(session: ClusterSession): Promise<ChosenNode> {
+function getChosenNode(session: NodeClient): Promise<ChosenNode> {
   if (session.nodes.chosen) return session.nodes.chosen;
   const chosen = chooseNode(session);
   session.nodes.chosen = chosen;
@@ -213,7 +219,7 @@ function getChosenNode(session: ClusterSession): Promise<ChosenNode> {
 }
 
 /** Chooses a node of the quorate partition. Hosts are tried in order of preference, without waiting for a slow host. */
-async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
+async function chooseNode(session: NodeClient): Promise<ChosenNode> {
   const { deprioritizedHosts: setBack } = session.nodes;
   const allHosts = session.connection.hosts;
   const hosts = [
@@ -236,7 +242,7 @@ async function chooseNode(session: ClusterSession): Promise<ChosenNode> {
 }
 
 /** Connects to a host and reads its status. Throws unless the host is in the quorate partition of this cluster. */
-async function probeHost(session: ClusterSession, address: string): Promise<ChosenNode> {
+async function probeHost(session: NodeClient, address: string): Promise<ChosenNode> {
   const host = await session.nodes.open(session.connection, address);
   const member = await identifyNode(session, address, host);
   const status = await readStatus(member);
@@ -248,7 +254,7 @@ async function probeHost(session: ClusterSession, address: string): Promise<Chos
  * Throws if the host shares no node name with the cluster that was seen first. A host that is listed by mistake must
  * not cause changes to another cluster.
  */
-function assertSameCluster(session: ClusterSession, { host }: ClusterNode, { nodes }: ClusterStatus): void {
+function assertSameCluster(session: NodeClient, { host }: ClusterNode, { nodes }: ClusterStatus): void {
   const names = nodes.map((node) => node.name);
   const knownNames = (session.nodes.nodeNames ??= names);
   if (!names.some((name) => knownNames.includes(name)))
@@ -261,7 +267,7 @@ function assertSameCluster(session: ClusterSession, { host }: ClusterNode, { nod
 }
 
 /** Pairs a connected host with its Pacemaker node name, which is cached by address. */
-async function identifyNode(session: ClusterSession, address: string, host: Host): Promise<ClusterNode> {
+async function identifyNode(session: NodeClient, address: string, host: Host): Promise<ClusterNode> {
   let name = session.nodes.names.get(address);
   if (!name) {
     name = readNodeName(host);

@@ -1,8 +1,8 @@
 /** Runs work on all hosts of a connection in parallel. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { scaleLimit } from "../../common/timeoutFactor";
-import type { ClusterSession } from "../../session/clusterSession";
-import { connectToHost, isNodeLostError, findNodeByName, connectToAllHosts, type ClusterNode } from "./nodeSet";
+import type { ClusterNode } from "./clusterNode";
+import { connectToHost, isNodeLostError, findNodeByName, connectToAllHosts, type NodeClient } from "./nodeSet";
 
 /** When to stop waiting for hosts that do not answer. */
 export interface EarlyExit {
@@ -17,7 +17,7 @@ export interface EarlyExit {
  * whose work has not ended by then have no result.
  */
 export async function onEachHost<Result>(
-  session: ClusterSession,
+  session: NodeClient,
   work: (address: string) => Promise<Result>,
   earlyExit?: EarlyExit,
 ): Promise<Result[]> {
@@ -35,7 +35,7 @@ export async function onEachHost<Result>(
 
 /** Runs the work on each node whose Pacemaker answers, and concatenates the results. Other hosts are skipped. */
 export async function onEachNode<Item>(
-  session: ClusterSession,
+  session: NodeClient,
   work: (node: ClusterNode) => Promise<readonly Item[]>,
 ): Promise<Item[]> {
   const lists = await onEachHost(session, async (address) => {
@@ -50,7 +50,7 @@ const nodeTimeoutMs = 5000;
 
 /** Runs a query on the named nodes in parallel and returns the results by node. Unreachable nodes are omitted. */
 export async function queryNodes<Answer>(
-  session: ClusterSession,
+  session: NodeClient,
   nodes: readonly string[],
   query: (member: ClusterNode) => Promise<Answer>,
 ): Promise<ReadonlyMap<string, Answer>> {

@@ -1,10 +1,10 @@
 /** Finds the nodes on which a systemd unit can be stopped and disabled, and reports the nodes on which it cannot. */
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { type ClusterNode, type HostAttempt, connectToHost } from "./nodeSet";
+import type { ClusterNode } from "./clusterNode";
+import { type HostAttempt, connectToHost, type NodeClient } from "./nodeSet";
 import type { Warn } from "../../common/reporter";
 import { timeoutAdvice } from "../../common/timeoutFactor";
-import type { ClusterSession } from "../../session/clusterSession";
 import { onEachHost } from "./onEach";
 
 /**
@@ -17,7 +17,7 @@ import { onEachHost } from "./onEach";
  * @throws PacemakerError if a host is unreachable although its node may be online, or if a host is not in the cluster.
  */
 export async function findOnlineNodes(
-  session: ClusterSession,
+  session: NodeClient,
   status: ClusterStatus,
   resource: string,
   tell: Warn = session.reporter.warn,
@@ -82,7 +82,7 @@ interface LostHost {
  * results are in the order of `connection.hosts`.
  */
 async function reachNodes(
-  session: ClusterSession,
+  session: NodeClient,
   { nodes }: ClusterStatus,
 ): Promise<{ members: ReachedNode[]; lost: LostHost[] }> {
   const members = new Map<string, ReachedNode>();

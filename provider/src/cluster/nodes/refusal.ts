@@ -2,9 +2,9 @@
 import { PacemakerError, type ErrorKind } from "../../common/errors";
 import type { ExecResult } from "../../ssh/exec";
 import { timeoutAdvice } from "../../common/timeoutFactor";
-import type { ClusterNode } from "./nodeSet";
 import { quoteOutput } from "../../common/toolOutput";
 import { findCrmMonError } from "../../model/status";
+import type { ClusterNode } from "./clusterNode";
 
 const cibadmin = "/usr/sbin/cibadmin";
 

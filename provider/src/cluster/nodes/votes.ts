@@ -1,6 +1,6 @@
 /** Reads the quorum votes from Corosync. */
 import { parseVotes, type Votes } from "../../model/votes";
-import type { ClusterNode } from "./nodeSet";
+import type { ClusterNode } from "./clusterNode";
 
 /** Runs corosync-quorumtool on a node and returns the votes, or undefined if the output does not contain them. */
 export async function readVotes(member: ClusterNode): Promise<Votes | undefined> {

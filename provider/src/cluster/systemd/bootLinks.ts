@@ -2,8 +2,8 @@
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
+import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit } from "./inspect";
-import type { ClusterNode } from "../nodes/nodeSet";
 
 /** The service's unit or one of its wrappers, with the effects that stopping and disabling it has on other units. */
 export interface StarterUnit extends Unit {

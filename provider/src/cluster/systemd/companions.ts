@@ -3,9 +3,9 @@
  */
 import { parseInstallSection, type InstallSection, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
+import type { ClusterNode } from "../nodes/clusterNode";
 import { filterActiveUnits, inspectUnit, systemctl } from "./inspect";
 import { passiveUnitPattern } from "./bootLinks";
-import type { ClusterNode } from "../nodes/nodeSet";
 
 /** The units that can start the service on a node: its wrappers first, and its own unit last. */
 export interface NodeStarters {

@@ -1,12 +1,12 @@
 /** Stops and disables a service's systemd units on the nodes, so that only Pacemaker starts the service. */
 import { posix } from "node:path";
 import { PacemakerError } from "../../common/errors";
+import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit, systemctl } from "./inspect";
 import type { StarterUnit } from "./bootLinks";
-import { isNodeLostError, type ClusterNode } from "../nodes/nodeSet";
+import { isNodeLostError, type NodeClient } from "../nodes/nodeSet";
 import type { UnitChange } from "./restore";
 import type { UnitOnNodes } from "./findUnit";
-import type { ClusterSession } from "../../session/clusterSession";
 import { quoteOutput } from "../../common/toolOutput";
 
 /** How long a unit may take to stop. systemd's own default is 90 seconds. */
@@ -65,7 +65,7 @@ const runsOutsideCluster = ({ isActive }: StarterUnit, node: string, runsOn: Rea
  * @throws PacemakerError if a unit could not be stopped or disabled. It is thrown after all attempts have finished.
  */
 export async function disableUnit(
-  session: ClusterSession,
+  session: NodeClient,
   resource: string,
   { unit, starters }: UnitOnNodes,
   runsOn: ReadonlySet<string>,

@@ -1,14 +1,14 @@
 /** Finds the nodes on which somebody has enabled a unit again that only Pacemaker may start. */
 import type { ClusterStatus } from "../../model/status";
 import { fullUnitName } from "../../model/unit";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { NodeClient } from "../nodes/nodeSet";
 import { queryNodes } from "../nodes/onEach";
 import { findStarterUnits } from "./findUnit";
 import { inspectUnit } from "./inspect";
 
 /** Returns, by online node that has any, the enabled ones among the unit and its wrappers. */
 export async function findEnabledUnits(
-  session: ClusterSession,
+  session: NodeClient,
   { nodes }: ClusterStatus,
   name: string,
 ): Promise<Map<string, string[]>> {

@@ -5,16 +5,16 @@ import { managesAnyUnit, listUnitManagers } from "../../model/managers";
 import type { ClusterStatus } from "../../model/status";
 import { fullUnitName, wrappedInstances, shortUnitName, type Unit } from "../../model/unit";
 import { ignoreWarning, type Warn } from "../../common/reporter";
+import type { ClusterNode } from "../nodes/clusterNode";
+import type { NodeClient } from "../nodes/nodeSet";
 import { warnOfUnitSideEffects } from "./companions";
 import { inspectUnit, inspectUnitOrAlias } from "./inspect";
 import { findUnitsStoppedWith, protectDependentUnits, withAffectedUnits, type StarterUnit } from "./bootLinks";
 import { findUnitsOfOtherResources, type UnitNames } from "./managedUnits";
 import { assertNoSecondManager, warnOfLikelyManagers } from "./managers";
-import type { ClusterNode } from "../nodes/nodeSet";
 import { findOnlineNodes } from "../nodes/online";
 import { warnOfOutsideStarts } from "./outsideStarts";
 import { warnOfPartOfUnits } from "./stoppedWith";
-import type { ClusterSession } from "../../session/clusterSession";
 
 /** A declared systemd unit, as it was resolved on the cluster's nodes. */
 export interface UnitOnNodes {
@@ -56,7 +56,7 @@ interface ObservedCluster {
  *   another resource manages it, or stopping it would stop other units.
  */
 export async function findUnit(
-  session: ClusterSession,
+  session: NodeClient,
   observation: ObservedCluster,
   resource: string,
   declared: string,
@@ -191,7 +191,7 @@ export async function findStarterUnits({
 
 /** Returns the names of the units that start and stop with the service, and of those that other resources manage. */
 async function collectUnitNames(
-  session: ClusterSession,
+  session: NodeClient,
   { cib }: ObservedCluster,
   resource: string,
   members: readonly ClusterNode[],

@@ -10,9 +10,9 @@ import {
   type Unit,
 } from "../../model/unit";
 import type { ExecResult } from "../../ssh/exec";
-import type { ClusterNode } from "../nodes/nodeSet";
-import type { ClusterSession } from "../../session/clusterSession";
 import { quoteOutput } from "../../common/toolOutput";
+import type { ClusterNode } from "../nodes/clusterNode";
+import type { NodeClient } from "../nodes/nodeSet";
 
 export const systemctl = "/usr/bin/systemctl";
 
@@ -68,7 +68,7 @@ async function readAliasLines(member: ClusterNode): Promise<string> {
  * cached, because aliases are not expected to change during a run.
  */
 export async function resolveUnitNames(
-  session: ClusterSession,
+  session: NodeClient,
   member: ClusterNode,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string | undefined>> {

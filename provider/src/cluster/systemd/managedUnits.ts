@@ -1,9 +1,9 @@
 /** Finds the systemd units that the cluster's resources manage, and their primary names on the nodes. */
 import type { Cib } from "../../model/cib";
 import { listUnitManagers } from "../../model/managers";
+import type { ClusterNode } from "../nodes/clusterNode";
+import type { NodeClient } from "../nodes/nodeSet";
 import { resolveUnitNames } from "./inspect";
-import type { ClusterNode } from "../nodes/nodeSet";
-import type { ClusterSession } from "../../session/clusterSession";
 
 /** A read-only view of a set of unit names, which avoids copying the set for each resource. */
 export interface UnitNames extends Iterable<string> {
@@ -27,7 +27,7 @@ interface UnitIndex {
  *   `own` plus the names in the CIB that are aliases of those units
  */
 export async function findUnitsOfOtherResources(
-  session: ClusterSession,
+  session: NodeClient,
   cib: Pick<Cib, "primitives" | "memo">,
   members: readonly ClusterNode[],
   resource: string,
@@ -70,7 +70,7 @@ function indexUnits(primitives: Cib["primitives"]): UnitIndex {
 
 /** Resolves the aliases among the managed units. The result is cached per CIB, unless the query fails. */
 function resolveAliases(
-  session: ClusterSession,
+  session: NodeClient,
   members: readonly ClusterNode[],
   { managers, aliases }: UnitIndex,
 ): Promise<Alias[]> {

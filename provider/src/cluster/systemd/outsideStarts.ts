@@ -8,9 +8,9 @@ import {
   type OutsideStart,
 } from "../../model/unitStarters";
 import type { Warn } from "../../common/reporter";
+import type { ClusterNode } from "../nodes/clusterNode";
 import { readInstallSection, type NodeStarters } from "./companions";
 import { inspectUnit } from "./inspect";
-import type { ClusterNode } from "../nodes/nodeSet";
 
 interface UnitStart {
   readonly start: OutsideStart;

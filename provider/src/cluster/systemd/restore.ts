@@ -1,6 +1,6 @@
 /** Rolls back the stopping and disabling of systemd units, and describes those changes to the user. */
 import { quoteArgv } from "../../common/quote";
-import type { ClusterNode } from "../nodes/nodeSet";
+import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit, systemctl } from "./inspect";
 
 /** A record of a unit that was stopped or disabled on a node. */

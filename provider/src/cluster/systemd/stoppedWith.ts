@@ -1,9 +1,9 @@
 /** Warns of units whose stop also stops the service, through `PartOf=`. */
 import { fullUnitName, type Unit } from "../../model/unit";
 import type { Warn } from "../../common/reporter";
+import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit } from "./inspect";
 import type { UnitNames } from "./managedUnits";
-import type { ClusterNode } from "../nodes/nodeSet";
 
 /**
  * Warns of services whose stop also stops this unit, as `postfix` stops `postfix@mx` on Debian 13. Pacemaker notices

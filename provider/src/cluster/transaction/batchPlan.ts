@@ -1,10 +1,10 @@
 /** Decides which pending changes go into one transaction, and collects the pcs commands of each. */
 import type { Cib } from "../../model/cib";
 import { writeClusterMarks, type PcsCommand } from "../../pcs/commands";
+import type { Observation } from "../observation";
 import { recordCreatedObject } from "./replay";
-import { resolveChange, rejectChange, type Change } from "./changes";
-import type { Observation } from "../cibReader";
-import type { ClusterSession } from "../../session/clusterSession";
+import { resolveChange, rejectChange } from "./changes";
+import type { Change, ClusterWriter } from "./writer";
 
 /** A change with the pcs commands that its plan returned. */
 export interface PlannedChange {
@@ -18,7 +18,7 @@ export function blockChange(change: Change): void {
 }
 
 /** Returns the changes that are waiting for objects that they need. */
-export function blockedChanges(session: ClusterSession): Change[] {
+export function blockedChanges(session: ClusterWriter): Change[] {
   return [...session.transactions.blocked];
 }
 

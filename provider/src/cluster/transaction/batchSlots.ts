@@ -1,20 +1,14 @@
 /** Lets a change that is still being prepared reserve a slot in the next transaction. */
 import { deferred, withTimeoutFallback } from "../../common/deferred";
+import type { BatchSlot } from "./plan";
 import { warmUpPcsRunner } from "./stageOnNode";
-import type { ClusterSession } from "../../session/clusterSession";
-
-/** A reservation for a change that will be submitted once its preparatory work is done. */
-export interface BatchSlot {
-  /** Releases the slot, because the change has been submitted or will not be. */
-  end(): void;
-  readonly ended: Promise<void>;
-}
+import type { ClusterWriter } from "./writer";
 
 /** How long a transaction waits for further changes. This is roughly the cost of running another transaction. */
 export const batchWindowMs = 500;
 
 /** Reserves a slot, so that changes that are ready wait briefly for the caller's change and share a transaction. */
-export function reserveBatchSlot({ queue }: ClusterSession): BatchSlot {
+export function reserveBatchSlot({ queue }: ClusterWriter): BatchSlot {
   const slots = queue.reservedSlots;
   const { promise, resolve } = deferred();
   const slot: BatchSlot = {
@@ -29,7 +23,7 @@ export function reserveBatchSlot({ queue }: ClusterSession): BatchSlot {
 }
 
 /** Waits up to `batchWindowMs` for the reserved slots to be released. Each slot is waited for only once. */
-export async function awaitReservedSlots(session: ClusterSession): Promise<void> {
+export async function awaitReservedSlots(session: ClusterWriter): Promise<void> {
   const slots = session.queue.reservedSlots;
   if (slots.size === 0) return;
   // Use the wait to start the pcs runner.

@@ -4,8 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { batchWindowMs } from "./batchSlots";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { BatchWindow } from "./queue";
+import type { BatchWindow, ClusterWriter } from "./writer";
 
 /** The maximum total time that a transaction waits while further changes keep starting. */
 const maxBatchWaitMs = 30_000;
@@ -22,14 +21,14 @@ const callIntervalMs = 50;
 const isRecent = (timestamp: number, maxAgeMs = batchWindowMs): boolean => Date.now() - timestamp < maxAgeMs;
 
 /** Records that Pulumi has checked a resource, so its create or update is expected soon. */
-export function expectChange(session: ClusterSession, changeKey: string): void {
+export function expectChange(session: ClusterWriter, changeKey: string): void {
   const window = session.queue.window;
   window.lastExpectedAt = Date.now();
   window.expected.set(changeKey, window.lastExpectedAt);
 }
 
 /** Records that an expected change has started. A change that was not expected is ignored. */
-export function recordChangeStart(session: ClusterSession, changeKey: string): void {
+export function recordChangeStart(session: ClusterWriter, changeKey: string): void {
   const window = session.queue.window;
   if (!window.expected.delete(changeKey)) return;
   // While a transaction is waiting, count this change as consecutive even after a gap: the gap may have been caused by
@@ -62,7 +61,7 @@ function areMoreChangesExpected(window: BatchWindow): boolean {
  * If Pulumi has reached its `--parallel` limit, no change starts until another finishes. The first such stall is waited
  * out and recorded as `maxInFlight`. Later waits end as soon as that many changes have started.
  */
-export async function awaitBatchWindow(session: ClusterSession): Promise<void> {
+export async function awaitBatchWindow(session: ClusterWriter): Promise<void> {
   const deadline = Date.now() + maxBatchWaitMs;
   const window = session.queue.window;
   // Count idle time in sleep intervals and not by the clock. Otherwise a blocked event loop would end the wait before

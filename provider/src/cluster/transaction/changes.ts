@@ -1,54 +1,10 @@
 /** Defines a pending change to the CIB, resolves or rejects it, and runs the pre-commit hooks of a batch. */
 import { withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
-import type { Cib } from "../../model/cib";
-import type { PcsCommand } from "../../pcs/commands";
-import { batchWindowMs, type BatchSlot } from "./batchSlots";
-import type { Observation } from "../cibReader";
-import { runPreCommitHook, rollBackPreCommitHook, type PreCommitHook, type PreCommitResult } from "./preCommit";
-import type { ClusterSession } from "../../session/clusterSession";
-
-/**
- * Computes the pcs commands for a change from the observed cluster. It must be pure, because it runs again whenever the
- * CIB changes before the push.
- *
- * @param createdInBatch the ids of the objects that the same transaction creates
- * @throws PacemakerError if the cluster's state does not allow the change. Nothing is changed in that case.
- */
-export type Plan = (observation: Observation, createdInBatch: ReadonlySet<string>) => readonly PcsCommand[];
-
-/** The optional settings of a change that is passed to `transact`. */
-export interface ChangeOptions {
-  /** The batch slot that was reserved for this change, if any. It is released when the change is submitted. */
-  readonly announcement?: BatchSlot;
-  /** A hook that runs before the change is pushed. It is skipped if the plan returns no commands. */
-  readonly preparation?: PreCommitHook | undefined;
-  /** The group of the resource. A member's pre-commit hook is not run if another member of the group was rejected. */
-  readonly group?: string | undefined;
-  /** The id of the CIB object that the change creates. */
-  readonly makes?: string;
-  /** Returns the commands that write the owner marks of what the change creates. They follow the plan's commands. */
-  readonly planMarks?: ((cib: Cib) => readonly PcsCommand[]) | undefined;
-  /** Returns the ids of the objects that the change depends on and that are missing from the given CIB. */
-  readonly needs?: (cib: Cib) => readonly string[];
-}
-
-/** A submitted change, with the callbacks that settle the promise returned by `transact`. */
-export interface Change extends ChangeOptions {
-  readonly session: ClusterSession;
-  /** A description of the change for error messages, such as "delete smtp_ip". */
-  readonly what: string;
-  readonly plan: Plan;
-  readonly resolve: (observation: Observation) => void;
-  readonly reject: (error: unknown) => void;
-  /** The promise of the pre-commit hook, once it has started. `hookResult` is set when it has finished. */
-  hookRun?: Promise<PreCommitResult>;
-  hookResult?: PreCommitResult;
-  /** Set once the change no longer waits for the objects in `needs`. */
-  needsAreMet?: true;
-  /** The observation that preceded a push of this change whose outcome is unknown. */
-  sentAfter?: Observation;
-}
+import type { Observation } from "../observation";
+import { batchWindowMs } from "./batchSlots";
+import { runPreCommitHook, rollBackPreCommitHook } from "./preCommit";
+import type { Change, ClusterWriter } from "./writer";
 
 /**
  * Registers the running preflight check of a group member. Pulumi creates one resource while it checks the next, so a
@@ -57,7 +13,7 @@ export interface Change extends ChangeOptions {
  * @param check resolves to the error that the check found, or to undefined if it passed
  */
 export function trackMemberCheck(
-  session: ClusterSession,
+  session: ClusterWriter,
   { resourceId, group }: { resourceId: string; group?: unknown },
   check: Promise<unknown>,
 ): void {

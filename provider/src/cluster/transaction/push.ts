@@ -6,8 +6,8 @@ import { parseCibHeader } from "../../model/cib";
 import { versionedPatch } from "../../model/patch";
 import { parseToolOutput, runClusterCommand } from "../nodes/nodeSet";
 import { commandError } from "../nodes/refusal";
-import type { ClusterSession } from "../../session/clusterSession";
-import { cibadmin, dcQueryOptions, type Observation } from "../cibReader";
+import { cibadmin, dcQueryOptions, type ClusterReader } from "../cibReader";
+import type { Observation } from "../observation";
 
 /** CRM_EX_OLD: the exit code of cibadmin if a patch was computed for another version of the CIB. */
 const exitOldCib = 103;
@@ -23,7 +23,7 @@ const unknownOutcomeExitCodes = [102, 124, 137, 143];
  *
  * @returns false if the CIB version has changed since the observation. Nothing was changed in that case.
  */
-export async function push(session: ClusterSession, { member, cib }: Observation, diff: string): Promise<boolean> {
+export async function push(session: ClusterReader, { member, cib }: Observation, diff: string): Promise<boolean> {
   const patch = versionedPatch(diff, cib.version);
   if (patch === undefined) return true;
   const result = await member.host
@@ -78,7 +78,7 @@ export async function refreshCibVersion(observation: Observation): Promise<Obser
  * @param signal ends the wait when it is aborted
  */
 export async function waitForPush(
-  session: ClusterSession,
+  session: ClusterReader,
   knownPushCount: number,
   timeoutMs: number,
   signal: AbortSignal = new AbortController().signal,

@@ -2,9 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { PacemakerError } from "../../common/errors";
 import { cibadminWord, summarizeCommand, type PcsCommand } from "../../pcs/commands";
-import type { TransitionDiff } from "../../preview/transitionDiff";
 import { propertyNames } from "../../model/propertyNames";
-import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
+import { parseSimulatedActions, type SimulatedAction, type TransitionDiff } from "../../model/simulatedActions";
 import { quoteArgv } from "../../common/quote";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";

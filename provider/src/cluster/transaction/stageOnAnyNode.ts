@@ -2,10 +2,11 @@
 import { PacemakerError } from "../../common/errors";
 import type { PcsCommand } from "../../pcs/commands";
 import { isNodeLostError, deprioritizeNode } from "../nodes/nodeSet";
-import { observe, type Observation } from "../cibReader";
+import { observe, type ClusterReader } from "../cibReader";
+import type { Observation } from "../observation";
 import { stageOnNode } from "./stageOnNode";
 import type { StagingResult } from "./stage";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { ClusterWriter } from "./writer";
 
 /** A staging result, with the observation that it is based on. */
 export interface StagingAttempt {
@@ -23,8 +24,8 @@ export interface StagingAttempt {
  * @throws PacemakerError if no node can stage the change. Nothing was changed in that case.
  */
 export async function stageOnAnyNode(
-  session: ClusterSession,
-  observeFirst: (session: ClusterSession) => Promise<Observation>,
+  session: ClusterWriter,
+  observeFirst: (session: ClusterReader) => Promise<Observation>,
   planCommands: (observation: Observation) => readonly PcsCommand[],
 ): Promise<StagingAttempt | undefined> {
   const failures: PacemakerError[] = [];

@@ -3,9 +3,9 @@ import { randomBytes } from "node:crypto";
 import { isFencingDevice } from "../../model/cib";
 import { toStonithCommand, type PcsCommand } from "../../pcs/commands";
 import { withNodeFailover } from "../nodes/nodeSet";
+import type { Observation } from "../observation";
 import { parseStagingOutput, buildStagingScript, buildWarmUpScript, type StagingResult } from "./stage";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Observation } from "../cibReader";
+import type { ClusterWriter } from "./writer";
 
 /**
  * How long to wait for the pcs runner to start. After this timeout, the runner continues to start in the background.
@@ -16,16 +16,16 @@ const warmUpTimeoutSeconds = 10;
  * Starts the pcs runner (runner.py) on the node in advance, once for each session. Its startup is most of the cost of the
  * first staging. A failure is ignored, because staging runs into it again and reports it.
  */
-export function warmUpPcsRunner(session: ClusterSession): Promise<void> {
+export function warmUpPcsRunner(session: ClusterWriter): Promise<void> {
   return session.transactions.warmUpOnce(() => startPcsRunner(session).catch(() => undefined));
 }
 
-async function startPcsRunner(session: ClusterSession): Promise<void> {
+async function startPcsRunner(session: ClusterWriter): Promise<void> {
   const member = await withNodeFailover(session, (chosen) => Promise.resolve(chosen));
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
-  await session.deployment.pcsRunner.lock.run(member.host.label, () =>
+  await session.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildWarmUpScript(boundary, session.deployment.pcsRunner.id, member.host),
+      stdin: buildWarmUpScript(boundary, session.pcsRunner.id, member.host),
       timeoutSeconds: warmUpTimeoutSeconds,
       reads: true,
     }),
@@ -37,7 +37,7 @@ async function startPcsRunner(session: ClusterSession): Promise<void> {
  * time uses a node's pcs runner. With `shouldSimulate`, crm_simulate also runs on the old and the new CIB.
  */
 export async function stageOnNode(
-  session: ClusterSession,
+  session: ClusterWriter,
   observation: Observation,
   planned: readonly PcsCommand[],
   { shouldSimulate = false }: { readonly shouldSimulate?: boolean } = {},
@@ -46,16 +46,9 @@ export async function stageOnNode(
   const cibXml = shouldSimulate ? observation.fullXml : cib.text;
   const commands = planned.map((command) => toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))));
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
-  const result = await session.deployment.pcsRunner.lock.run(member.host.label, () =>
+  const result = await session.pcsRunner.lock.run(member.host.label, () =>
     member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildStagingScript(
-        cibXml,
-        commands,
-        boundary,
-        session.deployment.pcsRunner.id,
-        shouldSimulate,
-        member.host,
-      ),
+      stdin: buildStagingScript(cibXml, commands, boundary, session.pcsRunner.id, shouldSimulate, member.host),
       timeoutSeconds: 40 + 2 * commands.length,
       reads: true,
     }),

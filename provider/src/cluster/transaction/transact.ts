@@ -1,11 +1,12 @@
 /** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
 import { deferred, withTimeoutFallback } from "../../common/deferred";
 import { PacemakerError } from "../../common/errors";
-import { type Observation, observe, observeRecent } from "../cibReader";
+import { observe, observeRecent, type ClusterReader } from "../cibReader";
+import type { Observation } from "../observation";
+import type { ChangeOptions, Plan } from "./plan";
 import { push, refreshCibVersion } from "./push";
 import { deprioritizeNode } from "../nodes/nodeSet";
 import { sectionsRelevantToDiff } from "../../model/cib";
-import { findResourcesRecordedOn } from "../await/activeNode";
 import { recordCreatedObject, claimLostCreates, warnOfReplayedCreate } from "./replay";
 import { warmUpPcsRunner } from "./stageOnNode";
 import { awaitReservedSlots, batchWindowMs } from "./batchSlots";
@@ -18,9 +19,6 @@ import {
   rejectChanges,
   runningMemberChecks,
   type ChangeQueue,
-  type Change,
-  type ChangeOptions,
-  type Plan,
 } from "./changes";
 import { awaitBatchWindow } from "./batchWindow";
 import {
@@ -32,8 +30,7 @@ import {
   planBatch,
   type PlannedChange,
 } from "./batchPlan";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { TransactionQueue } from "./queue";
+import type { TransactionQueue, Change, ClusterWriter } from "./writer";
 
 /** How many times a change is planned before it fails because other writers keep changing the configuration. */
 const maxPlanAttempts = 10;
@@ -51,7 +48,7 @@ const maxPushAttempts = 50;
  * @throws PacemakerError (conflict) if other writers kept changing the configuration. Errors of the plan are passed on.
  */
 export function transact(
-  session: ClusterSession,
+  session: ClusterWriter,
   what: string,
   plan: Plan,
   options: ChangeOptions = {},
@@ -63,7 +60,7 @@ export function transact(
 
 /** Creates a change and the promise for its result, and releases the batch slot that was reserved for it. */
 function createChange(
-  session: ClusterSession,
+  session: ClusterWriter,
   what: string,
   plan: Plan,
   options: ChangeOptions,
@@ -91,7 +88,7 @@ export interface BlockedChange {
  * joins the same transaction. Otherwise the caller starts or abandons it through the returned handle.
  */
 export function transactBlocked(
-  session: ClusterSession,
+  session: ClusterWriter,
   what: string,
   plan: Plan,
   options: ChangeOptions & Required<Pick<ChangeOptions, "needs">>,
@@ -118,7 +115,7 @@ export function transactBlocked(
  *   first and make it valid. Then only a rejected command is an error.
  * @throws PacemakerError if the plan or the tools reject the change, or if no node can stage it.
  */
-export async function validateOnCopy(session: ClusterSession, plan: Plan, mustVerify = true): Promise<void> {
+export async function validateOnCopy(session: ClusterWriter, plan: Plan, mustVerify = true): Promise<void> {
   const staging = await stageOnAnyNode(session, observeRecent, (observation) => plan(observation, new Set()));
   if (!staging || !("error" in staging.staged)) return;
   if (mustVerify || "refusedCommand" in staging.staged) throw staging.staged.error;
@@ -129,7 +126,7 @@ export async function validateOnCopy(session: ClusterSession, plan: Plan, mustVe
  *
  * @returns whether this run had created any of the missing objects
  */
-export async function replayLostCreates(session: ClusterSession, missingIds: readonly string[]): Promise<boolean> {
+export async function replayLostCreates(session: ClusterWriter, missingIds: readonly string[]): Promise<boolean> {
   const changes = claimLostCreates(session, missingIds);
   await Promise.all(
     changes.map(async ({ what, plan, group, makes }) => {
@@ -183,7 +180,7 @@ async function drainQueue(queue: TransactionQueue, pending: Change[]): Promise<v
  * Waits briefly for the changes that are about to be submitted. Pulumi checks one member of a group while it creates the
  * previous one. The group cannot start without either of them, so the earlier member loses nothing by waiting.
  */
-async function awaitMoreChanges(session: ClusterSession, pending: readonly Change[]): Promise<void> {
+async function awaitMoreChanges(session: ClusterWriter, pending: readonly Change[]): Promise<void> {
   const checks = pending.flatMap(runningMemberChecks);
   if (checks.length === 0) {
     await Promise.all([awaitBatchWindow(session), awaitReservedSlots(session)]);
@@ -201,7 +198,7 @@ async function awaitMoreChanges(session: ClusterSession, pending: readonly Chang
  *
  * @param skipBlocked whether to leave the blocked changes out of this transaction
  */
-async function commit(session: ClusterSession, changes: readonly Change[], skipBlocked = false): Promise<void> {
+async function commit(session: ClusterWriter, changes: readonly Change[], skipBlocked = false): Promise<void> {
   const inTransaction = new Set(changes);
   try {
     await runTransaction(session, changes, inTransaction, skipBlocked);
@@ -219,7 +216,7 @@ async function commit(session: ClusterSession, changes: readonly Change[], skipB
  *   caller rejects them if this function throws.
  */
 async function runTransaction(
-  session: ClusterSession,
+  session: ClusterWriter,
   changes: readonly Change[],
   inTransaction: Set<Change>,
   skipBlocked: boolean,
@@ -323,7 +320,7 @@ function unverifiedPushError(pushError: PacemakerError, error: unknown): Pacemak
  * @returns the observation that the diff was applied to, or undefined if the change must be planned again
  */
 async function pushWithRetry(
-  session: ClusterSession,
+  session: ClusterReader,
   planned: Observation,
   diff: string,
 ): Promise<Observation | undefined> {
@@ -349,11 +346,11 @@ async function pushWithRetry(
  * Warns of offline nodes, which receive a change only when they rejoin. The warning is repeated only if the list of
  * offline nodes changes.
  */
-function warnOfOfflineNodes(session: ClusterSession, { status }: Observation): void {
+function warnOfOfflineNodes(session: ClusterWriter, { status }: Observation): void {
   const nodes = status.nodes.filter((node) => !node.online).map((node) => node.name);
   const offline = nodes.join(", ");
   if (offline !== "" && session.transactions.offlineNodes !== offline) {
-    const staleResourceIds = findResourcesRecordedOn(session, nodes);
+    const staleResourceIds = session.journal.checks.resourcesStoredOn(nodes);
     session.reporter.warn(
       "cluster",
       `offline: ${offline}. Continuing with the other nodes.` +

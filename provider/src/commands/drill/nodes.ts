@@ -1,17 +1,17 @@
 /** Runs the scripts and queries of a drill on the nodes. */
+import type { ClusterNode } from "../../cluster/nodes/clusterNode";
+import type { NodeClient } from "../../cluster/nodes/nodeSet";
 import type { DrillKind, MailReport } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { wrappedInstances, parseUnit, unitProperties } from "../../model/unit";
 import { onFailCommand } from "../../pcs/onFail";
 import { instanceShellFunctions } from "../../postfix/instance";
 import { quoteArgv } from "../../common/quote";
-import { dropInPath } from "../../cluster/crashReport/dropIn";
-import type { ClusterNode } from "../../cluster/nodes/nodeSet";
-import { findNode } from "../../postfix/remote/queues";
+import { dropInPath } from "../../operations/crashReport/dropIn";
+import { findNode } from "../../remotePostfix/queues";
 import type { DrillClient } from "./client";
 import { readFailoverLogScript } from "./fault";
 import type { DrillTarget } from "./target";
-import type { ClusterSession } from "../../session/clusterSession";
 import { quoteOutput } from "../../common/toolOutput";
 
 /**
@@ -81,7 +81,7 @@ export async function hasMainProcess(node: ClusterNode, { unit }: DrillTarget): 
  * and whether that would report a crash. The `on-fail` of the service may leave the crash to the monitor.
  */
 export async function inspectCrashReport(
-  session: ClusterSession,
+  session: NodeClient,
   { node, service, unit }: DrillTarget,
 ): Promise<{ hasCrashDropIn: boolean; reportsCrashes: boolean }> {
   const none = { hasCrashDropIn: false, reportsCrashes: false };
@@ -102,7 +102,7 @@ export async function inspectCrashReport(
  * string if the node cannot be queried.
  */
 export async function readFailoverLog(
-  session: ClusterSession,
+  session: NodeClient,
   address: string,
   since: number,
   instance: string | undefined,
@@ -124,7 +124,7 @@ export async function readFailoverLog(
 
 /** Counts the test messages by outcome, and searches each node's queue for the accepted ones. */
 export async function collectMailReport(
-  session: ClusterSession,
+  session: NodeClient,
   { instance }: DrillTarget,
   { mails }: DrillClient,
 ): Promise<MailReport> {

@@ -1,4 +1,5 @@
 /** The preflight checks that decide whether a drill is safe to run. */
+import type { Observation } from "../../cluster/observation";
 import { hangDetectionMs, isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { isFencingDevice, type Cib } from "../../model/cib";
@@ -11,7 +12,6 @@ import { child, children } from "../../model/xml";
 import { parseToolOutput, runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { readVotes } from "../../cluster/nodes/votes";
 import { findOperatorHold } from "../../diagnosis/explain";
-import type { Observation } from "../../cluster/cibReader";
 import type { DrillTarget } from "./target";
 import { simulateCommand, crmSimulatePath } from "../../cluster/simulate";
 

@@ -1,13 +1,15 @@
 /** Runs a failover drill from the preflight checks to the report. */
 import { randomBytes } from "node:crypto";
+import type { ClusterReader } from "../../cluster/cibReader";
+import type { ClusterNode } from "../../cluster/nodes/clusterNode";
 import { findLongestOutage, type ClientProbe } from "./outage";
 import { parseFailoverLog, computeFailoverPhases, type FailoverLog } from "./phases";
 import { isServiceFault, type DrillReport, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import { scaleLimit } from "../../common/timeoutFactor";
-import { deprioritizeNode, withNodeFailover, type ClusterNode } from "../../cluster/nodes/nodeSet";
+import { deprioritizeNode, withNodeFailover, type NodeClient } from "../../cluster/nodes/nodeSet";
 import type { Cib } from "../../model/cib";
-import { findNode } from "../../postfix/remote/queues";
+import { findNode } from "../../remotePostfix/queues";
 import { cleanUpResource } from "../../cluster/cleanUp";
 import { startDrillClient, type DrillClient, type DrillClientOptions } from "./client";
 import { awaitIdleScript, endFaultScript, injectFaultScript } from "./fault";
@@ -23,7 +25,6 @@ import { assertNodesTakeMail, findRefusal } from "./intake";
 import { assertDrillIsSafe } from "./preflight";
 import { findDrillTarget, parseCorosyncTimeouts, type DrillTarget } from "./target";
 import { waitForDrillRecovery, requiredAnswerCount, waitForFailover, pollDrillCondition } from "./wait";
-import type { ClusterSession } from "../../session/clusterSession";
 
 export interface DrillOptions {
   readonly kind: DrillKind;
@@ -56,7 +57,7 @@ export interface DrillOptions {
  *   without a health check, the report states this instead.
  */
 export async function performDrill(
-  session: ClusterSession,
+  session: ClusterReader,
   options: DrillOptions,
 ): Promise<{ report: DrillReport; probes: readonly ClientProbe[] }> {
   const { kind, port, greets, signal } = options;
@@ -115,7 +116,7 @@ interface FaultOutcome {
 
 /** Injects the fault, and waits for the failover. Even if that fails, it reverts the fault and waits for the recovery. */
 async function injectAndRevertFault(
-  session: ClusterSession,
+  session: ClusterReader,
   options: DrillOptions,
   { drillId, target, faultNode, client }: RunningDrill,
   cib: Cib,
@@ -164,7 +165,7 @@ async function injectAndRevertFault(
 }
 
 /** Cleans up the failure of a killed service, once the cluster has stopped what was left of it. */
-async function cleanUpWhenIdle(session: ClusterSession, service: string, node: string): Promise<void> {
+async function cleanUpWhenIdle(session: ClusterReader, service: string, node: string): Promise<void> {
   await withNodeFailover(session, (member) =>
     runDrillScript(member, "wait for the cluster", awaitIdleScript(member.host)),
   );
@@ -173,7 +174,7 @@ async function cleanUpWhenIdle(session: ClusterSession, service: string, node: s
 
 /** Builds the report from the probes of the stopped client and the logs of the nodes. */
 async function buildReport(
-  session: ClusterSession,
+  session: NodeClient,
   options: DrillOptions,
   { target, client }: RunningDrill,
   { faultAt, revertedAt, servingNode, refusesMail }: FaultOutcome,

@@ -1,4 +1,5 @@
 /** Finds the target of a drill in the CIB: the address, its service and health check, and the node that runs them. */
+import type { Observation } from "../../cluster/observation";
 import { PacemakerError } from "../../common/errors";
 import type { HangDetectionSettings } from "./report";
 import type { Primitive } from "../../model/cib";
@@ -8,9 +9,8 @@ import { isFalse } from "../../model/placement";
 import { findHotStandby } from "../../model/hotStandby";
 import { findOperation } from "../../plan/operations";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
-import { findSystemdUnitName } from "../../postfix/remote/strandedMail";
-import { observe, type Observation } from "../../cluster/cibReader";
-import type { ClusterSession } from "../../session/clusterSession";
+import { findSystemdUnitName } from "../../remotePostfix/strandedMail";
+import { observe, type ClusterReader } from "../../cluster/cibReader";
 import { findMonitor } from "../../plan/monitors";
 
 export interface DrillTarget {
@@ -49,7 +49,7 @@ const isAddressResource = (primitive: Primitive | undefined): boolean =>
  * @throws PacemakerError (conflict) if there is no such target, or its members are not all started on one node.
  */
 export async function findDrillTarget(
-  session: ClusterSession,
+  session: ClusterReader,
   id: string | undefined,
 ): Promise<{ target: DrillTarget; observation: Observation }> {
   const observation = await observe(session);

@@ -3,11 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isServiceFault, type DrillKind } from "./report";
 import { PacemakerError } from "../../common/errors";
 import type { ClusterStatus } from "../../model/status";
-import { observe } from "../../cluster/cibReader";
+import { observe, type ClusterReader } from "../../cluster/cibReader";
 import { observeScheduledActions } from "../../cluster/schedulerReader";
 import type { DrillClient } from "./client";
 import type { DrillTarget } from "./target";
-import type { ClusterSession } from "../../session/clusterSession";
 import { poll } from "../../common/poll";
 
 /** How many of the client's connection attempts must succeed before the drill takes its next step. */
@@ -36,7 +35,7 @@ export async function pollDrillCondition(
 }
 
 /** Returns the cluster status, or undefined if the query fails, as it can on a node that is leaving or joining. */
-async function tryReadStatus(session: ClusterSession): Promise<ClusterStatus | undefined> {
+async function tryReadStatus(session: ClusterReader): Promise<ClusterStatus | undefined> {
   try {
     return (await observe(session)).status;
   } catch {
@@ -51,7 +50,7 @@ async function tryReadStatus(session: ClusterSession): Promise<ClusterStatus | u
  * @throws PacemakerError (timeout) in all other cases in which the time limit is reached.
  */
 export async function waitForFailover(
-  session: ClusterSession,
+  session: ClusterReader,
   target: DrillTarget,
   client: DrillClient,
   faultAt: number,
@@ -108,7 +107,7 @@ function findActiveNode({ members }: DrillTarget, status: ClusterStatus | undefi
  * @throws PacemakerError (timeout) if that takes longer than `seconds`.
  */
 export async function waitForDrillRecovery(
-  session: ClusterSession,
+  session: ClusterReader,
   target: DrillTarget,
   client: DrillClient,
   seconds: number,

@@ -1,7 +1,7 @@
 /** Builds the result of `explain`: the state of each resource and the causes, as data. */
 import { failureDiagnostic, collectFindings } from "../../diagnosis/explain";
-import type { UnmanagedService } from "../../postfix/remote/unmanaged";
-import type { SmtpProbe } from "../../postfix/remote/intake";
+import type { UnmanagedService } from "../../remotePostfix/unmanaged";
+import type { SmtpProbe } from "../../remotePostfix/intake";
 import { failCountCauses } from "../../diagnosis/causes/capacity";
 import {
   joinWithAnd,

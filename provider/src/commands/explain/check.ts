@@ -5,7 +5,7 @@ import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import { collectSmtpRemarks, describeSmtpFault } from "../../diagnosis/smtp";
 import { isFencingDevice } from "../../model/cib";
 import { isHealthCheck, isPackageAgent } from "../../model/healthCheck";
-import { stableNodesOf } from "../../postfix/remote/intake";
+import { stableNodesOf } from "../../remotePostfix/intake";
 import { findPostfixStacks } from "../../postfix/stacks";
 import { explainResource, type Explanation } from "./answer";
 

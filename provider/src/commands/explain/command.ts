@@ -1,8 +1,8 @@
 /** `pulumi-pacemaker explain`: reports why a resource is not running, or why it runs on its node. */
-import { probeSmtp, probeStandbys, findSmtpTargets } from "../../postfix/remote/intake";
-import { readDeliveries } from "../../postfix/remote/delivery";
-import { readSpoolReplicas } from "../../postfix/remote/replicas";
-import { findUnmanagedServices, readServiceQueues } from "../../postfix/remote/unmanaged";
+import { probeSmtp, probeStandbys, findSmtpTargets } from "../../remotePostfix/intake";
+import { readDeliveries } from "../../remotePostfix/delivery";
+import { readSpoolReplicas } from "../../remotePostfix/replicas";
+import { findUnmanagedServices, readServiceQueues } from "../../remotePostfix/unmanaged";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import { diagnoseDeliveries } from "../../diagnosis/delivery";
 import { inspectMembership } from "../../diagnosis/membership";

@@ -1,5 +1,5 @@
 /** Finds the reasons why the next failure would be an outage. */
-import { observe } from "../../cluster/cibReader";
+import { observe, type ClusterReader } from "../../cluster/cibReader";
 import { parseToolOutput } from "../../cluster/nodes/nodeSet";
 import { readVotes } from "../../cluster/nodes/votes";
 import { simulate } from "../../cluster/simulate";
@@ -11,8 +11,7 @@ import { describeSymptom } from "../../diagnosis/smtp";
 import { withBans, withNodesInStandby } from "../../model/hypotheticalCluster";
 import { parseSimulatedOutcome } from "../../model/simulatedStatus";
 import { explainQuorumLoss } from "../../model/votes";
-import { stableNodesOf } from "../../postfix/remote/intake";
-import type { ClusterSession } from "../../session/clusterSession";
+import { stableNodesOf } from "../../remotePostfix/intake";
 import type { Explanation } from "./answer";
 
 /** The loss of one node, and the primitives that must go on without it. */
@@ -25,7 +24,7 @@ interface Loss {
 }
 
 export async function findWeaknesses(
-  session: ClusterSession,
+  session: ClusterReader,
   inspection: ClusterInspection,
   explanation: Explanation,
   ids: readonly string[],

@@ -1,9 +1,11 @@
 /** `pulumi-pacemaker preview`: shows the combined effect on the cluster of all changes that Pulumi plans. */
 import type { Connection } from "../../common/connection";
-import { disruptions, exceedsLimit, formatEffectVerb, type Disruption } from "../../preview/effects";
-import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun, type OperationResult } from "../../preview/dryRun";
+import { disruptions, type Disruption } from "../../model/disruption";
+import { exceedsLimit, formatEffectVerb } from "../../preview/effects";
+import { shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "../../preview/dryRun";
 import { disruptionError } from "../../preview/disruption/error";
 import { findViolations } from "../../preview/disruption/violations";
+import type { OperationResult } from "../../preview/operation";
 import { formatPreviewMarkdown, formatFailureMarkdown } from "./markdown";
 import { formatPreviewTable } from "./table";
 import { formatPreviewSvg } from "./svg";

@@ -1,7 +1,9 @@
 /** Turns the result of a dry run into the report of the `preview` command. Every output format is built from it. */
-import { formatEffectCounts, disruptionOf, formatEffect, type Disruption, type Effect } from "../../preview/effects";
+import type { Outcome } from "../../manifest/typeFacts";
+import type { Disruption } from "../../model/disruption";
+import { formatEffectCounts, disruptionOf, formatEffect, type Effect } from "../../preview/effects";
+import type { Operation, DryRunResult } from "../../preview/operation";
 import { formatSkippedCommands } from "../../preview/shadow/systemd";
-import type { Operation, Outcome, DryRunResult } from "../../preview/dryRun";
 import { describeTransitionDiff } from "../../preview/transitionDiff";
 import { belongsToOtherCluster } from "../../preview/otherClusters";
 import type { SurvivalResult } from "../../preview/stoppedResources";

@@ -1,7 +1,7 @@
 /** Converts the output of `pulumi preview --json` into the operations on this package's resources. */
 import { z } from "zod";
+import type { Operation } from "../../preview/operation";
 import { parseChangedInputs, hasSecretInputs, markChangedSecrets } from "../../preview/secrets";
-import type { Operation } from "../../preview/dryRun";
 import { withMonitorsInOperations } from "../../lifecycle/storedMonitors";
 import { resourceTypes } from "../../resources/registry";
 import type { ResourceType } from "../../lifecycle/resourceType";

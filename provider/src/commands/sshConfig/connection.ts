@@ -1,7 +1,7 @@
 /** Builds one connection from the hosts that `ssh -G` has resolved. */
 import type { KeySource } from "../../adopt/header";
 import type { Connection } from "../../common/connection";
-import { connectionSchema } from "../../common/connectionSchema";
+import { connectionSchema } from "../../ssh/connectionSchema";
 import { endpointOf } from "../../ssh/endpoint";
 import { UsageError } from "../usage";
 import { chooseLogin, findLoginCandidates, describeUnsupportedFiles, type LoginCandidate } from "./identity";

@@ -1,10 +1,10 @@
 /** `pulumi-pacemaker status`: prints the status of the cluster once, or every two seconds. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { queueOfNode, type Queues } from "../../postfix/remote/queues";
-import { readDeliveries } from "../../postfix/remote/delivery";
-import { readSpoolReplicas } from "../../postfix/remote/replicas";
-import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../postfix/remote/unmanaged";
-import { probeSmtp, probeStandbys, findSmtpTargets, type SmtpProbe } from "../../postfix/remote/intake";
+import { queueOfNode, type Queues } from "../../remotePostfix/queues";
+import { readDeliveries } from "../../remotePostfix/delivery";
+import { readSpoolReplicas } from "../../remotePostfix/replicas";
+import { findUnmanagedServices, readServiceQueues, type UnmanagedService } from "../../remotePostfix/unmanaged";
+import { probeSmtp, probeStandbys, findSmtpTargets, type SmtpProbe } from "../../remotePostfix/intake";
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Connection } from "../../common/connection";
 import { PacemakerError } from "../../common/errors";
@@ -24,8 +24,7 @@ import { connectionOptions, formatConnectionOptions, stackOfConnection, withConn
 import type { StackChoice } from "../../pulumi/cli";
 import { exportClusterResources } from "../stackState";
 import { UsageError } from "../usage";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { Deployment } from "../../session/deployment";
+import type { ClusterSession, SessionOwner } from "../../session/clusterSession";
 
 export const statusCommand = defineCommand({
   usage: "[--watch | --json] [CONNECTION]",
@@ -165,7 +164,7 @@ export function createStatusReader(
 
 /** Returns the drift of the stack's resources, or undefined if the stack has no resources in this cluster. */
 async function findStackDrift(
-  deployment: Deployment,
+  deployment: SessionOwner,
   { found, problem }: Awaited<ReturnType<typeof exportClusterResources>>,
 ): Promise<StatusReport["drift"]> {
   if (problem !== undefined) return [{ name: "", resourceId: "the stack's state", problem, inputs: [] }];

@@ -2,10 +2,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { withoutHiddenInputs, toJson } from "../../lifecycle/boundary";
 import { isUnfinished } from "../../lifecycle/changedInputs";
-import type { Properties } from "../../lifecycle/resourceType";
-import { Deployment } from "../../session/deployment";
+import { Deployment } from "../../lifecycle/deployment";
+import type { Properties } from "../../manifest/inputs";
 import { resourceTypes } from "../../resources/registry";
 import { asInputs } from "../../lifecycle/context";
+import type { SessionOwner } from "../../session/clusterSession";
 
 /** A resource from the stack's state, with its secrets in plaintext. */
 export interface StackResource {
@@ -42,7 +43,7 @@ export interface Drift {
  * CIB read.
  */
 export async function detectDrift(
-  { transport, secrets }: Deployment,
+  { transport, secrets }: SessionOwner,
   declared: readonly StackResource[],
 ): Promise<Drift[]> {
   // Discard the messages that the `read` handlers log during a refresh. They do not belong in the report.

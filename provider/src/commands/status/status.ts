@@ -1,7 +1,7 @@
 /** Builds the result of `status` as data, from which the text and the JSON output are derived. */
-import type { UnmanagedService } from "../../postfix/remote/unmanaged";
-import type { Replicas } from "../../postfix/remote/replicas";
-import type { SmtpProbe } from "../../postfix/remote/intake";
+import type { UnmanagedService } from "../../remotePostfix/unmanaged";
+import type { Replicas } from "../../remotePostfix/replicas";
+import type { SmtpProbe } from "../../remotePostfix/intake";
 import { diagnoseIdleNode } from "../../diagnosis/causes/otherNodes";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
 import type { Queue } from "../../postfix/queues";

@@ -1,7 +1,7 @@
 /** Diagnoses the meta attributes and cluster settings that keep a resource stopped or unmanaged. */
 import { isCloneOrBundle, describeMetaSource, resolveMeta, commandToRemoveMeta } from "../../model/inherited";
+import { stagedMark } from "../../model/markNames";
 import { resourceAndAncestors, isFalse, isTrue } from "../../model/placement";
-import { stagedMark } from "../../marks/staged";
 import { joinWithAnd, pcsCommandFor, usableNodes, type Evidence } from "./evidence";
 import { commandRemedy, inlineRemedy, operatorRemedy, subjectIs, type Diagnostic } from "../diagnostic";
 

@@ -1,4 +1,5 @@
 /** Collects the evidence for the lint rules from a running cluster. */
+import type { ClusterNode } from "../../cluster/nodes/clusterNode";
 import { PacemakerError } from "../../common/errors";
 import {
   createLintEvidence,
@@ -15,9 +16,9 @@ import {
   findNodeByName,
   parseToolOutput,
   readStatus,
-  type ClusterNode,
+  type NodeClient,
 } from "../../cluster/nodes/nodeSet";
-import { observe } from "../../cluster/cibReader";
+import { observe, type ClusterReader } from "../../cluster/cibReader";
 import {
   parseNodeSnapshot,
   buildInspectionScript,
@@ -25,7 +26,6 @@ import {
   type JobResults,
   type InspectionTargets,
 } from "./probe";
-import type { ClusterSession } from "../../session/clusterSession";
 import { quoteOutput } from "../../common/toolOutput";
 
 /** A node that could not be inspected, with the error that prevented it. */
@@ -44,7 +44,7 @@ const inspectionTimeoutSeconds = 45;
  * @throws PacemakerError if no node of the cluster's partition can be queried.
  */
 export async function collectLintEvidence(
-  session: ClusterSession,
+  session: ClusterReader,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
   const { member, status, fullXml: whole } = await observe(session);
   const quorum = await readQuorum(member);
@@ -92,7 +92,7 @@ async function readQuorum({
 
 /** Inspects only one Postfix instance on a node. Returns undefined if its configuration cannot be read. */
 export async function inspectPostfix(
-  session: ClusterSession,
+  session: NodeClient,
   node: string,
   instance: string,
 ): Promise<PostfixSnapshot | undefined> {
@@ -107,7 +107,7 @@ export async function inspectPostfix(
 }
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
-async function inspectNode(session: ClusterSession, node: string, targets: InspectionTargets) {
+async function inspectNode(session: NodeClient, node: string, targets: InspectionTargets) {
   const member = await findNodeByName(session, node);
   if (!member)
     throw new PacemakerError(

@@ -1,6 +1,7 @@
 /** Removes a node that is no longer in corosync.conf from Pacemaker. */
 import { observe } from "../../cluster/cibReader";
-import { runClusterCommand, type ClusterNode } from "../../cluster/nodes/nodeSet";
+import type { ClusterNode } from "../../cluster/nodes/clusterNode";
+import { runClusterCommand } from "../../cluster/nodes/nodeSet";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import { poll } from "../../common/poll";

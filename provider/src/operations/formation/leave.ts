@@ -1,8 +1,10 @@
 /** Removes a node from a running cluster, after moving its resources to the other nodes. */
-import { waitFor } from "../../cluster/await/wait";
-import { waitTimeoutSeconds } from "../../cluster/await/timeout";
-import { observe, type Observation } from "../../cluster/cibReader";
+import { waitFor } from "../../await/wait";
+import { waitTimeoutSeconds } from "../../await/timeout";
+import { observe } from "../../cluster/cibReader";
 import { runAction, type Machine } from "../../cluster/machines/scripts";
+import type { NodeClient } from "../../cluster/nodes/nodeSet";
+import type { Observation } from "../../cluster/observation";
 import { simulate } from "../../cluster/simulate";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
@@ -15,8 +17,7 @@ import type { ClusterStatus } from "../../model/status";
 import { setNodeAttribute } from "../../pcs/commands";
 import type { Step } from "../../plan/formation/steps";
 import { isOnSpool } from "../../postfix/spool/locate";
-import { assertNoMailStranded, findSystemdUnitName } from "../../postfix/remote/strandedMail";
-import type { ClusterSession } from "../../session/clusterSession";
+import { assertNoMailStranded, findSystemdUnitName } from "../../remotePostfix/strandedMail";
 import { stopTimeoutSeconds } from "../stop";
 import { liveSession, reloadConf, type LiveCluster } from "./daemons";
 import { forgetNode } from "./forget";
@@ -28,7 +29,7 @@ import { memberMachines, sessionOn, type Survey } from "./survey";
  */
 export async function checkLeavingNodes(
   survey: Survey,
-  session: ClusterSession,
+  session: NodeClient,
   observation: Observation,
   steps: readonly Step[],
 ): Promise<void> {

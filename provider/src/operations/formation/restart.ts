@@ -1,6 +1,7 @@
 /** Restarts corosync on all nodes in maintenance mode, for a change that it cannot reload. The services keep running. */
+import type { Observation } from "../../cluster/observation";
 import { isDcIdle } from "../../cluster/schedulerReader";
-import { observe, type Observation } from "../../cluster/cibReader";
+import { observe } from "../../cluster/cibReader";
 import { runActionOnAll, toBase64 } from "../../cluster/machines/scripts";
 import { simulate } from "../../cluster/simulate";
 import { transact } from "../../cluster/transaction/transact";

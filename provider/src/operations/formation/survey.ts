@@ -88,7 +88,7 @@ export async function surveyCluster(
     if (stored) trustedKeys[address] = stored;
     if (!known) newHosts.add(address);
     try {
-      const { host, key } = await reachHost(session, {
+      const { host, key } = await reachHost(session.deployment.transport, session.reporter, {
         connection,
         address,
         recordedKey: known?.key,
@@ -159,8 +159,15 @@ export async function reachFormerDevice(
   const address = connection.hosts[0]!;
   const recordedKey = record?.trustedKeys[address]?.key;
   try {
-    return (await reachHost(session, { connection, address, recordedKey, trustOnFirstUse: false, waitSeconds: 0 }))
-      .host;
+    return (
+      await reachHost(session.deployment.transport, session.reporter, {
+        connection,
+        address,
+        recordedKey,
+        trustOnFirstUse: false,
+        waitSeconds: 0,
+      })
+    ).host;
   } catch (error) {
     if (error instanceof PacemakerError) return error;
     throw error;

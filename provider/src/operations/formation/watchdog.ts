@@ -1,8 +1,8 @@
 /** Turns fencing by watchdog on and off, in an order in which no node is reset and no lost node is wrongly taken for reset. */
-import type { Observation } from "../../cluster/cibReader";
 import { allFinished } from "../../cluster/machines/scripts";
 import { configureSbd, inspectWatchdog, installRejoinWait } from "../../cluster/machines/watchdog";
 import { runClusterCommand } from "../../cluster/nodes/nodeSet";
+import type { Observation } from "../../cluster/observation";
 import { isFencingDevice } from "../../model/cib";
 import { propertyNames } from "../../model/propertyNames";
 import { clusterMarksSetId } from "../../pcs/commands";

@@ -1,4 +1,4 @@
-"""What the trial reports. cluster/files/trial.ts describes the format, and postfix/trial/index.ts has the wording."""
+"""What the trial reports. files/trial.ts describes the format, and resources/files/postfixTrial.ts has the wording."""
 
 import json
 import re

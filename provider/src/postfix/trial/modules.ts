@@ -1,5 +1,6 @@
 /** Loads the Python modules that the trial shares with the intake test. */
 import { readNodeScript } from "../../common/nodeScripts";
+import { pythonCommand } from "../../common/python";
 import { timeoutAdvice, type TimeoutScale } from "../../common/timeoutFactor";
 
 export type PythonModule = readonly [name: string, source: string];
@@ -37,4 +38,14 @@ export function limitsModule(scale?: TimeoutScale): PythonModule {
 export function programOf(modules: readonly PythonModule[], args: readonly string[]): string {
   // A JSON list of strings is a Python literal too.
   return `import sys\nsys.argv[1:] = ${JSON.stringify([JSON.stringify(modules), ...args])}\n${moduleLoader}\n`;
+}
+
+/**
+ * Returns the command that runs the trial's shared Python modules and the given ones on a node.
+ *
+ * @param modules The module names in dependency order. The last module has the `main` function.
+ */
+export function trialCommand(scale: TimeoutScale, ...modules: readonly string[]): string[] {
+  const sources = [...sharedModules(scale), ...readModules(__dirname, modules)];
+  return pythonCommand("-c", moduleLoader, JSON.stringify(sources));
 }

@@ -1,5 +1,6 @@
 /** Resolves the effective `maxDisruption` of a resource, and builds the error for a change that exceeds it. */
-import { disruptionOf, disruptions, exceedsLimit, formatEffect, type Disruption, type Effect } from "../effects";
+import { disruptions, type Disruption } from "../../model/disruption";
+import { disruptionOf, exceedsLimit, formatEffect, type Effect } from "../effects";
 import { PacemakerError } from "../../common/errors";
 
 /** The environment variable that overrides every declared `maxDisruption` for one run. */

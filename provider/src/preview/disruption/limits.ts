@@ -1,5 +1,6 @@
 /** Applies the `maxDisruption` of each resource to changes of other resources in the program. */
-import { disruptions, exceedsLimit, type Disruption, type Effect } from "../effects";
+import { disruptions, type Disruption } from "../../model/disruption";
+import { exceedsLimit, type Effect } from "../effects";
 import type { Cib } from "../../model/cib";
 import { effectiveDisruptionLimit, type DisruptionViolation } from "./error";
 import type { ClusterSession } from "../../session/clusterSession";

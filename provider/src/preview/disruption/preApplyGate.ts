@@ -5,16 +5,24 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { awaitBatchWindow } from "../../cluster/transaction/batchWindow";
 import { observeShared } from "../../cluster/cibReader";
+import type { Properties, Inputs } from "../../manifest/inputs";
 import { exceedsLimit, type Effect } from "../effects";
+import type { Operation } from "../operation";
 import { disruptionError, type DisruptionViolation } from "./error";
 import { findViolations, hasDisruptionLimit } from "./violations";
 import { findViolationsOfOthers, limitsOfOtherResources } from "./limits";
-import { dryRunEffects, type Operation } from "../dryRun";
+import { dryRunEffects } from "../dryRun";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Properties, Inputs, ResourceType } from "../../lifecycle/resourceType";
+import type { ResourceType } from "../../lifecycle/resourceType";
+
+/** The state of the gate in one session. */
+class Gate {
+  /** The changes that wait for the next check. Undefined if there are none. */
+  openBatch?: GateBatch;
+}
 
 /** Changes that arrive together and are checked in one dry run. */
-export interface GateBatch {
+interface GateBatch {
   readonly changes: BatchedChange[];
   readonly violations: Promise<BatchViolations>;
 }
@@ -56,7 +64,7 @@ export async function enforceMaxDisruption(
   const { resourceId } = resourceChange.inputs;
   const isLimited = hasDisruptionLimit(operations) || limitsOfOtherResources(session, [resourceId]).length > 0;
   if (!isLimited || type.outsideCib) return;
-  const batch = session.preview.currentGateBatch(() => openBatch(session));
+  const batch = (session.stateOf(Gate).openBatch ??= openBatch(session));
   const change: BatchedChange = { resourceChange, operations };
   batch.changes.push(change);
   const { ofOwnLimits, beside } = await batch.violations;
@@ -115,7 +123,7 @@ function openBatch(session: ClusterSession): GateBatch {
   const changes: BatchedChange[] = [];
   const violations = nextTurn().then(async (): Promise<BatchViolations> => {
     await awaitBatchWindow(session);
-    session.preview.closeGateBatch();
+    delete session.stateOf(Gate).openBatch;
     session.cibCache.invalidate();
     const operations = changes.flatMap((change) => change.operations);
     const simulate = (subset: readonly Operation[]) => dryRunEffects(session, subset);

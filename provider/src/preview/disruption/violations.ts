@@ -1,7 +1,8 @@
 /** Finds the operations that exceed the `maxDisruption` of their resource. */
-import { disruptions, exceedsLimit, type Disruption, type Effect } from "../effects";
+import { disruptions, type Disruption } from "../../model/disruption";
+import { exceedsLimit, type Effect } from "../effects";
+import type { Operation } from "../operation";
 import { effectiveDisruptionLimit, type DisruptionViolation } from "./error";
-import type { Operation } from "../dryRun";
 
 /** An operation whose resource has a `maxDisruption` below "stop". */
 interface LimitedOperation {

@@ -4,17 +4,19 @@
  * would do. Read-only commands run on the real nodes. All other commands are recorded and skipped.
  */
 import { randomBytes } from "node:crypto";
+import type { ClusterNode } from "../../cluster/nodes/clusterNode";
 import { PacemakerError } from "../../common/errors";
 import { nodesWithoutAgent, parseOperationHistory } from "../../model/history";
 import { createMemo } from "../../model/lookup";
 import { splitStatusSection, dropOrphanHistory } from "../../model/resourceHistory";
 import { parseSimulatedActions, type SimulatedAction } from "../../model/simulatedActions";
-import { parseStatus, type ClusterStatus } from "../../model/status";
+import { parseStatus } from "../../model/status";
 import type { ExecOptions, ExecResult, Host } from "../../ssh/exec";
-import { parseToolOutput, type ClusterNode, type OpenHost } from "../../cluster/nodes/nodeSet";
+import { parseToolOutput, type OpenHost } from "../../cluster/nodes/nodeSet";
 import { onEachNode } from "../../cluster/nodes/onEach";
 import { observeShared } from "../../cluster/cibReader";
 import { extendStagingScript } from "../../cluster/transaction/stage";
+import { PreviewState } from "../previewState";
 import {
   buildSchedulerScript,
   stagedSchedulerLines,
@@ -24,19 +26,11 @@ import {
   withoutFailuresOn,
 } from "./scheduler";
 import { withAssumedScores } from "./promotion";
+import type { ShadowState, SchedulerResult } from "./state";
 import { stopCommandsForEndedUnits, rewriteSystemctlShow, type SkippedCommand } from "./systemd";
 import type { ClusterSession } from "../../session/clusterSession";
 import { crmSimulatePath } from "../../cluster/simulate";
 import { quoteOutput } from "../../common/toolOutput";
-
-/** The CIB and the status of a shadow cluster at one point in time. */
-export interface ShadowState {
-  /** The XML of the whole CIB, including its status section. */
-  readonly text: string;
-  readonly status: ClusterStatus;
-  /** The XML output of crm_mon from which `status` was parsed. */
-  readonly crmMonXml: string;
-}
 
 export interface ShadowCluster {
   /** Handlers that receive this session change only the copy of the CIB. */
@@ -75,9 +69,9 @@ export async function startBaselineSimulation(
   session: ClusterSession,
 ): Promise<{ readonly member: ClusterNode; readonly baseline: Promise<SchedulerResult> }> {
   const observation = await observeShared(session);
-  const baseline = session.preview.baselineFor(observation, () =>
-    runScheduler(observation.member, observation.fullXml),
-  );
+  const baseline = session
+    .stateOf(PreviewState)
+    .baselineFor(observation, () => runScheduler(observation.member, observation.fullXml));
   return { member: observation.member, baseline };
 }
 
@@ -237,14 +231,6 @@ class ShadowCib {
 }
 
 const ok = (stdout = ""): ExecResult => ({ code: 0, stdout, stderr: "" });
-
-/** The state after the scheduler has run until idle, and the actions that led to it. */
-export interface SchedulerResult {
-  readonly state: ShadowState;
-  readonly actions: readonly SimulatedAction[];
-  /** The output of cibadmin if it rejected the patch. */
-  readonly refused?: ExecResult;
-}
 
 /** The simulation of the most recently staged change, which the staging script computed in advance. */
 interface StagedSimulation {

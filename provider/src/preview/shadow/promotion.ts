@@ -19,7 +19,7 @@ import { normalizeRole } from "../../model/values";
 import { renderXml } from "../../model/xml";
 import { listColocations, listMandatoryOrders } from "../../diagnosis/causes/dependencies";
 import type { Effect } from "../effects";
-import type { ShadowState } from "./cluster";
+import type { ShadowState } from "./state";
 
 /** A promotable clone that the dry run has started, and for which the real cluster has no promotion score. */
 interface AssumedPromotion {

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { z } from "zod";
 import { pendingMembership } from "../../common/connection";
-import { hostSchema } from "../../common/connectionSchema";
+import { hostSchema } from "../../ssh/connectionSchema";
 import { inputsOf } from "../../lifecycle/define";
 import { adopt, connection, flag, holdsUnknown, strandedMail, text, wrong } from "../../lifecycle/schema";
 import {

@@ -1,7 +1,7 @@
 /** Converts between the state of a Cluster and its declaration and record. Two outputs extend the inputs of the same name. */
 import { withHosts } from "../../cluster/machines/reach";
 import { pendingMembership, type Connection } from "../../common/connection";
-import type { Properties } from "../../lifecycle/resourceType";
+import type { Properties } from "../../manifest/inputs";
 import type { ClusterRecord, ClusterSpec, DeclaredNode } from "../../plan/formation/spec";
 
 /** What the state has instead of, and in addition to, the inputs. */

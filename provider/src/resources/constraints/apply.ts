@@ -14,7 +14,7 @@ import {
 } from "../../plan/constraint";
 import { declaredConstraint } from "./inputs";
 import { computeOwnership, type Ownership } from "./ownership";
-import { planHoldsOnWrite } from "../../marks/operations/constraintRemoval";
+import { planHoldsOnWrite } from "../../operations/marks/constraintRemoval";
 import { previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { dependencyTimeoutSeconds, transactWithDependencies } from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";

@@ -1,19 +1,18 @@
 /** Waits for the starts and moves that a change of a constraint causes. */
 import { collectEvidence } from "../../diagnosis/collectEvidence";
-import { waitForClone } from "../../cluster/await/clone";
+import { waitForClone } from "../../await/clone";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
-import { startTimeoutSeconds, waitForStart } from "../../cluster/await/start";
+import { startTimeoutSeconds, waitForStart } from "../../await/start";
 import type { ClusterStatus } from "../../model/status";
-import { assertNoResourceLost } from "../../cluster/await/startFailures";
-import { waitFor } from "../../cluster/await/wait";
-import { observeRecent } from "../../cluster/cibReader";
+import { assertNoResourceLost } from "../../await/startFailures";
+import { waitFor } from "../../await/wait";
+import { observeRecent, type ClusterReader } from "../../cluster/cibReader";
 import type { Cib, Constraint } from "../../model/cib";
 import { parsePlacement, primitivesIn, resolveResourceIds, type Placement } from "../../model/placement";
 import { isDisabled, hasStagedMark } from "../../marks/staged";
 import { constraintResourceIds } from "../../plan/constraint";
 import { declaredConstraint } from "./inputs";
 import type { Ownership } from "./ownership";
-import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, Request } from "../../lifecycle/resourceType";
 import type { ConstraintInputs } from "./schema";
 
@@ -73,7 +72,7 @@ function partitionByGroup(cib: Cib, ids: readonly string[]): string[][] {
  * @param statusBefore the status just before the change. If it is given, resources that ran then must still run.
  */
 export async function waitUntilSettled(
-  session: ClusterSession,
+  session: ClusterReader,
   cib: Cib,
   constraintId: string,
   referencedIds: readonly string[],

@@ -1,4 +1,5 @@
 /** Deletes a constraint, or writes its replacement in the same transaction. */
+import type { NodeClient } from "../../cluster/nodes/nodeSet";
 import { transact } from "../../cluster/transaction/transact";
 import type { Constraint } from "../../model/cib";
 import { holdsWaitingFor, removeHolds } from "../../marks/holds";
@@ -15,9 +16,8 @@ import {
   planHoldsOnWrite,
   planConstraintRemoval,
   type ConstraintRemoval,
-} from "../../marks/operations/constraintRemoval";
+} from "../../operations/marks/constraintRemoval";
 import { withoutReplaced, successorOf } from "../../lifecycle/replacements";
-import type { ClusterSession } from "../../session/clusterSession";
 import type { DeleteRequest } from "../../lifecycle/resourceType";
 import { waitUntilSettled } from "./awaitReady";
 import { baselineFor, willChangePredicate } from "./baseline";
@@ -84,7 +84,7 @@ export async function deleteConstraint(
 }
 
 /** Warns that a deleted constraint stays in the CIB for resources that this run may not delete. */
-function warnOfDeferredRemoval(session: ClusterSession, constraint: string, resources: readonly string[]): void {
+function warnOfDeferredRemoval(session: NodeClient, constraint: string, resources: readonly string[]): void {
   if (resources.length === 0) return;
   const names = resources.join(", ");
   session.reporter.warn(

@@ -4,6 +4,7 @@
  * owns, and the delete handler derives from that what happens to each.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { ResourceFate } from "../../operations/marks/constraintRemoval";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** Outputs of a constraint that only the provider reads. */
@@ -15,9 +16,6 @@ export interface Ownership {
   /** Set by `pulumi import`. The first `up` after an import must show no change, so `ownResources` is recorded only by a later update. */
   readonly isImported?: true;
 }
-
-/** What the current run does with a resource. */
-export type ResourceFate = "deleted" | "kept" | "unknown";
 
 /**
  * Returns the ownership outputs of a constraint: which of its resources the program owns, and which are protected.

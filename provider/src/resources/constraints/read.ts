@@ -1,10 +1,11 @@
 /** Refreshes the state of a constraint. */
 import { observeShared } from "../../cluster/cibReader";
+import type { Properties } from "../../manifest/inputs";
 import type { Constraint } from "../../model/cib";
 import { parseBoolean } from "../../model/values";
 import { constraintForRefresh, readConstraint } from "../../plan/constraint";
 import { constraintInputs, declaredConstraint, setInputs } from "./inputs";
-import type { Properties, StateRequest } from "../../lifecycle/resourceType";
+import type { StateRequest } from "../../lifecycle/resourceType";
 import type { ConstraintInputs } from "./schema";
 
 export async function refreshConstraint<Inputs extends ConstraintInputs>(

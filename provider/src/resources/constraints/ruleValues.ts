@@ -1,14 +1,14 @@
 /** Rejects a location rule with invalid values, unless the constraint already has that rule. */
-import { findPreflightError } from "../../cluster/preflight/preflight";
+import type { Properties } from "../../manifest/inputs";
+import { findPreflightError } from "../../preflight/preflight";
 import { Reporter } from "../../common/reporter";
-import { observeShared } from "../../cluster/cibReader";
+import { observeShared, type ClusterReader } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
 import { parseRule, sameRule } from "../../model/ruleLanguage";
 import { validateRuleValues } from "../../model/ruleMistakes";
 import { children } from "../../model/xml";
 import { holdsUnknown } from "../../lifecycle/schema";
-import type { Properties, ValidateRequest } from "../../lifecycle/resourceType";
-import type { ClusterSession } from "../../session/clusterSession";
+import type { ValidateRequest } from "../../lifecycle/resourceType";
 
 /**
  * Returns an error if the rule has invalid values. If the state or the CIB already has that rule, it only logs a
@@ -53,7 +53,7 @@ function findRuleMistakes(rule: string): string[] {
 }
 
 /** Whether the constraint in the CIB already has this rule. Returns false if the cluster cannot be queried. */
-async function isRuleInCib(session: ClusterSession, { resourceId }: Properties, text: string): Promise<boolean> {
+async function isRuleInCib(session: ClusterReader, { resourceId }: Properties, text: string): Promise<boolean> {
   const declared = parseRule(text);
   let hasRule = false;
   await findPreflightError(session, async () => {

@@ -1,13 +1,17 @@
 /** The shared handlers of the resource types that copy files to every node. */
-import { deleteFilesOnAllNodes, type FileDeletion } from "../../cluster/files/delete";
-import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../cluster/files/inspect";
-import { rollOut, checkRollout, type NodeRollout, type Rollout } from "../../cluster/files/rollout";
-import { assertNoFileProblems, type FileInspectionRequest } from "../../cluster/files/script";
-import { exceedsLimit, type Disruption } from "../../preview/effects";
+import { deleteFilesOnAllNodes, type FileDeletion } from "../../files/delete";
+import { inspectFilesOnAllNodes, type ClusterFileInspection, type FilesNode } from "../../files/inspect";
+import type { NodeRollout } from "../../files/nodeRollout";
+import { rollOut, checkRollout, type Rollout } from "../../files/rollout";
+import { assertNoFileProblems, type FileInspectionRequest } from "../../files/script";
+import type { CommonInputs, Properties } from "../../manifest/inputs";
+import type { OutsideCib } from "../../manifest/typeFacts";
+import type { Disruption } from "../../model/disruption";
+import { exceedsLimit } from "../../preview/effects";
 import { disruptionError, effectiveDisruptionLimit } from "../../preview/disruption/error";
 import { checkCommandsForPlan, isFilesPlanEmpty, planFiles, type FilesPlan, type DesiredFiles } from "../../plan/files";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, CommonInputs, OutsideCib, Properties, ResourceType } from "../../lifecycle/resourceType";
+import type { Applied, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
 import { isPackageFile } from "../../model/files";

@@ -1,12 +1,14 @@
 /** The resource type behind `PostfixConfiguration`. */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import type { FilesNode } from "../../cluster/files/inspect";
-import type { NodeRollout } from "../../cluster/files/rollout";
-import type { CommandReport } from "../../cluster/files/script";
+import type { FilesNode } from "../../files/inspect";
+import type { NodeRollout } from "../../files/nodeRollout";
+import type { CommandReport } from "../../files/script";
+import type { Properties } from "../../manifest/inputs";
+import type { Disruption } from "../../model/disruption";
 import { restartResource, resumeInterruptedRestart } from "../../operations/restart";
 import { cannotStopError } from "../../operations/stop";
-import { missingPostfixInstanceError } from "../../postfix/remote/instance";
+import { missingPostfixInstanceError } from "../../remotePostfix/instance";
 import { PacemakerError } from "../../common/errors";
 import { ownWords } from "../../model/files";
 import { parseAddresses, sameAddress, showAddressesCommand } from "../../model/network";
@@ -36,7 +38,7 @@ import {
 } from "../../postfix/desiredFiles";
 import { compareTablesCommand } from "../../postfix/maps";
 import { redirectParameters } from "../../postfix/tableRedirects";
-import { postfixTrial } from "../../postfix/trial";
+import { postfixTrial } from "./postfixTrial";
 import { expectServers, type ServerExpectation } from "../../postfix/trial/expectation";
 import type { PostfixConfigurationArgs, PostfixConfigurationOutputs } from "../../sdk/postfixConfiguration";
 import { maxDisruptionSchema } from "../commonSchema";
@@ -49,8 +51,6 @@ import { findServerProviders } from "./postfixServers";
 import { declaredFor } from "../../manifest/queries";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { ClusterStatus } from "../../model/status";
-import type { Properties } from "../../lifecycle/resourceType";
-import type { Disruption } from "../../preview/effects";
 
 const schema = inputsOf<PostfixConfigurationArgs>()({
   connection,

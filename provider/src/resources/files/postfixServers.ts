@@ -1,6 +1,6 @@
 /** Finds the resources of the cluster and of the program that may provide a server for Postfix. */
 import { isIP } from "node:net";
-import type { FilesNode } from "../../cluster/files/inspect";
+import type { FilesNode } from "../../files/inspect";
 import type { KnownProgram } from "../../manifest/knownProgram";
 import { primitivesDeclared } from "../../manifest/queries";
 import { isAddressAgent } from "../../model/addresses";

@@ -1,20 +1,22 @@
 /** Checks, creates and updates a ResourceGroup. */
-import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
-import { reclaimContainer } from "../../marks/operations/abandonedGroup";
+import { observeRecent, observeShared } from "../../cluster/cibReader";
+import type { Observation } from "../../cluster/observation";
+import type { Plan } from "../../cluster/transaction/plan";
+import { stagedMark } from "../../model/markNames";
+import { reclaimContainer } from "../../operations/marks/abandonedGroup";
 import { cleanUpFailedInstances, cleanUpFailures, cleanUpBlocked } from "../../operations/member";
-import { restoreContainerCommands } from "../../marks/operations/restore";
+import { restoreContainerCommands } from "../../operations/marks/restore";
 import { leaveGroup } from "../../operations/leaveGroup";
 import { assertStoppable, stopResources } from "../../operations/stop";
 import { assertNotUsedByPostfix } from "../../operations/usedByPostfix";
 import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
-import { findActiveNode } from "../../cluster/await/activeNode";
-import type { Plan } from "../../cluster/transaction/changes";
+import { findActiveNode } from "../../await/activeNode";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
 import { groupedMembers } from "../../model/hotStandby";
 import { holdsWaitingForGroup, removeHolds } from "../../marks/holds";
-import { isDisabled, hasStagedMark, stagedMark } from "../../marks/staged";
+import { isDisabled, hasStagedMark } from "../../marks/staged";
 import { groupPreviewCommands } from "../../preview/resourcePreview";
 import { incomingMembersByGroup, departingMembers, type DeclaredGroup } from "../../plan/group";
 import { everyNodeBindings } from "../../plan/everyNode";
@@ -30,7 +32,7 @@ import { replacedId, previousIfSameObject, withoutReplaced } from "../../lifecyc
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
 import type { ClusterSession } from "../../session/clusterSession";
 import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
-import { recordStartBlockers } from "../../marks/operations/startBlockers";
+import { recordStartBlockers } from "../../operations/marks/startBlockers";
 import { adoptionBaseline, desiredGroup, toDeclaredGroup } from "./declaration";
 import { checkDepartingSpools } from "./departingSpools";
 import { warnAboutUncloning, withoutCloneBindings } from "./everyNode";

@@ -1,8 +1,8 @@
 /** Waits until a ResourceGroup runs, and checks its addresses and ports. */
 import { observeRecent } from "../../cluster/cibReader";
-import { checkAddresses, checkPorts } from "../../cluster/await/serviceCheck";
-import { waitForClone } from "../../cluster/await/clone";
-import { waitForStart } from "../../cluster/await/start";
+import { checkAddresses, checkPorts } from "../../await/serviceCheck";
+import { waitForClone } from "../../await/clone";
+import { waitForStart } from "../../await/start";
 import { finishHotToCold, awaitGroupInHotStandby } from "./hotStandby";
 import { verifyStarted } from "../primitives/verify";
 import type { Request } from "../../lifecycle/resourceType";

@@ -1,5 +1,5 @@
 /** Converts the inputs of a ResourceGroup to the declarations that the planner compares. */
-import { isAbandoned } from "../../marks/operations/abandonedGroup";
+import { isAbandoned } from "../../operations/marks/abandonedGroup";
 import type { Cib } from "../../model/cib";
 import type { DeclaredGroup } from "../../plan/group";
 import { hotStandbyParts } from "../../plan/hotStandby";

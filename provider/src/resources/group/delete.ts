@@ -1,29 +1,24 @@
 /** Deletes a ResourceGroup, or leaves it in the CIB for members that may have to keep running. */
 import { observeRecent } from "../../cluster/cibReader";
-import { abandonContainer, isAbandoned } from "../../marks/operations/abandonedGroup";
-import { markDependentsDirty } from "../../marks/operations/restore";
+import type { Plan } from "../../cluster/transaction/plan";
+import { movingMark } from "../../model/markNames";
+import { abandonContainer, isAbandoned } from "../../operations/marks/abandonedGroup";
+import { markDependentsDirty } from "../../operations/marks/restore";
 import {
   keepDisabledCommands,
   convertToDisabledCommands,
   leaveGroup,
   startStandalone,
 } from "../../operations/leaveGroup";
-import { holdDependents } from "../../marks/operations/holdDependents";
+import { holdDependents } from "../../operations/marks/holdDependents";
 import { expectedRemovalPredicate, warnAboutLostReferences } from "../../operations/references";
 import { withStoppedResourcesInError, stopResources } from "../../operations/stop";
 import { waitForDependentDeletes } from "../../operations/deleteOrder";
-import type { Plan } from "../../cluster/transaction/changes";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib, Group } from "../../model/cib";
 import { ungroupCommands, removeFromTagsCommands, removeMembersCommands } from "../../model/removal";
 import { assertNotInCloneOrBundle, assertNoSharedParts } from "../../model/unsupported";
-import {
-  isDisabled,
-  hasStagedMark,
-  isTargetRoleStopped,
-  movingMark,
-  releaseHeldStoppedCommands,
-} from "../../marks/staged";
+import { isDisabled, hasStagedMark, isTargetRoleStopped, releaseHeldStoppedCommands } from "../../marks/staged";
 import { planConstraintDeletion } from "../../plan/constraint";
 import { hotStandbyParts } from "../../plan/hotStandby";
 import { toDeclaredGroup } from "./declaration";

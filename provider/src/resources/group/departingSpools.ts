@@ -2,8 +2,8 @@
 import { PacemakerError } from "../../common/errors";
 import { primitivesDeclared } from "../../manifest/queries";
 import type { Cib } from "../../model/cib";
-import { readQueues } from "../../postfix/remote/queues";
-import { assertSpoolIsEmpty } from "../../postfix/remote/spool";
+import { readQueues } from "../../remotePostfix/queues";
+import { assertSpoolIsEmpty } from "../../remotePostfix/spool";
 import { locateSpool, mountDirectoryOf } from "../../postfix/spool/locate";
 import { instanceRunBy } from "../../postfix/stacks";
 import type { ClusterSession } from "../../session/clusterSession";

@@ -1,5 +1,5 @@
 /** The steps of a ResourceGroup in cold standby for its members that run on every node (see plan/everyNode.ts). */
-import { waitForHotStandby } from "../../cluster/await/hotStandby";
+import { waitForHotStandby } from "../../await/hotStandby";
 import { observeRecent } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import { hasStagedMark } from "../../marks/staged";

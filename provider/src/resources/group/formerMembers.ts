@@ -1,19 +1,20 @@
 /** Starts the members that have left a ResourceGroup and stay in the cluster. */
 import { observeRecent } from "../../cluster/cibReader";
+import { stagedMark } from "../../model/markNames";
 import {
   convertToDisabledCommands,
   startStandalone,
   planBlockedStarts,
   type FindStartBlockers,
 } from "../../operations/leaveGroup";
-import { waitForStart } from "../../cluster/await/start";
+import { waitForStart } from "../../await/start";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
-import { hasStagedMark, stagedMark, releaseHeldStoppedCommands } from "../../marks/staged";
-import { reapplyDependents } from "../../marks/operations/reapplyDependents";
+import { hasStagedMark, releaseHeldStoppedCommands } from "../../marks/staged";
+import { reapplyDependents } from "../../operations/marks/reapplyDependents";
 import type { ClusterSession } from "../../session/clusterSession";
-import { recordStartBlockers } from "../../marks/operations/startBlockers";
+import { recordStartBlockers } from "../../operations/marks/startBlockers";
 import { standsAlone } from "../../manifest/queries";
 import type { GroupState, Inputs, State } from "./schema";
 

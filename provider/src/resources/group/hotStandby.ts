@@ -3,16 +3,17 @@
  * service, runs in a clone on every node, and constraints bind the addresses to that clone. Each service that it
  * requires runs in a clone too.
  */
+import type { Observation } from "../../cluster/observation";
+import type { ChangeOptions } from "../../cluster/transaction/plan";
 import { cleanUpFailures, cleanUpBlocked } from "../../operations/member";
 import { warnAboutLostReferences } from "../../operations/references";
 import { assertStoppable, withStoppedResourcesInError, stopResources } from "../../operations/stop";
 import { withSurplusInstancesStopped } from "../../operations/surplusInstances";
-import { findActiveNode } from "../../cluster/await/activeNode";
-import { nodesRunningService, waitForHotStandby } from "../../cluster/await/hotStandby";
-import { findCommonStartedNode, type StartedResources } from "../../cluster/await/start";
+import { findActiveNode } from "../../await/activeNode";
+import { nodesRunningService, waitForHotStandby } from "../../await/hotStandby";
+import { findCommonStartedNode, type StartedResources } from "../../await/start";
 import { cleanUpResource } from "../../cluster/cleanUp";
-import { observeRecent, type Observation } from "../../cluster/cibReader";
-import type { ChangeOptions } from "../../cluster/transaction/changes";
+import { observeRecent } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import {
@@ -32,7 +33,7 @@ import {
 import { sameValue } from "../../model/values";
 import type { DeclaredGroup } from "../../plan/group";
 import type { PcsCommand } from "../../pcs/commands";
-import { restoreContainerCommands, restoreConstraintsCommands } from "../../marks/operations/restore";
+import { restoreContainerCommands, restoreConstraintsCommands } from "../../operations/marks/restore";
 import {
   findAllBindings,
   findServicesToUnclone,

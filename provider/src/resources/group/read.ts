@@ -1,10 +1,11 @@
 /** Refreshes the state of a ResourceGroup. */
 import { groupedMembers, hotStandbyAddresses } from "../../model/hotStandby";
 import { observeShared } from "../../cluster/cibReader";
-import { recheckEndpoints } from "../../cluster/await/serviceCheck";
-import { findActiveNode } from "../../cluster/await/activeNode";
-import { findCommonStartedNode } from "../../cluster/await/start";
-import { hasStagedMark, stagedMark } from "../../marks/staged";
+import { recheckEndpoints } from "../../await/serviceCheck";
+import { findActiveNode } from "../../await/activeNode";
+import { findCommonStartedNode } from "../../await/start";
+import { hasStagedMark } from "../../marks/staged";
+import { stagedMark } from "../../model/markNames";
 import { hotStandbyParts } from "../../plan/hotStandby";
 import { isHotToColdUnfinished, hotStandbyActiveNode, detectStandbyMode, reportStandbyDrift } from "./hotStandby";
 import { verifyOnRefresh } from "../primitives/verify";

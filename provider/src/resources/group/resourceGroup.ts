@@ -1,10 +1,10 @@
 /** The ResourceGroup resource type: members that run on the same node and start in order. */
+import type { Properties } from "../../manifest/inputs";
 import { groupedMembers, hotStandbyAddresses, hotStandbyCloneId } from "../../model/hotStandby";
 import { define } from "../../lifecycle/define";
 import { previewGroupChange } from "../../preview/resourcePreview";
 import { detectStandbyMode } from "./hotStandby";
 import { withoutColdStandby } from "../../lifecycle/schema";
-import type { Properties } from "../../lifecycle/resourceType";
 import { groupTraits } from "../../manifest/traits";
 import { applyGroup, preflightGroup } from "./apply";
 import { awaitGroupReady } from "./awaitReady";

@@ -2,7 +2,7 @@
  * Determines which members outlive their group. Pulumi deletes a group before its members, and does not tell the
  * provider whether it will delete the members too.
  */
-import type { Survivors } from "../../marks/operations/abandonedGroup";
+import type { Survivors } from "../../operations/marks/abandonedGroup";
 import type { ClusterSession } from "../../session/clusterSession";
 import { keptResourcesOf } from "../../lifecycle/keptResources";
 

@@ -2,7 +2,8 @@
  * Implements the `reportCrashes` input of a SystemdResource: a systemd drop-in and a script on every node that report a
  * crash of the unit to Pacemaker at once.
  */
-import { crashReportFiles, dropInFolder, dropInPath } from "../../cluster/crashReport/dropIn";
+import type { CommonInputs } from "../../manifest/inputs";
+import { crashReportFiles, dropInFolder, dropInPath } from "../../operations/crashReport/dropIn";
 import {
   installCrashReport,
   needsInstall,
@@ -10,14 +11,13 @@ import {
   removeCrashReport,
   type CrashReportPlan,
   type CrashReportNodePlan,
-} from "../../cluster/crashReport/nodes";
-import { assertNoFileProblems } from "../../cluster/files/script";
+} from "../../operations/crashReport/nodes";
+import { assertNoFileProblems } from "../../files/script";
 import { asPacemakerError } from "../../cluster/nodes/nodeSet";
 import type { Warn } from "../../common/reporter";
 import { PacemakerError } from "../../common/errors";
 import { fullUnitName } from "../../model/unit";
 import { limitRolloutDisruption } from "../files/lifecycle";
-import type { CommonInputs } from "../../lifecycle/resourceType";
 import type { ClusterSession } from "../../session/clusterSession";
 
 /** The state fields of `reportCrashes`. */

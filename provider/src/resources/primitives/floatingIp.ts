@@ -1,10 +1,10 @@
 /** The FloatingIp resource type: an IP address that the agent ocf:heartbeat:IPaddr2 manages. */
 import type { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
-import { assertPostfixNotBoundTo } from "../../postfix/remote/instance";
-import { checkAddresses, recheckEndpoints } from "../../cluster/await/serviceCheck";
-import { assertAgentAcceptsOptions } from "../../cluster/preflight/agents";
-import { findCommonStartedNode } from "../../cluster/await/start";
+import { assertPostfixNotBoundTo } from "../../remotePostfix/instance";
+import { checkAddresses, recheckEndpoints } from "../../await/serviceCheck";
+import { assertAgentAcceptsOptions } from "../../preflight/agents";
+import { findCommonStartedNode } from "../../await/start";
 import {
   isInNetworkNamespace,
   isClusterManagedInterface,

@@ -1,5 +1,5 @@
 /** Converts parts of a primitive in the CIB to inputs, for `pulumi import`. */
-import type { Properties } from "../../lifecycle/resourceType";
+import type { Properties } from "../../manifest/inputs";
 import type { Primitive } from "../../model/cib";
 import { toTypedValues } from "../../model/typedValues";
 

@@ -3,19 +3,21 @@
  * CIB.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { Observation } from "../../cluster/observation";
+import type { Plan } from "../../cluster/transaction/plan";
+import type { CommonInputs } from "../../manifest/inputs";
 import { cleanUpBlocked, recordAppliedMember, prepareMember, cleanUpAfterChange } from "../../operations/member";
 import { awaitHandover, withoutReleasingResources, type HandoverRequest } from "../../operations/handover";
 import { assertAddressChangeable } from "../../operations/heldAddress";
 import { withProbedAddressStopped } from "../../operations/probedAddress";
 import { restoreOrphan } from "../../operations/orphans";
-import { removeMember } from "../../marks/operations/abandonedGroup";
-import { restorePrimitiveCommands } from "../../marks/operations/restore";
-import { waitForClone } from "../../cluster/await/clone";
-import { waitForStart, type StartedResources } from "../../cluster/await/start";
-import { waitForMember } from "../../cluster/await/hotStandby";
+import { removeMember } from "../../operations/marks/abandonedGroup";
+import { restorePrimitiveCommands } from "../../operations/marks/restore";
+import { waitForClone } from "../../await/clone";
+import { waitForStart, type StartedResources } from "../../await/start";
+import { waitForMember } from "../../await/hotStandby";
 import { warmUpConnections } from "../../preview/warmUp";
-import type { Plan } from "../../cluster/transaction/changes";
-import { observeRecent, observeShared, type Observation } from "../../cluster/cibReader";
+import { observeRecent, observeShared } from "../../cluster/cibReader";
 import { transact } from "../../cluster/transaction/transact";
 import { PacemakerError } from "../../common/errors";
 import type { Cib } from "../../model/cib";
@@ -30,9 +32,9 @@ import { keepsSpellings, recordExactOptions, type OptionsState } from "./optionS
 import { isReplacedInSameGroup, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, ChangeRequest, CommonInputs, Request, ResourceType } from "../../lifecycle/resourceType";
+import type { Applied, ChangeRequest, Request, ResourceType } from "../../lifecycle/resourceType";
 import { ownClone, withClone } from "../../manifest/queries";
-import { withStartBlockers } from "../../marks/operations/startBlockers";
+import { withStartBlockers } from "../../operations/marks/startBlockers";
 import { primitiveTraits } from "../../manifest/traits";
 import { isPackageFile } from "../../model/files";
 import { agentPaths } from "./agentPaths";

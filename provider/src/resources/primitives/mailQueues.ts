@@ -2,23 +2,23 @@
  * Reads and checks the mail queues of resources that run Postfix. Mail is "stranded" if it is queued on a node on which
  * Postfix does not run.
  */
+import type { ClusterNode } from "../../cluster/nodes/clusterNode";
+import type { NodeClient } from "../../cluster/nodes/nodeSet";
+import type { CommonInputs } from "../../manifest/inputs";
 import { hotStandbyAddresses, type StandbyMembers } from "../../model/hotStandby";
-import type { ClusterNode } from "../../cluster/nodes/nodeSet";
-import { readQueues, readQueuesOf, type Queues } from "../../postfix/remote/queues";
+import { readQueues, readQueuesOf, type Queues } from "../../remotePostfix/queues";
 import {
   queuesOutput,
   assertNoMailStranded,
   findSystemdUnitName,
   warnOfStrandedMail,
   type StrandedMail,
-} from "../../postfix/remote/strandedMail";
-import { findActiveNode } from "../../cluster/await/activeNode";
+} from "../../remotePostfix/strandedMail";
+import { findActiveNode } from "../../await/activeNode";
 import type { Cib } from "../../model/cib";
 import type { ClusterStatus } from "../../model/status";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { countQueuedMessages, type Queue } from "../../postfix/queues";
-import type { ClusterSession } from "../../session/clusterSession";
-import type { CommonInputs } from "../../lifecycle/resourceType";
 
 /** The inputs and outputs of a SystemdResource that concern mail queues. */
 export interface MailQueueState extends CommonInputs {
@@ -41,7 +41,7 @@ export function postfixInstanceOfResource({
  * Postfix unit.
  */
 export async function readResourceQueues(
-  session: ClusterSession,
+  session: NodeClient,
   state: Pick<MailQueueState, "unit" | "registeredUnit">,
   { nodes }: ClusterStatus,
 ): Promise<Queues | undefined> {
@@ -61,7 +61,7 @@ export async function readResourceQueues(
  * Postfix unit.
  */
 export async function readQueuesOutput(
-  session: ClusterSession,
+  session: NodeClient,
   nodes: readonly ClusterNode[],
   unit: string,
 ): Promise<Pick<MailQueueState, "queues">> {
@@ -79,7 +79,7 @@ export function toOptionalQueuesOutput(queues: Queues | undefined): Pick<MailQue
  * the same Postfix instance.
  */
 export async function assertUnitChangeStrandsNoMail(
-  session: ClusterSession,
+  session: NodeClient,
   cib: Cib,
   { resourceId, unit: newUnit, strandedMail }: MailQueueState,
   previous: MailQueueState | undefined,
@@ -95,7 +95,7 @@ export async function assertUnitChangeStrandsNoMail(
  * `mayQueryNodes` is set or the state records queued mail.
  */
 export async function previewStrandedMail(
-  session: ClusterSession,
+  session: NodeClient,
   state: MailQueueState,
   mayQueryNodes: boolean,
 ): Promise<void> {
@@ -120,7 +120,7 @@ interface GroupWithMail extends CommonInputs, StandbyMembers {
  * @param isAffected selects the nodes on which Postfix will stop. The default is all nodes.
  */
 export async function assertGroupStopStrandsNoMail(
-  session: ClusterSession,
+  session: NodeClient,
   cib: Cib,
   { resourceId, members: nodes, strandedMail }: GroupWithMail,
   isAffected?: (node: string) => boolean,
@@ -136,7 +136,7 @@ export async function assertGroupStopStrandsNoMail(
  * node that has the group's addresses.
  */
 export async function assertHotToColdStrandsNoMail(
-  session: ClusterSession,
+  session: NodeClient,
   { cib, status }: { cib: Cib; status: ClusterStatus },
   inputs: GroupWithMail,
   previous: GroupWithMail | undefined,

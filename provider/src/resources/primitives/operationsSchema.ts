@@ -1,10 +1,10 @@
 /** The schema of the `operations` input of a Primitive and of a StonithDevice. */
 import { z } from "zod";
+import type { Properties } from "../../manifest/inputs";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { canonicalMonitorRole } from "../../plan/monitors";
 import type { Operations } from "../../plan/operations";
 import { asStrings, attributes, schemaFailures, text, unknownValue, type CheckFailure } from "../../lifecycle/schema";
-import type { Properties } from "../../lifecycle/resourceType";
 
 const operation = attributes({
   id: "operation ids are generated automatically",

@@ -4,11 +4,11 @@
  * equal. Writing the declared spelling would restart the resource, so the CIB keeps its value until the program changes
  * that option.
  */
+import type { NodeClient } from "../../cluster/nodes/nodeSet";
 import type { Primitive } from "../../model/cib";
 import { respelledOptions, sameOption } from "../../model/options";
 import { optionsKeepingCibSpelling, readAttributes } from "../../plan/primitive";
 import { asStrings } from "../../lifecycle/schema";
-import type { ClusterSession } from "../../session/clusterSession";
 
 type Options = Record<string, string | number | boolean>;
 
@@ -29,7 +29,7 @@ export const keepsSpellings = (state: OptionsState): boolean => state.exactOptio
  * Returns the values that the declared options have in the CIB, for a refresh. A tolerated spelling is not reported as
  * drift.
  */
-export function readOptions(session: ClusterSession, primitive: Primitive, state: OptionsState): Options | undefined {
+export function readOptions(session: NodeClient, primitive: Primitive, state: OptionsState): Options | undefined {
   const respelled = keepsSpellings(state) ? respelledOptions(primitive, asStrings(state.options)) : [];
   warnAboutSpellings(session, state.resourceId, respelled);
   return readAttributes(
@@ -46,7 +46,7 @@ export function readOptions(session: ClusterSession, primitive: Primitive, state
  * @param primitive the primitive as the CIB had it before the change
  */
 export function recordExactOptions(
-  session: ClusterSession,
+  session: NodeClient,
   primitive: Primitive | undefined,
   inputs: OptionsState,
   previous: OptionsState | undefined,
@@ -61,7 +61,7 @@ export function recordExactOptions(
 }
 
 /** Warns of agent options that the CIB spells differently from the program. It omits their values, which may be secrets. */
-function warnAboutSpellings(session: ClusterSession, resourceId: string, names: readonly string[]): void {
+function warnAboutSpellings(session: NodeClient, resourceId: string, names: readonly string[]): void {
   if (names.length > 0)
     session.reporter.warn(
       resourceId,

@@ -1,22 +1,21 @@
 /** Warns about the set-up of a SystemdResource's Postfix on the nodes. An unreachable cluster is reported elsewhere. */
-import { observeShared } from "../../cluster/cibReader";
+import { observeShared, type ClusterReader } from "../../cluster/cibReader";
 import { defaultPostfixInstance } from "../../postfix/instance";
-import { warnOfPostfixDifferences } from "../../postfix/remote/configDifferences";
-import { warnOfExpiringCertificates } from "../../postfix/remote/delivery";
-import type { ClusterSession } from "../../session/clusterSession";
+import { warnOfPostfixDifferences } from "../../remotePostfix/configDifferences";
+import { warnOfExpiringCertificates } from "../../remotePostfix/delivery";
 import { postfixInstanceOfResource, type MailQueueState } from "./mailQueues";
 
 type Service = MailQueueState & { readonly verifySync?: boolean | undefined };
 
 /** If `verifySync` is set, warns about differences between the Postfix configurations of the nodes. */
-export async function warnIfNodesDiffer(session: ClusterSession, service: Service): Promise<void> {
+export async function warnIfNodesDiffer(session: ClusterReader, service: Service): Promise<void> {
   if (service.verifySync !== true) return;
   const instance = postfixInstanceOfResource(service) ?? defaultPostfixInstance;
   const observation = await observeShared(session).catch(() => undefined);
   if (observation) await warnOfPostfixDifferences(session, observation.status, service.resourceId, instance);
 }
 
-async function warnOfCertificates(session: ClusterSession, service: Service): Promise<void> {
+async function warnOfCertificates(session: ClusterReader, service: Service): Promise<void> {
   const instance = postfixInstanceOfResource(service);
   if (instance === undefined || session.isShadow) return;
   const observation = await observeShared(session).catch(() => undefined);
@@ -24,6 +23,6 @@ async function warnOfCertificates(session: ClusterSession, service: Service): Pr
 }
 
 /** Warns about differences between the nodes, and about certificates that expire. */
-export async function warnOfPostfixSetup(session: ClusterSession, service: Service): Promise<void> {
+export async function warnOfPostfixSetup(session: ClusterReader, service: Service): Promise<void> {
   await Promise.all([warnIfNodesDiffer(session, service), warnOfCertificates(session, service)]);
 }

@@ -1,9 +1,9 @@
 /** The Primitive resource type: a cluster resource with any OCF, systemd, LSB or service agent. */
 import { z } from "zod";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
-import { findActiveNode } from "../../cluster/await/activeNode";
-import { assertOptionsMatchMetadata, findReloadableOptions } from "../../cluster/preflight/metadata";
-import { observeRecent, observeShared } from "../../cluster/cibReader";
+import { findActiveNode } from "../../await/activeNode";
+import { assertOptionsMatchMetadata, findReloadableOptions } from "../../preflight/metadata";
+import { observeRecent, observeShared, type ClusterReader } from "../../cluster/cibReader";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
 import { assertAddressNotInUse } from "../../model/addresses";
 import type { Cib } from "../../model/cib";
@@ -28,7 +28,6 @@ import { primitiveLifecycle } from "./lifecycle";
 import { operationsSchema, declaredOperations } from "./operationsSchema";
 import { agentPaths } from "./agentPaths";
 import { checkSpool, declaredSpool, findUnfencedSpool } from "./spool";
-import type { ClusterSession } from "../../session/clusterSession";
 import { PacemakerError } from "../../common/errors";
 
 const agent = text(`an agent as pcs spells it, such as "ocf:heartbeat:Filesystem" or "systemd:nginx"`, (value) =>
@@ -178,7 +177,7 @@ function assertWholeUtilization(cib: Cib, { resourceId, utilization }: Inputs): 
 }
 
 /** Reports in the preview which of the changed options the agent applies by a reload, without a restart. */
-async function previewReloadableOptions(session: ClusterSession, inputs: Inputs, previous: Inputs): Promise<void> {
+async function previewReloadableOptions(session: ClusterReader, inputs: Inputs, previous: Inputs): Promise<void> {
   const [newOptions, oldOptions] = [asStrings(inputs.options), asStrings(previous.options)];
   const names = [...Object.keys(newOptions), ...Object.keys(oldOptions)];
   const changed = [...new Set(names)].filter((name) => newOptions[name] !== oldOptions[name]);

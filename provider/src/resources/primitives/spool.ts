@@ -1,5 +1,5 @@
 /** The checks for a Primitive with `spoolOf`, which mounts the queue of a Postfix. */
-import type { Observation } from "../../cluster/cibReader";
+import type { Observation } from "../../cluster/observation";
 import { PacemakerError } from "../../common/errors";
 import { asStrings } from "../../lifecycle/schema";
 import type { KnownProgram } from "../../manifest/knownProgram";
@@ -7,9 +7,9 @@ import { isDrbdDevice } from "../../model/drbd/names";
 import { isFalse, parsePlacement } from "../../model/placement";
 import { findProperty } from "../../model/propertyNames";
 import { postfixInstanceOfUnit, shortInstanceName } from "../../postfix/instance";
-import { readQueues } from "../../postfix/remote/queues";
-import { assertNodesCanShareSpool, assertSpoolIsEmpty } from "../../postfix/remote/spool";
-import type { StrandedMail } from "../../postfix/remote/strandedMail";
+import { readQueues } from "../../remotePostfix/queues";
+import { assertNodesCanShareSpool, assertSpoolIsEmpty } from "../../remotePostfix/spool";
+import type { StrandedMail } from "../../remotePostfix/strandedMail";
 import { findSpool, mountDirectoryOf } from "../../postfix/spool/locate";
 import { instanceRunBy } from "../../postfix/stacks";
 import type { ClusterSession } from "../../session/clusterSession";

@@ -1,6 +1,6 @@
 /** The StonithDevice resource type: a fencing device. */
 import { z } from "zod";
-import { assertOptionsMatchMetadata } from "../../cluster/preflight/metadata";
+import { assertOptionsMatchMetadata } from "../../preflight/metadata";
 import { observeShared } from "../../cluster/cibReader";
 import { sameValue } from "../../model/values";
 import { readOperations } from "../../plan/operations";

@@ -3,7 +3,10 @@
  * node.
  */
 import { z } from "zod";
-import { type Observation, observeRecent, observeShared } from "../../cluster/cibReader";
+import { observeRecent, observeShared } from "../../cluster/cibReader";
+import type { Observation } from "../../cluster/observation";
+import type { Plan, BatchSlot } from "../../cluster/transaction/plan";
+import type { Properties } from "../../manifest/inputs";
 import {
   cleanUpBlocked,
   cleanUpFailedInstances,
@@ -13,27 +16,26 @@ import {
 } from "../../operations/member";
 import { changeUnit, stopAndDisableUnitHook, checkUnitTakeover } from "../../operations/changeUnit";
 import { earlyStartCommands, joinOnceStarted, prepareRemoval } from "../../operations/requiredService";
-import type { ChangeStep } from "../../preview/changePreview";
+import type { ChangeStep } from "../../preview/pendingChange";
 import { warmUpConnections } from "../../preview/warmUp";
 import { connectToAllHosts } from "../../cluster/nodes/nodeSet";
 import { awaitHandover, withoutReleasingResources } from "../../operations/handover";
-import { restorePrimitiveCommands } from "../../marks/operations/restore";
+import { restorePrimitiveCommands } from "../../operations/marks/restore";
 import { ignoreWarning } from "../../common/reporter";
-import { waitForStart } from "../../cluster/await/start";
-import { waitForMember } from "../../cluster/await/hotStandby";
-import { reserveBatchSlot, type BatchSlot } from "../../cluster/transaction/batchSlots";
-import type { Plan } from "../../cluster/transaction/changes";
+import { waitForStart } from "../../await/start";
+import { waitForMember } from "../../await/hotStandby";
+import { reserveBatchSlot } from "../../cluster/transaction/batchSlots";
 import { transact } from "../../cluster/transaction/transact";
 import { assertNoSecondManager } from "../../cluster/systemd/managers";
-import { assertPostfixSupportsHotStandby, assertPostfixInstanceExists } from "../../postfix/remote/instance";
-import { assertNewNodesCanShareSpool } from "../../postfix/remote/spool";
+import { assertPostfixSupportsHotStandby, assertPostfixInstanceExists } from "../../remotePostfix/instance";
+import { assertNewNodesCanShareSpool } from "../../remotePostfix/spool";
 import { findUnit, type UnitOnNodes } from "../../cluster/systemd/findUnit";
 import {
   assertNoMailStranded,
   findSystemdUnitName,
   warnOfMailLeftBehind,
   warnOfStrandedMail,
-} from "../../postfix/remote/strandedMail";
+} from "../../remotePostfix/strandedMail";
 import { withLaterGroupMembers } from "../../model/cib";
 import { hotStandbyCloneId, isInHotStandbyClone } from "../../model/hotStandby";
 import { holdStoppedCommands } from "../../marks/staged";
@@ -65,7 +67,7 @@ import {
   withoutColdStandby,
 } from "../../lifecycle/schema";
 import { importedMemberInputs } from "./importedInputs";
-import { warnIfServedNowhere } from "../../cluster/await/intake";
+import { warnIfServedNowhere } from "../../await/intake";
 import { verifyStarted } from "./verify";
 import {
   postfixInstanceOfResource,
@@ -89,8 +91,8 @@ import {
 import { operationsFromInputs, readMonitorInterval, readTimeouts } from "../../plan/operations";
 import { releaseSurplusBans } from "../../plan/requiredServices";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, ChangeRequest, Properties } from "../../lifecycle/resourceType";
-import { withStartBlockers } from "../../marks/operations/startBlockers";
+import type { Applied, ChangeRequest } from "../../lifecycle/resourceType";
+import { withStartBlockers } from "../../operations/marks/startBlockers";
 import { systemdUnitTraits } from "../../manifest/traits";
 import { unitPaths } from "./agentPaths";
 import { warnIfNodesDiffer, warnOfPostfixSetup } from "./postfixWarnings";

@@ -5,9 +5,9 @@ import {
   recheckFromOutside,
   type MailService,
   type Verification,
-} from "../../postfix/remote/outsideCheck";
-import { checkIntake } from "../../cluster/await/intake";
-import type { StartedResources } from "../../cluster/await/start";
+} from "../../remotePostfix/outsideCheck";
+import { checkIntake } from "../../await/intake";
+import type { StartedResources } from "../../await/start";
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
 import { flag, port, text, wrong } from "../../lifecycle/schema";

@@ -1,7 +1,8 @@
 /** The resource type behind `ClusterProperties`. */
 import type { z } from "zod";
-import { assertValidClusterProperties } from "../../cluster/preflight/properties";
-import { observeShared, type Observation } from "../../cluster/cibReader";
+import type { Observation } from "../../cluster/observation";
+import { assertValidClusterProperties } from "../../preflight/properties";
+import { observeShared } from "../../cluster/cibReader";
 import { namedMark } from "../../marks/owner";
 import { findProperty, propertyNames, withoutOverriddenProperties } from "../../model/propertyNames";
 import { propertySets, unconditionalValues } from "../../model/settings";

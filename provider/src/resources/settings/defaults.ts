@@ -2,11 +2,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { observe, observeShared } from "../../cluster/cibReader";
+import { movingMark, stagedMark } from "../../model/markNames";
 import { validateOperationAttributes, validateResourceMeta } from "../../model/metaNames";
 import { isRuleNestedTooDeep, maxRuleDepth } from "../../model/ruleLanguage";
 import { parseScore } from "../../model/score";
 import { objectMark } from "../../marks/owner";
-import { movingMark, stagedMark } from "../../marks/staged";
 import {
   originalDefaultValues,
   findDefaultsSet,

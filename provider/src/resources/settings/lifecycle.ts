@@ -2,14 +2,16 @@
  * The handlers that the settings types share. Settings are CIB objects that do not run, such as cluster properties,
  * defaults, tags and alerts. They may also hold values that the program did not set.
  */
-import { waitForScheduledActions } from "../../cluster/await/idle";
+import { waitForScheduledActions } from "../../await/idle";
+import type { Observation } from "../../cluster/observation";
+import type { CommonInputs } from "../../manifest/inputs";
 import { previewChange } from "../../preview/changePreview";
-import { observeShared, type Observation } from "../../cluster/cibReader";
+import { observeShared } from "../../cluster/cibReader";
 import { validateOnCopy, transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { CommonInputs, ResourceType } from "../../lifecycle/resourceType";
+import type { ResourceType } from "../../lifecycle/resourceType";
 import { settingsTraits } from "../../manifest/traits";
 
 /** The pcs commands for a change of settings, and the outputs to store afterwards. */

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { PacemakerError } from "../../common/errors";
 import { explainNotStopped } from "../../diagnosis/explain";
 import { observe, observeShared } from "../../cluster/cibReader";
-import type { Part } from "../../lifecycle/resourceType";
+import type { Part } from "../../manifest/typeFacts";
 import { namedMark } from "../../marks/owner";
 import type { Cib } from "../../model/cib";
 import { nodeNames } from "../../model/nodeNames";

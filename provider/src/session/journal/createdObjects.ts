@@ -1,5 +1,5 @@
 import type { PreCommitHook } from "../../cluster/transaction/preCommit";
-import type { CreatingChange } from "../../cluster/transaction/replay";
+import type { CreatingChange } from "../../cluster/transaction/writer";
 
 /** The objects that this run has created, with what it takes to create them again or to undo their create. */
 export class CreatedObjects {

@@ -1,4 +1,4 @@
-/** A group, clone or constraint whose diff was empty. See marks/operations/reapplyDependents.ts. */
+/** A group, clone or constraint whose diff was empty. See operations/marks/reapplyDependents.ts. */
 interface UnchangedDependent {
   /** The ids that it refers to. It can be applied only when all of them are in the CIB. */
   readonly referencedIds: readonly string[];

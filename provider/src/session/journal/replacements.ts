@@ -1,4 +1,4 @@
-import type { Properties } from "../../lifecycle/resourceType";
+import type { Properties } from "../../manifest/inputs";
 import type { Cib } from "../../model/cib";
 
 /** How the dependents of a resource are held while it is replaced. */

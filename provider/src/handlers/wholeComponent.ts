@@ -1,0 +1,100 @@
+/**
+ * Refuses a new component as a whole. Without a preview, Pulumi checks and creates its parts one by one. One part could
+ * then adopt its object, or overwrite its files, before another one is refused, and a destroy would delete that object.
+ * So the first `check` of a part checks all of them, as a preview would.
+ */
+import { observeShared } from "../cluster/cibReader";
+import { haveCommonHost, type Connection } from "../common/connection";
+import { componentInfoOf, encodeManifest, partsOf, type ComponentInfo, type ComponentPart } from "../manifest/codec";
+import type { Properties } from "../manifest/inputs";
+import type { Cib } from "../model/cib";
+import { postfixInstanceOfUnit } from "../postfix/instance";
+import { systemdUnitOf } from "../postfix/stacks";
+import type { StoredResource } from "../pulumi/storedResources";
+import type { Deployment } from "../lifecycle/deployment";
+import { toCheckFailure, withoutHiddenInputs } from "../lifecycle/boundary";
+import { asInputs, sessionIfKnown, type HandlerContext } from "../lifecycle/context";
+import type { ResourceType } from "../lifecycle/resourceType";
+import type { CheckFailure } from "../lifecycle/schema";
+
+/** Runs the ordinary `check` of a new resource in the context's deployment. */
+type CheckNew = (context: HandlerContext, news: Properties) => Promise<{ failures: CheckFailure[] }>;
+
+const failedInputs = toCheckFailure({
+  property: "",
+  reason: "it was not created, because an input of its component has failed. Correct the program's other error.",
+});
+
+/** Returns the failures of the first refused part, if the checked resource is a part of a component that is being created. */
+export async function findComponentFailures(
+  { deployment }: HandlerContext,
+  olds: Properties,
+  news: Properties,
+  checkNew: CheckNew,
+): Promise<CheckFailure[]> {
+  const component = componentInfoOf(news);
+  const { pulumi, componentFailures } = deployment;
+  // A targeted run may leave out the part that would be refused.
+  if (!component || pulumi.previewWasShown() || pulumi.isTargeted()) return [];
+  const isNew = Object.keys(withoutHiddenInputs(olds)).length === 0;
+  const failures =
+    componentFailures.get(component.urn) ??
+    (isNew ? checkIfAdopting(deployment, component, checkNew) : Promise.resolve([]));
+  componentFailures.set(component.urn, failures);
+  return failures;
+}
+
+async function checkIfAdopting(
+  deployment: Deployment,
+  component: ComponentInfo,
+  checkNew: CheckNew,
+): Promise<CheckFailure[]> {
+  const parts = partsOf(component);
+  if (!parts[0]) return component.hasFailed ? [failedInputs] : [];
+  const session = deployment.session(connectionOf(parts[0]));
+  // The checks and the creates of the parts report a cluster that does not answer.
+  const observation = session.nodes.isReached ? await observeShared(session).catch(() => undefined) : undefined;
+  if (!observation || !parts.some((part) => isInCluster(observation.cib, part))) return [];
+  // A new part does not mean a new component: an update may add one, or create one again that an operator has deleted.
+  const stored = await deployment.pulumi.storedResources();
+  if (stored?.some((resource) => parts.some((part) => isStoredAs(resource, part)))) return [];
+  if (component.hasFailed) return [failedInputs];
+
+  const scratch = deployment.scratchPreview();
+  // With the count, the last check simulates all parts. Only `maxDisruption` can be refused by that.
+  const isSimulated = component.isComplete && parts.some(({ inputs }) => inputs.maxDisruption !== undefined);
+  for (const part of parts) {
+    const { urn, inputs, secretPaths, manifest = encodeManifest({ isPartial: true }) } = part;
+    const type: ResourceType = scratch.resourceTypes.get(part.type)!;
+    const __resource = { secretPaths, ...(isSimulated && { resourceCount: parts.length }) };
+    // Nobody would see the previews of single changes.
+    const session = sessionIfKnown(scratch, inputs);
+    if (session) session.previewsWholeProgram = true;
+    const { failures } = await checkNew(
+      { deployment: scratch, type, urn },
+      { ...inputs, __manifest: manifest, __resource },
+    );
+    if (failures.length > 0) return failures;
+  }
+  return [];
+}
+
+/** Returns the connection as `check` stores it, so that both use one session. */
+const connectionOf = ({ inputs }: ComponentPart): Connection =>
+  Object.fromEntries(Object.entries(asInputs(inputs).connection).filter(([, value]) => value !== null)) as Connection;
+
+/** Whether the CIB has the part's id, or a resource that runs the same Postfix instance, and so uses the same files. */
+function isInCluster(cib: Cib, { inputs: { resourceId, unit } }: ComponentPart): boolean {
+  if (cib.ids.has(String(resourceId))) return true;
+  const instance = typeof unit === "string" ? postfixInstanceOfUnit(unit) : undefined;
+  return (
+    instance !== undefined &&
+    [...cib.primitives.values()].some((primitive) => postfixInstanceOfUnit(systemdUnitOf(primitive) ?? "") === instance)
+  );
+}
+
+/** The URN differs if the component has an alias. Hosts that are secret cannot be compared, and count as the same. */
+function isStoredAs({ urn, id, hosts }: StoredResource, part: ComponentPart): boolean {
+  if (urn === part.urn) return true;
+  return id === part.inputs.resourceId && (!hosts || haveCommonHost({ hosts }, { hosts: connectionOf(part).hosts }));
+}

@@ -1,0 +1,17 @@
+/** The inputs and the state of a resource, for code that does not know the resource's type. */
+import type { Connection } from "../common/connection";
+import type { ClusterRef } from "../model/identity";
+
+/** A property bag as Pulumi passes it. */
+export type Properties = Record<string, unknown>;
+
+/** The inputs that every resource type has. */
+export interface CommonInputs {
+  connection: Connection;
+  resourceId: string;
+  /** Whether to undo a change after which the resource does not become ready. */
+  rollback?: boolean;
+}
+
+/** The inputs, or the state, of a resource of any type. */
+export type Inputs = CommonInputs & ClusterRef & Properties;

@@ -1,0 +1,18 @@
+/** The names of the marks that the model itself has to know. marks/staged.ts sets and clears them. */
+
+/**
+ * The meta attribute that marks a resource as held stopped by this provider, which will start it later. The provider
+ * and an operator (`pcs resource disable`) both stop resources with target-role=Stopped, and this mark tells the two
+ * apart.
+ *
+ * The value is the id of the object that the resource waits for: its group, or a resource (itself or an earlier group
+ * member) that was stopped briefly for a change. It can also be a comma-separated list of ids: see marks/waiting.ts.
+ */
+export const stagedMark = "pulumi-staged";
+
+/**
+ * The meta attribute that marks a group member as declared in another group, or in none. The member stays in its
+ * current group until that group releases it or the new group takes it. The value is the id of the new group, or the
+ * member's own id if it will be standalone. The mark does not affect whether the resource runs.
+ */
+export const movingMark = "pulumi-moves-to";

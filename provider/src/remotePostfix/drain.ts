@@ -1,0 +1,215 @@
+/** Delivers the queued mail of a node on which Postfix is stopped, by running Postfix there temporarily. */
+import type { ClusterNode } from "../cluster/nodes/clusterNode";
+import { PacemakerError } from "../common/errors";
+import { cibadmin } from "../cluster/cibReader";
+import { parseCib } from "../model/cib";
+import {
+  countDrained,
+  drainProgressScript,
+  endDrainScript,
+  parseDrainOutput,
+  startDrainScript,
+  type DrainCount,
+  type DrainOutput,
+  type LogPosition,
+} from "../postfix/drain";
+import { findDrainServices } from "../postfix/drainServices";
+import { serviceStartSeconds } from "../postfix/drainUnits";
+import { drainUnit, formatPostfixCommand } from "../postfix/instance";
+import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "../postfix/queues";
+import { parseToolOutput, type NodeClient } from "../cluster/nodes/nodeSet";
+import { findNode, readQueue } from "./queues";
+import { poll } from "../common/poll";
+import { scaleLimit } from "../common/timeoutFactor";
+import { printable, quoteOutput } from "../common/toolOutput";
+
+export interface DrainResult extends DrainCount {
+  readonly node: string;
+  readonly before: Queue;
+  readonly after: Queue;
+  /**
+   * Why the drain ended before every message was tried, if it did: it timed out, its Postfix stopped, or the user
+   * interrupted it.
+   */
+  readonly endedBy?: "time" | "postfix" | "person";
+  /** Whether the cluster has started Postfix, or a service that Postfix needs, on the node. */
+  readonly isTakenOver: boolean;
+  /** The units that Postfix needs, and of which the drain has run a temporary copy. */
+  readonly services: readonly string[];
+  /** Why mail remains, from Postfix's log. */
+  readonly reasons: readonly string[];
+}
+
+export interface DrainOptions {
+  readonly instance: string;
+  /** The time limit of the drain, in seconds. */
+  readonly seconds: number;
+  /** Whether to deliver the messages on hold too. postsuper alone fails if inet_interfaces has another node's address. */
+  readonly releasesHold?: boolean;
+  /** Whether to run every service before Postfix in its group, and not only the common milters and filters. */
+  readonly runsAllServices?: boolean;
+  /** Called with the current queue counts, about once a second. */
+  readonly tell: (queue: Queue) => void;
+  /** Ends the drain early. The temporary changes on the node are still undone. */
+  readonly signal: AbortSignal;
+}
+
+/** How long after the drain's time limit systemd stops the drain on the node, in case this process does not. */
+const systemdGraceSeconds = 30;
+
+/**
+ * Tries once to deliver each queued message on a node where Postfix is stopped, within a time limit. The temporary
+ * Postfix listens on loopback only, and stops at once if Pacemaker starts Postfix on that node. No message is deleted
+ * or copied: mail that is undeliverable or on hold stays in the queue.
+ *
+ * @throws PacemakerError (conflict) if Postfix or another drain is running on the node, or an SSH error if the node
+ *   cannot be reached.
+ */
+export async function drainQueue(
+  session: NodeClient,
+  node: string,
+  { instance, seconds, releasesHold, runsAllServices = false, tell, signal }: DrainOptions,
+): Promise<DrainResult> {
+  const member = await findNode(session, node);
+  const before = await readQueue(session, member, instance);
+  if (before.isDraining) throw drainRunningError(member, instance);
+  if (before.runs) throw postfixRunningError(node, instance, before);
+  const needed = await readDrainServices(member, instance, before, runsAllServices);
+  const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
+  const startSeconds = 2 * serviceStartSeconds * services.length;
+  const unitSeconds = seconds + scaleLimit(member.host, startSeconds + systemdGraceSeconds);
+  const startScript = startDrainScript(instance, unitSeconds, services, releasesHold, member.host);
+  const startReport = parseDrainOutput(await runDrainScript(member, "start", startScript, startSeconds));
+  if (startReport.words.has("runs")) throw postfixRunningError(node, instance, before);
+  if (startReport.words.has("busy")) throw drainRunningError(member, instance);
+  if (startReport.obstacle) throw obstacleError(member, startReport.obstacle);
+  const { position, copies } = startReport;
+  let endedBy: DrainResult["endedBy"];
+  let waitError: unknown;
+  try {
+    endedBy = await waitForDeliveryAttempts(session, member, position, { instance, seconds, tell, signal });
+  } catch (error) {
+    waitError = error;
+  }
+  const endOutput = await runDrainScript(member, "end", endDrainScript(instance, position, copies));
+  if (waitError) throw waitError;
+  const endReport = parseDrainOutput(endOutput);
+  return {
+    node,
+    ...countDrained(startReport, endReport),
+    before: toQueueCounts(before),
+    after: toQueueCounts(await readQueue(session, member, instance)),
+    ...(endReport.words.has("ended") ? { endedBy: "postfix" } : endedBy && { endedBy }),
+    isTakenOver: endReport.words.has("runs"),
+    services: copies,
+    reasons:
+      endReport.ids.size > 0
+        ? [...endReport.milterErrors, ...endReport.reasons].map((line) => printable(member.host, line))
+        : [],
+  };
+}
+
+/** Reads the node's own copy of the CIB, because a drain must also work without quorum and without Pacemaker. */
+async function readDrainServices(
+  member: ClusterNode,
+  instance: string,
+  { folder, directory }: QueueStatus,
+  allowsAll: boolean,
+): Promise<string[]> {
+  const file = "/var/lib/pacemaker/cib/cib.xml";
+  const xml = await runDrainScript(member, "read the CIB", `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`);
+  if (xml.trim() === "") return [];
+  return findDrainServices(
+    parseToolOutput(member, "the CIB", xml, parseCib),
+    member.node,
+    instance,
+    folder,
+    allowsAll,
+    directory,
+  );
+}
+
+/**
+ * Waits until Postfix has tried every message, which means that the active and incoming queues are empty in two
+ * consecutive polls, apart from mail that a milter has postponed. Returns the reason if the wait ends before that.
+ */
+async function waitForDeliveryAttempts(
+  session: NodeClient,
+  member: ClusterNode,
+  position: LogPosition,
+  { instance, seconds, tell, signal }: DrainOptions,
+): Promise<DrainResult["endedBy"]> {
+  let emptyPolls = 0;
+  let isFirstRound = true;
+  for await (const round of poll({ intervalMs: 1000, signal })) {
+    // Postfix has only just started, so the queue is first read after one pause.
+    if (!isFirstRound) {
+      const queue = await readQueue(session, member, instance);
+      const { words, postponed } = parseDrainOutput(
+        await runDrainScript(member, "report its progress", drainProgressScript(instance, position)),
+      );
+      if (!queue.runs || words.has("ended")) return "postfix";
+      tell(queue);
+      emptyPolls = queue.active === 0 && queue.incoming <= postponed ? emptyPolls + 1 : 0;
+      if (emptyPolls === 2) break;
+    }
+    isFirstRound = false;
+    if (signal.aborted) return "person";
+    if (round.isPast(seconds)) return "time";
+  }
+  return undefined;
+}
+
+function drainRunningError({ node, host }: ClusterNode, instance: string): PacemakerError {
+  return new PacemakerError(
+    "conflict",
+    `${node}: another drain is already running on this node. It stops automatically. Run "systemctl status ${drainUnit(instance)}" on the node to see its status.`,
+    host.address,
+  );
+}
+
+function obstacleError(
+  { node, host }: ClusterNode,
+  { kind, unit }: NonNullable<DrainOutput["obstacle"]>,
+): PacemakerError {
+  const reasons = {
+    bus: `Postfix needs ${unit}, which has a D-Bus name and so cannot run in a temporary unit.`,
+    needs: `a service that Postfix needs depends on ${unit}, which is stopped. Add it to "requires", or start it on the node if the cluster does not manage it.`,
+    failed: `its temporary unit did not start. Run "journalctl -u '${unit}'" on the node to see why.`,
+  };
+  return new PacemakerError(
+    "cluster",
+    `${node}: the drain cannot run, because ${reasons[kind]} The mail stays queued, and is also delivered when the cluster runs Postfix on ${node}.`,
+    host.address,
+  );
+}
+
+function postfixRunningError(node: string, instance: string, { folder }: QueueStatus): PacemakerError {
+  return new PacemakerError(
+    "conflict",
+    `${node}: Postfix is running on this node and delivers its own queue. Run "${formatPostfixCommand(instance, folder, "postqueue -f")}" on the node to retry all queued mail now. ` +
+      `Only a node where Postfix is stopped can be drained. Nothing was changed.`,
+  );
+}
+
+/**
+ * Runs a drain script as root, and returns its output.
+ *
+ * @param step the verb for the error message, such as "start" or "end"
+ */
+async function runDrainScript(member: ClusterNode, step: string, stdin: string, extraSeconds = 0): Promise<string> {
+  const result = await member.host.exec(["/bin/sh", "-s"], {
+    stdin,
+    rights: "root",
+    timeoutSeconds: 60 + extraSeconds,
+  });
+  if (result.code === 0) return result.stdout;
+  throw new PacemakerError(
+    "cluster",
+    `the drain on ${member.node} (${member.host.label}) failed to ${step}, exit code ${result.code}:\n` +
+      `${quoteOutput(member.host, result.stderr || result.stdout)}\n` +
+      `Run "journalctl -u 'pulumi-pacemaker-drain*'" on that node for details. No queued mail was deleted. The drain's temporary ` +
+      `unit and files are removed automatically, at the latest by the next drain on that node.`,
+    member.host.address,
+  );
+}

@@ -1,0 +1,134 @@
+/** Runs the intake test on the nodes of each Postfix stack. */
+import type { ClusterNode } from "../cluster/nodes/clusterNode";
+import { findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
+import { withTimeoutFallback } from "../common/deferred";
+import { scaleLimit } from "../common/timeoutFactor";
+import { managedIpAddress, isInNetworkNamespace } from "../model/addresses";
+import type { Cib, Primitive } from "../model/cib";
+import { healthCheckOf } from "../model/healthCheck";
+import { isLinkLocal } from "../model/network";
+import { hasOperationInProgress, type ClusterStatus } from "../model/status";
+import { intakeProgram, intakeTimeoutSeconds, type Intake, type IntakeRequest } from "../postfix/intake";
+import { mountDirectoryOf } from "../postfix/spool/locate";
+import { findPostfixStacks } from "../postfix/stacks";
+import { runNodeProgram } from "./python";
+
+/** An address of a Postfix stack, and a node to test for it. */
+export interface SmtpTarget extends Pick<IntakeRequest, "address" | "instance" | "port"> {
+  /** The id of the Postfix resource. */
+  readonly service: string;
+  /** The id of the IP address resource. */
+  readonly addressId: string;
+  readonly node: string;
+}
+
+export type SmtpProbe = Omit<SmtpTarget, "port" | "instance"> & {
+  /** The node on which the test ran. */
+  readonly from: string;
+} & Intake;
+
+export interface ClusterView {
+  readonly cib: Cib;
+  readonly status: ClusterStatus;
+}
+
+const smtpPort = 25;
+
+/** How long the SSH login to a node may take before the test goes on without that node. */
+const loginTimeoutMs = 5000;
+
+/** Returns the online nodes on which a primitive is active, has not failed, and is neither starting nor stopping. */
+export function stableNodesOf({ resources, nodes }: ClusterStatus, id: string): string[] {
+  const resource = resources.get(id);
+  return (resource?.instances ?? (resource ? [resource] : []))
+    .filter((instance) => instance.active && !instance.failed && !hasOperationInProgress(instance))
+    .flatMap((instance) => instance.nodes)
+    .filter((node) => nodes.some(({ name, online }) => name === node && online));
+}
+
+/**
+ * Returns each address with the node that runs it together with Postfix. Stacks that have failed or are moving are left
+ * out, because the cluster status already reports them.
+ */
+export function findSmtpTargets({ cib, status }: ClusterView): SmtpTarget[] {
+  return findPostfixStacks(cib).flatMap(({ service, instance, addresses }) =>
+    addresses.flatMap((address) => {
+      const node = stableNodesOf(status, address.id).find((name) => stableNodesOf(status, service.id).includes(name));
+      if (node === undefined || isInNetworkNamespace(address)) return [];
+      const port = Number(healthCheckOf(cib, service.id)?.options.port ?? smtpPort);
+      return { service: service.id, addressId: address.id, address: ipWithZone(address), node, instance, port };
+    }),
+  );
+}
+
+/**
+ * Returns the resource's IP address. A link-local IPv6 address gets its interface as a zone, because it is unreachable
+ * without one.
+ */
+function ipWithZone(address: Primitive): string {
+  const ip = managedIpAddress(address)!;
+  const nic = address.options.nic?.split(":")[0];
+  return isLinkLocal(ip) && ip.includes(":") && nic ? `${ip}%${nic}` : ip;
+}
+
+/**
+ * Tests all targets in parallel. Never throws: a test that could not run has the outcome "unknown".
+ *
+ * @param view Its `from` is the node that holds the dialogue with a target whose own node does not answer over ssh.
+ */
+export function probeSmtp(
+  session: NodeClient,
+  view: ClusterView & { readonly from?: string },
+  targets: readonly SmtpTarget[],
+): Promise<SmtpProbe[]> {
+  const connectTo = async (node: string | undefined): Promise<ClusterNode | undefined> => {
+    if (node === undefined) return undefined;
+    if (session.nodes.member?.node === node) return session.nodes.member;
+    const limitMs = scaleLimit(session.connection, loginTimeoutMs);
+    return withTimeoutFallback(limitMs, findNodeByName(session, node), () => undefined);
+  };
+  return Promise.all(
+    targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
+      const { address, node, service } = target;
+      const member = (await connectTo(node)) ?? (await connectTo(view.from));
+      const from = member?.node ?? view.from ?? node;
+      const ownRole = stableNodesOf(view.status, service).includes(node) ? "running" : "stopped";
+      const role = from === node ? ownRole : "remote";
+      const intake: Intake = member
+        ? await runIntakeTest(session, member, { address, instance, port, role, mounts: mountsOf(view.cib, service) })
+        : { outcome: "unknown", error: `${from} does not answer over ssh` };
+      return { ...target, from, ...intake };
+    }),
+  );
+}
+
+/** Tests the other nodes that are online and not in standby, once for each service among the targets. */
+export function probeStandbys(
+  session: NodeClient,
+  { cib, status }: ClusterView,
+  targets: readonly SmtpTarget[],
+): Promise<SmtpProbe[]> {
+  const standbys = targets
+    .filter((target) => target === targets.find(({ service }) => service === target.service))
+    .flatMap((target) =>
+      status.nodes
+        .filter(({ name, online, standby }) => online && !standby && name !== target.node)
+        .map(({ name: node }) => ({ ...target, node })),
+    );
+  return probeSmtp(session, { cib, status }, standbys);
+}
+
+function mountsOf(cib: Cib, service: string): string[] {
+  const { members = [] } = cib.groups.get(cib.primitives.get(service)?.group ?? "") ?? {};
+  return members.flatMap((id) => cib.primitives.get(id) ?? []).flatMap((member) => mountDirectoryOf(member) ?? []);
+}
+
+async function runIntakeTest(session: NodeClient, member: ClusterNode, request: IntakeRequest): Promise<Intake> {
+  const result = await runNodeProgram<Intake>(session, member, {
+    name: "the intake test",
+    source: intakeProgram(request, member.host),
+    timeoutSeconds: intakeTimeoutSeconds,
+    shownFields: ["text", "error", "reply"],
+  });
+  return "output" in result ? result.output : { outcome: "unknown", error: result.error };
+}

@@ -1,0 +1,87 @@
+/** Warns before a change that moves Postfix to a node where it would not listen, or would send another greeting. */
+import type { Cib } from "../model/cib";
+import { findHotStandby } from "../model/hotStandby";
+import type { TransitionDiff } from "../model/simulatedActions";
+import { smtpBannerOf, greetingParameters, findListeningProblems } from "../postfix/hotStandby";
+import { postfixInstanceOfUnit } from "../postfix/instance";
+import { asPacemakerError, findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
+import { readPostfixSettings } from "./instance";
+import { findSystemdUnitName } from "./strandedMail";
+
+/** A move of Postfix, or of its address, to another node. */
+export interface PostfixMove {
+  readonly service: string;
+  readonly instance: string;
+  /** The IP addresses at which the service accepts connections. */
+  readonly addresses: readonly string[];
+  readonly from: string;
+  readonly to: string;
+}
+
+/**
+ * Returns the moves of Postfix that a change causes. Moves that the cluster would make without the change are left out.
+ */
+export function findPostfixMoves(cib: Cib, { before, after }: TransitionDiff): PostfixMove[] {
+  return [...cib.primitives.values()].flatMap(({ id, group }) => {
+    const instance = postfixInstanceOfUnit(findSystemdUnitName(cib, id) ?? "");
+    if (instance === undefined) return [];
+    const members = cib.groups.get(group ?? "")?.members ?? findHotStandby(cib, id)?.addresses ?? [id];
+    const addresses = members.flatMap((member) => {
+      const primitive = cib.primitives.get(member);
+      return primitive?.agent === "ocf:heartbeat:IPaddr2" ? (primitive.options.ip ?? []) : [];
+    });
+    const isMove = (scheduled: (typeof after)[number]): boolean =>
+      members.includes(scheduled.resource) && scheduled.action === "move";
+    const moveWithoutChange = before.find(isMove);
+    const { source: from, target: to } = after.find(isMove) ?? {};
+    if (from === undefined || to === undefined || from === to) return [];
+    if (moveWithoutChange?.target === to) return [];
+    return [{ service: id, instance, addresses, from, to }];
+  });
+}
+
+/**
+ * Compares the Postfix settings of the source and target node of each move that the change causes. Reports if Postfix
+ * would not listen at its address on the target, or would send another SMTP banner. Never throws.
+ */
+export async function warnOfPostfixMoves(session: NodeClient, cib: Cib, transitionDiff: TransitionDiff): Promise<void> {
+  await Promise.all(
+    findPostfixMoves(cib, transitionDiff).map(async (move) => {
+      try {
+        await warnOfMove(session, move);
+      } catch (error) {
+        warnMoveUnchecked(session, move, asPacemakerError(error).message);
+      }
+    }),
+  );
+}
+
+async function warnOfMove(session: NodeClient, move: PostfixMove): Promise<void> {
+  const { service, instance, addresses, from, to } = move;
+  const readSettings = async (node: string) => {
+    const member = await findNodeByName(session, node);
+    return member && readPostfixSettings(member, instance, greetingParameters);
+  };
+  const [sourceSettings, targetSettings] = await Promise.all([readSettings(from), readSettings(to)]);
+  if (!targetSettings) return warnMoveUnchecked(session, move, "the node cannot be reached by ssh");
+  const reasons = addresses.flatMap((ip) => findListeningProblems(targetSettings, ip).map(({ text }) => text));
+  if (reasons.length > 0)
+    session.reporter.warn(
+      service,
+      `moves to ${to} with this change, and would not accept connections there: ${reasons.join("; ")}. Fix the configuration on that node first, or declare it ` +
+        `with the "postfix" input.`,
+    );
+  const [sourceBanner, targetBanner] = [sourceSettings && smtpBannerOf(sourceSettings), smtpBannerOf(targetSettings)];
+  if (sourceBanner !== undefined && sourceBanner !== targetBanner)
+    session.reporter.preview(
+      service,
+      `the SMTP banner is "${targetBanner}" on ${to}, but "${sourceBanner}" on ${from}.`,
+    );
+}
+
+function warnMoveUnchecked(session: NodeClient, { service, from, to }: PostfixMove, reason: string): void {
+  session.reporter.warn(
+    service,
+    `moves to ${to} with this change; could not check whether Postfix would respond there as it does on ${from}: ${reason}`,
+  );
+}

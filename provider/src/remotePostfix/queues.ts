@@ -1,0 +1,189 @@
+/** Reads the Postfix mail queues of the nodes. */
+import { once } from "node:events";
+import type { ClusterNode } from "../cluster/nodes/clusterNode";
+import { PacemakerError } from "../common/errors";
+import {
+  parseQueueDenial,
+  parseQueue,
+  parseQueueDirectory,
+  countQueueCommand,
+  type QueueStatus,
+} from "../postfix/queues";
+import { scaleLimit, timeoutAdvice } from "../common/timeoutFactor";
+import {
+  asPacemakerError,
+  parseToolOutput,
+  type HostAttempt,
+  connectToHost,
+  type NodeClient,
+} from "../cluster/nodes/nodeSet";
+import { onEachHost } from "../cluster/nodes/onEach";
+import { quoteOutput } from "../common/toolOutput";
+
+/** A host whose mail queue could not be read. */
+export interface UnknownQueue {
+  readonly address: string;
+  /** The name of the node, if the host answered. */
+  readonly node?: string;
+  readonly error: PacemakerError;
+}
+
+/** The mail queues by node name, and the hosts whose queue could not be read. */
+export interface Queues {
+  readonly instance: string;
+  readonly found: ReadonlyMap<string, QueueStatus>;
+  readonly unknown: readonly UnknownQueue[];
+  /** The nodes that have answered, for further queries. */
+  readonly members?: readonly ClusterNode[];
+}
+
+/** How long to wait for a host to answer before treating it as down. */
+const hostTimeoutMs = 5000;
+
+/** How long to wait for the remaining hosts after every online node has answered. */
+const remainingHostsGraceMs = 300;
+
+/**
+ * Reads the mail queue on every node that answers within 5 s, with one command per node, whether or not Postfix runs
+ * there. Never throws: a queue that could not be read is listed as unknown, not as empty.
+ *
+ * @param online the nodes that are known to be online. After they have answered, the other hosts get only a short grace
+ *   period.
+ */
+export async function readQueues(session: NodeClient, instance: string, online?: readonly string[]): Promise<Queues> {
+  const stopWaiting = new AbortController();
+  const waitEnded = once(stopWaiting.signal, "abort");
+  const limitMs = scaleLimit(session.connection, hostTimeoutMs);
+  const timer = setTimeout(() => stopWaiting.abort(), limitMs);
+
+  const found = new Map<string, QueueStatus>();
+  const unknown: UnknownQueue[] = [];
+  const members: ClusterNode[] = [];
+  const answeredNodes = new Set<string>();
+  await onEachHost(session, async (address) => {
+    const reach = await Promise.race([connectToHost(session, address), waitEnded.then(() => undefined)]);
+    const member = reach && (await toQueueNode(reach));
+    if (!member) {
+      const error = reach && "error" in reach ? reach.error : hostTimeoutError(address, limitMs);
+      unknown.push({ address, error });
+      return;
+    }
+    const { node } = member;
+    answeredNodes.add(node);
+    members.push(member);
+    if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
+      setTimeout(() => stopWaiting.abort(), scaleLimit(session.connection, remainingHostsGraceMs)).unref();
+    try {
+      found.set(node, await readQueue(session, member, instance));
+    } catch (error) {
+      unknown.push({ address, node, error: asPacemakerError(error) });
+    }
+  });
+  clearTimeout(timer);
+  return { instance, found, unknown, members };
+}
+
+/** Reads the mail queues of nodes that are already connected. Like `readQueues`, it never throws. */
+export async function readQueuesOf(
+  session: NodeClient,
+  members: readonly ClusterNode[],
+  instance: string,
+): Promise<Queues> {
+  const found = new Map<string, QueueStatus>();
+  const unknown: UnknownQueue[] = [];
+  await Promise.all(
+    members.map(async (member) => {
+      const { node, host } = member;
+      try {
+        found.set(node, await readQueue(session, member, instance));
+      } catch (error) {
+        const { address } = host;
+        unknown.push({ address, node, error: asPacemakerError(error) });
+      }
+    }),
+  );
+  return { instance, found, unknown };
+}
+
+/** Whether two names refer to the same host, with or without its domain. */
+export const isSameHost = (left: string, right: string): boolean =>
+  left === right || left.startsWith(`${right}.`) || right.startsWith(`${left}.`);
+
+/** Returns a node's queue. If Pacemaker is down there, it is listed under the host name instead of the node name. */
+export function queueOfNode({ found }: Queues, node: string): QueueStatus | undefined {
+  return found.get(node) ?? [...found].find(([host]) => isSameHost(host, node))?.[1];
+}
+
+/**
+ * Returns the node behind a connection attempt, or undefined if it failed. A host that answers but has no working
+ * Pacemaker is returned under its host name, because it may have queued mail too.
+ */
+async function toQueueNode(reach: HostAttempt): Promise<ClusterNode | undefined> {
+  if ("member" in reach) return reach.member;
+  if (!reach.host || reach.error.kind !== "quorum") return undefined;
+  try {
+    const { code, stdout } = await reach.host.exec(["/bin/uname", "-n"], { reads: true });
+    const name = stdout.trim();
+    return code === 0 && name ? { host: reach.host, node: name } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Returns the node that has the given name or address in `connection.hosts`. Pacemaker does not need to run on it.
+ *
+ * @throws PacemakerError if no host that answers is that node.
+ */
+export async function findNode(session: NodeClient, name: string): Promise<ClusterNode> {
+  const attempts = await onEachHost(session, async (address) => {
+    const reach = await connectToHost(session, address);
+    return { reach, member: await toQueueNode(reach) };
+  });
+  const sameHost = attempts.filter(({ member }) => member && isSameHost(member.node, name));
+  const match =
+    attempts.find(({ member, reach }) => member && (member.node === name || reach.address === name)) ??
+    (sameHost.length === 1 ? sameHost[0] : undefined);
+  if (match?.member) return match.member;
+  const problems = attempts.flatMap(({ reach }) => ("error" in reach ? [`- ${reach.error.message}`] : []));
+  throw new PacemakerError(
+    "connect",
+    `${name}: this node is not among the reachable hosts in connection.hosts. Reachable nodes: ` +
+      `${attempts.flatMap(({ member }) => member?.node ?? []).join(", ")}` +
+      `${problems.length > 0 ? `. Unreachable hosts:\n${problems.join("\n")}` : "."}`,
+  );
+}
+
+function hostTimeoutError(address: string, limitMs: number): PacemakerError {
+  return new PacemakerError(
+    "timeout",
+    `${address} did not answer within ${limitMs / 1000} s. ${timeoutAdvice}`,
+    address,
+  );
+}
+
+/**
+ * Reads the mail queue on a node.
+ *
+ * @throws PacemakerError (rights) if the login user may not read the queue, or (cluster) if the command fails.
+ */
+export async function readQueue(session: NodeClient, member: ClusterNode, instance: string): Promise<QueueStatus> {
+  const { sudo, user } = session.connection;
+  const result = await member.host.exec(countQueueCommand(instance, sudo !== false, member.host), { reads: true });
+  const denied = parseQueueDenial(result.stdout);
+  if (denied !== undefined)
+    throw new PacemakerError(
+      "rights",
+      `the mail queue on ${member.node} (${member.host.label}) cannot be read by "${user}": ${denied}. To allow it, add this line on that node to ` +
+        `sudoers: ${user} ALL=(root) NOPASSWD: /usr/bin/find ${parseQueueDirectory(result.stdout, "queue")} -type f -printf %P\\ %B@\\ %C@\\\\\\\\n`,
+      member.host.address,
+    );
+  if (result.code !== 0)
+    throw new PacemakerError(
+      "cluster",
+      `the mail queue on ${member.node} (${member.host.label}) could not be counted, exit code ${result.code}:\n` +
+        `${quoteOutput(member.host, result.stderr || result.stdout)}\nRun "postconf queue_directory" on that node to find the queue directory.`,
+      member.host.address,
+    );
+  return parseToolOutput(member, "the mail queue count", result.stdout, parseQueue);
+}

@@ -1,0 +1,93 @@
+/** Defines the trial that tests a new Postfix configuration with SMTP sessions, before and after it goes live. */
+import type { FilesNode } from "../../files/inspect";
+import type { TrialFinding, Trial } from "../../files/trial";
+import type { Warn } from "../../common/reporter";
+import type { TimeoutScale } from "../../common/timeoutFactor";
+import type { ServerExpectation } from "../../postfix/trial/expectation";
+import { trialCommand } from "../../postfix/trial/modules";
+
+/** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */
+const serverDescriptions: Readonly<Record<string, string>> = {
+  milter: "a milter",
+  sasl: "the SASL server",
+  policy: "a policy server",
+  filter: "the proxy filter",
+  "content-filter": "the content filter",
+  database: "a database",
+};
+
+const requiresAdvice = `If the cluster is to start that server before Postfix, add it to "requires"`;
+
+function describeFinding({ kind, subject }: TrialFinding): string {
+  const server = serverDescriptions[subject] ?? subject;
+  switch (kind) {
+    case "fails":
+      return `${subject} fails in a trial of the new configuration`;
+    case "awaited":
+      return `${subject} needs a file that a SynchronizedFiles resource of the program installs, and will be tested again during the update`;
+    case "worse":
+      return `${subject} fails an SMTP test that passed before the change`;
+    case "unwell":
+      return `${subject} does not work, but it is new or was already failing before the change`;
+    case "no-sandbox":
+      return "the new configuration was not tested, because Linux namespaces are not permitted";
+    case "incomplete":
+      return "the trial of the new configuration could not be completed";
+    case "new-transport":
+      return `${subject} names a transport that does not exist, so Postfix would defer its mail`;
+    case "transport":
+      return `${subject} names a transport that does not exist, as before the change, so Postfix defers its mail`;
+    case "new-server":
+      return `the change makes Postfix depend on ${server} that it cannot reach`;
+    case "awaited-server":
+      return `the change makes Postfix depend on ${server} that it cannot reach now. The update refuses the change unless it can by then. ${requiresAdvice}`;
+    default:
+      return `Postfix depends on ${server} that is not responding, and may refuse mail until it responds`;
+  }
+}
+
+export interface TrialOptions {
+  /** The folder of the instance's configuration. */
+  readonly folder: string;
+  /** The paths of all files that the configuration may write or build. */
+  readonly paths: readonly string[];
+  /** The paths of the files that other resources of the program install on the nodes. */
+  readonly pathsOfOthers: readonly string[];
+  readonly expectation: (node: FilesNode, isPreflight: boolean) => ServerExpectation;
+  readonly warn: Warn;
+  readonly scale?: TimeoutScale;
+}
+
+/**
+ * Returns the trial of a Postfix configuration. It holds an SMTP dialogue with each service, first of a temporary
+ * Postfix that runs on the staged copy of the files, and then of the live Postfix.
+ */
+export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, scale = {} }: TrialOptions): Trial {
+  const mentionsFileOfOtherResource = ({ lines }: TrialFinding): boolean =>
+    lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
+  return {
+    staged: (node, isPreflight) => [
+      ...trialCommand(scale, "sandbox", "throwaway", "dependencies", "verdict", "transports", "staged"),
+      JSON.stringify(expectation(node, isPreflight)),
+      folder,
+      `{${folder}}`,
+      ...paths,
+    ],
+    live: [...trialCommand(scale, "live"), folder],
+    refusing: ["fails", "worse", "new-server", "new-transport"],
+    inPreview(finding) {
+      // Any resource of the program, also one of another provider, may start the server before the rollout.
+      if (finding.kind === "new-server") return { ...finding, kind: "awaited-server" };
+      return finding.kind === "fails" && mentionsFileOfOtherResource(finding)
+        ? { ...finding, kind: "awaited" }
+        : finding;
+    },
+    remedy: (findings) =>
+      findings.some(({ kind }) => kind === "new-server")
+        ? `Make the server reachable first, or correct the files. ${requiresAdvice}.`
+        : "Correct the files.",
+    describe: describeFinding,
+    howToSkip: `If the configuration is right as it is, set "trial" to false.`,
+    warn,
+  };
+}
