@@ -101,6 +101,8 @@ export interface TypeFacts<Given> {
   readonly requiredFiles?: (inputs: Properties) => readonly string[];
   /** Returns the paths that the resource writes to the nodes, and that other resources may require. */
   readonly providedFiles?: (inputs: Properties) => readonly string[];
+  /** For a type whose inputs `main` and `master` configure Postfix: returns the instance that they apply to. */
+  readonly configuredPostfix?: (inputs: Properties) => string;
   /** Returns the address that the resource adds to a node, if it is known. It is refused if a machine needs it. */
   readonly networkAddress?: (inputs: Properties) => FloatingAddress | undefined;
   /** Returns the assumption under which the preview of a new resource holds. */

@@ -9,7 +9,7 @@ import type { PostfixSnapshot } from "../lint/evidence";
 import { afterPostfixRule, findFollowedPostfixes, findLateServers } from "../lint/rules/afterPostfix";
 import type { GroupMember } from "../lint/servers/owners";
 import { mainParametersForNode, type DeclaredPostfix } from "../postfix/desiredFiles";
-import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit } from "../postfix/instance";
+import { postfixConfigFolder } from "../postfix/instance";
 import { joinServiceFields } from "../postfix/masterCf";
 import type { PostfixSetup } from "../postfix/sync";
 import type { CheckedResource } from "../lifecycle/checkedResources";
@@ -18,7 +18,7 @@ import type { Deployment } from "../lifecycle/deployment";
 import { observeForLint } from "./lintFindings";
 
 const isGroup = ({ type }: CheckedResource): boolean => type.traits.container === "group";
-const isConfiguration = ({ type }: CheckedResource): boolean => type.name === "postfixConfiguration";
+const isConfiguration = ({ type }: CheckedResource): boolean => type.configuredPostfix !== undefined;
 
 /**
  * Reports the members that start after a Postfix that uses them. Pulumi checks a group after its members, and a
@@ -41,7 +41,7 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
     const parts = inCluster(({ type, inputs }) => type.hasCibId !== false && ids.includes(inputs.resourceId));
     const members = ids.flatMap((id) => parts.find(({ inputs }) => inputs.resourceId === id) ?? []).map(toMember);
     for (const { id, instance } of findFollowedPostfixes(members)) {
-      const configurations = inCluster((resource) => isConfiguration(resource) && configures(resource, instance));
+      const configurations = inCluster((resource) => configures(resource, instance));
       // An update without changes must not contact the cluster.
       const hasChanges = [group, ...parts, ...configurations].some(({ outcome }) => outcome && outcome.verb !== "same");
       if (!hasChanges && !pulumi.isPreviewCommand()) continue;
@@ -66,9 +66,9 @@ function toMember({ type, inputs }: CheckedResource): GroupMember {
   };
 }
 
-function configures({ inputs }: CheckedResource, instance: string): boolean {
-  const configured = postfixInstanceOfUnit(String(inputs.unit)) ?? defaultPostfixInstance;
-  return postfixConfigFolder(configured) === postfixConfigFolder(instance);
+function configures({ type, inputs }: CheckedResource, instance: string): boolean {
+  const configured = type.configuredPostfix?.(inputs);
+  return configured !== undefined && postfixConfigFolder(configured) === postfixConfigFolder(instance);
 }
 
 /** Reads Postfix on the node that runs it, or on any node. Other checks report a node that cannot be read. */

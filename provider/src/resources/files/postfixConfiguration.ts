@@ -86,6 +86,7 @@ export const postfixConfiguration = define<PostfixConfigurationOutputs>()({
   name: "postfixConfiguration",
   schema,
   hasCibId: false,
+  configuredPostfix: (inputs) => postfixInstanceOfUnit(String(inputs.unit)) ?? defaultPostfixInstance,
   normalize: ({ maps, files, unit: unitName, ...inputs }) => ({
     ...inputs,
     // Several unit names, or none, mean the default instance. Drop them, so that they cause no diff.
