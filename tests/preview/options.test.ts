@@ -11,7 +11,7 @@ const stdout = `<resource-agent name="pacemaker-schedulerd"><parameters>
   <parameter name="stop-all-resources"><content type="boolean" default="false"/></parameter>
 </parameters></resource-agent>`;
 
-const member = { node: "node-01", host: { exec: () => Promise.resolve({ stdout }) } } as unknown as ClusterNode;
+const clusterNode = { node: "node-01", host: { exec: () => Promise.resolve({ stdout }) } } as unknown as ClusterNode;
 
 /** @param present what the cluster has already */
 const refuse = (properties: Record<string, string>, present: Record<string, string> = {}) => {
@@ -22,7 +22,7 @@ const refuse = (properties: Record<string, string>, present: Record<string, stri
     /<crm_config>[^]*<\/crm_config>|<crm_config\/>/,
     `<crm_config><cluster_property_set id="p">${pairs.join("")}</cluster_property_set></crm_config>`,
   );
-  const observation = { member, cib: parseCib(text) } as unknown as Observation;
+  const observation = { clusterNode, cib: parseCib(text) } as unknown as Observation;
   return assertValidClusterProperties(
     createCli().deployment.session({ hosts: ["node-01.invalid"] }),
     observation,

@@ -12,7 +12,7 @@ const handle = (fake: FakeCluster) => sessionFor(fake.connection, fake.open);
 
 /** The node that was asked. */
 async function queriedNode(fake: FakeCluster): Promise<string> {
-  return (await observe(handle(fake))).member.node;
+  return (await observe(handle(fake))).clusterNode.node;
 }
 
 function answersMon(node: FakeNode, stdout: (text: string) => string, fake: FakeCluster) {
@@ -113,7 +113,7 @@ test("tries the hosts in the program's order", async () => {
   const fake = new FakeCluster();
   const [one, two] = fake.connection.hosts;
   const cluster = sessionFor({ hosts: [two!, one!] }, fake.open);
-  assert.equal((await observe(cluster)).member.node, "node-02");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-02");
 });
 
 test("skips a host that is down at once", async () => {
@@ -126,7 +126,7 @@ test("a slow host is not waited for", async () => {
   const fake = new FakeCluster();
   fake.nodes[0]!.openTakes = 8_000;
   const cluster = handle(fake);
-  assert.equal((await observe(cluster)).member.node, "node-02");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-02");
   assert.deepEqual([...fake.connecting], ["node-01"]);
 });
 
@@ -145,21 +145,21 @@ for (const [name, change] of partitions)
 test("switches to the next member if the current one is lost", async () => {
   const fake = new FakeCluster();
   const cluster = handle(fake);
-  assert.equal((await observe(cluster)).member.node, "node-01");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-01");
   const [first] = fake.nodes;
   first!.openFails = connectError(first!);
   first!.answer = () => {
     throw new PacemakerError("unknown-outcome", "the connection was lost");
   };
-  assert.equal((await observe(cluster)).member.node, "node-02");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-02");
 });
 
 test("switches to the next member if the current one leaves the partition", async () => {
   const fake = new FakeCluster();
   const cluster = handle(fake);
-  assert.equal((await observe(cluster)).member.node, "node-01");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-01");
   answersMon(fake.nodes[0]!, partitions[0]![1], fake);
-  assert.equal((await observe(cluster)).member.node, "node-02");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-02");
 });
 
 test("one error lists every host in the program's order, each with its own failure", async () => {
@@ -220,7 +220,7 @@ test("the next query finds hosts that have recovered", async () => {
   fake.nodes[0]!.openFails = connectError(fake.nodes[0]!);
   await assert.rejects(observe(cluster), { kind: "connect" });
   delete fake.nodes[0]!.openFails;
-  assert.equal((await observe(cluster)).member.node, "node-01");
+  assert.equal((await observe(cluster)).clusterNode.node, "node-01");
 });
 
 const tools: [code: number, stderr: string, kind: ErrorKind, message: string][] = [

@@ -26,11 +26,11 @@ export async function reportIfKeptStopped(
   error: unknown,
 ): Promise<boolean> {
   if (!(error instanceof PacemakerError) || error.kind !== "cluster") return false;
-  const { member, cib, status, fullXml: whole } = await observe(session);
+  const { clusterNode, cib, status, fullXml: whole } = await observe(session);
   const stopped = resources.filter((id) => status.resources.get(id)?.active !== true);
   const hasFailed = status.failures.some(({ resource }) => resources.includes(resource));
   if (stopped.length === 0 || hasFailed || !hasStartConditions(cib)) return false;
-  const simulationXml = await simulate(member, withoutStartConditions(whole, cib, status));
+  const simulationXml = await simulate(clusterNode, withoutStartConditions(whole, cib, status));
   const starting = parseSimulatedActions(simulationXml)
     .filter(({ action, blocked }) => action === "start" && !blocked)
     .map(({ resource }) => resource);

@@ -102,14 +102,14 @@ function isRunning({ resources }: ClusterStatus, id: string): boolean {
  * resources.
  */
 async function findIndirectHold(
-  { member, status, cib, fullXml: whole }: Observation,
+  { clusterNode, status, cib, fullXml: whole }: Observation,
   resources: readonly string[],
 ): Promise<OperatorHold | undefined> {
   // A resource that failed to start is an error, even if a node in maintenance could take it later.
   if (status.failures.some(({ resource }) => resources.includes(resource))) return undefined;
   const holds = findAllOperatorHolds({ status, cib });
   if (holds.length === 0) return undefined;
-  const actions = await simulate(member, withoutHolds(whole), { showScores: true })
+  const actions = await simulate(clusterNode, withoutHolds(whole), { showScores: true })
     .then(parseSimulatedActions)
     .catch(() => []);
   const wouldStart = (id: string): boolean =>

@@ -160,11 +160,11 @@ async function readNetworkState(
   node: string,
   resource: string,
 ): Promise<NetworkState | undefined> {
-  const member = await connectOrWarn(session, node, resource);
-  if (!member) return undefined;
+  const clusterNode = await connectOrWarn(session, node, resource);
+  if (!clusterNode) return undefined;
   // /proc/net/tcp6 does not exist on a node without IPv6.
   const script = `ip -json address show && echo && cat /proc/net/tcp && { cat /proc/net/tcp6 2>/dev/null || true; }`;
-  const output = await runReadOnly(member, ["/usr/bin/env", pathAssignment, "sh", "-c", script]);
+  const output = await runReadOnly(clusterNode, ["/usr/bin/env", pathAssignment, "sh", "-c", script]);
   const [json = "", ...tables] = output.split("\n");
   return { addresses: parseAddresses(json), socketTables: tables.join("\n") };
 }
@@ -227,21 +227,21 @@ function describeClosedPorts(
  * returns undefined.
  */
 async function connectOrWarn(session: NodeClient, node: string, resource: string): Promise<ClusterNode | undefined> {
-  const member = await findNodeByName(session, node);
-  if (!member)
+  const clusterNode = await findNodeByName(session, node);
+  if (!clusterNode)
     session.reporter.warn(
       resource,
       `runs on ${node}, which is not reachable through connection.hosts: could not check whether it responds there.`,
     );
-  return member;
+  return clusterNode;
 }
 
-async function runReadOnly(member: ClusterNode, argv: readonly string[]): Promise<string> {
-  const result = await member.host.exec(argv, { reads: true });
+async function runReadOnly(clusterNode: ClusterNode, argv: readonly string[]): Promise<string> {
+  const result = await clusterNode.host.exec(argv, { reads: true });
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
-    `"${formatArgvForMessage(argv)}" failed on ${member.node} with exit code ${result.code}:\n${quoteOutput(member.host, result.stderr)}`,
-    member.host.address,
+    `"${formatArgvForMessage(argv)}" failed on ${clusterNode.node} with exit code ${result.code}:\n${quoteOutput(clusterNode.host, result.stderr)}`,
+    clusterNode.host.address,
   );
 }

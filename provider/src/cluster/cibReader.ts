@@ -92,20 +92,20 @@ function isFresh(session: ClusterReader, { read }: Snapshot, maxAgeMs: number): 
 
 /** Reads the status and the DC's copy of the CIB. To save a round trip, the last known DC is queried in parallel. */
 async function readObservation(session: ClusterReader): Promise<Observation> {
-  return withNodeFailover(session, async (member, freshStatus) => {
+  return withNodeFailover(session, async (clusterNode, freshStatus) => {
     const query = (dc: string | undefined): Promise<string> =>
-      runClusterCommand(member, [cibadmin, "--query", ...dcQueryOptions(member, { dc })]);
+      runClusterCommand(clusterNode, [cibadmin, "--query", ...dcQueryOptions(clusterNode, { dc })]);
     const expectedDc = freshStatus ? undefined : session.cibCache.lastDc;
     const earlyQuery = expectedDc === undefined ? undefined : query(expectedDc);
     // If the status names a different DC, the early query is discarded, so its rejection must not go unhandled.
     earlyQuery?.catch(() => undefined);
-    const status = freshStatus ?? (await readStatus(member));
+    const status = freshStatus ?? (await readStatus(clusterNode));
     session.cibCache.lastStatus = status;
     const text = await (earlyQuery && status.dc === expectedDc ? earlyQuery : query(status.dc));
     if (status.dc !== undefined) session.cibCache.lastDc = status.dc;
-    const cib = parseToolOutput(member, "cibadmin", text, parseCib);
+    const cib = parseToolOutput(clusterNode, "cibadmin", text, parseCib);
     // The secrets of this CIB were not known when the status was read.
-    return { member, status: withPrintableReasons(member.host, status), cib, fullXml: text };
+    return { clusterNode, status: withPrintableReasons(clusterNode.host, status), cib, fullXml: text };
   });
 }
 
@@ -117,10 +117,10 @@ const dcTimeoutSeconds = 10;
  * partition has healed, another node may still have its own version, and a patch for that version would change only
  * that node's copy.
  */
-export function dcQueryOptions(member: ClusterNode, { dc }: { readonly dc?: string | undefined }): string[] {
-  return dc === undefined || dc === member.node
+export function dcQueryOptions(clusterNode: ClusterNode, { dc }: { readonly dc?: string | undefined }): string[] {
+  return dc === undefined || dc === clusterNode.node
     ? []
-    : ["--node", dc, "--timeout", `${scaleLimit(member.host, dcTimeoutSeconds)}`];
+    : ["--node", dc, "--timeout", `${scaleLimit(clusterNode.host, dcTimeoutSeconds)}`];
 }
 
 /** Reads the cluster status without the CIB. */

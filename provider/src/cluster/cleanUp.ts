@@ -25,9 +25,9 @@ async function clearHistory(
   // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
   // another member has failed.
   const isGroupMember = primitive?.group !== undefined && primitive.parent === undefined;
-  await withNodeFailover(session, (member) =>
+  await withNodeFailover(session, (clusterNode) =>
     runClusterCommand(
-      member,
+      clusterNode,
       [
         crmResource,
         verb,

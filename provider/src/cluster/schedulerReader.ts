@@ -16,14 +16,14 @@ const crmAdmin = "/usr/sbin/crmadmin";
  */
 export const observeScheduledActions = (session: ClusterReader, status: ClusterStatus): Promise<SchedulerSnapshot> =>
   session.cibCache.scheduledActionReads.run(() =>
-    withNodeFailover(session, async (member, freshStatus) => {
-      const stdin = await runClusterCommand(member, [
+    withNodeFailover(session, async (clusterNode, freshStatus) => {
+      const stdin = await runClusterCommand(clusterNode, [
         cibadmin,
         "--query",
         // If a new node had to be chosen, use its status: the DC may have changed when the previous node was lost.
-        ...dcQueryOptions(member, freshStatus ?? status),
+        ...dcQueryOptions(clusterNode, freshStatus ?? status),
       ]);
-      return readScheduledActions(member, stdin);
+      return readScheduledActions(clusterNode, stdin);
     }),
   );
 
@@ -31,27 +31,30 @@ export const observeScheduledActions = (session: ClusterReader, status: ClusterS
 export function scheduledActionsFor(session: ClusterReader, observation: Observation): Promise<SchedulerSnapshot> {
   const actions =
     session.cibCache.scheduledActions.get(observation) ??
-    withNodeFailover(session, (member) => readScheduledActions(member, observation.fullXml));
+    withNodeFailover(session, (clusterNode) => readScheduledActions(clusterNode, observation.fullXml));
   session.cibCache.scheduledActions.set(observation, actions);
   return actions;
 }
 
 /** Runs crm_simulate on the given CIB XML and parses the scheduled actions. */
-async function readScheduledActions(member: ClusterNode, cibXml: string): Promise<SchedulerSnapshot> {
+async function readScheduledActions(clusterNode: ClusterNode, cibXml: string): Promise<SchedulerSnapshot> {
   // Only acting out the transition shows the pending removal of deleted resources' history. That takes a minute of CPU
   // time for 300 starts, so it is done only if such history exists.
   const execute = dropOrphanHistory(cibXml) !== cibXml;
-  const text = await simulate(member, cibXml, { execute, rights: "none" });
-  return parseToolOutput(member, "crm_simulate", text, parseSchedulerSnapshot);
+  const text = await simulate(clusterNode, cibXml, { execute, rights: "none" });
+  return parseToolOutput(clusterNode, "crm_simulate", text, parseSchedulerSnapshot);
 }
 
 /** Whether the DC has finished its transition (state S_IDLE). Returns false if there is no DC or it does not answer. */
 export const isDcIdle = (session: ClusterReader, status: ClusterStatus): Promise<boolean> =>
   session.cibCache.idleReads.run(() =>
-    withNodeFailover(session, async (member, freshStatus) => {
+    withNodeFailover(session, async (clusterNode, freshStatus) => {
       const { dc } = freshStatus ?? status;
       if (dc === undefined) return false;
-      const { code, stdout } = await member.host.exec([crmAdmin, "--status", dc], { rights: "cluster", reads: true });
+      const { code, stdout } = await clusterNode.host.exec([crmAdmin, "--status", dc], {
+        rights: "cluster",
+        reads: true,
+      });
       return code === 0 && stdout.includes("S_IDLE");
     }),
   );

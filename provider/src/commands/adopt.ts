@@ -102,7 +102,7 @@ async function adopt(
   // Connect to all nodes up front, because many concurrent checks will query each of them.
   await Promise.all(connectToAllHosts(session));
   const observation = await observeShared(session);
-  const { cib, member: node } = observation;
+  const { cib, clusterNode: node } = observation;
   const agents = [...cib.primitives.values()].map(({ agent }) => agent);
   const all = adoptCib(cib, await readAgentActions(node, agents));
   const unknown = findUnknownIds(all, ids);
@@ -132,7 +132,10 @@ async function adopt(
 /**
  * Sets `reportCrashes` on each systemd resource whose drop-in file is on the node. The CIB does not record this input.
  */
-async function withCrashReports({ cib, member: node }: Observation, program: AdoptedProgram): Promise<AdoptedProgram> {
+async function withCrashReports(
+  { cib, clusterNode: node }: Observation,
+  program: AdoptedProgram,
+): Promise<AdoptedProgram> {
   const isService = ({ kind }: Declaration): boolean => kind === "systemdResource";
   if (!allDeclarations(program).some(isService)) return program;
   const dropIns = await listDropIns(node);

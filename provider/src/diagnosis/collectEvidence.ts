@@ -12,10 +12,10 @@ import { simulate } from "../cluster/simulate";
  */
 export async function collectEvidence(session: NodeClient): Promise<Evidence | undefined> {
   try {
-    return await withNodeFailover(session, async (member) => {
+    return await withNodeFailover(session, async (clusterNode) => {
       const [cib, simulation] = await Promise.all([
-        runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]),
-        simulate(member, undefined, { showScores: true }),
+        runClusterCommand(clusterNode, ["/usr/sbin/cibadmin", "--query"]),
+        simulate(clusterNode, undefined, { showScores: true }),
       ]);
       return { placement: parsePlacement(cib), simulated: parseSimulatedStatus(simulation), now: Date.now() };
     });

@@ -44,23 +44,23 @@ const noQuorumErrorKinds: readonly ErrorKind[] = ["quorum", "trust", "auth", "ri
  */
 export async function inspectCluster(session: NodeClient): Promise<ClusterInspection> {
   try {
-    return await withNodeFailover(session, async (member, knownStatus) =>
-      inspectFromNode(member, knownStatus ?? (await readStatus(member))),
+    return await withNodeFailover(session, async (clusterNode, knownStatus) =>
+      inspectFromNode(clusterNode, knownStatus ?? (await readStatus(clusterNode))),
     );
   } catch (error) {
     const wasReached = error instanceof PacemakerError && session.nodes.isReached;
     if (!wasReached || !noQuorumErrorKinds.includes(error.kind)) throw error;
     const [largest] = await readPartitions(session);
     if (!largest) throw error;
-    return inspectFromNode(largest.member, largest.status);
+    return inspectFromNode(largest.clusterNode, largest.status);
   }
 }
 
-async function inspectFromNode(member: ClusterNode, status: ClusterStatus): Promise<ClusterInspection> {
-  const cibXml = await runClusterCommand(member, ["/usr/sbin/cibadmin", "--query"]);
-  const simulation = await simulate(member, cibXml, { showScores: true });
-  return parseToolOutput(member, "cibadmin or crm_simulate", cibXml, () =>
-    parseInspection(member.node, withPrintableReasons(member.host, status), cibXml, simulation),
+async function inspectFromNode(clusterNode: ClusterNode, status: ClusterStatus): Promise<ClusterInspection> {
+  const cibXml = await runClusterCommand(clusterNode, ["/usr/sbin/cibadmin", "--query"]);
+  const simulation = await simulate(clusterNode, cibXml, { showScores: true });
+  return parseToolOutput(clusterNode, "cibadmin or crm_simulate", cibXml, () =>
+    parseInspection(clusterNode.node, withPrintableReasons(clusterNode.host, status), cibXml, simulation),
   );
 }
 
@@ -88,15 +88,15 @@ export function parseInspection(
 }
 
 interface Partition {
-  readonly member: ClusterNode;
+  readonly clusterNode: ClusterNode;
   readonly status: ClusterStatus;
 }
 
 /** Returns each reachable node's view of the cluster. The view with the most online nodes comes first. */
 async function readPartitions(session: NodeClient): Promise<Partition[]> {
-  const views = await onEachNode(session, (member) =>
-    readPartitionStatus(member).then(
-      (status) => [{ member, status }],
+  const views = await onEachNode(session, (clusterNode) =>
+    readPartitionStatus(clusterNode).then(
+      (status) => [{ clusterNode, status }],
       () => [],
     ),
   );

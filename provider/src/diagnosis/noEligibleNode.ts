@@ -18,12 +18,12 @@ import { simulate } from "../cluster/simulate";
  * @returns The reasons why the service would not start, one for each line. Empty if it would start.
  */
 export async function explainNoEligibleNode(
-  { member, status, cib, fullXml }: Observation,
+  { clusterNode, status, cib, fullXml }: Observation,
   service: HypotheticalService,
 ): Promise<string[]> {
   const { id } = service;
   const hypotheticalCib = withHypotheticalService(fullXml, service);
-  const simulation = await simulate(member, hypotheticalCib, { showScores: true });
+  const simulation = await simulate(clusterNode, hypotheticalCib, { showScores: true });
   const evidence = {
     placement: parsePlacement(hypotheticalCib),
     simulated: parseSimulatedStatus(simulation),

@@ -166,8 +166,8 @@ export async function cleanUpBlocked(
 
 /** A cleanup during the stop would erase the cause, and Pacemaker would then wait for minutes on its probe. */
 async function assertStopHasEnded(session: NodeClient, stop: FailedUnitStop): Promise<void> {
-  const member = await findNodeByName(session, stop.node);
-  const state = await member?.host.exec([systemctl, "show", "--property=ActiveState", "--", stop.unit], {
+  const clusterNode = await findNodeByName(session, stop.node);
+  const state = await clusterNode?.host.exec([systemctl, "show", "--property=ActiveState", "--", stop.unit], {
     reads: true,
   });
   if (state?.stdout.includes("ActiveState=deactivating"))

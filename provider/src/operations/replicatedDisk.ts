@@ -20,7 +20,7 @@ import { closeReplicationPort, findMissingRules } from "./replicationPort";
 
 /** A plan, with the nodes for which it was made. */
 export interface DiskSurvey extends DiskPlan {
-  readonly members: ReadonlyMap<string, ClusterNode>;
+  readonly clusterNodes: ReadonlyMap<string, ClusterNode>;
   readonly factsByNode: ReadonlyMap<string, ReplicaFacts>;
   /** By node: the firewall rules to add. */
   readonly missingRules: ReadonlyMap<string, readonly RecordedRule[]>;
@@ -50,9 +50,9 @@ export async function surveyDisk(
     nodes
       .filter(({ name, online }) => online && involved.includes(name))
       .map(async ({ name: node }) => {
-        const member = await findNodeByName(session, node);
+        const clusterNode = await findNodeByName(session, node);
         const formerBytes = record?.replicas.find((one) => one.node === node)?.bytes;
-        if (member) return { node, member, facts: await inspectReplica(member, spec, formerBytes) };
+        if (clusterNode) return { node, clusterNode, facts: await inspectReplica(clusterNode, spec, formerBytes) };
         throw new PacemakerError(
           "connect",
           `${spec.name}: ${node} is online, but is not among the hosts of the connection that answer. Nothing was changed.`,
@@ -66,35 +66,35 @@ export async function surveyDisk(
     ({ node, facts: { state } }) => pair.includes(node) && !(state && isConnected(state)),
   );
   const rules = await Promise.all(
-    unconnected.map(async ({ node, member }) => {
+    unconnected.map(async ({ node, clusterNode }) => {
       const peer = plan.replicas.find((one) => one.node !== node)!;
-      return [node, await findMissingRules(member.host, spec, peer.address)] as const;
+      return [node, await findMissingRules(clusterNode.host, spec, peer.address)] as const;
     }),
   );
   return {
     ...plan,
     missingRules: new Map(rules.filter(([, missing]) => missing.length > 0)),
-    members: new Map(inspected.map(({ node, member }) => [node, member])),
+    clusterNodes: new Map(inspected.map(({ node, clusterNode }) => [node, clusterNode])),
     factsByNode,
   };
 }
 
 /** Does the work of a plan. After an interruption, the next plan continues it. */
 export async function setUpDisk(session: ClusterReader, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
-  const { work, members, factsByNode, isNew } = survey;
+  const { work, clusterNodes, factsByNode, isNew } = survey;
   const handler = toBase64(fenceHandlerText());
   for (const [node, rules] of survey.missingRules)
-    for (const rule of rules) await openRule(members.get(node)!.host, rule, rule.clusterName);
+    for (const rule of rules) await openRule(clusterNodes.get(node)!.host, rule, rule.clusterName);
   for (const { node } of work.filter(({ hasGrown }) => hasGrown))
-    await runReplicaAction(members.get(node)!, spec, ["grow", String(factsByNode.get(node)!.disk!.formerBytes)]);
+    await runReplicaAction(clusterNodes.get(node)!, spec, ["grow", String(factsByNode.get(node)!.disk!.formerBytes)]);
   await allFinished(
     work.map(async ({ node, config, needsMetadata }) => {
-      const member = members.get(node)!;
+      const clusterNode = clusterNodes.get(node)!;
       if (config !== undefined)
-        await runReplicaAction(member, spec, ["configure"], `${toBase64(config)}\n${handler}\n`);
+        await runReplicaAction(clusterNode, spec, ["configure"], `${toBase64(config)}\n${handler}\n`);
       const mark = diskMark(spec.name, isNew ? "unfinished" : "replica");
-      if (needsMetadata) await runReplicaAction(member, spec, ["claim", factsByNode.get(node)!.disk!.text, mark]);
-      if (!isNew) await runReplicaAction(member, spec, ["adjust"]);
+      if (needsMetadata) await runReplicaAction(clusterNode, spec, ["claim", factsByNode.get(node)!.disk!.text, mark]);
+      if (!isNew) await runReplicaAction(clusterNode, spec, ["adjust"]);
     }),
   );
   if (isNew) await createFileSystem(session, spec, survey);
@@ -107,12 +107,12 @@ export async function setUpDisk(session: ClusterReader, spec: DiskSpec, survey: 
 async function connectReplicas(
   { connection }: NodeClient,
   spec: DiskSpec,
-  { replicas, members }: DiskSurvey,
+  { replicas, clusterNodes }: DiskSurvey,
   action: "connect" | "wait",
 ): Promise<void> {
   const seconds = Math.ceil(scaleLimit(connection, connectTimeoutSeconds));
   const outputs = await allFinished(
-    replicas.map(({ node }) => runReplicaAction(members.get(node)!, spec, [action, String(seconds)])),
+    replicas.map(({ node }) => runReplicaAction(clusterNodes.get(node)!, spec, [action, String(seconds)])),
   );
   if (outputs.map(parseReplicaState).every((state) => state && isConnected(state))) return;
   throw new PacemakerError(
@@ -124,9 +124,9 @@ async function connectReplicas(
 
 /** Connects the two new replicas, formats them, and takes them down again. Only then are they marked as replicas. */
 async function createFileSystem(session: NodeClient, spec: DiskSpec, survey: DiskSurvey): Promise<void> {
-  const pair = survey.replicas.map(({ node }) => survey.members.get(node)!);
+  const pair = survey.replicas.map(({ node }) => survey.clusterNodes.get(node)!);
   const onBoth = (...action: [string, ...string[]]): Promise<string[]> =>
-    allFinished(pair.map((member) => runReplicaAction(member, spec, action)));
+    allFinished(pair.map((clusterNode) => runReplicaAction(clusterNode, spec, action)));
   try {
     await connectReplicas(session, spec, survey, "connect");
     await runReplicaAction(pair[0]!, spec, ["format"]);
@@ -157,10 +157,10 @@ export async function removeDiskConfiguration(
   spec: DiskSpec,
   record: DiskRecord | undefined,
 ): Promise<void> {
-  const reached = await onEachNode(session, async (member) => {
-    await runReplicaAction(member, spec, ["remove"]);
-    await closeReplicationPort(member.host, spec);
-    return [member.node];
+  const reached = await onEachNode(session, async (clusterNode) => {
+    await runReplicaAction(clusterNode, spec, ["remove"]);
+    await closeReplicationPort(clusterNode.host, spec);
+    return [clusterNode.node];
   });
   const missed = (record?.replicas ?? []).map(({ node }) => node).filter((node) => !reached.includes(node));
   if (missed.length > 0)

@@ -21,11 +21,11 @@ const pingAllCommand =
  * @throws PacemakerError if no node is reachable.
  */
 export async function findAddressesInUse(session: ClusterReader, addresses: readonly string[]): Promise<string[]> {
-  const { member, cib, status } = await observeShared(session);
+  const { clusterNode, cib, status } = await observeShared(session);
   const managed = [...cib.primitives.values()].flatMap((primitive) => managedIpAddress(primitive) ?? []);
   const candidates = excludeAddresses(addresses, managed);
   if (candidates.length === 0) return [];
-  const { stdout } = await member.host.exec(["/bin/sh", "-c", pingAllCommand, "ping", ...candidates], {
+  const { stdout } = await clusterNode.host.exec(["/bin/sh", "-c", pingAllCommand, "ping", ...candidates], {
     reads: true,
     stdin: readNodeScript(__dirname, "echo.py"),
   });

@@ -42,7 +42,9 @@ export async function assertAgentAcceptsOptions(
 ): Promise<void> {
   const { resource, group, provider, type } = request;
   const { nodes, placement } = findCandidateNodes(observation, resource, group);
-  const resultsByNode = await queryNodes(session, nodes, (member) => validateCached(session, member, request));
+  const resultsByNode = await queryNodes(session, nodes, (clusterNode) =>
+    validateCached(session, clusterNode, request),
+  );
   const failures = [...resultsByNode].filter(([, validation]) => validation?.isValid === false);
   const uncheckedNodes = nodes.filter((node) => !resultsByNode.has(node));
   if (failures.length > 0)
@@ -106,13 +108,13 @@ function describeValidationFailure({ isMissing, reason }: AgentValidation): stri
 
 function validateCached(
   session: ClusterReader,
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   request: AgentValidationRequest,
 ): Promise<AgentValidation | undefined> {
   const { provider, type, cacheKey: alike } = request;
 
-  const key = JSON.stringify([member.node, provider, type, alike]);
-  return session.nodeCache.agentValidations.get(key, () => runAgentValidation(member, request));
+  const key = JSON.stringify([clusterNode.node, provider, type, alike]);
+  return session.nodeCache.agentValidations.get(key, () => runAgentValidation(clusterNode, request));
 }
 
 /**

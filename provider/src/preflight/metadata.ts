@@ -39,7 +39,9 @@ export async function assertOptionsMatchMetadata(
   const existing = observation.cib.primitives.get(resource);
   const isKept = existing?.agent === agent && isMadeAnew !== true;
   const currentOptions = isKept ? existing.options : undefined;
-  const metadataByNode = await queryNodes(session, nodes, (member) => cachedAgentMetadata(session, member, agent));
+  const metadataByNode = await queryNodes(session, nodes, (clusterNode) =>
+    cachedAgentMetadata(session, clusterNode, agent),
+  );
   const problems = [...metadataByNode].flatMap(([node, metadata]) => {
     const mistakes = metadata
       ? validateAgentOptions(metadata, options, agent.startsWith("stonith:"), currentOptions)
@@ -90,8 +92,8 @@ export async function findReloadableOptions(
 ): Promise<string[]> {
   const [node] = status.nodes.filter(({ online }) => online);
   if (!node || names.length === 0) return [];
-  const metadataByNode = await queryNodes(session, [node.name], (member) =>
-    cachedAgentMetadata(session, member, agent),
+  const metadataByNode = await queryNodes(session, [node.name], (clusterNode) =>
+    cachedAgentMetadata(session, clusterNode, agent),
   );
   const metadata = metadataByNode.get(node.name);
   return names.filter((name) => metadata?.get(name)?.isReloadable === true);
@@ -100,8 +102,10 @@ export async function findReloadableOptions(
 type MetadataResult = Promise<AgentMetadata | undefined>;
 
 /** Returns the agent's metadata on a node, or undefined if the agent is not installed. The result is cached. */
-function cachedAgentMetadata(session: ClusterReader, member: ClusterNode, agent: string): MetadataResult {
-  return session.nodeCache.agentMetadata.get(`${member.node} ${agent}`, () => readAgentMetadata(member, agent));
+function cachedAgentMetadata(session: ClusterReader, clusterNode: ClusterNode, agent: string): MetadataResult {
+  return session.nodeCache.agentMetadata.get(`${clusterNode.node} ${agent}`, () =>
+    readAgentMetadata(clusterNode, agent),
+  );
 }
 
 async function readAgentMetadata({ host }: ClusterNode, agent: string): MetadataResult {

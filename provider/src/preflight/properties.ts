@@ -19,9 +19,9 @@ const listOptionsScript = [
   "done; done; true",
 ].join(" ");
 
-function readClusterOptions(session: ClusterReader, member: ClusterNode): Promise<AgentMetadata> {
-  return session.nodeCache.clusterOptions.get(member.node, async () => {
-    const { stdout } = await member.host.exec(["/bin/sh", "-c", listOptionsScript], { reads: true });
+function readClusterOptions(session: ClusterReader, clusterNode: ClusterNode): Promise<AgentMetadata> {
+  return session.nodeCache.clusterOptions.get(clusterNode.node, async () => {
+    const { stdout } = await clusterNode.host.exec(["/bin/sh", "-c", listOptionsScript], { reads: true });
     return parseClusterOptionMetadata(stdout);
   });
 }
@@ -35,11 +35,11 @@ function readClusterOptions(session: ClusterReader, member: ClusterNode): Promis
  */
 export async function assertValidClusterProperties(
   session: ClusterReader,
-  { member, cib }: Observation,
+  { clusterNode, cib }: Observation,
   what: string,
   properties: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const options = await readClusterOptions(session, member);
+  const options = await readClusterOptions(session, clusterNode);
   if (options.size === 0) return;
   const currentValues = unconditionalValues(propertySets(cib));
   const mistakes = Object.entries(properties).flatMap(([name, value]) => {
@@ -52,7 +52,7 @@ export async function assertValidClusterProperties(
   if (mistakes.length > 0)
     throw new PacemakerError(
       "conflict",
-      `${what}: Pacemaker on ${member.node} does not accept these properties:\n` +
+      `${what}: Pacemaker on ${clusterNode.node} does not accept these properties:\n` +
         mistakes.map((line) => `- ${line}\n`).join("") +
         `Correct "properties" (list the valid ones with "pcs property describe", or "pcs property --all" before pcs 0.11.6). Nothing was changed.`,
     );

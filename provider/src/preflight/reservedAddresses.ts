@@ -65,13 +65,14 @@ async function readNetworks(session: NodeClient, online: readonly string[]): Pro
       connectToHost(session, address),
       () => undefined,
     );
-    const member =
-      attempt && ("member" in attempt ? attempt.member : attempt.host && { host: attempt.host, node: address });
-    if (!member) return [];
+    const clusterNode =
+      attempt &&
+      ("clusterNode" in attempt ? attempt.clusterNode : attempt.host && { host: attempt.host, node: address });
+    if (!clusterNode) return [];
     try {
-      const network = await readNetwork(member);
-      answered.add(member.node);
-      return [{ ...member, network }];
+      const network = await readNetwork(clusterNode);
+      answered.add(clusterNode.node);
+      return [{ ...clusterNode, network }];
     } catch (error) {
       if (isNodeLostError(error)) return [];
       throw error;
@@ -86,15 +87,15 @@ async function readNetworks(session: NodeClient, online: readonly string[]): Pro
   );
 }
 
-async function readNetwork(member: ClusterNode): Promise<NodeNetwork> {
+async function readNetwork(clusterNode: ClusterNode): Promise<NodeNetwork> {
   const argv = ["/bin/sh", "-c", readNodeScript(__dirname, "network.sh"), "network"];
-  const { code, stdout, stderr } = await member.host.exec(argv, { reads: true, rights: "login" });
-  if (code === 0) return parseToolOutput(member, "ip", stdout, parseNodeNetwork);
+  const { code, stdout, stderr } = await clusterNode.host.exec(argv, { reads: true, rights: "login" });
+  if (code === 0) return parseToolOutput(clusterNode, "ip", stdout, parseNodeNetwork);
   throw new PacemakerError(
     "cluster",
-    `the addresses and routes of ${member.node} cannot be read (exit code ${code}):\n${quoteOutput(member.host, stderr)}\n` +
+    `the addresses and routes of ${clusterNode.node} cannot be read (exit code ${code}):\n${quoteOutput(clusterNode.host, stderr)}\n` +
       `Run "ip address" and "ip route" there to see why. Nothing was changed.`,
-    member.host.address,
+    clusterNode.host.address,
   );
 }
 
@@ -102,10 +103,13 @@ const corosyncConfPath = "/etc/corosync/corosync.conf";
 
 /** Returns the addresses of all links and of the quorum device, or undefined if no node lets us read them. */
 async function corosyncAddresses(nodes: readonly SurveyedNode[]): Promise<ReservedAddress[] | undefined> {
-  const parse = (member: ClusterNode, text: string | undefined): CorosyncConf[] =>
-    text === undefined ? [] : [parseToolOutput(member, `cat ${corosyncConfPath}`, text, () => new CorosyncConf(text))];
-  const confs = nodes.flatMap((member) => parse(member, member.network.corosyncConf));
-  for (const member of nodes) if (confs.length === 0) confs.push(...parse(member, await readConfAsRoot(member)));
+  const parse = (clusterNode: ClusterNode, text: string | undefined): CorosyncConf[] =>
+    text === undefined
+      ? []
+      : [parseToolOutput(clusterNode, `cat ${corosyncConfPath}`, text, () => new CorosyncConf(text))];
+  const confs = nodes.flatMap((clusterNode) => parse(clusterNode, clusterNode.network.corosyncConf));
+  for (const clusterNode of nodes)
+    if (confs.length === 0) confs.push(...parse(clusterNode, await readConfAsRoot(clusterNode)));
   if (confs.length === 0) return undefined;
   return confs.flatMap(({ nodes: listed, device }) => [
     // Without an address, corosync resolves the node's name.
@@ -139,7 +143,7 @@ async function resolveAll(
   const resolve = async (name: string): Promise<string[]> => {
     const answers = await Promise.all([
       firstHop(session.connection).hosts.includes(name) ? resolveHere(session, name) : [],
-      ...nodes.map((member) => resolveOn(member, name)),
+      ...nodes.map((clusterNode) => resolveOn(clusterNode, name)),
     ]);
     const reachedAt = nodes.flatMap(({ host, network }) => (host.address === name ? (network.ssh?.server ?? []) : []));
     return [...answers.flat(), ...reachedAt];

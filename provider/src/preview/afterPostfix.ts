@@ -79,7 +79,7 @@ async function readCurrentPostfix(
 ): Promise<{ node: string; snapshot?: PostfixSnapshot | undefined }> {
   const observation = await observeForLint(session);
   if (!observation) return { node: "" };
-  const node = observation.status.resources.get(service)?.nodes[0] ?? observation.member.node;
+  const node = observation.status.resources.get(service)?.nodes[0] ?? observation.clusterNode.node;
   return { node, snapshot: await inspectPostfix(session, node, instance).catch(() => undefined) };
 }
 

@@ -47,17 +47,17 @@ export async function warnOfPostfixDifferences(
 }
 
 async function readPostfixSetup(session: NodeClient, node: string, instance: string): Promise<PostfixSetup> {
-  const member = await findNodeByName(session, node);
-  if (!member) throw new PacemakerError("connect", `it cannot be reached by ssh`);
-  const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
+  const clusterNode = await findNodeByName(session, node);
+  if (!clusterNode) throw new PacemakerError("connect", `it cannot be reached by ssh`);
+  const { code, stdout, stderr } = await clusterNode.host.exec(pythonCommand("-"), {
     reads: true,
     stdin: postfixSetupScript(instance),
     timeoutSeconds: readTimeoutSeconds,
   });
-  if (code === 0) return parseToolOutput(member, "postconf", stdout, (text) => JSON.parse(text) as PostfixSetup);
+  if (code === 0) return parseToolOutput(clusterNode, "postconf", stdout, (text) => JSON.parse(text) as PostfixSetup);
   throw new PacemakerError(
     "cluster",
-    `postconf failed with exit code ${code}:\n${quoteOutput(member.host, stderr)}`,
-    member.host.address,
+    `postconf failed with exit code ${code}:\n${quoteOutput(clusterNode.host, stderr)}`,
+    clusterNode.host.address,
   );
 }

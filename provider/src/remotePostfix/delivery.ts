@@ -21,11 +21,11 @@ export async function readDeliveries(
   session: NodeClient,
   queuesByService: ReadonlyMap<string, Queues>,
 ): Promise<Map<string, Map<string, NodeDelivery>>> {
-  const reads = [...queuesByService].map(async ([service, { instance, members = [] }]) => {
-    const reports = members.map(async (member) => {
-      const source = deliveryProgram(service, instance, member.host);
+  const reads = [...queuesByService].map(async ([service, { instance, clusterNodes = [] }]) => {
+    const reports = clusterNodes.map(async (clusterNode) => {
+      const source = deliveryProgram(service, instance, clusterNode.host);
       const program = { name: "the delivery test", source, timeoutSeconds, shownFields: ["reason", "path"] };
-      return [member.node, await runNodeProgram<DeliveryReport>(session, member, program)] as const;
+      return [clusterNode.node, await runNodeProgram<DeliveryReport>(session, clusterNode, program)] as const;
     });
     return [service, new Map(await Promise.all(reports))] as const;
   });
@@ -40,10 +40,10 @@ export async function warnOfExpiringCertificates(
   instance: string,
 ): Promise<void> {
   const online = nodes.filter((node) => node.online && !node.pending).map(({ name }) => name);
-  const byNode = await queryNodes(session, online, async (member) => {
-    const source = certificatesProgram(instance, member.host);
+  const byNode = await queryNodes(session, online, async (clusterNode) => {
+    const source = certificatesProgram(instance, clusterNode.host);
     const program = { name: "the list of certificates", source, timeoutSeconds, shownFields: ["path"] };
-    const result = await runNodeProgram<ServerCertificate[]>(session, member, program);
+    const result = await runNodeProgram<ServerCertificate[]>(session, clusterNode, program);
     return "output" in result ? result.output : [];
   });
   for (const { text } of findExpiringCertificates(byNode, Date.now()))

@@ -70,58 +70,62 @@ export async function drainQueue(
   node: string,
   { instance, seconds, releasesHold, runsAllServices = false, tell, signal }: DrainOptions,
 ): Promise<DrainResult> {
-  const member = await findNode(session, node);
-  const before = await readQueue(session, member, instance);
-  if (before.isDraining) throw drainRunningError(member, instance);
+  const clusterNode = await findNode(session, node);
+  const before = await readQueue(session, clusterNode, instance);
+  if (before.isDraining) throw drainRunningError(clusterNode, instance);
   if (before.runs) throw postfixRunningError(node, instance, before);
-  const needed = await readDrainServices(member, instance, before, runsAllServices);
+  const needed = await readDrainServices(clusterNode, instance, before, runsAllServices);
   const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
   const startSeconds = 2 * serviceStartSeconds * services.length;
-  const unitSeconds = seconds + scaleLimit(member.host, startSeconds + systemdGraceSeconds);
-  const startScript = startDrainScript(instance, unitSeconds, services, releasesHold, member.host);
-  const startReport = parseDrainOutput(await runDrainScript(member, "start", startScript, startSeconds));
+  const unitSeconds = seconds + scaleLimit(clusterNode.host, startSeconds + systemdGraceSeconds);
+  const startScript = startDrainScript(instance, unitSeconds, services, releasesHold, clusterNode.host);
+  const startReport = parseDrainOutput(await runDrainScript(clusterNode, "start", startScript, startSeconds));
   if (startReport.words.has("runs")) throw postfixRunningError(node, instance, before);
-  if (startReport.words.has("busy")) throw drainRunningError(member, instance);
-  if (startReport.obstacle) throw obstacleError(member, startReport.obstacle);
+  if (startReport.words.has("busy")) throw drainRunningError(clusterNode, instance);
+  if (startReport.obstacle) throw obstacleError(clusterNode, startReport.obstacle);
   const { position, copies } = startReport;
   let endedBy: DrainResult["endedBy"];
   let waitError: unknown;
   try {
-    endedBy = await waitForDeliveryAttempts(session, member, position, { instance, seconds, tell, signal });
+    endedBy = await waitForDeliveryAttempts(session, clusterNode, position, { instance, seconds, tell, signal });
   } catch (error) {
     waitError = error;
   }
-  const endOutput = await runDrainScript(member, "end", endDrainScript(instance, position, copies));
+  const endOutput = await runDrainScript(clusterNode, "end", endDrainScript(instance, position, copies));
   if (waitError) throw waitError;
   const endReport = parseDrainOutput(endOutput);
   return {
     node,
     ...countDrained(startReport, endReport),
     before: toQueueCounts(before),
-    after: toQueueCounts(await readQueue(session, member, instance)),
+    after: toQueueCounts(await readQueue(session, clusterNode, instance)),
     ...(endReport.words.has("ended") ? { endedBy: "postfix" } : endedBy && { endedBy }),
     isTakenOver: endReport.words.has("runs"),
     services: copies,
     reasons:
       endReport.ids.size > 0
-        ? [...endReport.milterErrors, ...endReport.reasons].map((line) => printable(member.host, line))
+        ? [...endReport.milterErrors, ...endReport.reasons].map((line) => printable(clusterNode.host, line))
         : [],
   };
 }
 
 /** Reads the node's own copy of the CIB, because a drain must also work without quorum and without Pacemaker. */
 async function readDrainServices(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   instance: string,
   { folder, directory }: QueueStatus,
   allowsAll: boolean,
 ): Promise<string[]> {
   const file = "/var/lib/pacemaker/cib/cib.xml";
-  const xml = await runDrainScript(member, "read the CIB", `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`);
+  const xml = await runDrainScript(
+    clusterNode,
+    "read the CIB",
+    `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`,
+  );
   if (xml.trim() === "") return [];
   return findDrainServices(
-    parseToolOutput(member, "the CIB", xml, parseCib),
-    member.node,
+    parseToolOutput(clusterNode, "the CIB", xml, parseCib),
+    clusterNode.node,
     instance,
     folder,
     allowsAll,
@@ -135,7 +139,7 @@ async function readDrainServices(
  */
 async function waitForDeliveryAttempts(
   session: NodeClient,
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   position: LogPosition,
   { instance, seconds, tell, signal }: DrainOptions,
 ): Promise<DrainResult["endedBy"]> {
@@ -144,9 +148,9 @@ async function waitForDeliveryAttempts(
   for await (const round of poll({ intervalMs: 1000, signal })) {
     // Postfix has only just started, so the queue is first read after one pause.
     if (!isFirstRound) {
-      const queue = await readQueue(session, member, instance);
+      const queue = await readQueue(session, clusterNode, instance);
       const { words, postponed } = parseDrainOutput(
-        await runDrainScript(member, "report its progress", drainProgressScript(instance, position)),
+        await runDrainScript(clusterNode, "report its progress", drainProgressScript(instance, position)),
       );
       if (!queue.runs || words.has("ended")) return "postfix";
       tell(queue);
@@ -197,8 +201,13 @@ function postfixRunningError(node: string, instance: string, { folder }: QueueSt
  *
  * @param step the verb for the error message, such as "start" or "end"
  */
-async function runDrainScript(member: ClusterNode, step: string, stdin: string, extraSeconds = 0): Promise<string> {
-  const result = await member.host.exec(["/bin/sh", "-s"], {
+async function runDrainScript(
+  clusterNode: ClusterNode,
+  step: string,
+  stdin: string,
+  extraSeconds = 0,
+): Promise<string> {
+  const result = await clusterNode.host.exec(["/bin/sh", "-s"], {
     stdin,
     rights: "root",
     timeoutSeconds: 60 + extraSeconds,
@@ -206,10 +215,10 @@ async function runDrainScript(member: ClusterNode, step: string, stdin: string, 
   if (result.code === 0) return result.stdout;
   throw new PacemakerError(
     "cluster",
-    `the drain on ${member.node} (${member.host.label}) failed to ${step}, exit code ${result.code}:\n` +
-      `${quoteOutput(member.host, result.stderr || result.stdout)}\n` +
+    `the drain on ${clusterNode.node} (${clusterNode.host.label}) failed to ${step}, exit code ${result.code}:\n` +
+      `${quoteOutput(clusterNode.host, result.stderr || result.stdout)}\n` +
       `Run "journalctl -u 'pulumi-pacemaker-drain*'" on that node for details. No queued mail was deleted. The drain's temporary ` +
       `unit and files are removed automatically, at the latest by the next drain on that node.`,
-    member.host.address,
+    clusterNode.host.address,
   );
 }

@@ -42,9 +42,9 @@ export async function assertPostfixInstanceExists(
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || instance === defaultPostfixInstance) return;
-  const { members } = await findOnlineNodes(session, status, resource, ignoreWarning);
+  const { clusterNodes } = await findOnlineNodes(session, status, resource, ignoreWarning);
   const missing = await Promise.all(
-    members.map(async ({ node, host }) => {
+    clusterNodes.map(async ({ node, host }) => {
       const argv = findConfigFolderCommand(instance);
       return (await host.exec(argv, { reads: true })).code === 0 ? [] : [node];
     }),
@@ -82,11 +82,11 @@ export async function assertPostfixSupportsHotStandby(
 ): Promise<void> {
   const instance = postfixInstanceOfUnit(unit);
   if (instance === undefined || addresses.length === 0) return;
-  const { members } = await findOnlineNodes(session, status, resource, ignoreWarning);
+  const { clusterNodes } = await findOnlineNodes(session, status, resource, ignoreWarning);
   const problemsByNode = await Promise.all(
-    members.map(async (member) => {
-      const settings = await readPostfixSettings(member, instance, hotStandbyParameters);
-      return { node: member.node, reasons: addresses.flatMap((ip) => findHotStandbyProblems(settings, ip)) };
+    clusterNodes.map(async (clusterNode) => {
+      const settings = await readPostfixSettings(clusterNode, instance, hotStandbyParameters);
+      return { node: clusterNode.node, reasons: addresses.flatMap((ip) => findHotStandbyProblems(settings, ip)) };
     }),
   );
   const nodesByReason = new Map<string, string[]>();
@@ -112,9 +112,9 @@ export async function assertPostfixNotBoundTo(
     const instance = postfixInstanceOfUnit(agent.replace(/^systemd:/, ""));
     const [node] = status.resources.get(id)?.nodes ?? [];
     if (instance === undefined || node === undefined) continue;
-    const member = await findNodeByName(session, node);
-    if (!member) continue;
-    const settings = await readPostfixSettings(member, instance, ["inet_interfaces"]).catch((error: unknown) => {
+    const clusterNode = await findNodeByName(session, node);
+    if (!clusterNode) continue;
+    const settings = await readPostfixSettings(clusterNode, instance, ["inet_interfaces"]).catch((error: unknown) => {
       // The login user may not be allowed to read main.cf.
       const { message } = asPacemakerError(error);
       session.reporter.warn(
@@ -147,7 +147,7 @@ config=$(configOf "$1") && shift && exec postconf -c "$config" "$@"`;
  * @throws PacemakerError (cluster) if postconf fails.
  */
 export async function readPostfixSettings(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   instance: string,
   names: readonly string[],
 ): Promise<PostfixSettings> {
@@ -156,13 +156,13 @@ export async function readPostfixSettings(
       instance === defaultPostfixInstance
         ? ["/usr/sbin/postconf", ...args]
         : ["/bin/sh", "-c", instancePostconfScript, "postconf", instance, ...args];
-    const { code, stdout, stderr } = await member.host.exec(argv, { reads: true });
+    const { code, stdout, stderr } = await clusterNode.host.exec(argv, { reads: true });
     if (code === 0) return stdout;
     throw new PacemakerError(
       "cluster",
-      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${member.node} failed with exit code ${code}: ${printable(member.host, stderr || stdout)}. The effective ` +
+      `"${formatPostfixCommand(instance, postfixConfigFolder(instance), ["/usr/sbin/postconf", ...args].join(" "))}" on ${clusterNode.node} failed with exit code ${code}: ${printable(clusterNode.host, stderr || stdout)}. The effective ` +
         `Postfix settings could not be read. Fix the configuration (run "${formatPostfixCommand(instance, postfixConfigFolder(instance), "postfix check")}" on that node). Nothing was changed.`,
-      member.host.address,
+      clusterNode.host.address,
     );
   };
   const [parameters, masterCf] = await Promise.all([

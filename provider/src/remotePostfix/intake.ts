@@ -83,19 +83,25 @@ export function probeSmtp(
 ): Promise<SmtpProbe[]> {
   const connectTo = async (node: string | undefined): Promise<ClusterNode | undefined> => {
     if (node === undefined) return undefined;
-    if (session.nodes.member?.node === node) return session.nodes.member;
+    if (session.nodes.clusterNode?.node === node) return session.nodes.clusterNode;
     const limitMs = scaleLimit(session.connection, loginTimeoutMs);
     return withTimeoutFallback(limitMs, findNodeByName(session, node), () => undefined);
   };
   return Promise.all(
     targets.map(async ({ port, instance, ...target }): Promise<SmtpProbe> => {
       const { address, node, service } = target;
-      const member = (await connectTo(node)) ?? (await connectTo(view.from));
-      const from = member?.node ?? view.from ?? node;
+      const clusterNode = (await connectTo(node)) ?? (await connectTo(view.from));
+      const from = clusterNode?.node ?? view.from ?? node;
       const ownRole = stableNodesOf(view.status, service).includes(node) ? "running" : "stopped";
       const role = from === node ? ownRole : "remote";
-      const intake: Intake = member
-        ? await runIntakeTest(session, member, { address, instance, port, role, mounts: mountsOf(view.cib, service) })
+      const intake: Intake = clusterNode
+        ? await runIntakeTest(session, clusterNode, {
+            address,
+            instance,
+            port,
+            role,
+            mounts: mountsOf(view.cib, service),
+          })
         : { outcome: "unknown", error: `${from} does not answer over ssh` };
       return { ...target, from, ...intake };
     }),
@@ -123,10 +129,10 @@ function mountsOf(cib: Cib, service: string): string[] {
   return members.flatMap((id) => cib.primitives.get(id) ?? []).flatMap((member) => mountDirectoryOf(member) ?? []);
 }
 
-async function runIntakeTest(session: NodeClient, member: ClusterNode, request: IntakeRequest): Promise<Intake> {
-  const result = await runNodeProgram<Intake>(session, member, {
+async function runIntakeTest(session: NodeClient, clusterNode: ClusterNode, request: IntakeRequest): Promise<Intake> {
+  const result = await runNodeProgram<Intake>(session, clusterNode, {
     name: "the intake test",
-    source: intakeProgram(request, member.host),
+    source: intakeProgram(request, clusterNode.host),
     timeoutSeconds: intakeTimeoutSeconds,
     shownFields: ["text", "error", "reply"],
   });

@@ -59,8 +59,8 @@ export async function warnOfPostfixMoves(session: NodeClient, cib: Cib, transiti
 async function warnOfMove(session: NodeClient, move: PostfixMove): Promise<void> {
   const { service, instance, addresses, from, to } = move;
   const readSettings = async (node: string) => {
-    const member = await findNodeByName(session, node);
-    return member && readPostfixSettings(member, instance, greetingParameters);
+    const clusterNode = await findNodeByName(session, node);
+    return clusterNode && readPostfixSettings(clusterNode, instance, greetingParameters);
   };
   const [sourceSettings, targetSettings] = await Promise.all([readSettings(from), readSettings(to)]);
   if (!targetSettings) return warnMoveUnchecked(session, move, "the node cannot be reached by ssh");

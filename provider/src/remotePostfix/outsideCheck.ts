@@ -101,7 +101,7 @@ async function findFailedChecks(
 ): Promise<CheckResult[]> {
   const from = verification.from ?? ["passive", "pulumi"];
   const now = new Date();
-  const member = from.includes("passive") ? await chooseClientNode(session, status, resource, node) : undefined;
+  const clusterNode = from.includes("passive") ? await chooseClientNode(session, status, resource, node) : undefined;
   const results = addresses.flatMap((address) => {
     const evaluateDialogue = async (
       origin: string,
@@ -114,7 +114,9 @@ async function findFailedChecks(
       return [{ from: origin, address, problems, wire: dialogue.wire }];
     };
     return [
-      ...(member ? [evaluateDialogue(member.node, runSmtpDialogueOnNode(member, address, verification), false)] : []),
+      ...(clusterNode
+        ? [evaluateDialogue(clusterNode.node, runSmtpDialogueOnNode(clusterNode, address, verification), false)]
+        : []),
       ...(from.includes("pulumi")
         ? [
             evaluateDialogue(
@@ -145,8 +147,8 @@ async function chooseClientNode(
     .filter(({ name, online, pending }) => online && !pending && name !== active)
     .map(({ name }) => name);
   for (const name of [...passive, active]) {
-    const member = await findNodeByName(session, name);
-    if (member) return member;
+    const clusterNode = await findNodeByName(session, name);
+    if (clusterNode) return clusterNode;
   }
   session.reporter.warn(
     resource,

@@ -16,20 +16,20 @@ export interface NodeProgram {
 /** Returns the program's JSON output, or why it could not be run. Never throws. */
 export async function runNodeProgram<Output>(
   session: NodeClient,
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   { name, source, timeoutSeconds, shownFields }: NodeProgram,
 ): Promise<{ readonly output: Output } | { readonly error: string }> {
   try {
-    const asRoot = await findSudoCommand(session, member);
-    const { code, stdout, stderr } = await member.host.exec(asRoot ?? pythonCommand("-"), {
+    const asRoot = await findSudoCommand(session, clusterNode);
+    const { code, stdout, stderr } = await clusterNode.host.exec(asRoot ?? pythonCommand("-"), {
       stdin: source,
       rights: asRoot ? "root" : "none",
       reads: true,
       timeoutSeconds,
     });
-    if (code !== 0) return { error: printable(member.host, stderr).split("\n").at(-1) || `exit code ${code}` };
-    const parse = (text: string): Output => withPrintable(member.host, JSON.parse(text) as Output, shownFields);
-    return { output: parseToolOutput(member, name, stdout, parse) };
+    if (code !== 0) return { error: printable(clusterNode.host, stderr).split("\n").at(-1) || `exit code ${code}` };
+    const parse = (text: string): Output => withPrintable(clusterNode.host, JSON.parse(text) as Output, shownFields);
+    return { output: parseToolOutput(clusterNode, name, stdout, parse) };
   } catch (error) {
     return { error: asPacemakerError(error).message };
   }

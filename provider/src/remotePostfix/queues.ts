@@ -34,7 +34,7 @@ export interface Queues {
   readonly found: ReadonlyMap<string, QueueStatus>;
   readonly unknown: readonly UnknownQueue[];
   /** The nodes that have answered, for further queries. */
-  readonly members?: readonly ClusterNode[];
+  readonly clusterNodes?: readonly ClusterNode[];
 }
 
 /** How long to wait for a host to answer before treating it as down. */
@@ -58,44 +58,44 @@ export async function readQueues(session: NodeClient, instance: string, online?:
 
   const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
-  const members: ClusterNode[] = [];
+  const clusterNodes: ClusterNode[] = [];
   const answeredNodes = new Set<string>();
   await onEachHost(session, async (address) => {
     const reach = await Promise.race([connectToHost(session, address), waitEnded.then(() => undefined)]);
-    const member = reach && (await toQueueNode(reach));
-    if (!member) {
+    const clusterNode = reach && (await toQueueNode(reach));
+    if (!clusterNode) {
       const error = reach && "error" in reach ? reach.error : hostTimeoutError(address, limitMs);
       unknown.push({ address, error });
       return;
     }
-    const { node } = member;
+    const { node } = clusterNode;
     answeredNodes.add(node);
-    members.push(member);
+    clusterNodes.push(clusterNode);
     if (online?.every((onlineNode) => answeredNodes.has(onlineNode)))
       setTimeout(() => stopWaiting.abort(), scaleLimit(session.connection, remainingHostsGraceMs)).unref();
     try {
-      found.set(node, await readQueue(session, member, instance));
+      found.set(node, await readQueue(session, clusterNode, instance));
     } catch (error) {
       unknown.push({ address, node, error: asPacemakerError(error) });
     }
   });
   clearTimeout(timer);
-  return { instance, found, unknown, members };
+  return { instance, found, unknown, clusterNodes };
 }
 
 /** Reads the mail queues of nodes that are already connected. Like `readQueues`, it never throws. */
 export async function readQueuesOf(
   session: NodeClient,
-  members: readonly ClusterNode[],
+  clusterNodes: readonly ClusterNode[],
   instance: string,
 ): Promise<Queues> {
   const found = new Map<string, QueueStatus>();
   const unknown: UnknownQueue[] = [];
   await Promise.all(
-    members.map(async (member) => {
-      const { node, host } = member;
+    clusterNodes.map(async (clusterNode) => {
+      const { node, host } = clusterNode;
       try {
-        found.set(node, await readQueue(session, member, instance));
+        found.set(node, await readQueue(session, clusterNode, instance));
       } catch (error) {
         const { address } = host;
         unknown.push({ address, node, error: asPacemakerError(error) });
@@ -119,7 +119,7 @@ export function queueOfNode({ found }: Queues, node: string): QueueStatus | unde
  * Pacemaker is returned under its host name, because it may have queued mail too.
  */
 async function toQueueNode(reach: HostAttempt): Promise<ClusterNode | undefined> {
-  if ("member" in reach) return reach.member;
+  if ("clusterNode" in reach) return reach.clusterNode;
   if (!reach.host || reach.error.kind !== "quorum") return undefined;
   try {
     const { code, stdout } = await reach.host.exec(["/bin/uname", "-n"], { reads: true });
@@ -138,18 +138,18 @@ async function toQueueNode(reach: HostAttempt): Promise<ClusterNode | undefined>
 export async function findNode(session: NodeClient, name: string): Promise<ClusterNode> {
   const attempts = await onEachHost(session, async (address) => {
     const reach = await connectToHost(session, address);
-    return { reach, member: await toQueueNode(reach) };
+    return { reach, clusterNode: await toQueueNode(reach) };
   });
-  const sameHost = attempts.filter(({ member }) => member && isSameHost(member.node, name));
+  const sameHost = attempts.filter(({ clusterNode }) => clusterNode && isSameHost(clusterNode.node, name));
   const match =
-    attempts.find(({ member, reach }) => member && (member.node === name || reach.address === name)) ??
+    attempts.find(({ clusterNode, reach }) => clusterNode && (clusterNode.node === name || reach.address === name)) ??
     (sameHost.length === 1 ? sameHost[0] : undefined);
-  if (match?.member) return match.member;
+  if (match?.clusterNode) return match.clusterNode;
   const problems = attempts.flatMap(({ reach }) => ("error" in reach ? [`- ${reach.error.message}`] : []));
   throw new PacemakerError(
     "connect",
     `${name}: this node is not among the reachable hosts in connection.hosts. Reachable nodes: ` +
-      `${attempts.flatMap(({ member }) => member?.node ?? []).join(", ")}` +
+      `${attempts.flatMap(({ clusterNode }) => clusterNode?.node ?? []).join(", ")}` +
       `${problems.length > 0 ? `. Unreachable hosts:\n${problems.join("\n")}` : "."}`,
   );
 }
@@ -167,23 +167,25 @@ function hostTimeoutError(address: string, limitMs: number): PacemakerError {
  *
  * @throws PacemakerError (rights) if the login user may not read the queue, or (cluster) if the command fails.
  */
-export async function readQueue(session: NodeClient, member: ClusterNode, instance: string): Promise<QueueStatus> {
+export async function readQueue(session: NodeClient, clusterNode: ClusterNode, instance: string): Promise<QueueStatus> {
   const { sudo, user } = session.connection;
-  const result = await member.host.exec(countQueueCommand(instance, sudo !== false, member.host), { reads: true });
+  const result = await clusterNode.host.exec(countQueueCommand(instance, sudo !== false, clusterNode.host), {
+    reads: true,
+  });
   const denied = parseQueueDenial(result.stdout);
   if (denied !== undefined)
     throw new PacemakerError(
       "rights",
-      `the mail queue on ${member.node} (${member.host.label}) cannot be read by "${user}": ${denied}. To allow it, add this line on that node to ` +
+      `the mail queue on ${clusterNode.node} (${clusterNode.host.label}) cannot be read by "${user}": ${denied}. To allow it, add this line on that node to ` +
         `sudoers: ${user} ALL=(root) NOPASSWD: /usr/bin/find ${parseQueueDirectory(result.stdout, "queue")} -type f -printf %P\\ %B@\\ %C@\\\\\\\\n`,
-      member.host.address,
+      clusterNode.host.address,
     );
   if (result.code !== 0)
     throw new PacemakerError(
       "cluster",
-      `the mail queue on ${member.node} (${member.host.label}) could not be counted, exit code ${result.code}:\n` +
-        `${quoteOutput(member.host, result.stderr || result.stdout)}\nRun "postconf queue_directory" on that node to find the queue directory.`,
-      member.host.address,
+      `the mail queue on ${clusterNode.node} (${clusterNode.host.label}) could not be counted, exit code ${result.code}:\n` +
+        `${quoteOutput(clusterNode.host, result.stderr || result.stdout)}\nRun "postconf queue_directory" on that node to find the queue directory.`,
+      clusterNode.host.address,
     );
-  return parseToolOutput(member, "the mail queue count", result.stdout, parseQueue);
+  return parseToolOutput(clusterNode, "the mail queue count", result.stdout, parseQueue);
 }

@@ -27,15 +27,17 @@ export async function assertNodesCanShareSpool(
   instance: string,
   directory: string,
 ): Promise<void> {
-  const { members } = await findOnlineNodes(session, status, resource, ignoreWarning);
+  const { clusterNodes } = await findOnlineNodes(session, status, resource, ignoreWarning);
   const current = findSpool(cib, directory);
   const isNew = !current || mountDirectoryOf(current) !== directory;
   const facts = await Promise.all(
-    members.map(async (member) => [member.node, await readSpoolFacts(member, resource, instance)] as const),
+    clusterNodes.map(
+      async (clusterNode) => [clusterNode.node, await readSpoolFacts(clusterNode, resource, instance)] as const,
+    ),
   );
   const obstacle = findSpoolObstacle(new Map(facts), directory, isNew);
   if (obstacle) throw new PacemakerError("conflict", `${resource}: ${obstacle} Nothing was changed.`);
-  if (isNew) await assertNoMailHidden(session, members, resource, instance);
+  if (isNew) await assertNoMailHidden(session, clusterNodes, resource, instance);
   const unchecked = status.nodes.filter(({ name, isRemote }) => !isRemote && !facts.some(([node]) => node === name));
   if (unchecked.length > 0)
     session.reporter.warnOnce(
@@ -58,31 +60,33 @@ export async function assertNewNodesCanShareSpool(
 ): Promise<void> {
   const { cib } = observation;
   if (joiningBans(cib).length === 0 || ![...cib.primitives.values()].some(mountDirectoryOf)) return;
-  const { queueDirectory } = await readSpoolFacts(observation.member, resource, instance);
+  const { queueDirectory } = await readSpoolFacts(observation.clusterNode, resource, instance);
   const spool = findSpool(cib, queueDirectory);
   if (spool && mountDirectoryOf(spool) === queueDirectory)
     await assertNodesCanShareSpool(session, observation, resource, instance, queueDirectory);
 }
 
-async function readSpoolFacts(member: ClusterNode, resource: string, instance: string): Promise<SpoolFacts> {
-  const { code, stdout, stderr } = await member.host.exec(inspectSpoolCommand(instance), { reads: true });
-  if (code === 0) return parseToolOutput(member, "the check of the spool", stdout, parseSpoolFacts);
+async function readSpoolFacts(clusterNode: ClusterNode, resource: string, instance: string): Promise<SpoolFacts> {
+  const { code, stdout, stderr } = await clusterNode.host.exec(inspectSpoolCommand(instance), { reads: true });
+  if (code === 0) return parseToolOutput(clusterNode, "the check of the spool", stdout, parseSpoolFacts);
   throw new PacemakerError(
     "cluster",
-    `${resource}: Postfix's queue directory, user and groups could not be read on ${member.node}, exit code ${code}:\n` +
-      `${quoteOutput(member.host, stderr || stdout)}\nInstall and configure Postfix there before you add the spool. Nothing was changed.`,
-    member.host.address,
+    `${resource}: Postfix's queue directory, user and groups could not be read on ${clusterNode.node}, exit code ${code}:\n` +
+      `${quoteOutput(clusterNode.host, stderr || stdout)}\nInstall and configure Postfix there before you add the spool. Nothing was changed.`,
+    clusterNode.host.address,
   );
 }
 
 async function assertNoMailHidden(
   session: NodeClient,
-  members: readonly ClusterNode[],
+  clusterNodes: readonly ClusterNode[],
   resource: string,
   instance: string,
 ): Promise<void> {
   const queues = await Promise.all(
-    members.map(async (member) => [member.node, await readQueue(session, member, instance)] as const),
+    clusterNodes.map(
+      async (clusterNode) => [clusterNode.node, await readQueue(session, clusterNode, instance)] as const,
+    ),
   );
   const hidden = queues.filter(([, queue]) => countQueuedMessages(queue) > 0);
   if (hidden.length === 0) return;

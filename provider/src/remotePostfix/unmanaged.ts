@@ -85,6 +85,6 @@ async function findActiveRequiredUnits(
   if (candidates.length === 0) return [];
   const units = [...new Set(candidates.map(({ requiredUnit }) => requiredUnit))];
   const names = [...new Set(candidates.map(({ node }) => node))];
-  const active = await queryNodes(session, names, (member) => filterActiveUnits(member, units));
+  const active = await queryNodes(session, names, (clusterNode) => filterActiveUnits(clusterNode, units));
   return candidates.filter(({ node, requiredUnit }) => active.get(node)?.includes(requiredUnit));
 }

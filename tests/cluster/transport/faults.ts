@@ -69,9 +69,9 @@ export async function measure(
     withPool(async (pool) => {
       const since = performance.now();
       const handover = watchHandover(pool.openHost);
-      const { member } = await observe(sessionFor(how, handover.open));
+      const { clusterNode } = await observe(sessionFor(how, handover.open));
       const askedAfter = handover.askedAfter();
-      return { node: member.node, seconds: seconds(since), askedAfter };
+      return { node: clusterNode.node, seconds: seconds(since), askedAfter };
     });
   const told = (how: Connection) =>
     withPool(async (pool) => {
@@ -238,10 +238,10 @@ export async function measure(
     return withPool(async (pool) => {
       const handover = watchHandover(pool.openHost);
       const cluster = sessionFor(usual, handover.open);
-      const { member } = await observe(cluster);
-      if (member.node !== first.name) throw new Error(`on ${member.node}`);
+      const { clusterNode } = await observe(cluster);
+      if (clusterNode.node !== first.name) throw new Error(`on ${clusterNode.node}`);
       handover.reset();
-      return task(cluster, member.host, handover);
+      return task(cluster, clusterNode.host, handover);
     });
   };
 
@@ -259,7 +259,7 @@ export async function measure(
       await strike();
       const again = performance.now();
       const observed = await observe(cluster);
-      const next = { node: observed.member.node, seconds: seconds(again) };
+      const next = { node: observed.clusterNode.node, seconds: seconds(again) };
       return { fault, stage: "command", alone: await alone, next };
     });
     await undo();
@@ -275,7 +275,7 @@ export async function measure(
       try {
         const since = performance.now();
         const observed = await observe(cluster);
-        const next = { node: observed.member.node, seconds: seconds(since), askedAfter: handover.askedAfter() };
+        const next = { node: observed.clusterNode.node, seconds: seconds(since), askedAfter: handover.askedAfter() };
         const fault = "is in use, and then its commands hang";
         return { fault, stage: "command", next };
       } finally {

@@ -29,10 +29,10 @@ export async function runReplicaAction(
 
 /** @param formerBytes the size that the state has for the disk */
 export async function inspectReplica(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   spec: DiskSpec,
   formerBytes: number | undefined,
 ): Promise<ReplicaFacts> {
-  const output = await runReplicaAction(member, spec, ["inspect", ...(formerBytes ? [String(formerBytes)] : [])]);
-  return parseToolOutput(member, "the check of the disk", output, parseReplicaFacts);
+  const output = await runReplicaAction(clusterNode, spec, ["inspect", ...(formerBytes ? [String(formerBytes)] : [])]);
+  return parseToolOutput(clusterNode, "the check of the disk", output, parseReplicaFacts);
 }

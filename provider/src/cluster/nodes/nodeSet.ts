@@ -18,7 +18,7 @@ import { guardCibSecrets, withPrintableReasons } from "./cibSecrets";
 
 /** The result of connecting to one host: its cluster node, or the error. */
 export type HostAttempt =
-  | { readonly address: string; readonly member: ClusterNode }
+  | { readonly address: string; readonly clusterNode: ClusterNode }
   | {
       readonly address: string;
       readonly error: PacemakerError;
@@ -43,7 +43,7 @@ export class NodeSet {
   /** The node that runs commands, once a choice has been started. */
   chosen?: Promise<ChosenNode>;
   /** The node that was chosen last. */
-  member?: ClusterNode;
+  clusterNode?: ClusterNode;
   /** Whether a login to any host has succeeded. */
   isReached = false;
   /** See access.ts. */
@@ -85,7 +85,7 @@ export interface NodeClient {
 
 /** The node that was chosen to run commands, and the status that was read to choose it. */
 interface ChosenNode {
-  readonly member: ClusterNode;
+  readonly clusterNode: ClusterNode;
   readonly status: ClusterStatus;
 }
 
@@ -117,7 +117,7 @@ export async function connectToHost(session: NodeClient, address: string): Promi
   let host: Host | undefined;
   try {
     host = await session.nodes.open(session.connection, address);
-    return { address, member: await identifyNode(session, address, host) };
+    return { address, clusterNode: await identifyNode(session, address, host) };
   } catch (error) {
     return { address, error: asPacemakerError(error), ...(host ? { host } : {}) };
   }
@@ -137,7 +137,7 @@ export async function findNodeByName(
   return new Promise((resolve) => {
     const pending = attempts.map(async (attempt) => {
       const result = await attempt;
-      if ("member" in result && result.member.node === node) resolve(result.member);
+      if ("clusterNode" in result && result.clusterNode.node === node) resolve(result.clusterNode);
     });
     void Promise.all(pending).then(() => resolve(undefined));
   });
@@ -151,14 +151,14 @@ export async function findNodeByName(
  */
 export async function withNodeFailover<Result>(
   session: NodeClient,
-  work: (member: ClusterNode, freshStatus?: ClusterStatus) => Promise<Result>,
+  work: (clusterNode: ClusterNode, freshStatus?: ClusterStatus) => Promise<Result>,
   attemptsLeft = session.connection.hosts.length,
 ): Promise<Result> {
   const isNewChoice = session.nodes.chosen === undefined;
-  const { member, status } = await getChosenNode(session);
-  const reading = work(member, isNewChoice ? status : undefined);
+  const { clusterNode, status } = await getChosenNode(session);
+  const reading = work(clusterNode, isNewChoice ? status : undefined);
   const retryOnAnotherNode = (): Promise<Result> => {
-    deprioritizeNode(session, member);
+    deprioritizeNode(session, clusterNode);
     return withNodeFailover(session, work, attemptsLeft - 1);
   };
   if (attemptsLeft <= 1) return reading;
@@ -198,10 +198,10 @@ export function isNodeLostError(error: unknown): boolean {
 }
 
 /** Moves a node to the end of the order of preference, so that the next command uses another node if there is one. */
-export function deprioritizeNode(session: NodeClient, member: ClusterNode): void {
-  session.nodes.deprioritizedHosts.add(member.host.address);
+export function deprioritizeNode(session: NodeClient, clusterNode: ClusterNode): void {
+  session.nodes.deprioritizedHosts.add(clusterNode.host.address);
   // A concurrent caller may already have replaced this node. Keep the new choice in that case.
-  if (session.nodes.member === member) delete session.nodes.chosen;
+  if (session.nodes.clusterNode === clusterNode) delete session.nodes.chosen;
 }
 
 /** Returns the chosen node, and chooses one first if necessary. A failed choice is not cached. */
@@ -210,7 +210,7 @@ function getChosenNode(session: NodeClient): Promise<ChosenNode> {
   const chosen = chooseNode(session);
   session.nodes.chosen = chosen;
   chosen.then(
-    ({ member }) => (session.nodes.member = member),
+    ({ clusterNode }) => (session.nodes.clusterNode = clusterNode),
     () => {
       if (session.nodes.chosen === chosen) delete session.nodes.chosen;
     },
@@ -244,10 +244,10 @@ async function chooseNode(session: NodeClient): Promise<ChosenNode> {
 /** Connects to a host and reads its status. Throws unless the host is in the quorate partition of this cluster. */
 async function probeHost(session: NodeClient, address: string): Promise<ChosenNode> {
   const host = await session.nodes.open(session.connection, address);
-  const member = await identifyNode(session, address, host);
-  const status = await readStatus(member);
-  assertSameCluster(session, member, status);
-  return { member, status };
+  const clusterNode = await identifyNode(session, address, host);
+  const status = await readStatus(clusterNode);
+  assertSameCluster(session, clusterNode, status);
+  return { clusterNode, status };
 }
 
 /**
@@ -297,19 +297,19 @@ async function findRemoteNodeName(host: Host): Promise<string | undefined> {
 }
 
 /** Reads the cluster status as the node sees it, even if its partition has no quorum. */
-export async function readPartitionStatus(member: ClusterNode): Promise<ClusterStatus> {
-  const text = await runClusterCommand(member, [crmMon, "--output-as=xml", "--inactive"]).catch(
+export async function readPartitionStatus(clusterNode: ClusterNode): Promise<ClusterStatus> {
+  const text = await runClusterCommand(clusterNode, [crmMon, "--output-as=xml", "--inactive"]).catch(
     async (error: unknown) => {
       if (error instanceof PacemakerError && error.kind === "cluster") {
-        await checkPacemakerVersion(member.host, "");
+        await checkPacemakerVersion(clusterNode.host, "");
         // In Pacemaker 3.0, crm_mon crashes if an ACL hides part of the configuration.
-        await assertCibVisible(member);
+        await assertCibVisible(clusterNode);
       }
       throw error;
     },
   );
-  await checkPacemakerVersion(member.host, text);
-  return parseCrmMonOutput(member, text);
+  await checkPacemakerVersion(clusterNode.host, text);
+  return parseCrmMonOutput(clusterNode, text);
 }
 
 /**
@@ -317,9 +317,9 @@ export async function readPartitionStatus(member: ClusterNode): Promise<ClusterS
  *
  * @throws PacemakerError (quorum) if the node is not in the quorate partition.
  */
-export async function readStatus(member: ClusterNode): Promise<ClusterStatus> {
-  const status = await readPartitionStatus(member);
-  const self = status.nodes.find((node) => node.name === member.node);
+export async function readStatus(clusterNode: ClusterNode): Promise<ClusterStatus> {
+  const status = await readPartitionStatus(clusterNode);
+  const self = status.nodes.find((node) => node.name === clusterNode.node);
   const cause =
     status.dc === undefined
       ? "no designated controller is elected there"
@@ -333,9 +333,9 @@ export async function readStatus(member: ClusterNode): Promise<ClusterStatus> {
   if (cause !== undefined)
     throw new PacemakerError(
       "quorum",
-      `${member.node} (${member.host.label}) is not in the quorate partition: ${cause}. ` +
+      `${clusterNode.node} (${clusterNode.host.label}) is not in the quorate partition: ${cause}. ` +
         `See "pcs status" and "pcs quorum status" there.`,
-      member.host.address,
+      clusterNode.host.address,
     );
   return status;
 }
@@ -345,13 +345,13 @@ export async function readStatus(member: ClusterNode): Promise<ClusterStatus> {
  * read-only unless `options` says otherwise.
  */
 export async function runClusterCommand(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   argv: readonly string[],
   options: ExecOptions = {},
 ): Promise<string> {
-  const result = await member.host.exec(argv, { rights: "cluster", reads: true, ...options });
-  if (result.code === 0) return guardCibSecrets(member.host, result.stdout);
-  throw await commandError(member, formatArgvForMessage(argv), result);
+  const result = await clusterNode.host.exec(argv, { rights: "cluster", reads: true, ...options });
+  if (result.code === 0) return guardCibSecrets(clusterNode.host, result.stdout);
+  throw await commandError(clusterNode, formatArgvForMessage(argv), result);
 }
 
 const quorumIgnoredNote =
@@ -361,22 +361,22 @@ const quorumIgnoredNote =
  * Parses the XML of crm_mon. If it shows no DC, checks for ACLs first: when they hide the configuration, crm_mon
  * succeeds and shows a cluster with no nodes and no DC.
  */
-async function parseCrmMonOutput(member: ClusterNode, text: string): Promise<ClusterStatus> {
+async function parseCrmMonOutput(clusterNode: ClusterNode, text: string): Promise<ClusterStatus> {
   const hasController = /<current_dc [^>]*present="true"/.test(text);
-  if (!hasController) await assertCibVisible(member);
+  if (!hasController) await assertCibVisible(clusterNode);
   const cause = findCrmMonError(text);
   if (cause !== undefined)
     throw new PacemakerError(
       "quorum",
-      `Pacemaker does not answer on ${member.node} (${member.host.label}): ${printable(member.host, cause)}. See "pcs status" there.`,
-      member.host.address,
+      `Pacemaker does not answer on ${clusterNode.node} (${clusterNode.host.label}): ${printable(clusterNode.host, cause)}. See "pcs status" there.`,
+      clusterNode.host.address,
     );
-  return withPrintableReasons(member.host, parseToolOutput(member, "crm_mon", text, parseStatus));
+  return withPrintableReasons(clusterNode.host, parseToolOutput(clusterNode, "crm_mon", text, parseStatus));
 }
 
 /** Parses a tool's output, and wraps a parser error in a PacemakerError that names the tool and the node. */
 export function parseToolOutput<Result>(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   tool: string,
   text: string,
   parser: (text: string) => Result,
@@ -387,15 +387,15 @@ export function parseToolOutput<Result>(
     if (error instanceof XmlDepthError)
       throw new PacemakerError(
         "cluster",
-        `the output of ${tool} on ${member.node} (${member.host.label}) was rejected: ${error.message}. ` +
+        `the output of ${tool} on ${clusterNode.node} (${clusterNode.host.label}) was rejected: ${error.message}. ` +
           `Simplify or remove that element.`,
-        member.host.address,
+        clusterNode.host.address,
       );
     throw new PacemakerError(
       "cluster",
-      `the output of ${tool} on ${member.node} (${member.host.label}) cannot be parsed: ${printable(member.host, (error as Error).message)}. ` +
+      `the output of ${tool} on ${clusterNode.node} (${clusterNode.host.label}) cannot be parsed: ${printable(clusterNode.host, (error as Error).message)}. ` +
         `Check whether the login shell on that node prints extra output.`,
-      member.host.address,
+      clusterNode.host.address,
     );
   }
 }

@@ -40,7 +40,7 @@ export async function onEachNode<Item>(
 ): Promise<Item[]> {
   const lists = await onEachHost(session, async (address) => {
     const attempt = await connectToHost(session, address);
-    return "member" in attempt ? work(attempt.member) : [];
+    return "clusterNode" in attempt ? work(attempt.clusterNode) : [];
   });
   return lists.flat();
 }
@@ -52,18 +52,18 @@ const nodeTimeoutMs = 5000;
 export async function queryNodes<Answer>(
   session: NodeClient,
   nodes: readonly string[],
-  query: (member: ClusterNode) => Promise<Answer>,
+  query: (clusterNode: ClusterNode) => Promise<Answer>,
 ): Promise<ReadonlyMap<string, Answer>> {
   const attempts = connectToAllHosts(session);
   const queries = nodes.map(async (node) => {
-    const member = await withTimeoutFallback(
+    const clusterNode = await withTimeoutFallback(
       scaleLimit(session.connection, nodeTimeoutMs),
       findNodeByName(session, node, attempts),
       () => undefined,
     );
-    if (!member) return [];
+    if (!clusterNode) return [];
     try {
-      return [[node, await query(member)] as const];
+      return [[node, await query(clusterNode)] as const];
     } catch (error) {
       if (isNodeLostError(error)) return [];
       throw error;

@@ -21,9 +21,9 @@ export async function findOnlineNodes(
   status: ClusterStatus,
   resource: string,
   tell: Warn = session.reporter.warn,
-): Promise<{ members: ClusterNode[]; pendingNodes: string[] }> {
-  const { members, lost } = await reachNodes(session, status);
-  for (const { host, node } of members)
+): Promise<{ clusterNodes: ClusterNode[]; pendingNodes: string[] }> {
+  const { clusterNodes, lost } = await reachNodes(session, status);
+  for (const { host, node } of clusterNodes)
     if (!status.nodes.some(({ name }) => name === node))
       throw new PacemakerError(
         "configuration",
@@ -31,7 +31,7 @@ export async function findOnlineNodes(
           `${status.nodes.map(({ name }) => name).join(", ")}. Correct connection.hosts. Nothing was changed.`,
         host.address,
       );
-  const reachedNames = new Set(members.map((member) => member.node));
+  const reachedNames = new Set(clusterNodes.map((clusterNode) => clusterNode.node));
   const others = status.nodes.filter((node) => !reachedNames.has(node.name));
   const othersOnline = others.filter((node) => node.online);
   const unreached = othersOnline.filter(({ isRemote }) => !isRemote);
@@ -43,7 +43,7 @@ export async function findOnlineNodes(
         `\nThe cluster reports that ${unreached.map((node) => node.name).join(", ")} is online.`,
       lost[0]!.address,
     );
-  const partitioned = members.filter(({ isPartitioned: isStranded }) => isStranded);
+  const partitioned = clusterNodes.filter(({ isPartitioned: isStranded }) => isStranded);
   const offline = [
     ...others.filter((node) => !node.online).map((node) => node.name),
     ...partitioned.map(({ node }) => node),
@@ -61,7 +61,7 @@ export async function findOnlineNodes(
         `not among connection.hosts. Add its address, or run "systemctl disable --now" there.`,
     );
   return {
-    members: members.filter(({ isPartitioned: isStranded }) => !isStranded),
+    clusterNodes: clusterNodes.filter(({ isPartitioned: isStranded }) => !isStranded),
     // If every host answered, the other offline nodes are not in `connection.hosts`, so a later run cannot reach them.
     pendingNodes: lost.length > 0 ? offline : partitioned.map(({ node }) => node),
   };
@@ -84,8 +84,8 @@ interface LostHost {
 async function reachNodes(
   session: NodeClient,
   { nodes }: ClusterStatus,
-): Promise<{ members: ReachedNode[]; lost: LostHost[] }> {
-  const members = new Map<string, ReachedNode>();
+): Promise<{ clusterNodes: ReachedNode[]; lost: LostHost[] }> {
+  const clusterNodes = new Map<string, ReachedNode>();
   const lost = new Map<string, LostHost>();
   for (const address of session.connection.hosts)
     lost.set(address, {
@@ -95,24 +95,25 @@ async function reachNodes(
   const online = nodes.filter((node) => node.online && !node.pending);
   const recordResult = async (address: string): Promise<void> => {
     const result = await connectToHost(session, address);
-    const member = "member" in result ? result.member : await identifyStoppedNode(result, nodes);
-    if (member) {
-      const nodeStatus = nodes.find(({ name }) => name === member.node);
-      const isStranded = "member" in result && nodeStatus !== undefined && (!nodeStatus.online || nodeStatus.pending);
-      members.set(address, { ...member, isPartitioned: isStranded });
+    const clusterNode = "clusterNode" in result ? result.clusterNode : await identifyStoppedNode(result, nodes);
+    if (clusterNode) {
+      const nodeStatus = nodes.find(({ name }) => name === clusterNode.node);
+      const isStranded =
+        "clusterNode" in result && nodeStatus !== undefined && (!nodeStatus.online || nodeStatus.pending);
+      clusterNodes.set(address, { ...clusterNode, isPartitioned: isStranded });
       lost.delete(address);
     } else if ("error" in result) {
       lost.set(address, { address, error: result.error });
     }
   };
   const isEnough = (): boolean => {
-    const reachedNames = new Set([...members.values()].map(({ node }) => node));
+    const reachedNames = new Set([...clusterNodes.values()].map(({ node }) => node));
     return online.every(({ name }) => reachedNames.has(name));
   };
   // The grace period is for other hosts that answer quickly, such as a node whose Pacemaker is stopped.
   await onEachHost(session, recordResult, { isEnough, graceMs: gracePeriodMs });
   return {
-    members: session.connection.hosts.flatMap((address) => members.get(address) ?? []),
+    clusterNodes: session.connection.hosts.flatMap((address) => clusterNodes.get(address) ?? []),
     lost: [...lost.values()],
   };
 }

@@ -20,14 +20,18 @@ const notInGroupRemedy =
  * Builds the error for a failed Pacemaker command. If permission was denied, runs `id` on the node to tell whether the
  * SSH user is missing from the haclient group or is restricted by an ACL.
  */
-export async function commandError(member: ClusterNode, command: string, result: ExecResult): Promise<PacemakerError> {
-  const error = failure(member, command, result);
+export async function commandError(
+  clusterNode: ClusterNode,
+  command: string,
+  result: ExecResult,
+): Promise<PacemakerError> {
+  const error = failure(clusterNode, command, result);
   if (result.code !== exitInsufficientPrivileges) return error;
-  const idResult = await member.host.exec(["/usr/bin/id"], { reads: true }).catch(() => undefined);
+  const idResult = await clusterNode.host.exec(["/usr/bin/id"], { reads: true }).catch(() => undefined);
   const user = /^uid=\d+\(([^)]+)\)/.exec(idResult?.stdout ?? "")?.[1];
   if (user === undefined || !/\(haclient\)/.test(idResult?.stdout ?? "")) return error;
   return failure(
-    member,
+    clusterNode,
     command,
     result,
     `${user} is in the group haclient, so a cluster ACL is denying access ("pcs acl" lists the ACLs). ` +
@@ -39,12 +43,12 @@ export async function commandError(member: ClusterNode, command: string, result:
 /**
  * Throws if an ACL hides all or part of the CIB from the SSH user. Hidden objects would be mistaken for missing ones.
  */
-export async function assertCibVisible(member: ClusterNode): Promise<void> {
+export async function assertCibVisible(clusterNode: ClusterNode): Promise<void> {
   const argv = [cibadmin, "--query", "--no-children"];
-  const header = await member.host.exec(argv, { rights: "cluster", reads: true });
+  const header = await clusterNode.host.exec(argv, { rights: "cluster", reads: true });
   const isPartlyHidden = header.code === 0 && /<cib\b(?![^>]*\bepoch=)/.test(header.stdout);
   if (header.code !== exitInsufficientPrivileges && !isPartlyHidden) return;
-  throw await commandError(member, argv.join(" "), {
+  throw await commandError(clusterNode, argv.join(" "), {
     ...header,
     code: exitInsufficientPrivileges,
     ...(isPartlyHidden ? { stderr: "a part of the configuration is hidden" } : {}),
@@ -53,12 +57,12 @@ export async function assertCibVisible(member: ClusterNode): Promise<void> {
 
 /** Builds the error for a failed command, with the error kind and the remedy that match its exit code. */
 function failure(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   command: string,
   result: ExecResult,
   rightsRemedy = notInGroupRemedy,
 ): PacemakerError {
-  const location = `${member.node === member.host.address ? "" : `${member.node}, `}${member.host.label}`;
+  const location = `${clusterNode.node === clusterNode.host.address ? "" : `${clusterNode.node}, `}${clusterNode.host.label}`;
   // With --output-as=xml, a tool puts its diagnosis into the XML.
   const output = result.stderr.trim() || findCrmMonError(result.stdout) || result.stdout.trim();
   const [kind, remedy]: [ErrorKind, string] =
@@ -73,7 +77,7 @@ function failure(
             : ["cluster", `See "pcs status" there.`];
   return new PacemakerError(
     kind,
-    `${command} failed on ${location} with exit code ${result.code}:\n${quoteOutput(member.host, output)}\n${remedy}`,
-    member.host.address,
+    `${command} failed on ${location} with exit code ${result.code}:\n${quoteOutput(clusterNode.host, output)}\n${remedy}`,
+    clusterNode.host.address,
   );
 }

@@ -22,14 +22,14 @@ export interface StarterUnit extends Unit {
  * @param managed the names of the units that other cluster resources start
  */
 export async function withAffectedUnits(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   unit: Unit,
   ownUnits: ReadonlySet<string>,
   managed: Iterable<string>,
 ): Promise<StarterUnit> {
   const [ends, strands] = await Promise.all([
-    unit.isActive ? findUnitsStoppedWith(member, unit, ownUnits) : [],
-    unit.isEnabled ? findOrphanedInstances(member, unit, new Set([...ownUnits, ...managed])) : [],
+    unit.isActive ? findUnitsStoppedWith(clusterNode, unit, ownUnits) : [],
+    unit.isEnabled ? findOrphanedInstances(clusterNode, unit, new Set([...ownUnits, ...managed])) : [],
   ]);
   return { ...unit, ends, strands };
 }
@@ -53,7 +53,7 @@ const isHelperOf = (unit: Unit, { names, startedBy }: Unit): boolean =>
  * the socket, timer and path units that trigger it are omitted.
  */
 export async function findUnitsStoppedWith(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   unit: Unit,
   ownUnits: ReadonlySet<string>,
 ): Promise<string[]> {
@@ -64,7 +64,7 @@ export async function findUnitsStoppedWith(
     for (const name of next) visited.add(name);
     await Promise.all(
       next.map(async (name) => {
-        const dependent = await inspectUnit(member, name);
+        const dependent = await inspectUnit(clusterNode, name);
         if (!dependent.isActive) return;
         if (!passiveUnitPattern.test(name) && !isHelperOf(unit, dependent)) stoppedUnits.push(name);
         await visit(dependent);
@@ -77,14 +77,14 @@ export async function findUnitsStoppedWith(
 
 /** Returns the instances that only this wrapper starts, except those in `excluded`. */
 async function findOrphanedInstances(
-  member: ClusterNode,
+  clusterNode: ClusterNode,
   wrapper: Unit,
   excluded: ReadonlySet<string>,
 ): Promise<string[]> {
   const others = wrappedInstances(wrapper)
     .map(fullUnitName)
     .filter((name) => !excluded.has(name));
-  const instances = await Promise.all(others.map((name) => inspectUnit(member, name)));
+  const instances = await Promise.all(others.map((name) => inspectUnit(clusterNode, name)));
   return instances
     .filter(({ loadState }) => loadState === "loaded")
     .filter(({ startedBy }) => startedBy.every((name) => wrapper.names.includes(name)))
@@ -94,7 +94,7 @@ async function findOrphanedInstances(
 
 /** The units that start the service on one node, with their effects on other units. */
 export interface NodeStarterUnits {
-  readonly member: ClusterNode;
+  readonly clusterNode: ClusterNode;
   readonly starters: readonly StarterUnit[];
 }
 
@@ -128,7 +128,7 @@ export function protectDependentUnits(
   const isStopped = (starter: StarterUnit, { node }: ClusterNode): boolean => starter.isActive && stopsOn(node);
   const stopConflict = summarizeAffected(
     startersByNode,
-    (starter, member) => starter.name === unit && isStopped(starter, member),
+    (starter, clusterNode) => starter.name === unit && isStopped(starter, clusterNode),
     "ends",
   );
   if (stopConflict) {
@@ -147,8 +147,8 @@ export function protectDependentUnits(
         `remove their dependency on ${unit}. Nothing was changed.`,
     );
   }
-  const mustKeepRunning = (starter: StarterUnit, member: ClusterNode): boolean =>
-    starter.name !== unit && starter.ends.length > 0 && isStopped(starter, member);
+  const mustKeepRunning = (starter: StarterUnit, clusterNode: ClusterNode): boolean =>
+    starter.name !== unit && starter.ends.length > 0 && isStopped(starter, clusterNode);
   const keptRunning = summarizeAffected(startersByNode, mustKeepRunning, "ends");
   if (keptRunning)
     tell(
@@ -157,9 +157,9 @@ export function protectDependentUnits(
         `A restart of ${keptRunning.name}, for example during an upgrade, starts ${unit} there outside the cluster's control.`,
     );
   return new Map(
-    startersByNode.map(({ member, starters }) => [
-      member,
-      starters.map((starter) => (mustKeepRunning(starter, member) ? { ...starter, staysUp: true } : starter)),
+    startersByNode.map(({ clusterNode, starters }) => [
+      clusterNode,
+      starters.map((starter) => (mustKeepRunning(starter, clusterNode) ? { ...starter, staysUp: true } : starter)),
     ]),
   );
 }
@@ -170,20 +170,20 @@ export function protectDependentUnits(
  */
 function summarizeAffected(
   startersByNode: readonly NodeStarterUnits[],
-  matches: (starter: StarterUnit, member: ClusterNode) => boolean,
+  matches: (starter: StarterUnit, clusterNode: ClusterNode) => boolean,
   effect: "ends" | "strands",
 ): { name: string; nodes: string[]; others: string[] } | undefined {
-  const affected = startersByNode.flatMap(({ member, starters }) =>
+  const affected = startersByNode.flatMap(({ clusterNode, starters }) =>
     starters
-      .filter((starter) => matches(starter, member))
+      .filter((starter) => matches(starter, clusterNode))
       .filter((starter) => starter[effect].length > 0)
-      .map((starter) => ({ member, starter })),
+      .map((starter) => ({ clusterNode, starter })),
   );
   if (affected.length === 0) return undefined;
   const unique = (names: readonly string[]): string[] => [...new Set(names)].sort();
   return {
     name: affected[0]!.starter.name,
-    nodes: unique(affected.map(({ member }) => member.node)),
+    nodes: unique(affected.map(({ clusterNode }) => clusterNode.node)),
     others: unique(affected.flatMap(({ starter }) => starter[effect])),
   };
 }

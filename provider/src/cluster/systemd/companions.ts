@@ -9,7 +9,7 @@ import { passiveUnitPattern } from "./bootLinks";
 
 /** The units that can start the service on a node: its wrappers first, and its own unit last. */
 export interface NodeStarters {
-  readonly member: ClusterNode;
+  readonly clusterNode: ClusterNode;
   readonly starters: readonly Unit[];
 }
 
@@ -34,20 +34,20 @@ export async function warnOfUnitSideEffects(
   const disabled: NodesByUnit = new Map();
   const lostAliases: NodesByUnit = new Map();
   await Promise.all(
-    startersByNode.map(async ({ member, starters }) => {
+    startersByNode.map(async ({ clusterNode, starters }) => {
       const record = (nodesByUnit: NodesByUnit, name: string) =>
-        nodesByUnit.set(name, (nodesByUnit.get(name) ?? new Set()).add(member.node));
+        nodesByUnit.set(name, (nodesByUnit.get(name) ?? new Set()).add(clusterNode.node));
       const isOther = (name: string) => !ownUnits.has(name);
       const conflicting = (isAlreadyManaged ? [] : starters.at(-1)!.conflicts)
         .filter(isOther)
         .filter((name) => !passiveUnitPattern.test(name));
       const enabled = starters.filter(({ isEnabled }) => isEnabled);
-      const installs = await Promise.all(enabled.map((unit) => readInstallSection(member, unit)));
+      const installs = await Promise.all(enabled.map((unit) => readInstallSection(clusterNode, unit)));
       const also = installs.flatMap((install) => install.also);
       await Promise.all([
-        filterActiveUnits(member, conflicting).then((names) => names.forEach((name) => record(stopped, name))),
+        filterActiveUnits(clusterNode, conflicting).then((names) => names.forEach((name) => record(stopped, name))),
         ...also.filter(isOther).map(async (name) => {
-          if ((await inspectUnit(member, name)).isEnabled) record(disabled, name);
+          if ((await inspectUnit(clusterNode, name)).isEnabled) record(disabled, name);
         }),
       ]);
       installs.forEach(({ aliases }, index) => {
@@ -82,7 +82,10 @@ const formatNodeNames = (nodesByUnit: NodesByUnit): string =>
   [...new Set([...nodesByUnit.values()].flatMap((nodes) => [...nodes]))].sort().join(", ");
 
 /** Reads the [Install] section of a unit. It is empty if the unit files cannot be read, since only warnings use it. */
-export async function readInstallSection(member: ClusterNode, { names: [name = ""] }: Unit): Promise<InstallSection> {
-  const { stdout } = await member.host.exec([systemctl, "cat", "--", name], { reads: true });
+export async function readInstallSection(
+  clusterNode: ClusterNode,
+  { names: [name = ""] }: Unit,
+): Promise<InstallSection> {
+  const { stdout } = await clusterNode.host.exec([systemctl, "cat", "--", name], { reads: true });
   return parseInstallSection(stdout);
 }

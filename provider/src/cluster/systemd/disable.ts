@@ -72,16 +72,18 @@ export async function disableUnit(
   holdReason?: string,
   changes: UnitChange[] = [],
 ): Promise<void> {
-  const units = [...starters].flatMap(([member, nodeStarters]) => nodeStarters.map((before) => ({ member, before })));
+  const units = [...starters].flatMap(([clusterNode, nodeStarters]) =>
+    nodeStarters.map((before) => ({ clusterNode, before })),
+  );
   const outcomes = await Promise.allSettled(
-    units.map(async ({ member, before }) => {
+    units.map(async ({ clusterNode, before }) => {
       const { name } = before;
-      const isOutsideCluster = runsOutsideCluster(before, member.node, runsOn);
+      const isOutsideCluster = runsOutsideCluster(before, clusterNode.node, runsOn);
       const shouldStop = isOutsideCluster && holdReason === undefined && before.staysUp !== true;
       if (isOutsideCluster && holdReason !== undefined)
         session.reporter.warn(
           resource,
-          `${name} runs on ${member.node} outside the cluster's control. It was left running, because Pacemaker would not start it now (${holdReason}). Stop it ` +
+          `${name} runs on ${clusterNode.node} outside the cluster's control. It was left running, because Pacemaker would not start it now (${holdReason}). Stop it ` +
             `there before Pacemaker manages it again.`,
         );
       if (!before.isEnabled && !shouldStop) return;
@@ -92,27 +94,27 @@ export async function disableUnit(
         `${name}.service`,
       ];
       const environment = before.isScript ? {} : { environment: withoutSysV };
-      const file = before.isEnabled ? await findLinkedUnitFile(member, name) : undefined;
+      const file = before.isEnabled ? await findLinkedUnitFile(clusterNode, name) : undefined;
       // Test that we are allowed to recreate the link before `systemctl disable` removes it.
       if (file !== undefined) {
-        const { code, stderr } = await linkUnitFile(member, file);
+        const { code, stderr } = await linkUnitFile(clusterNode, file);
         if (code !== 0)
           throw new PacemakerError(
             "cluster",
-            `${resource}: ${name} on ${member.node} is linked from ${file}. Disabling it removes that link, and ` +
-              `"systemctl link ${file}", which restores the link, fails there (exit code ${code}):\n${quoteOutput(member.host, stderr)}\n` +
+            `${resource}: ${name} on ${clusterNode.node} is linked from ${file}. Disabling it removes that link, and ` +
+              `"systemctl link ${file}", which restores the link, fails there (exit code ${code}):\n${quoteOutput(clusterNode.host, stderr)}\n` +
               `Copy the file to /etc/systemd/system, or run "systemctl disable ${name}" and that command manually; then run this again.`,
-            member.host.address,
+            clusterNode.host.address,
           );
       }
       changes.push({
-        member,
+        clusterNode,
         name,
         ...environment,
         wasEnabled: before.isEnabled,
         wasStopped: shouldStop,
       });
-      const result = await member.host
+      const result = await clusterNode.host
         .exec(argv, { rights: "root", timeoutSeconds: stopTimeoutSeconds, ...environment })
         .catch((error: unknown) => {
           // If the connection was lost, the inspection below shows whether the command took effect.
@@ -120,23 +122,23 @@ export async function disableUnit(
           return { code: -1, stdout: "", stderr: (error as Error).message };
         });
       if (file !== undefined) {
-        const { code } = await linkUnitFile(member, file);
+        const { code } = await linkUnitFile(clusterNode, file);
         if (code !== 0)
           session.reporter.warn(
             resource,
-            `${name} is no longer linked into systemd's unit directories on ${member.node}, and could not be linked again: run ` +
+            `${name} is no longer linked into systemd's unit directories on ${clusterNode.node}, and could not be linked again: run ` +
               `"systemctl link ${file}" there, or Pacemaker cannot start it.`,
           );
       }
-      const after = await inspectUnit(member, name);
+      const after = await inspectUnit(clusterNode, name);
       if (after.isEnabled || (shouldStop && after.isActive))
         throw new PacemakerError(
           "cluster",
-          `${resource}: ${name} on ${member.node} (${member.host.label}) is still ` +
+          `${resource}: ${name} on ${clusterNode.node} (${clusterNode.host.label}) is still ` +
             `${after.isEnabled ? "enabled" : "active"} after "${argv.join(" ")}" (${result.code < 0 ? "no answer" : `exit code ${result.code}`}):\n` +
-            `${quoteOutput(member.host, result.stderr || result.stdout)}\n` +
+            `${quoteOutput(clusterNode.host, result.stderr || result.stdout)}\n` +
             `Stop and disable it there manually ("journalctl -u ${unit}" may show the cause), and run this again.`,
-          member.host.address,
+          clusterNode.host.address,
         );
     }),
   );

@@ -13,9 +13,9 @@ export async function findEnabledUnits(
   name: string,
 ): Promise<Map<string, string[]>> {
   const online = nodes.filter((node) => node.online).map((node) => node.name);
-  const byNode = await queryNodes(session, online, async (member) => {
-    const unit = await inspectUnit(member, name);
-    const starters = await findStarterUnits({ member, declaredUnit: unit, unit });
+  const byNode = await queryNodes(session, online, async (clusterNode) => {
+    const unit = await inspectUnit(clusterNode, name);
+    const starters = await findStarterUnits({ clusterNode, declaredUnit: unit, unit });
     return starters.filter(({ isEnabled }) => isEnabled).map((starter) => fullUnitName(starter.name));
   });
   return new Map([...byNode].filter(([, units]) => units.length > 0));

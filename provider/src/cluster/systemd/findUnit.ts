@@ -32,7 +32,7 @@ export interface UnitOnNodes {
 
 /** The result of resolving the declared unit on one node. */
 interface NodeUnit {
-  readonly member: ClusterNode;
+  readonly clusterNode: ClusterNode;
   /** The unit that the program declares. */
   readonly declaredUnit: Unit;
   /** The instances that the declared unit starts, if it is a wrapper and `followWrapper` is set. */
@@ -63,13 +63,13 @@ export async function findUnit(
   followWrapper: boolean,
   tell: Warn = session.reporter.warn,
 ): Promise<UnitOnNodes> {
-  const { members, pendingNodes } = await findOnlineNodes(session, observation.status, resource, tell);
+  const { clusterNodes, pendingNodes } = await findOnlineNodes(session, observation.status, resource, tell);
   const nodeUnits = await Promise.all(
-    members.map(async (member): Promise<NodeUnit> => {
-      const first = await inspectUnitOrAlias(member, declared);
+    clusterNodes.map(async (clusterNode): Promise<NodeUnit> => {
+      const first = await inspectUnitOrAlias(clusterNode, declared);
       const instances = followWrapper ? wrappedInstances(first) : [];
-      const unit = instances.length === 1 ? await inspectUnit(member, instances[0]!) : first;
-      return { member, declaredUnit: first, unit, instances };
+      const unit = instances.length === 1 ? await inspectUnit(clusterNode, instances[0]!) : first;
+      return { clusterNode, declaredUnit: first, unit, instances };
     }),
   );
   assertUnitUsable(resource, declared, nodeUnits);
@@ -80,21 +80,24 @@ export async function findUnit(
       `its unit "${declared}" is an alias of ${first.name}.service, which is the unit that Pacemaker runs. An alias ` +
         `may not exist while the unit is disabled: consider setting unit to "${first.name}".`,
     );
-  for (const { member, unit } of nodeUnits) {
+  for (const { clusterNode, unit } of nodeUnits) {
     const targets = unit.startedBy.filter((name) => name.endsWith(".target"));
     if (unit.isStatic && targets.length > 0)
       tell(
         resource,
-        `${unit.name} starts on ${member.node} at every boot, outside the cluster's control: ${targets.join(", ")} wants it, and it is static, so ` +
+        `${unit.name} starts on ${clusterNode.node} at every boot, outside the cluster's control: ${targets.join(", ")} wants it, and it is static, so ` +
           `"systemctl disable" has no effect. ` +
           `Run "ln -s /dev/null /etc/systemd/system/${targets[0]}.wants/${fullUnitName(unit.name)}" there to prevent this.`,
       );
   }
   const startersByNode = await Promise.all(
-    nodeUnits.map(async (nodeUnit) => ({ member: nodeUnit.member, starters: await findStarterUnits(nodeUnit) })),
+    nodeUnits.map(async (nodeUnit) => ({
+      clusterNode: nodeUnit.clusterNode,
+      starters: await findStarterUnits(nodeUnit),
+    })),
   );
   if (tell !== ignoreWarning) await warnOfOutsideStarts(resource, startersByNode, tell);
-  const { names, managed } = await collectUnitNames(session, observation, resource, members, [
+  const { names, managed } = await collectUnitNames(session, observation, resource, clusterNodes, [
     ...startersByNode.flatMap(({ starters }) => starters),
     ...nodeUnits.map((nodeUnit) => nodeUnit.unit),
   ]);
@@ -102,12 +105,12 @@ export async function findUnit(
   await warnOfPartOfUnits(resource, nodeUnits, { ownUnits: names, managed }, tell);
   assertNoSecondManager(observation.cib, resource, knownUnit);
   warnOfLikelyManagers(observation.cib, resource, knownUnit, tell);
-  await assertOldUnitStopsAlone(resource, unit.name, observation, members, names);
+  await assertOldUnitStopsAlone(resource, unit.name, observation, clusterNodes, names);
   const [startersWithEffects] = await Promise.all([
     Promise.all(
-      startersByNode.map(async ({ member, starters }) => ({
-        member,
-        starters: await Promise.all(starters.map((starter) => withAffectedUnits(member, starter, names, managed))),
+      startersByNode.map(async ({ clusterNode, starters }) => ({
+        clusterNode,
+        starters: await Promise.all(starters.map((starter) => withAffectedUnits(clusterNode, starter, names, managed))),
       })),
     ),
     // Skip these queries if the caller discards the warnings.
@@ -145,17 +148,17 @@ function assertUnitUsable(resource: string, declared: string, nodeUnits: readonl
   if (ambiguous)
     throw new PacemakerError(
       "cluster",
-      `${resource}: "${declared}" on ${ambiguous.member.node} is an empty wrapper for several units: ` +
+      `${resource}: "${declared}" on ${ambiguous.clusterNode.node} is an empty wrapper for several units: ` +
         `${ambiguous.instances.join(", ")}. It would count as running even if they failed, so set "unit" to the one ` +
         `that Pacemaker should run. Nothing was changed.`,
-      ambiguous.member.host.address,
+      ambiguous.clusterNode.host.address,
     );
   const missing = nodeUnits.filter(({ unit }) => unit.loadState !== "loaded");
   if (missing.length > 0)
     throw new PacemakerError(
       "cluster",
       `${resource}: there is no usable unit "${declared}" on ` +
-        missing.map(({ member, unit }) => `${member.node} (LoadState=${unit.loadState})`).join(", ") +
+        missing.map(({ clusterNode, unit }) => `${clusterNode.node} (LoadState=${unit.loadState})`).join(", ") +
         `. Install the service there ("systemctl status ${declared}" shows what systemd knows), or correct "unit". ` +
         `Nothing was changed.`,
       undefined,
@@ -166,7 +169,7 @@ function assertUnitUsable(resource: string, declared: string, nodeUnits: readonl
     throw new PacemakerError(
       "cluster",
       `${resource}: "${declared}" does not resolve to the same unit on every node: ` +
-        nodeUnits.map(({ member, unit }) => `${unit.name} on ${member.node}`).join(", ") +
+        nodeUnits.map(({ clusterNode, unit }) => `${unit.name} on ${clusterNode.node}`).join(", ") +
         `. Install the same version everywhere, or set "unit". Nothing was changed.`,
     );
 }
@@ -177,12 +180,14 @@ const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean => wrappedInstances
 
 /** Returns the wrappers that start the unit, followed by the unit itself. */
 export async function findStarterUnits({
-  member,
+  clusterNode,
   declaredUnit: first,
   unit,
 }: Omit<NodeUnit, "instances">): Promise<Unit[]> {
   const candidates = await Promise.all(
-    unit.startedBy.filter(isService).map((name) => (first.names.includes(name) ? first : inspectUnit(member, name))),
+    unit.startedBy
+      .filter(isService)
+      .map((name) => (first.names.includes(name) ? first : inspectUnit(clusterNode, name))),
   );
   // A service that does its own work and also starts the unit is not a wrapper, and must not be disabled.
   const wrappers = candidates.filter((candidate) => isWrapperOf(candidate, unit));
@@ -194,12 +199,12 @@ async function collectUnitNames(
   session: NodeClient,
   { cib }: ObservedCluster,
   resource: string,
-  members: readonly ClusterNode[],
+  clusterNodes: readonly ClusterNode[],
   units: readonly Unit[],
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
   const names = new Set(units.flatMap((unit) => unit.names));
   for (const name of wrappedInstances(units.at(-1)!)) names.add(fullUnitName(name));
-  return findUnitsOfOtherResources(session, cib, members, resource, names);
+  return findUnitsOfOtherResources(session, cib, clusterNodes, resource, names);
 }
 
 /**
@@ -210,7 +215,7 @@ async function assertOldUnitStopsAlone(
   resource: string,
   unit: string,
   { cib, status }: ObservedCluster,
-  members: readonly ClusterNode[],
+  clusterNodes: readonly ClusterNode[],
   names: ReadonlySet<string>,
 ): Promise<void> {
   const { agent = "" } = cib.primitives.get(resource) ?? {};
@@ -218,11 +223,11 @@ async function assertOldUnitStopsAlone(
   const runsOn = status.resources.get(resource)?.nodes ?? [];
   if (oldUnit === undefined || shortUnitName(oldUnit) === unit) return;
   const stoppedByNode = await Promise.all(
-    members
+    clusterNodes
       .filter(({ node }) => runsOn.includes(node))
-      .map(async (member) => ({
-        node: member.node,
-        others: await findUnitsStoppedWith(member, await inspectUnit(member, oldUnit), names),
+      .map(async (clusterNode) => ({
+        node: clusterNode.node,
+        others: await findUnitsStoppedWith(clusterNode, await inspectUnit(clusterNode, oldUnit), names),
       })),
   );
   const [conflict] = stoppedByNode.filter(({ others }) => others.length > 0);

@@ -29,7 +29,7 @@ interface UnitIndex {
 export async function findUnitsOfOtherResources(
   session: NodeClient,
   cib: Pick<Cib, "primitives" | "memo">,
-  members: readonly ClusterNode[],
+  clusterNodes: readonly ClusterNode[],
   resource: string,
   own: ReadonlySet<string>,
 ): Promise<{ names: Set<string>; managed: UnitNames }> {
@@ -39,7 +39,7 @@ export async function findUnitsOfOtherResources(
   const names = new Set(own);
   const primaryNames = new Set<string>();
   if (some(index.managers.keys(), mayBeAlias))
-    for (const [name, primaryName] of await resolveAliases(session, members, index)) {
+    for (const [name, primaryName] of await resolveAliases(session, clusterNodes, index)) {
       if (!mayBeAlias(name)) continue;
       primaryNames.add(primaryName);
       if (names.has(primaryName)) names.add(name);
@@ -71,19 +71,20 @@ function indexUnits(primitives: Cib["primitives"]): UnitIndex {
 /** Resolves the aliases among the managed units. The result is cached per CIB, unless the query fails. */
 function resolveAliases(
   session: NodeClient,
-  members: readonly ClusterNode[],
+  clusterNodes: readonly ClusterNode[],
   { managers, aliases }: UnitIndex,
 ): Promise<Alias[]> {
-  const key = JSON.stringify([session.nodes.key, members.map(({ node }) => node)]);
+  const key = JSON.stringify([session.nodes.key, clusterNodes.map(({ node }) => node)]);
   const cached = aliases.get(key);
   if (cached) return cached;
-  const query = Promise.all(members.map((member) => resolveUnitNames(session, member, [...managers.keys()]))).then(
-    (namesByNode) =>
-      namesByNode
-        .flatMap((primaryNames) => [...primaryNames])
-        .flatMap(([name, primaryName]): Alias[] =>
-          primaryName === undefined || primaryName === name ? [] : [[name, primaryName]],
-        ),
+  const query = Promise.all(
+    clusterNodes.map((clusterNode) => resolveUnitNames(session, clusterNode, [...managers.keys()])),
+  ).then((namesByNode) =>
+    namesByNode
+      .flatMap((primaryNames) => [...primaryNames])
+      .flatMap(([name, primaryName]): Alias[] =>
+        primaryName === undefined || primaryName === name ? [] : [[name, primaryName]],
+      ),
   );
   aliases.set(key, query);
   query.catch(() => aliases.delete(key));

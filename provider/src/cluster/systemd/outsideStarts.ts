@@ -25,10 +25,10 @@ export async function warnOfOutsideStarts(
   tell: Warn,
 ): Promise<void> {
   const byNode = await Promise.all(
-    startersByNode.flatMap(({ member, starters }) =>
+    startersByNode.flatMap(({ clusterNode, starters }) =>
       starters.map(async (unit) => ({
-        node: member.node,
-        unitStarts: await findOutsideStarts(member, unit, starters),
+        node: clusterNode.node,
+        unitStarts: await findOutsideStarts(clusterNode, unit, starters),
       })),
     ),
   );
@@ -61,9 +61,13 @@ export async function warnOfOutsideStarts(
  *
  * @param inspected units that have already been read from the node
  */
-async function findOutsideStarts(member: ClusterNode, unit: Unit, inspected: readonly Unit[]): Promise<UnitStart[]> {
+async function findOutsideStarts(
+  clusterNode: ClusterNode,
+  unit: Unit,
+  inspected: readonly Unit[],
+): Promise<UnitStart[]> {
   const isUpheld = unit.startLinks.some(({ setting }) => setting === "Upholds");
-  const upheldByInstall = isUpheld && unit.isEnabled ? (await readInstallSection(member, unit)).upheldBy : [];
+  const upheldByInstall = isUpheld && unit.isEnabled ? (await readInstallSection(clusterNode, unit)).upheldBy : [];
   const starts = await Promise.all(
     linksAfterDisable(unit, upheldByInstall)
       // Skip targets that want a static unit: `findUnit` has a separate warning for them.
@@ -71,7 +75,8 @@ async function findOutsideStarts(member: ClusterNode, unit: Unit, inspected: rea
         ({ by, setting }) => !(unit.isStatic && by.endsWith(".target") && ["Wants", "Requires"].includes(setting)),
       )
       .map(async (link) => {
-        const other = inspected.find(({ names }) => names.includes(link.by)) ?? (await inspectUnit(member, link.by));
+        const other =
+          inspected.find(({ names }) => names.includes(link.by)) ?? (await inspectUnit(clusterNode, link.by));
         return findOutsideStart(unit, link, other);
       }),
   );

@@ -5,7 +5,7 @@ import { inspectUnit, systemctl } from "./inspect";
 
 /** A record of a unit that was stopped or disabled on a node. */
 export interface UnitChange {
-  readonly member: ClusterNode;
+  readonly clusterNode: ClusterNode;
   /** The unit's name, without ".service". */
   readonly name: string;
   readonly wasEnabled: boolean;
@@ -29,9 +29,9 @@ export async function restoreUnits(changes: readonly UnitChange[]): Promise<Unit
 
 /** Rolls back one change, and returns whether the unit is in its previous state. */
 async function restoreUnit(change: UnitChange): Promise<boolean> {
-  const { member, name, environment } = change;
+  const { clusterNode, name, environment } = change;
   try {
-    await member.host
+    await clusterNode.host
       .exec(restoreCommand(change), {
         rights: "root",
         timeoutSeconds: startTimeoutSeconds,
@@ -39,7 +39,7 @@ async function restoreUnit(change: UnitChange): Promise<boolean> {
       })
       // Ignore errors: the inspection below shows whether the command took effect.
       .catch(() => undefined);
-    const unit = await inspectUnit(member, name);
+    const unit = await inspectUnit(clusterNode, name);
     return (unit.isEnabled || !change.wasEnabled) && (unit.isActive || !change.wasStopped);
   } catch {
     return false;
@@ -64,7 +64,7 @@ export function formatRestoreCommands(changes: readonly UnitChange[]): string {
   for (const change of changes) {
     const [, ...args] = restoreCommand(change);
     const command = `"systemctl ${quoteArgv(args)}"`;
-    nodes.set(command, [...(nodes.get(command) ?? []), change.member.node]);
+    nodes.set(command, [...(nodes.get(command) ?? []), change.clusterNode.node]);
   }
   return [...nodes].map(([command, names]) => `${command} on ${names.sort().join(", ")}`).join("; ");
 }
@@ -72,6 +72,6 @@ export function formatRestoreCommands(changes: readonly UnitChange[]): string {
 /** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
 export function formatChangedUnits(changes: readonly UnitChange[]): string {
   const nodes = new Map<string, string[]>();
-  for (const { name, member } of changes) nodes.set(name, [...(nodes.get(name) ?? []), member.node]);
+  for (const { name, clusterNode } of changes) nodes.set(name, [...(nodes.get(name) ?? []), clusterNode.node]);
   return [...nodes].map(([name, names]) => `${name} on ${names.sort().join(", ")}`).join("; ");
 }

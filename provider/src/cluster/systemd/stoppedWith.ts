@@ -14,19 +14,19 @@ import type { UnitNames } from "./managedUnits";
  */
 export async function warnOfPartOfUnits(
   resource: string,
-  nodeUnits: readonly { readonly member: ClusterNode; readonly unit: Unit }[],
+  nodeUnits: readonly { readonly clusterNode: ClusterNode; readonly unit: Unit }[],
   { ownUnits, managed }: Record<"ownUnits" | "managed", UnitNames>,
   tell: Warn,
 ): Promise<void> {
   const nodesByUnit = new Map<string, string[]>();
   await Promise.all(
-    nodeUnits.flatMap(({ member, unit }) =>
+    nodeUnits.flatMap(({ clusterNode, unit }) =>
       unit.partOf
         .filter((name) => name.endsWith(".service") && !ownUnits.has(name))
         .map(async (name) => {
-          const other = await inspectUnit(member, name);
+          const other = await inspectUnit(clusterNode, name);
           const isUsed = other.isActive || other.isEnabled || other.names.some((otherName) => managed.has(otherName));
-          if (isUsed && !other.isWrapper) nodesByUnit.set(name, [...(nodesByUnit.get(name) ?? []), member.node]);
+          if (isUsed && !other.isWrapper) nodesByUnit.set(name, [...(nodesByUnit.get(name) ?? []), clusterNode.node]);
         }),
     ),
   );

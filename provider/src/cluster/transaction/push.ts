@@ -23,10 +23,10 @@ const unknownOutcomeExitCodes = [102, 124, 137, 143];
  *
  * @returns false if the CIB version has changed since the observation. Nothing was changed in that case.
  */
-export async function push(session: ClusterReader, { member, cib }: Observation, diff: string): Promise<boolean> {
+export async function push(session: ClusterReader, { clusterNode, cib }: Observation, diff: string): Promise<boolean> {
   const patch = versionedPatch(diff, cib.version);
   if (patch === undefined) return true;
-  const result = await member.host
+  const result = await clusterNode.host
     .exec([cibadmin, "--patch", "--xml-pipe"], { stdin: patch, rights: "cluster" })
     .catch((error: unknown) => {
       session.cibCache.recordPush();
@@ -37,7 +37,7 @@ export async function push(session: ClusterReader, { member, cib }: Observation,
   if (result.code !== exitOldCib) session.cibCache.recordPush();
   if (result.code === 0) return true;
   if (result.code === exitOldCib) return false;
-  const { kind, message, host } = await commandError(member, "cibadmin --patch", result);
+  const { kind, message, host } = await commandError(clusterNode, "cibadmin --patch", result);
   throw new PacemakerError(
     // With these exit codes, the patch may have been applied although cibadmin failed.
     unknownOutcomeExitCodes.includes(result.code) ? "unknown-outcome" : kind,
@@ -58,14 +58,14 @@ function isTimeout(error: unknown): error is PacemakerError {
  * a status update on a busy cluster changes the version again.
  */
 export async function refreshCibVersion(observation: Observation): Promise<Observation | undefined> {
-  const { member, status, cib } = observation;
-  const text = await runClusterCommand(member, [
+  const { clusterNode, status, cib } = observation;
+  const text = await runClusterCommand(clusterNode, [
     cibadmin,
     "--query",
     "--no-children",
-    ...dcQueryOptions(member, status),
+    ...dcQueryOptions(clusterNode, status),
   ]);
-  const { version, quorate } = parseToolOutput(member, "cibadmin", text, parseCibHeader);
+  const { version, quorate } = parseToolOutput(clusterNode, "cibadmin", text, parseCibHeader);
   const hasConfigurationChanged = version.adminEpoch !== cib.version.adminEpoch || version.epoch !== cib.version.epoch;
   return hasConfigurationChanged || !quorate ? undefined : { ...observation, cib: { ...cib, version } };
 }

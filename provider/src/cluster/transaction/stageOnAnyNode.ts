@@ -43,7 +43,7 @@ export async function stageOnAnyNode(
     }
     if (failures.length >= session.connection.hosts.length) throw combineFailures(failures);
     // Staging only changes a copy of the CIB, so it is safe to start again on another node.
-    deprioritizeNode(session, observation.member);
+    deprioritizeNode(session, observation.clusterNode);
     observation = await observe(session);
   }
 }

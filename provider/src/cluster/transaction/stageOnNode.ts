@@ -21,11 +21,11 @@ export function warmUpPcsRunner(session: ClusterWriter): Promise<void> {
 }
 
 async function startPcsRunner(session: ClusterWriter): Promise<void> {
-  const member = await withNodeFailover(session, (chosen) => Promise.resolve(chosen));
+  const clusterNode = await withNodeFailover(session, (chosen) => Promise.resolve(chosen));
   const boundary = `warm-${randomBytes(12).toString("hex")}`;
-  await session.pcsRunner.lock.run(member.host.label, () =>
-    member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildWarmUpScript(boundary, session.pcsRunner.id, member.host),
+  await session.pcsRunner.lock.run(clusterNode.host.label, () =>
+    clusterNode.host.exec(["/bin/sh", "-s"], {
+      stdin: buildWarmUpScript(boundary, session.pcsRunner.id, clusterNode.host),
       timeoutSeconds: warmUpTimeoutSeconds,
       reads: true,
     }),
@@ -42,13 +42,13 @@ export async function stageOnNode(
   planned: readonly PcsCommand[],
   { shouldSimulate = false }: { readonly shouldSimulate?: boolean } = {},
 ): Promise<StagingResult> {
-  const { member, cib } = observation;
+  const { clusterNode, cib } = observation;
   const cibXml = shouldSimulate ? observation.fullXml : cib.text;
   const commands = planned.map((command) => toStonithCommand(command, (id) => isFencingDevice(cib.primitives.get(id))));
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
-  const result = await session.pcsRunner.lock.run(member.host.label, () =>
-    member.host.exec(["/bin/sh", "-s"], {
-      stdin: buildStagingScript(cibXml, commands, boundary, session.pcsRunner.id, shouldSimulate, member.host),
+  const result = await session.pcsRunner.lock.run(clusterNode.host.label, () =>
+    clusterNode.host.exec(["/bin/sh", "-s"], {
+      stdin: buildStagingScript(cibXml, commands, boundary, session.pcsRunner.id, shouldSimulate, clusterNode.host),
       timeoutSeconds: 40 + 2 * commands.length,
       reads: true,
     }),
@@ -57,8 +57,8 @@ export async function stageOnNode(
     result.stdout + result.stderr,
     commands,
     boundary,
-    member.node,
+    clusterNode.node,
     cibXml.includes("<primitive "),
-    member.host,
+    clusterNode.host,
   );
 }

@@ -284,7 +284,7 @@ async function runTransaction(
         error.kind === "connect" &&
         (connectFailures += 1) < session.connection.hosts.length
       ) {
-        deprioritizeNode(session, observation.member);
+        deprioritizeNode(session, observation.clusterNode);
         continue;
       }
       // A patch applies to one CIB version only, so a retry cannot apply the change twice. After an unknown outcome,
@@ -293,7 +293,7 @@ async function runTransaction(
       if (isOutcomeUnknown) for (const change of remaining) change.sentAfter = observation;
       if (!isOutcomeUnknown || unknownOutcome) throw error;
       unknownOutcome = error;
-      deprioritizeNode(session, observation.member);
+      deprioritizeNode(session, observation.clusterNode);
     }
   }
   throw new PacemakerError(

@@ -82,7 +82,7 @@ export async function assertDrillIsSafe(
   request: DrillRequest,
 ): Promise<void> {
   const { kind } = request;
-  const { status, cib, member } = observation;
+  const { status, cib, clusterNode } = observation;
   const refuse = (reason: string): never => {
     throw new PacemakerError("conflict", `${target.id}: cannot run the drill "${kind}": ${reason}. Nothing was done.`);
   };
@@ -123,7 +123,7 @@ export async function assertDrillIsSafe(
       `shutdown-lock is true: the resources on ${target.node} would wait for that node to return instead of failing over`,
     );
   if (kind === "stop-node" || kind === "cut") {
-    const votes = await readVotes(member);
+    const votes = await readVotes(clusterNode);
     const reason = explainQuorumLoss(votes, [target.node]);
     if (reason !== undefined) refuse(reason);
     if (kind === "cut" && keepsRunningWhenIsolated(status, votes, target.node))
@@ -137,8 +137,8 @@ export async function assertDrillIsSafe(
   const script = `file=$(mktemp) && trap 'rm -f "$file"' EXIT && /usr/sbin/cibadmin --query >"$file" &&
 CIB_file="$file" /usr/sbin/crm_attribute --node ${target.node} --name standby --update on &&
 ${simulateCommand('"$file"', { program: crmSimulatePath, execute: true })}`;
-  const simulated = await runClusterCommand(member, ["/bin/sh", "-c", script]);
-  const outcome = parseToolOutput(member, "crm_simulate", simulated, parseSimulatedOutcome);
+  const simulated = await runClusterCommand(clusterNode, ["/bin/sh", "-c", script]);
+  const outcome = parseToolOutput(clusterNode, "crm_simulate", simulated, parseSimulatedOutcome);
   const unplacedMembers = target.members.filter(
     (id) =>
       !(outcome.get(id) ?? []).some(

@@ -139,7 +139,7 @@ async function injectAndRevertFault(
     const reportedFaultAt = Number(injection.stdout.trim().split("\n")[0]) * 1000;
     if (reportedFaultAt >= faultAt && reportedFaultAt <= Date.now()) faultAt = reportedFaultAt;
     // The faulty node may be leaving the cluster, so send further queries to another node.
-    if (session.nodes.member?.node === target.node) deprioritizeNode(session, session.nodes.member);
+    if (session.nodes.clusterNode?.node === target.node) deprioritizeNode(session, session.nodes.clusterNode);
     servingNode = await waitForFailover(session, target, client, faultAt, options);
     if (servingNode !== undefined && !options.signal.aborted) refusesMail = await findRefusal(session, target);
   } catch (error) {
@@ -166,8 +166,8 @@ async function injectAndRevertFault(
 
 /** Cleans up the failure of a killed service, once the cluster has stopped what was left of it. */
 async function cleanUpWhenIdle(session: ClusterReader, service: string, node: string): Promise<void> {
-  await withNodeFailover(session, (member) =>
-    runDrillScript(member, "wait for the cluster", awaitIdleScript(member.host)),
+  await withNodeFailover(session, (clusterNode) =>
+    runDrillScript(clusterNode, "wait for the cluster", awaitIdleScript(clusterNode.host)),
   );
   await cleanUpResource(session, service, node);
 }

@@ -31,18 +31,18 @@ export async function findWeaknesses(
 ): Promise<string[]> {
   const { status } = inspection;
   if (!status.quorate) return ["the cluster has no quorum"];
-  const { member, fullXml } = await observe(session);
+  const { clusterNode, fullXml } = await observe(session);
   const simulations = listLosses(inspection, explanation, ids).map(async (loss) => {
     const without = [loss.node, ...loss.unfit.keys()];
     const cib = withBans(withNodesInStandby(fullXml, [loss.node]), loss.ids.slice(0, 1), [...loss.unfit.keys()]);
-    const text = await simulate(member, cib, { execute: true });
-    const outcome = parseToolOutput(member, "crm_simulate", text, parseSimulatedOutcome);
+    const text = await simulate(clusterNode, cib, { execute: true });
+    const outcome = parseToolOutput(clusterNode, "crm_simulate", text, parseSimulatedOutcome);
     const stopped = loss.ids.filter(
       (id) => !outcome.get(id)?.some(({ nodes }) => nodes.some((node) => !without.includes(node))),
     );
     return stopped.length > 0 ? [{ node: loss.node, text: describeLoss(inspection, loss, stopped) }] : [];
   });
-  const [votes, ...losses] = await Promise.all([readVotes(member), ...simulations]);
+  const [votes, ...losses] = await Promise.all([readVotes(clusterNode), ...simulations]);
   const voters =
     status.quorumPolicy === "ignore" || !votes ? [] : status.nodes.filter((one) => one.online && !one.isRemote);
   return [

@@ -46,9 +46,9 @@ const inspectionTimeoutSeconds = 45;
 export async function collectLintEvidence(
   session: ClusterReader,
 ): Promise<{ evidence: LintEvidence; unseen: readonly UninspectedNode[] }> {
-  const { member, status, fullXml: whole } = await observe(session);
-  const quorum = await readQuorum(member);
-  const clusterEvidence = parseToolOutput(member, "cibadmin", whole, (text) =>
+  const { clusterNode, status, fullXml: whole } = await observe(session);
+  const quorum = await readQuorum(clusterNode);
+  const clusterEvidence = parseToolOutput(clusterNode, "cibadmin", whole, (text) =>
     createLintEvidence(text, status, quorum),
   );
   const targets = findInspectionTargets(clusterEvidence);
@@ -65,7 +65,7 @@ export async function collectLintEvidence(
       }
     }),
   );
-  const statusAfter = await readStatus(member);
+  const statusAfter = await readStatus(clusterNode);
   return { evidence: { ...clusterEvidence, nodes, status: withoutChangedResources(status, statusAfter) }, unseen };
 }
 
@@ -108,24 +108,24 @@ export async function inspectPostfix(
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
 async function inspectNode(session: NodeClient, node: string, targets: InspectionTargets) {
-  const member = await findNodeByName(session, node);
-  if (!member)
+  const clusterNode = await findNodeByName(session, node);
+  if (!clusterNode)
     throw new PacemakerError(
       "connect",
       `${node} cannot be reached through any host in connection.hosts. Add its address, or check that it accepts SSH connections.`,
     );
-  const { code, stdout, stderr } = await member.host.exec(pythonCommand("-"), {
+  const { code, stdout, stderr } = await clusterNode.host.exec(pythonCommand("-"), {
     reads: true,
-    stdin: buildInspectionScript(targets, member.host),
+    stdin: buildInspectionScript(targets, clusterNode.host),
     timeoutSeconds: inspectionTimeoutSeconds,
   });
   if (code !== 0)
     throw new PacemakerError(
       "cluster",
-      `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${quoteOutput(member.host, stderr)}`,
-      member.host.address,
+      `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${quoteOutput(clusterNode.host, stderr)}`,
+      clusterNode.host.address,
     );
-  return parseToolOutput(member, "the inspection script", stdout, (text) =>
+  return parseToolOutput(clusterNode, "the inspection script", stdout, (text) =>
     parseNodeSnapshot(targets, JSON.parse(text) as JobResults),
   );
 }

@@ -27,10 +27,10 @@ export async function forgetNode(cluster: LiveCluster, node: string): Promise<vo
   const controllers = [...cluster.running].map((name) => ({ host: cluster.members.get(name)!.host, node: name }));
   const limitSeconds = scaleLimit(session.connection, timeoutSeconds);
   for await (const round of poll({ intervalMs: 300 })) {
-    const { member, status } = await observe(session);
+    const { clusterNode, status } = await observe(session);
     const listed = status.nodes.find(({ name }) => name === node);
     const isCached = await Promise.all(controllers.map((one) => hasCached(one, node)));
-    const keeper = controllers[isCached.indexOf(true)] ?? (listed && member);
+    const keeper = controllers[isCached.indexOf(true)] ?? (listed && clusterNode);
     if (!keeper) return;
     if (round.isPast(limitSeconds))
       throw new PacemakerError(

@@ -36,8 +36,8 @@ export async function checkLeavingNodes(
   const { clusterName } = survey.spec;
   const leaving = steps.flatMap((step) => (step.kind === "remove" ? step.node : []));
   if (leaving.length === 0) return;
-  const { member, cib, status, fullXml } = observation;
-  const simulation = await simulate(member, withNodesInStandby(fullXml, leaving), { execute: true });
+  const { clusterNode, cib, status, fullXml } = observation;
+  const simulation = await simulate(clusterNode, withNodesInStandby(fullXml, leaving), { execute: true });
   const unclean = parseSimulatedStatus(simulation).nodes.find(
     ({ name, unclean, online }) => unclean && !online && leaving.includes(name),
   );

@@ -123,11 +123,11 @@ export async function leaveMaintenance(cluster: LiveCluster): Promise<void> {
 }
 
 /** A restart erases the operation history and the transient node attributes. Probes restore both. */
-async function findDisruptions({ member, fullXml, cib, status }: Observation): Promise<string[]> {
+async function findDisruptions({ clusterNode, fullXml, cib, status }: Observation): Promise<string[]> {
   const history = parseOperationHistory(fullXml);
   const isProbedAnywhere = (id: string): boolean =>
     status.nodes.some(({ name }) => hasFinishedOperation(history, id, name));
-  const actions = parseSimulatedActions(await simulate(member, withoutMaintenanceMode(fullXml)));
+  const actions = parseSimulatedActions(await simulate(clusterNode, withoutMaintenanceMode(fullXml)));
   return actions
     .filter(({ action, resource }) =>
       action === "start"

@@ -140,10 +140,10 @@ export function withRejoinDrift(survey: Survey, drift: Record<string, string[]>)
  */
 export async function setFencingWait(cluster: LiveCluster, watchdog: Watchdog | undefined): Promise<void> {
   const [node = ""] = cluster.running;
-  const member = { host: runningMachines(cluster)[0]!.host, node };
+  const clusterNode = { host: runningMachines(cluster)[0]!.host, node };
   const set = (name: string, seconds: number | undefined, ...place: string[]): Promise<string> =>
     runClusterCommand(
-      member,
+      clusterNode,
       ["/usr/sbin/crm_attribute", ...place, "--name", name, ...(seconds ? ["--update", `${seconds}s`] : ["--delete"])],
       { reads: false },
     );

@@ -60,19 +60,19 @@ const simulationTimeoutSeconds = 120;
  * @throws PacemakerError if no node of the quorate partition responds.
  */
 export async function createShadowCluster(real: ClusterSession, isMuted: boolean): Promise<ShadowCluster> {
-  const { member, baseline } = await startBaselineSimulation(real);
-  return shadowClusterFrom(real, isMuted, member, await baseline);
+  const { clusterNode, baseline } = await startBaselineSimulation(real);
+  return shadowClusterFrom(real, isMuted, clusterNode, await baseline);
 }
 
 /** Starts simulating the actions that the cluster has pending. The result is cached for each read of the CIB. */
 export async function startBaselineSimulation(
   session: ClusterSession,
-): Promise<{ readonly member: ClusterNode; readonly baseline: Promise<SchedulerResult> }> {
+): Promise<{ readonly clusterNode: ClusterNode; readonly baseline: Promise<SchedulerResult> }> {
   const observation = await observeShared(session);
   const baseline = session
     .stateOf(PreviewState)
-    .baselineFor(observation, () => runScheduler(observation.member, observation.fullXml));
-  return { member: observation.member, baseline };
+    .baselineFor(observation, () => runScheduler(observation.clusterNode, observation.fullXml));
+  return { clusterNode: observation.clusterNode, baseline };
 }
 
 /** Creates a shadow cluster that starts from `baseline` and runs its simulations on `clusterNode`. */

@@ -84,10 +84,10 @@ const lifecycle = settingsLifecycle<Inputs, object>({
    * unnoticed.
    */
   async checkNodes(session, _observation, { resourceId, path }) {
-    const nodes = await onEachNode(session, async (member) => {
+    const nodes = await onEachNode(session, async (clusterNode) => {
       // Skip a node that cannot be reached.
-      const result = await member.host.exec(["/usr/bin/test", "-x", path], { reads: true }).catch(() => undefined);
-      return result?.code === 1 ? [member.node] : [];
+      const result = await clusterNode.host.exec(["/usr/bin/test", "-x", path], { reads: true }).catch(() => undefined);
+      return result?.code === 1 ? [clusterNode.node] : [];
     });
     if (nodes.length > 0)
       throw new PacemakerError(
