@@ -52,6 +52,7 @@ describe("staging on Python 3.6", () => {
     write("bundled/dacite.py", "");
     const modules = {
       "entry_points/cli": `import sys\nsys.path.insert(0, "${root}/bundled")\nfrom pcs.app import main`,
+      settings: 'pcs_version = "0.11.5"',
       utils: "def run(): pass",
       "lib/external": "class CommandRunner:\n    def run(self): pass",
       "lib/cib/tools": "def get_configuration_elements_by_id(): pass",

@@ -234,12 +234,13 @@ test("pcs is not installed", async () => {
  * A pcs whose start script is Python, as the real one's is: then all commands run in one process. This one writes down
  * what it is called with, fails at "bad", and dies at "dead".
  */
-function pythonPcs(): { python: string; lib: string } {
+function pythonPcs(settings = 'pcs_version = "0.11.5"'): { python: string; lib: string } {
   const found = spawnSync("python3", ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" });
   const python = (found.stdout ?? "").trim();
   const lib = join(folder, "lib");
   mkdirSync(join(lib, "pcs"), { recursive: true });
   writeFileSync(join(lib, "pcs", "__init__.py"), "");
+  writeFileSync(join(lib, "pcs", "settings.py"), `${settings}\n`);
   mkdirSync(join(lib, "pcs", "lib"));
   writeFileSync(join(lib, "pcs", "lib", "__init__.py"), "");
   mkdirSync(join(lib, "pcs", "lib", "cib"));
@@ -353,6 +354,45 @@ test("running all commands in one Python process", needsPython, async () => {
     assert.match(file!, /\/ahead\.xml$/);
   }
   assert.equal(read("new"), "<cib/>\none\ntwo\n");
+});
+
+describe("the version of pcs decides whether the runner is used", () => {
+  const commands = [["one"], ["two"]];
+
+  /** Stages the commands, and returns the file that each call of pcs worked on: the runner's is ahead.xml. */
+  async function stageWith(settings: string): Promise<string[]> {
+    const { lib } = pythonPcs(settings);
+    const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, { PYTHONPATH: lib });
+    assert.deepEqual(outcome(result, commands), { diff: "<diff/>\n" });
+    assert.equal(read("new"), "<cib/>\none\ntwo\n");
+    return calls().map(([, file]) => file!.split("/").at(-1)!);
+  }
+
+  for (const version of ["0.11.12.1", "0.12.0.2", "0.12"])
+    test(`${version} is loaded once, by the runner`, needsPython, async () => {
+      assert.deepEqual(await stageWith(`pcs_version = "${version}"`), ["ahead.xml", "ahead.xml"]);
+      assert.equal(read("imports"), "once\n");
+    });
+
+  for (const settings of [
+    ...["0.10.18", "0.13.0", "0.120.1", "1.11.0", "UNKNOWN"].map((version) => `pcs_version = "${version}"`),
+    "pcs_version = None",
+    "renamed_version = '0.12.0'",
+    "raise ImportError()",
+  ])
+    test(`with ${settings}, only the ordinary calls load pcs`, needsPython, async () => {
+      assert.deepEqual(await stageWith(settings), ["new.xml", "new.xml"]);
+      assert.equal(read("imports"), "once\n".repeat(commands.length));
+    });
+
+  test("an untested version is read once for consecutive stagings", needsPython, async () => {
+    const { lib } = pythonPcs(`open("${folder}/asked", "a").write("asked\\n")\npcs_version = "0.13.0"`);
+    const runner = randomBytes(12).toString("hex");
+    for (const command of commands)
+      await runScript(buildStagingScript("<cib/>\n", [command], boundary, runner), folder, { PYTHONPATH: lib });
+    assert.equal(read("new"), "<cib/>\ntwo\n");
+    assert.equal(read("asked"), "asked\n");
+  });
 });
 
 test(
@@ -535,8 +575,8 @@ describe("possible secrets appear in no command line argument", () => {
   }
 
   /** A pcs that has the agent check what it was told, as pcs 0.12 always has, and writes it into the file. */
-  function checkingPcs(): NodeJS.ProcessEnv {
-    const { lib } = pythonPcs();
+  function checkingPcs(settings?: string): NodeJS.ProcessEnv {
+    const { lib } = pythonPcs(settings);
     writeFileSync(
       join(lib, "pcs", "app.py"),
       `import subprocess
@@ -582,6 +622,15 @@ def main(argv):
     const script = buildStagingScript("<cib/>\n", commands, boundary);
     const result = await runScript(script, folder, env);
     assert.ok("diff" in outcome(result, commands), JSON.stringify(result));
+    assertWithout();
+  });
+
+  test("when the version of pcs is untested", needsPython, async () => {
+    keepArguments();
+    const env = checkingPcs('pcs_version = "0.13.0"');
+    const result = await runScript(buildStagingScript("<cib/>\n", commands, boundary), folder, env);
+    assert.ok("diff" in outcome(result, commands), JSON.stringify(result));
+    assert.match(read("arguments"), / --ordinary /);
     assertWithout();
   });
 

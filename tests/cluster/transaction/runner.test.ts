@@ -182,6 +182,7 @@ const refused: Record<string, PcsCommand> = {
 };
 
 // The runner loads the modules of pcs, which differ between the releases. All subtests work on copies of the CIB.
+// `tested` in runner.py lists the minor versions of pcs on which this test runs.
 for (const suite of bothSuites("trixie"))
   test(`pcs commands in one process (${suite})`, async (t) => {
     const lab = await freshLab(t, suite);
@@ -199,6 +200,15 @@ for (const suite of bothSuites("trixie"))
     );
 
     if (suite !== oneSuite("trixie")) return;
+
+    await t.test("a newer minor version of pcs gets an ordinary call for each command, and the same diff", async () => {
+      const commands = ["x1", "x2", "x3"].map((id, index) => createPrimitive(ip(id, `192.0.2.${30 + index}`)));
+      const newer = await stageOn(lab, cib, commands, "python", undefined, "0.99.0");
+      const installed = await stageOn(lab, cib, commands);
+      assert.deepEqual(newer.calls, ["ordinary", "ordinary", "ordinary"]);
+      assert.deepEqual(installed.calls, ["forked"]);
+      assert.equal(differenceOf(newer), differenceOf(installed));
+    });
 
     for (const [what, commands] of Object.entries(batches))
       await t.test(`${what}: the runner produces the same CIB diff as separate pcs processes`, async () => {

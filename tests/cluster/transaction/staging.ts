@@ -22,7 +22,7 @@ export interface Staging {
 
 /**
  * In a mount namespace of its own, pcs is a script that writes down how it was called and then does what it does. No
- * other process on the node sees it.
+ * other process on the node sees it. If a version is given, pcs's own settings have it there.
  */
 const wrapper = `
 set -e
@@ -32,6 +32,12 @@ pcs=$(command -v pcs)
 first=$(sed -n 1p "$pcs")
 log=$work/calls
 cp "$pcs" "$work/real"
+if [ -n "$2" ]; then
+  settings=$(\${first#??} -c 'from pcs import settings; print(settings.__file__)')
+  { cat "$settings"; echo "pcs_version = '$2'"; } >"$work/settings.py"
+  mount --bind "$work/settings.py" "$settings"
+  [ "$(pcs --version)" = "$2" ]
+fi
 case $1 in
   python)
     echo "$first"
@@ -58,13 +64,14 @@ export async function stageOn(
   commands: readonly PcsCommand[],
   start: PcsStart = "python",
   runner?: string,
+  pcsVersion = "",
 ): Promise<Staging> {
   const node = lab.nodes[0]!.name;
   const boundary = `stage-${randomBytes(12).toString("hex")}`;
   const { code, stdout, stderr } = await execOnNode(
     lab,
     node,
-    ["unshare", "--mount", "--propagation", "private", "/bin/sh", "-c", wrapper, "stage", start],
+    ["unshare", "--mount", "--propagation", "private", "/bin/sh", "-c", wrapper, "stage", start, pcsVersion],
     { stdin: buildStagingScript(cib, commands, boundary, runner), timeoutMs: 240_000 },
   );
   const [printed = "", calls] = stdout.split("calls:\n");

@@ -14,12 +14,18 @@
 # caller runs the same commands by ordinary calls on a new copy, and theirs is the verdict. When nothing has come for
 # some seconds, it removes its folder and ends.
 #
+# On a version of pcs that is not in `tested`, it loads only pcs's settings and declines every staging. It still waits for
+# requests, so that the next staging does not start another runner.
+#
 # With --ordinary, it makes one such call: pcs's own start script, as it is, with the words of one command, which stand in a
 # file and not in the arguments.
 import gc, json, os, re, runpy, select, shutil, signal, subprocess, sys
 from xml.etree import ElementTree
 
 idle = 10
+
+# The minor versions of pcs on which tests/cluster/transaction/runner.test.ts compares the results with those of ordinary calls.
+tested = ("0.11", "0.12")
 
 configuration = re.compile(r"<configuration(?=[\s>]).*</configuration>", re.DOTALL)
 
@@ -180,6 +186,10 @@ def serve():
     # The imports leave no garbage, and looking for it takes a sixth of their time.
     gc.disable()
     try:
+        # This is what `pcs --version` prints.
+        from pcs.settings import pcs_version
+        if ".".join(pcs_version.split(".")[:2]) not in tested:
+            raise NotImplementedError(pcs_version)
         try:
             # This puts the modules that Red Hat bundles with pcs on the path. Older versions of pcs lack it.
             import pcs.entry_points.cli
