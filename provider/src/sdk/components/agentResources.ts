@@ -11,6 +11,7 @@ import { deriveFromReferences } from "../reference";
 import { SynchronizedFiles } from "../synchronizedFiles";
 import type { SystemdResource } from "../systemdResource";
 import { deriveFromId } from "./deriveFromId";
+import type { StackContext } from "./stackContext";
 
 /** What each agent takes from its SmtpStack. */
 export interface AgentOwner {
@@ -20,6 +21,10 @@ export interface AgentOwner {
   readonly adopt: pulumi.Input<"update" | undefined>;
   /** The resources before which nothing may be installed. */
   readonly after: pulumi.Resource[] | undefined;
+}
+
+export function agentOwner({ name, parent, connection, args }: StackContext, after: AgentOwner["after"]): AgentOwner {
+  return { name, parent, connection, adopt: args.adopt, after };
 }
 
 /** The resources of an input such as `healthCheck`. Pulumi deletes them only if the stack's group allows the destroy. */

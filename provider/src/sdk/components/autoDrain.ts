@@ -11,6 +11,7 @@ import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 import type { RequiredServiceArgs } from "./requiredServices";
 import type { SmtpStackArgs } from "./smtpStack";
+import type { StackContext } from "./stackContext";
 
 const refusal = (name: string, problem: string): Error =>
   withoutStackTrace(new pulumi.RunError(`${name}: autoDrain ${problem}.`));
@@ -40,20 +41,17 @@ export function validateAutoDrain(name: string, args: SmtpStackArgs, required: r
     );
 }
 
-/** What the drain takes from its SmtpStack. */
-export interface DrainedStack {
-  readonly ids: Readonly<Record<"service" | "spool", pulumi.Input<string>>>;
-  readonly unit: pulumi.Input<string> | undefined;
-  readonly required: readonly RequiredServiceArgs[];
-  /** The id of each entry of `required`. */
-  readonly requiredIds: readonly pulumi.Input<string>[];
-}
-
-/** @returns The resources that the Postfix service must depend on, so that they stay if a destroy is refused. */
+/**
+ * @param requiredIds the id of each entry of `required`
+ * @returns The resources that the Postfix service must depend on, so that they stay if a destroy is refused.
+ */
 export function declareAutoDrain(
   owner: AgentOwner,
-  { ids, unit = "postfix", required, requiredIds }: DrainedStack,
+  { args, ids }: StackContext,
+  required: readonly RequiredServiceArgs[],
+  requiredIds: readonly pulumi.Input<string>[],
 ): pulumi.Resource[] {
+  const { unit = "postfix" } = args;
   const drain = identifyTask(owner, ids.service, "drain");
   const installed = deriveFromReferences(
     { service: ids.service, spool: ids.spool, unitName: unit, serviceIds: [...requiredIds] },

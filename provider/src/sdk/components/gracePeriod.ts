@@ -18,7 +18,7 @@ import {
 } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
-import type { SmtpStackArgs } from "./smtpStack";
+import type { StackContext } from "./stackContext";
 
 /**
  * Returns the seconds of a `gracePeriod`.
@@ -44,12 +44,9 @@ export function validateGracePeriod(name: string, given: unknown): void {
  * Declares the tasks "grace" and "noreset". Neither is a member of the group, and nothing depends on them in the
  * cluster, so that adding or removing them restarts nothing.
  */
-export function declareGracePeriod(
-  owner: AgentOwner,
-  { gracePeriod, standby, members }: SmtpStackArgs,
-  serviceId: pulumi.Input<string>,
-  ports: pulumi.Input<number[]>,
-): StackAgents {
+export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPorts }: StackContext): StackAgents {
+  const { gracePeriod, standby, members } = args;
+  const serviceId = ids.service;
   const { name, connection, adopt, parent } = owner;
   const grace = identifyTask(owner, serviceId, "grace");
   const noreset = identifyTask(owner, serviceId, "noreset");
@@ -59,7 +56,7 @@ export function declareGracePeriod(
     deriveFromId(serviceId, graceFiles),
     deriveFromId(serviceId, graceCheckCommand),
   );
-  const settings = pulumi.all([gracePeriod, ports]).apply(([period, resolved]) => {
+  const settings = pulumi.all([gracePeriod, listeningPorts]).apply(([period, resolved]) => {
     if (resolved.length === 0)
       throw withoutStackTrace(new pulumi.RunError(`${name}: gracePeriod needs at least one port in listeningPorts.`));
     return { seconds: parseGracePeriod(name, period), ports: resolved };

@@ -9,7 +9,6 @@ import {
 } from "../../model/healthCheck";
 import { healthCheckOperations } from "../../model/healthCheckOperations";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
-import type { TimeoutsArgs } from "../args";
 import { ColocationConstraint } from "../colocationConstraint";
 import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
@@ -23,6 +22,7 @@ import {
 } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
+import { smtpPort, type StackContext } from "./stackContext";
 
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
 export interface HealthCheckArgs {
@@ -44,20 +44,6 @@ export interface HealthCheckArgs {
    */
   port?: pulumi.Input<number | undefined>;
 }
-
-/** The inputs and children of an SmtpStack that its health check needs. */
-export interface CheckedStack {
-  readonly ids: Readonly<Record<"check" | "service" | "ip", pulumi.Input<string>>>;
-  readonly ip: pulumi.Input<string>;
-  readonly listeningPorts: pulumi.Input<number[]>;
-  readonly timeouts: pulumi.Input<TimeoutsArgs | undefined>;
-  readonly floatingIp: FloatingIp;
-  readonly standby: pulumi.Input<string | undefined>;
-  /** Whether the stack has a replicated spool. */
-  readonly isReplicated: boolean;
-}
-
-const smtpPort = 25;
 
 const isValidDuration = (value: unknown): boolean =>
   typeof value === "string" && isPcsDuration(value) && isInRange(parseDuration(value)! / 1000, 3600);
@@ -127,7 +113,7 @@ function assertStopTimeoutIsLongEnough(name: string, stop: string | undefined): 
 function resolveSettings(
   name: string,
   args: HealthCheckArgs,
-  { listeningPorts, timeouts }: CheckedStack,
+  { listeningPorts, args: { timeouts } }: StackContext,
 ): pulumi.Output<{ interval: string; timeout: number; failures: number; port: number; acceptsMail: boolean }> {
   const inputs = pulumi.all([pulumi.output(args), listeningPorts, pulumi.output(timeouts)]);
   return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
@@ -148,9 +134,15 @@ function resolveSettings(
  * Declares the agent's files, the check's primitive and clone, the location rule that keeps the address off a node that
  * the check has banned, and the preference for nodes that can run the check.
  */
-export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, stack: CheckedStack): StackAgents {
+export function declareHealthCheck(
+  owner: AgentOwner,
+  stack: StackContext,
+  args: HealthCheckArgs,
+  floatingIp: FloatingIp,
+): StackAgents {
   const { name, connection, adopt, parent } = owner;
-  const { ids, ip, floatingIp } = stack;
+  const { ids } = stack;
+  const { ip, standby, spool } = stack.args;
   const settings = resolveSettings(name, args, stack);
   const check = identifyAgent(owner, ids.check, "check");
   const files = declareAgentFiles(owner, [check], deriveFromId(ids.check, healthCheckAgentFiles));
@@ -173,7 +165,7 @@ export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, sta
     },
     { parent },
   );
-  const preference = (id: string) => healthCheckPreference(id, stack.isReplicated);
+  const preference = (id: string) => healthCheckPreference(id, spool?.replicate !== undefined);
   const bindTo: StackAgents["bindTo"] = (address, service) => [
     new ColocationConstraint(
       `${check.name}-preferred`,
@@ -182,7 +174,7 @@ export function declareHealthCheck(owner: AgentOwner, args: HealthCheckArgs, sta
         adopt,
         resourceId: deriveFromId(ids.check, (id) => preference(id).id),
         resource: clone,
-        withResource: lastToStart(stack.standby, address, service),
+        withResource: lastToStart(standby, address, service),
         score: deriveFromId(ids.check, (id) => preference(id).score),
       },
       { parent },

@@ -5,6 +5,8 @@ import { hotStandbyMeta } from "../../postfix/hotStandby";
 import type { AttributeValue, TimeoutsArgs } from "../args";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
 import { withoutStackTrace } from "./errorWithoutStack";
+import type { StackContext } from "./stackContext";
+import { requiredServiceDefaults, type RequiredServices } from "./stackInputs";
 
 /** A service that Postfix requires, with the settings of a `SystemdResource`. */
 export interface RequiredServiceArgs {
@@ -81,22 +83,18 @@ export function parseRequires(name: string, given: unknown = [], hasSpool = fals
   return entries;
 }
 
-/** What the required services take from their SmtpStack. */
-export interface RequiringStack {
-  /** The inputs of every required service, unless its entry sets them. */
-  readonly defaults: Omit<SystemdResourceArgs, "unit">;
-  readonly prefixedId: (suffix: string) => pulumi.Input<string>;
-  /** The resources on which the first service depends. */
-  readonly after: pulumi.Resource[];
-}
-
-/** Declares the services. Each depends on the one before it, so that they also start in order in a running stack. */
+/**
+ * Declares the services. Each depends on the one before it, so that they also start in order in a running stack.
+ *
+ * @param after the resources on which the first service depends
+ */
 export function declareRequiredServices(
-  name: string,
+  stack: StackContext,
   entries: readonly RequiredServiceArgs[],
-  { defaults, prefixedId, after }: RequiringStack,
-  parent: pulumi.Resource,
-): SystemdResource[] {
+  after: pulumi.Resource[],
+): RequiredServices {
+  const { name, parent, prefixedId } = stack;
+  const defaults = requiredServiceDefaults(stack);
   const services: SystemdResource[] = [];
   for (const { everyNode, ...entry } of entries) {
     const suffix = requiredServiceSuffix(entry.unit);
@@ -114,5 +112,6 @@ export function declareRequiredServices(
     };
     services.push(new SystemdResource(name + suffix, args, { parent, dependsOn: services.at(-1) ?? after }));
   }
-  return services;
+  const ids = services.map(({ resourceId }) => resourceId);
+  return { services, ids, everyNode: ids.filter((_id, index) => entries[index]!.everyNode) };
 }

@@ -1,25 +1,25 @@
 /** The SmtpStack component: Postfix behind a floating IP address. */
 import { isIPv6 } from "node:net";
 import * as pulumi from "@pulumi/pulumi";
-import { hotStandbyMeta, findDeclaredHotStandbyProblems } from "../../postfix/hotStandby";
 import { collectParts } from "../componentParts";
-import { connectionInput, type ConnectionArgs } from "../connection";
+import type { ConnectionArgs } from "../connection";
 import type { GateArgs, SurvivalArgs } from "../disruption";
 import type { VerifyArgs } from "../args";
 import type { Queue } from "../args";
 import { FloatingIp } from "../floatingIp";
-import { PostfixConfiguration, type PostfixArgs } from "../postfixConfiguration";
+import type { PostfixConfiguration, PostfixArgs } from "../postfixConfiguration";
 import { ResourceGroup } from "../resourceGroup";
-import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
+import { SystemdResource } from "../systemdResource";
 import type { StandbyKind, TimeoutsArgs } from "../args";
+import { agentOwner } from "./agentResources";
 import { declareAutoDrain, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
+import { declareConfiguration } from "./configuration";
 import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
 import { declareHealthCheck, validateHealthCheck, type HealthCheckArgs } from "./healthCheck";
 import { declareRequiredServices, parseRequires, type RequiredServiceArgs } from "./requiredServices";
-import { orderMembers } from "./members";
-import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
 import { declareSpool, validateSpool, type SpoolArgs } from "./spool";
-import { withoutStackTrace } from "./errorWithoutStack";
+import { smtpPort, stackContext } from "./stackContext";
+import { addressInputs, groupInputs, serviceInputs } from "./stackInputs";
 
 export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   /** How to reach the cluster. Default: the stack's configuration `pacemaker:connection`. */
@@ -191,8 +191,6 @@ export type SmtpStackMember =
       place?: pulumi.Input<"before" | "after" | undefined>;
     };
 
-const smtpPort = 25;
-
 /**
  * Postfix behind a floating address. In Pulumi and in the cluster there are `NAME_ip`, `NAME_service` and the group
  * `NAME-stack`; `idPrefix` and `ids` give them other ids in the cluster.
@@ -231,233 +229,74 @@ export class SmtpStack extends pulumi.ComponentResource {
   readonly configuration: PostfixConfiguration | undefined;
 
   constructor(name: string, args: SmtpStackArgs, options?: pulumi.ComponentResourceOptions) {
-    // JavaScript callers have no type check, and a missing value would give the address the prefix "undefined".
-    if (args.cidrNetmask === undefined)
-      throw new pulumi.RunError(
-        `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
-      );
-    if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
-    if (args.spool !== undefined) validateSpool(name, args.spool, args.standby);
-    const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);
-    if (args.gracePeriod !== undefined) validateGracePeriod(name, args.gracePeriod);
-    validateAutoDrain(name, args, requiredEntries);
+    const requires = validateArgs(name, args);
     // The arguments are not passed on, because the state would then store them a second time.
     super("pacemaker:index:SmtpStack", name, {}, options);
-    const parent = { parent: this };
-    const connection = connectionInput(args.connection, name);
-    const endParts = collectParts(this, connection);
-    const prefix = withFallback(args.idPrefix, name);
-    const prefixedId = (suffix: string): pulumi.Input<string> =>
-      typeof prefix === "string" ? `${prefix}${suffix}` : pulumi.interpolate`${prefix}${suffix}`;
-    const ids = {
-      ip: withFallback(args.ids?.ip, prefixedId("_ip")),
-      service: withFallback(args.ids?.service, prefixedId("_service")),
-      group: withFallback(args.ids?.group, prefixedId("-stack")),
-      check: withFallback(args.ids?.check, prefixedId("_check")),
-      spool: withFallback(args.ids?.spool, prefixedId("_spool")),
-    };
-    const common = {
-      connection,
-      group: ids.group,
-      monitorInterval: args.monitorInterval,
-      adopt: args.adopt,
-      rollback: args.rollback,
-      verify: args.verify,
-      maxDisruption: args.maxDisruption,
-    };
-    const { strandedMail } = args;
-    const listeningPorts = portsOrDefault(args.listeningPorts);
+    const stack = stackContext(name, args, this);
+    const endParts = collectParts(this, stack.connection);
 
-    const requiredUnits = requiredEntries.map(({ unit }) => unit);
-    const spool = args.spool && declareSpool(name, args.spool, args, { connection, ids, requiredUnits }, this);
-    const afterSpool = spool ? { ...parent, dependsOn: spool.checked } : parent;
-    const spoolFiles = spool ? [spool.files] : [];
-    this.floatingIp = new FloatingIp(
-      `${name}_ip`,
-      {
-        ...common,
-        monitorInterval: withFallback(args.ipMonitorInterval, args.monitorInterval),
-        resourceId: ids.ip,
-        ip: args.ip,
-        cidrNetmask: args.cidrNetmask,
-        nic: args.nic,
-        ...(spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
-      },
-      afterSpool,
-    );
-    const crashReports = args.healthCheck ? { reportCrashes: true } : {};
-    // `verify` is left out, because a required service changes before the configuration that the dialogue checks.
-    const defaults = { ...common, ...crashReports, verify: undefined, standby: args.standby, requiredBy: ids.service };
-    const required = declareRequiredServices(
-      name,
-      requiredEntries,
-      { defaults, prefixedId, after: [this.floatingIp, ...spoolFiles] },
-      this,
-    );
-    const requiredIds = required.map(({ resourceId }) => resourceId);
-    const requires = required.length > 0 ? { requires: requiredIds } : {};
-    const everyNode = requiredIds.filter((_id, index) => requiredEntries[index]!.everyNode);
-    this.configuration =
-      args.postfix &&
-      new PostfixConfiguration(
-        `${name}_postfix`,
-        {
-          ...args.postfix,
-          main: validatedMainParameters(name, args),
-          hotAddresses: hotStandbyInputs(args).addresses,
-          connection,
-          resourceId: prefixedId("_postfix"),
-          service: ids.service,
-          address: ids.ip,
-          unit: args.unit,
-          ...requires,
-          maxDisruption: args.maxDisruption,
-        },
-        afterSpool,
-      );
-    const owner = { name, parent: this, connection, adopt: args.adopt, after: spool?.checked };
-    const checkedStack = {
-      ids,
-      listeningPorts,
-      timeouts: args.timeouts,
-      ip: args.ip,
-      floatingIp: this.floatingIp,
-      standby: args.standby,
-      isReplicated: args.spool?.replicate !== undefined,
-    };
-    const drainedStack = { ids, unit: args.unit, required: requiredEntries, requiredIds };
-    const grace =
-      args.gracePeriod === undefined ? undefined : declareGracePeriod(owner, args, ids.service, listeningPorts);
-    const check = args.healthCheck && declareHealthCheck(owner, args.healthCheck, checkedStack);
-    const dependsOn = [
-      ...spoolFiles,
-      ...required,
-      ...(this.configuration ? [this.configuration] : []),
-      ...(check?.beforeService ?? []),
-      ...(grace?.beforeService ?? []),
-      ...(wantsAutoDrain(args) ? declareAutoDrain(owner, drainedStack) : []),
-    ];
-    this.service = new SystemdResource(
-      `${name}_service`,
-      {
-        ...common,
-        resourceId: ids.service,
-        unit: args.unit ?? "postfix",
-        followWrapper: args.unit === undefined,
-        timeouts: args.timeouts,
-        standby: args.standby,
-        ...hotStandbyInputs(args),
-        strandedMail,
-        verifySync: args.verifySync,
-        ...crashReports,
-      },
-      { ...parent, dependsOn },
-    );
-    const constraints = [
-      ...(spool?.constraints ?? []),
-      ...[check, grace].flatMap((agents) => agents?.bindTo(this.floatingIp, this.service) ?? []),
-    ];
-    this.group = new ResourceGroup(
-      `${name}-stack`,
-      {
-        connection,
-        resourceId: ids.group,
-        members: orderMembers(
-          name,
-          [...(spool ? [spool.mount.resourceId] : []), this.floatingIp.resourceId],
-          [...requiredIds, this.service.resourceId],
-          args.members,
-          args.standby,
-        ),
-        ...requires,
-        ...(everyNode.length > 0 ? { everyNode } : {}),
-        standby: args.standby,
-        listeningPorts,
-        adopt: args.adopt,
-        rollback: args.rollback,
-        verify: args.verify,
-        maxDisruption: args.maxDisruption,
-        survives: args.survives,
-        strandedMail,
-      },
-      { ...parent, dependsOn: constraints },
-    );
+    // 1. The address. A spool comes first, because its checks can refuse the whole stack.
+    const spool = args.spool && declareSpool(stack, args.spool, requires);
+    const afterSpool = spool ? childOptions(this, spool.checked) : { parent: this };
+    const address = new FloatingIp(`${name}_ip`, addressInputs(stack), afterSpool);
+
+    // 2. The service, after everything that must exist when Postfix starts.
+    const required = declareRequiredServices(stack, requires, spool ? [address, spool.files] : [address]);
+    const configuration = args.postfix && declareConfiguration(stack, args.postfix, required, afterSpool);
+    const owner = agentOwner(stack, spool?.checked);
+    const grace = args.gracePeriod === undefined ? undefined : declareGracePeriod(owner, stack);
+    const check = args.healthCheck && declareHealthCheck(owner, stack, args.healthCheck, address);
+    const drain = wantsAutoDrain(args) ? declareAutoDrain(owner, stack, requires, required.ids) : undefined;
+    const needs = [spool?.files, required.services, configuration, check?.beforeService, grace?.beforeService, drain];
+    const service = new SystemdResource(`${name}_service`, serviceInputs(stack), childOptions(this, needs));
+
+    // 3. The group, which starts the two in that order. The constraints exist for as long as it does.
+    const constraints = [spool?.constraints, check?.bindTo(address, service), grace?.bindTo(address, service)];
+    const members = { spool, address, required, service };
+    const group = new ResourceGroup(`${name}-stack`, groupInputs(stack, members), childOptions(this, constraints));
     endParts();
 
-    this.ip = this.floatingIp.ip;
-    this.cidrNetmask = this.floatingIp.cidrNetmask as pulumi.Output<number>;
-    this.nic = this.floatingIp.nic;
-    this.unit = this.service.unit;
-    this.monitorInterval = this.service.monitorInterval;
-    this.activeNode = this.group.activeNode;
-    this.queues = this.service.queues;
+    this.floatingIp = address;
+    this.service = service;
+    this.group = group;
+    this.configuration = configuration;
+    this.ip = address.ip;
+    this.cidrNetmask = address.cidrNetmask as pulumi.Output<number>;
+    this.nic = address.nic;
+    this.unit = service.unit;
+    this.monitorInterval = service.monitorInterval;
+    this.activeNode = group.activeNode;
+    this.queues = service.queues;
     this.address = pulumi.interpolate`${args.ip}/${args.cidrNetmask}`;
     this.endpoint = pulumi.output(args.ip).apply((ip) => `${isIPv6(ip) ? `[${ip}]` : ip}:${smtpPort}`);
-    this.registerOutputs({
-      activeNode: this.activeNode,
-      address: this.address,
-      endpoint: this.endpoint,
-      queues: this.queues,
-    });
+    const { activeNode, endpoint, queues } = this;
+    this.registerOutputs({ activeNode, address: this.address, endpoint, queues });
   }
 }
 
 /**
- * Returns `value`, or `fallback` if it is or resolves to undefined. A plain string stays a plain string, so that the
- * program's other resources can see it without waiting for an Output.
+ * Validates the inputs that decide which resources the stack has, and returns the entries of `requires`.
+ *
+ * @throws RunError that names the invalid input.
  */
-function withFallback<Fallback extends string | undefined>(
-  value: pulumi.Input<string | undefined>,
-  fallback: pulumi.Input<Fallback>,
-): pulumi.Input<string | Fallback> {
-  if (value === undefined) return fallback;
-  if (typeof value === "string") return value;
-  return pulumi
-    .all([value, fallback])
-    .apply(([resolved, resolvedFallback]) => resolved ?? resolvedFallback) as pulumi.Output<string | Fallback>;
+function validateArgs(name: string, args: SmtpStackArgs): RequiredServiceArgs[] {
+  // JavaScript callers have no type check, and a missing value would give the address the prefix "undefined".
+  if (args.cidrNetmask === undefined)
+    throw new pulumi.RunError(
+      `${name}: cidrNetmask is missing: it must be the length of the address's network prefix in bits, such as 24.`,
+    );
+  if (args.healthCheck !== undefined) validateHealthCheck(name, args.healthCheck);
+  if (args.spool !== undefined) validateSpool(name, args.spool, args.standby);
+  const requiredEntries = parseRequires(name, args.requires, args.spool !== undefined);
+  if (args.gracePeriod !== undefined) validateGracePeriod(name, args.gracePeriod);
+  validateAutoDrain(name, args, requiredEntries);
+  return requiredEntries;
 }
 
-/** Returns the extra inputs of the Postfix service for hot standby. They are absent or undefined for cold standby. */
-function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
-  meta?: SystemdResourceArgs["meta"];
-  addresses?: SystemdResourceArgs["addresses"];
-} {
-  if (standby === undefined || standby === "cold") return {};
-  const whenHot = <Value>(value: pulumi.Input<Value>) =>
-    pulumi.all([standby, value]).apply(([standbyKind, resolved]) => (standbyKind === "hot" ? resolved : undefined));
-  return {
-    meta: whenHot(hotStandbyMeta) as SystemdResourceArgs["meta"],
-    addresses: whenHot(pulumi.output(ip).apply((address) => [address])) as SystemdResourceArgs["addresses"],
-  };
-}
-
-/**
- * Returns the declared main.cf parameters. With hot standby, the Output fails if they or the declared master.cf
- * services rule out hot standby, so the error appears before any node is contacted.
- */
-function validatedMainParameters(
-  name: string,
-  { postfix, standby, ip }: SmtpStackArgs,
-): NonNullable<SmtpStackArgs["postfix"]>["main"] {
-  if (standby === undefined || standby === "cold") return postfix?.main;
-  const { main, master } = postfix ?? {};
-  return pulumi
-    .all([standby, ip, pulumi.output(main), pulumi.output(master)])
-    .apply(([standbyKind, address, parameters, services]) => {
-      const reasons =
-        standbyKind === "hot" ? findDeclaredHotStandbyProblems(parameters ?? {}, services ?? {}, address) : [];
-      if (reasons.length > 0)
-        throw withoutStackTrace(
-          new pulumi.RunError(
-            `${name}: postfix: Postfix cannot run as a hot standby: ${reasons.join("; ")}. Alternatively, set standby to "cold".`,
-          ),
-        );
-      return parameters;
-    });
-}
-
-/** Returns `listeningPorts`, or port 25 if it is not set. */
-function portsOrDefault(listeningPorts: SmtpStackArgs["listeningPorts"]): pulumi.Input<number[]> {
-  if (listeningPorts === undefined) return [smtpPort];
-  return pulumi.output(listeningPorts).apply((ports) => ports ?? [smtpPort]);
+/** Returns the options of a child that depends on those of the given parts that the stack has. */
+function childOptions(
+  parent: SmtpStack,
+  parts: readonly (pulumi.Resource | pulumi.Resource[] | undefined)[],
+): pulumi.CustomResourceOptions {
+  return { parent, dependsOn: parts.flatMap((part) => part || []) };
 }

@@ -3,13 +3,13 @@ import * as pulumi from "@pulumi/pulumi";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { defaultQueueDirectory, filesystemAgent, withoutTrailingSlash } from "../../postfix/spool/locate";
 import { spoolNodeFiles } from "../../postfix/spool/nodeFiles";
-import type { ConnectionArgs } from "../connection";
 import { Primitive } from "../primitive";
 import { SynchronizedFiles } from "../synchronizedFiles";
 import { withoutStackTrace } from "./errorWithoutStack";
 import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
 import { declareReplication, replicatedMount } from "./replicatedSpool";
-import type { SmtpStackArgs } from "./smtpStack";
+import type { RequiredServiceArgs } from "./requiredServices";
+import type { StackContext } from "./stackContext";
 
 /** The storage for Postfix's queue: either `device` and `fstype`, or `replicate`. */
 export interface SpoolArgs {
@@ -96,13 +96,6 @@ export function validateSpool(name: string, given: unknown, standby: unknown): v
     );
 }
 
-/** What the spool takes from its SmtpStack, besides the stack's inputs. */
-export interface SpooledStack {
-  readonly connection: pulumi.Input<ConnectionArgs>;
-  readonly ids: Readonly<Record<"spool" | "service" | "group", pulumi.Input<string>>>;
-  readonly requiredUnits: readonly string[];
-}
-
 export interface DeclaredSpool {
   /** The first member of the group. */
   readonly mount: Primitive;
@@ -115,11 +108,9 @@ export interface DeclaredSpool {
 }
 
 export function declareSpool(
-  name: string,
+  { name, args, parent, connection, ids }: StackContext,
   spool: SpoolArgs,
-  args: SmtpStackArgs,
-  { connection, ids, requiredUnits }: SpooledStack,
-  parent: pulumi.Resource,
+  required: readonly RequiredServiceArgs[],
 ): DeclaredSpool {
   const { adopt, rollback, maxDisruption, strandedMail, unit = "postfix" } = args;
   const place = resolvePlace(name, unit, spool.directory);
@@ -174,6 +165,7 @@ export function declareSpool(
     ? declareReplication(name, spool, { connection, adopt, id: ids.spool, mount }, parent)
     : undefined;
   const checked = [mount, ...(replication ? [replication.disk] : [])];
+  const requiredUnits = required.map((entry) => entry.unit);
   const nodeFiles = pulumi
     .all([ids.spool, place])
     .apply(([id, { instance, directory }]) => spoolNodeFiles(id, instance, directory, requiredUnits));

@@ -1,0 +1,125 @@
+/** Derives the inputs of an SmtpStack's address, service and group from those of the stack. */
+import * as pulumi from "@pulumi/pulumi";
+import { hotStandbyMeta } from "../../postfix/hotStandby";
+import type { FloatingIp, FloatingIpArgs } from "../floatingIp";
+import type { ResourceGroupArgs } from "../resourceGroup";
+import type { SystemdResource, SystemdResourceArgs } from "../systemdResource";
+import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
+import { orderMembers } from "./members";
+import type { SmtpStackArgs } from "./smtpStack";
+import type { DeclaredSpool } from "./spool";
+import { withFallback, type StackContext } from "./stackContext";
+
+/** Returns the inputs that the address and all services have in common. */
+function memberInputs(
+  stack: StackContext,
+): Pick<
+  SystemdResourceArgs,
+  "connection" | "group" | "monitorInterval" | "adopt" | "rollback" | "verify" | "maxDisruption"
+> {
+  const { args, connection, ids } = stack;
+  const { monitorInterval, adopt, rollback, verify, maxDisruption } = args;
+  return { connection, group: ids.group, monitorInterval, adopt, rollback, verify, maxDisruption };
+}
+
+const crashReports = ({ healthCheck }: SmtpStackArgs): { reportCrashes?: true } =>
+  healthCheck ? { reportCrashes: true } : {};
+
+export function addressInputs(stack: StackContext): FloatingIpArgs {
+  const { args, ids } = stack;
+  return {
+    ...memberInputs(stack),
+    monitorInterval: withFallback(args.ipMonitorInterval, args.monitorInterval),
+    resourceId: ids.ip,
+    ip: args.ip,
+    cidrNetmask: args.cidrNetmask,
+    nic: args.nic,
+    ...(args.spool && { timeouts: longerTimeouts(args.timeouts, addressTimeouts) }),
+  };
+}
+
+export function serviceInputs(stack: StackContext): SystemdResourceArgs {
+  const { args, ids } = stack;
+  return {
+    ...memberInputs(stack),
+    resourceId: ids.service,
+    unit: args.unit ?? "postfix",
+    followWrapper: args.unit === undefined,
+    timeouts: args.timeouts,
+    standby: args.standby,
+    ...hotStandbyInputs(args),
+    strandedMail: args.strandedMail,
+    verifySync: args.verifySync,
+    ...crashReports(args),
+  };
+}
+
+/** Returns the inputs of every required service, unless its entry sets them. */
+export function requiredServiceDefaults(stack: StackContext): Omit<SystemdResourceArgs, "unit"> {
+  const { args, ids } = stack;
+  return {
+    ...memberInputs(stack),
+    ...crashReports(args),
+    // `verify` is left out, because a required service changes before the configuration that the dialogue checks.
+    verify: undefined,
+    standby: args.standby,
+    requiredBy: ids.service,
+  };
+}
+
+/** The services of the input `requires`, in start order. */
+export interface RequiredServices {
+  readonly services: SystemdResource[];
+  readonly ids: pulumi.Output<string>[];
+  /** The ids of the entries with `everyNode`. */
+  readonly everyNode: pulumi.Output<string>[];
+}
+
+/** The members that the stack itself declares. */
+interface OwnMembers {
+  readonly spool: DeclaredSpool | undefined;
+  readonly address: FloatingIp;
+  readonly required: RequiredServices;
+  readonly service: SystemdResource;
+}
+
+export function groupInputs(
+  { name, args, connection, ids, listeningPorts }: StackContext,
+  { spool, address, required, service }: OwnMembers,
+): ResourceGroupArgs {
+  return {
+    connection,
+    resourceId: ids.group,
+    members: orderMembers(
+      name,
+      [...(spool ? [spool.mount.resourceId] : []), address.resourceId],
+      [...required.ids, service.resourceId],
+      args.members,
+      args.standby,
+    ),
+    ...(required.ids.length > 0 && { requires: required.ids }),
+    ...(required.everyNode.length > 0 && { everyNode: required.everyNode }),
+    standby: args.standby,
+    listeningPorts,
+    adopt: args.adopt,
+    rollback: args.rollback,
+    verify: args.verify,
+    maxDisruption: args.maxDisruption,
+    survives: args.survives,
+    strandedMail: args.strandedMail,
+  };
+}
+
+/** Returns the extra inputs of the Postfix service for hot standby. They are absent or undefined for cold standby. */
+export function hotStandbyInputs({ standby, ip }: SmtpStackArgs): {
+  meta?: SystemdResourceArgs["meta"];
+  addresses?: SystemdResourceArgs["addresses"];
+} {
+  if (standby === undefined || standby === "cold") return {};
+  const whenHot = <Value>(value: pulumi.Input<Value>) =>
+    pulumi.all([standby, value]).apply(([standbyKind, resolved]) => (standbyKind === "hot" ? resolved : undefined));
+  return {
+    meta: whenHot(hotStandbyMeta) as SystemdResourceArgs["meta"],
+    addresses: whenHot(pulumi.output(ip).apply((address) => [address])) as SystemdResourceArgs["addresses"],
+  };
+}
