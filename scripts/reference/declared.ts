@@ -20,7 +20,7 @@ export interface Kind {
   readonly text: string;
   readonly examples: readonly string[];
   readonly inputs: readonly Field[];
-  /** Those that are no inputs. */
+  /** Without those that only repeat an input. */
   readonly outputs: readonly Field[];
 }
 
@@ -45,6 +45,7 @@ const spelled: Readonly<Record<string, string>> = {
   Reference: "ResourceReference",
   Attributes: "Record<string, AttributeValue>",
   Agent: "string",
+  Connection: "ConnectionArgs",
   "OptionsOf<string>": "Record<string, AttributeValue>",
   "OptionsOf<Agent>": "Record<string, AttributeValue>",
 };
@@ -93,7 +94,7 @@ export function readDeclared(program: ts.Program): Declared {
       .replace(/;? }/g, " }");
     return text
       .replace(/<(?:Resource)?Reference>/g, "")
-      .replace(/\b(?:OptionsOf<\w+>|Reference|Attributes|Agent)(?![\w<])/g, (name) => spelled[name] ?? name);
+      .replace(/\b(?:OptionsOf<\w+>|Reference|Attributes|Agent|Connection)(?![\w<])/g, (name) => spelled[name] ?? name);
   }
 
   function note(name: ts.EntityName): void {
@@ -123,10 +124,9 @@ export function readDeclared(program: ts.Program): Declared {
     const args = made?.getParameters()[1];
     if (!made || !args) return [];
     const inputs = fieldsOf(checker.getTypeOfSymbolAtLocation(args, file));
-    const names = new Set(inputs.map(({ name }) => name));
-    const outputs = fieldsOf(made.getReturnType()).filter(
-      ({ name, from }) => !names.has(name) && !pulumisOwn.has(from),
-    );
+    const repeatsInput = (output: Field): boolean =>
+      inputs.some(({ name, text }) => name === output.name && (output.text === "" || output.text === text));
+    const outputs = fieldsOf(made.getReturnType()).filter((one) => !repeatsInput(one) && !pulumisOwn.has(one.from));
     const original = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
     return [{ ...describe(original), inputs, outputs }];
   });

@@ -23,12 +23,12 @@ const topics: Readonly<Record<string, readonly string[]>> = {
 
 /** Interfaces whose inputs several classes take: described once, under this heading. */
 const shared: Readonly<Record<string, string>> = {
-  ResourceArgs: "Inputs of every resource",
-  MemberArgs: "Inputs of addresses and services",
-  PlacementArgs: "Inputs for placement",
-  GateArgs: "Inputs that limit disruption",
-  ConstraintArgs: "Inputs of constraints and clones",
-  SettingsArgs: "Inputs of settings",
+  ResourceArgs: "Common inputs",
+  MemberArgs: "Address and service inputs",
+  PlacementArgs: "Placement inputs",
+  GateArgs: "Disruption limit",
+  ConstraintArgs: "Constraint and clone inputs",
+  SettingsArgs: "Settings inputs",
 };
 
 /** Types so short that they are written out where they are named. */
@@ -82,12 +82,29 @@ export function referencePage({ kinds, types }: Declared): string {
   const list = (fields: readonly Field[], isInput: boolean): string =>
     fields.map((field) => item(field, isInput)).join("\n");
 
-  const others = (fields: readonly Field[]): string => {
-    const lines = Object.entries(shared).flatMap(([from, heading]) => {
-      const names = fields.filter((field) => field.from === from).map(({ name }) => `\`${name}\``);
-      return names.length > 0 ? [`${names.join(", ")} (${link(heading)})`] : [];
+  const ordered = listed.map((name) => kinds.find((kind) => kind.name === name)!);
+  const sharedInputs = (from: string): Field[] => {
+    const fields = kinds.flatMap(({ inputs }) => inputs).filter((field) => field.from === from);
+    return [...new Map(fields.map((field) => [field.name, field])).values()];
+  };
+
+  /** An input is described under the first of these headings that has the same text for it. */
+  const places = [
+    ...Object.entries(shared).map(([from, heading]) => ({ heading, fields: sharedInputs(from) })),
+    ...long.filter((type) => isInherited(type, kinds)).map(({ name, fields }) => ({ heading: name, fields })),
+    ...ordered.map(({ name, inputs }) => ({ heading: name, fields: inputs })),
+  ];
+  const placeOf = (field: Field): string =>
+    places.find(({ fields }) => fields.some((one) => item(one, true) === item(field, true)))!.heading;
+
+  /** The inputs that are described under this heading, and links to the others. */
+  const inputList = (heading: string, fields: readonly Field[]): string => {
+    const own = fields.filter((field) => placeOf(field) === heading);
+    const elsewhere = places.flatMap(({ heading: place }) => {
+      const names = fields.filter((field) => placeOf(field) === place).map(({ name }) => `\`${name}\``);
+      return place !== heading && names.length > 0 ? [`${names.join(", ")} (${link(place)})`] : [];
     });
-    return lines.length > 0 ? `Further inputs: ${lines.join("; ")}.` : "";
+    return paragraphs(list(own, true), elsewhere.length > 0 && `Described elsewhere: ${elsewhere.join("; ")}.`);
   };
 
   const kindSection = (kind: Kind): string =>
@@ -96,23 +113,15 @@ export function referencePage({ kinds, types }: Declared): string {
       kind.text,
       ...kind.examples.map(fenced),
       "Inputs:",
-      list(
-        kind.inputs.filter(({ from }) => !(from in shared)),
-        true,
-      ),
-      others(kind.inputs),
+      inputList(kind.name, kind.inputs),
       kind.outputs.length > 0 && "Outputs:",
       list(kind.outputs, false),
     );
 
+  /** Only the inputs that no earlier heading has, because each class links to the right one. */
   const sharedSection = ([from, heading]: [string, string]): string => {
-    const fields = new Map(
-      kinds
-        .flatMap(({ inputs }) => inputs)
-        .filter((field) => field.from === from)
-        .map((field) => [field.name, field]),
-    );
-    return paragraphs(`### ${heading}`, list([...fields.values()], true));
+    const own = sharedInputs(from).filter((field) => placeOf(field) === heading);
+    return paragraphs(`### ${heading}`, list(own, true));
   };
 
   const typeSection = (type: NamedType): string =>
@@ -133,7 +142,7 @@ export function referencePage({ kinds, types }: Declared): string {
     "# Reference",
     "Every resource of the package, with its inputs and outputs. An editor shows the same text.",
     contents.join("\n"),
-    "Every input takes a plain value or a Pulumi `Output`. Every input is an output too. An input that is not marked as required can be left out.",
+    "An input takes a plain value or a Pulumi `Output`, unless its description says otherwise. It can be left out unless it is marked as required. Except in an `SmtpStack`, every input is an output too.",
     "The package exports the type of a resource's inputs under its name followed by `Args`, such as `SmtpStackArgs`. `ResourceDefaults` and `OperationDefaults` share `DefaultsArgs`. `Connection` is `ConnectionArgs` with plain values, and `OptionsOf<AGENT>` is the type of an agent's `options`.",
     ...Object.entries(topics).flatMap(([topic, names]) => [
       `## ${topic}`,
@@ -160,6 +169,10 @@ function namedBy(fields: readonly Field[], types: readonly NamedType[]): readonl
   fields.forEach(({ type }) => follow(type));
   return [...found];
 }
+
+/** Whether a class has the fields of this type among its own inputs. */
+const isInherited = ({ name }: NamedType, kinds: readonly Kind[]): boolean =>
+  kinds.some(({ inputs }) => inputs.some(({ from }) => from === name));
 
 const isShared = ({ name }: NamedType): boolean => name in shared;
 

@@ -16,7 +16,7 @@ const reference = new Map(
       const [name = "", ...lines] = section.split("\n");
       const own = lines.flatMap((line) => /^- \*\*`(\w+)`/.exec(line)?.[1] ?? []);
       const further = lines
-        .filter((line) => line.startsWith("Further inputs: "))
+        .filter((line) => line.startsWith("Described elsewhere: "))
         .flatMap((line) => [...line.matchAll(/`(\w+)`/g)].map(([, one]) => one!));
       return [name, [...own, ...further]] as const;
     }),
