@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
 import test, { describe } from "node:test";
 import type { CommandCase } from "../pcs/commandCases";
 import type { CommandResult, Recorded } from "../pcs/versions";
+import { read } from "./pages";
 
-const page = readFileSync(join(__dirname, "../../docs/pcs-commands.md"), "utf8");
-const [rowsText = "", versionsText = ""] = page.split("\n## Versions of pcs\n");
+/** Returns the text below a heading of the second level. */
+const sectionOf = (page: string, heading: string): string =>
+  read(page).split(`\n## ${heading}\n`)[1]?.split("\n## ")[0] ?? "";
 
 /** Returns the rows of the Markdown tables in a text, without the header rows. */
 function tableRows(text: string): string[][] {
@@ -54,25 +54,34 @@ const { recordedCases, unusedCommands, recorded } = load("../pcs/versions") as {
 };
 
 describe("docs/pcs-commands.md", () => {
-  const rows = new Map(tableRows(rowsText).map(([what = "", ...cells]) => [what, cells]));
+  const forms = Object.values(commandCases).flatMap(({ commands }) => commands.map(formOf));
+  const commandsOf = (program: string): string[] =>
+    [
+      ...new Set(
+        forms
+          .filter((form) => form.startsWith(program))
+          // The page leaves out XML, the flags of pcs, and the keywords between its values.
+          .map((form) => form.replace(program === "pcs" ? /( (op|meta|rule|--\S+))+$/ : / <.*/, ""))
+          .map((form) => (form === "pcs resource" ? "pcs resource meta" : form)),
+      ),
+    ].sort();
 
-  test("has a row for each change in tests/pcs/commandCases.ts, and no other rows", () => {
-    assert.deepEqual([...rows.keys()].sort(), Object.keys(commandCases).sort());
+  test("lists the pcs commands of tests/pcs/commandCases.ts, and no others", () => {
+    const listed = tableRows(sectionOf("docs/pcs-commands.md", "Changes that pcs makes")).flatMap(([, cell]) =>
+      spans(cell),
+    );
+    assert.deepEqual([...new Set(listed)].sort(), commandsOf("pcs"));
   });
 
-  for (const [what, { commands }] of Object.entries(commandCases))
-    test(`${what}: the row lists the commands used, and gives a reason only if one is cibadmin`, () => {
-      const [words, why = ""] = rows.get(what) ?? [];
-      const forms = new Set(commands.map(formOf));
-      assert.deepEqual(spans(words).sort(), [...forms].sort());
-      const isXml = [...forms].some((form) => form.startsWith("cibadmin"));
-      assert.equal(why !== "", isXml);
-    });
+  test("lists the cibadmin commands of tests/pcs/commandCases.ts, and no others", () => {
+    const listed = spans(sectionOf("docs/pcs-commands.md", "Changes that are written as XML"));
+    assert.deepEqual(listed.filter((span) => span.startsWith("cibadmin")).sort(), commandsOf("cibadmin"));
+  });
 
-  test("covers every command builder in at least one row", () => {
+  test("covers every command builder", () => {
     // These functions do not build commands that change the configuration.
     const others = ["asResourceDeletion", "formatCommand", "summarizeCommand", "withSecrets"];
-    // The commands for marks have no recording of older versions, and the page says so.
+    // The commands for marks have no recording of older versions, and tests/pcs/README.md says so.
     others.push("writeClusterMarks", "removeClusterMarks");
     const missing = builders.filter(
       ([name, value]) => typeof value === "function" && !used.has(name) && !others.includes(name),
@@ -133,16 +142,16 @@ describe("the recorded results of each pcs version", () => {
     }
   });
 
-  const section = (head: string): string[][] => tableRows(versionsText.split(head)[1]?.split("\n### ")[0] ?? "");
+  const section = (heading: string): string => sectionOf("tests/pcs/README.md", heading);
 
-  test("match the versions that docs/pcs-commands.md lists", () => {
+  test("match the versions that tests/pcs/README.md lists", () => {
     assert.deepEqual(
-      section("### What was run").map(([pcs, pacemaker]) => [pcs, pacemaker]),
+      tableRows(section("Recorded versions")).map(([pcs, pacemaker]) => [pcs, pacemaker]),
       all.map((version) => [version, versions[version]!]),
     );
   });
 
-  test("differ between versions for exactly the commands that docs/pcs-commands.md lists", () => {
+  test("differ between versions for exactly the commands that tests/pcs/README.md lists", () => {
     const differing = Object.keys(commandCases).flatMap((what) =>
       commandCases[what]!.commands.filter((_, index) => {
         const { results } = rows[what]![index]!;
@@ -150,15 +159,10 @@ describe("the recorded results of each pcs version", () => {
         return new Set(changeTexts).size > 1;
       }),
     );
-    assert.deepEqual(
-      section("### What differs")
-        .flatMap(([words]) => spans(words))
-        .sort(),
-      [...new Set(differing.map(formOf))].sort(),
-    );
+    assert.deepEqual(spans(section("What differs")).sort(), [...new Set(differing.map(formOf))].sort());
   });
 
-  test("match the table in docs/pcs-commands.md of unused commands and the versions that refuse them", () => {
+  test("match the table in tests/pcs/README.md of unused commands and the versions that refuse them", () => {
     const by = (what: string, takes: boolean): string =>
       resultsOf(what)
         .filter(({ code }) => (code === 0) === takes)
@@ -166,7 +170,7 @@ describe("the recorded results of each pcs version", () => {
         .sort((one, other) => all.indexOf(one) - all.indexOf(other))
         .join(", ");
     assert.deepEqual(
-      section("### Commands that are not used").map(([words, refused]) => [...spans(words), refused]),
+      tableRows(section("Commands that are not used")).map(([words, refused]) => [...spans(words), refused]),
       Object.keys(unusedCommands).map((what) => [`pcs ${what}`, by(what, false)]),
     );
   });
