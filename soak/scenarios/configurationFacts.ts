@@ -80,6 +80,8 @@ export function factsOf(text: string, original = text): Map<string, unknown> {
   const section = (name: string) => child(configurationOf(cib), name)?.children ?? [];
   for (const name of ["constraints", "tags", "alerts", "acls", "rsc_defaults", "op_defaults", "nodes", "crm_config"])
     for (const element of section(name)) facts.set(element.attributes.id!, elementText(element));
+  // A stack marks what it has created.
+  facts.delete("pulumi-cluster-marks");
   facts.set("fencing levels", section("fencing-topology").map(elementText).sort());
   return facts;
 }

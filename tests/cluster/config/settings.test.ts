@@ -28,7 +28,9 @@ async function readSettings(lab: Lab) {
   return {
     find,
     valuesOf: (name: string, id: string) => values(find(name, id)),
-    properties: values(one(document, "crm_config")),
+    properties: Object.fromEntries(
+      Object.entries(values(one(document, "crm_config"))).filter(([name]) => !name.startsWith("pulumi-owner")),
+    ),
     node: (name: string) => values(all(document, "node").find(({ attributes }) => attributes.uname === name)),
     permissions: (id: string) =>
       children("acl_role", id, "acl_permission")
