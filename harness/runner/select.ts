@@ -11,7 +11,7 @@ export const STANDARD_CLUSTER_TESTS: readonly string[] = [
   "life/golden", // an upgrade from each stored state
   "package", // the installs from a git URL and from the tarball
   "smtp-stack", // the main job with a failover, on Debian 12 and 13
-  "postfix/delivery", // a planned move under load, and mail on a passive node
+  "postfix/delivery", // a planned move under load, mail on a passive node, and the health check with a hung Postfix
   "text/fidelity", // free text arrives as it is written, on Debian 12 and 13
   "config/constraintChanges", // constraints are replaced and deleted without a forbidden start
   "formation/life", // a Cluster is formed, serves mail, and is destroyed

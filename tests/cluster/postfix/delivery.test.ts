@@ -1,4 +1,4 @@
-/** The README's program under load: nobody notices a planned move, and every message arrives. */
+/** The README's program under load: nobody notices a planned move, a hang is noticed, and every message arrives. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { underLoad } from "../../../harness/delivery/load";
@@ -14,15 +14,17 @@ import {
   everywhere,
   freshLabForChecks,
   handIn,
+  hangPostfix,
   installedFiles,
   ourTables,
   program,
   sh,
+  waitForResults,
 } from "../../../harness/postfix/stack";
 
 const suite = oneSuite("bookworm");
 
-test(`gracePeriod and autoDrain (${suite})`, async (t) => {
+test(`gracePeriod, autoDrain and healthCheck (${suite})`, async (t) => {
   const lab = await freshLabForChecks(t, suite);
   await makeSticky(lab);
   const relay = await startRelay(lab);
@@ -52,6 +54,17 @@ test(`gracePeriod and autoDrain (${suite})`, async (t) => {
       [],
     );
     assert.match(await checkLine(lab), /^0 PACEMAKER OK/);
+  });
+
+  await t.test("the address leaves a hung Postfix, whose node is banned, and clients are served again", async () => {
+    const hung = await addressNode(lab);
+    await waitForResults(lab, { [hung]: "passed" });
+    await hangPostfix(lab, hung);
+    const next = await addressLeaves(lab, hung);
+    const { accepted } = await underLoad(lab, { recipient }, () =>
+      waitForResults(lab, { [hung]: "banned", [next]: "passed" }),
+    );
+    assert.deepEqual(await missingAfter(relay, accepted, 60_000), []);
   });
 
   await t.test("destroy leaves no rule and no file", async () => {

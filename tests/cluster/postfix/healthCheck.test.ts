@@ -1,4 +1,7 @@
-/** With `healthCheck`, the cluster notices a hung or dead Postfix in cold standby, and the check never takes mail down. */
+/**
+ * With `healthCheck`, the cluster notices a failed Postfix in cold standby, and the check never takes mail down.
+ * delivery.test.ts has the move from a hung Postfix.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { readOnlyQueue } from "../../../harness/intake/conditions";
@@ -129,9 +132,10 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     await waitForResults(lab, { [first]: "passed" });
   });
 
-  await t.test("a hung Postfix moves, and its node is banned", async () => {
-    await hangPostfix(lab, first);
+  await t.test("explain says how to lift the ban of a node whose check has failed", async () => {
+    await sh(lab, first, blockCheck);
     const second = await addressLeaves(lab, first);
+    await sh(lab, first, unblockCheck);
     await served(second);
     await waitForResults(lab, { [first]: "banned", [second]: "passed" });
     const { stdout } = await ours(lab, ["explain", "smtp-stack"]);
