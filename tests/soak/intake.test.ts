@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { drawFault, outlastsMove } from "../../soak/intake/faults";
-import { drawRound } from "../../soak/intake/plan";
-import { targetsOf, type Survey } from "../../soak/intake/targets";
+import { drawFault, outlastsMove } from "../../soak/mail/intake/faults";
+import { drawRound } from "../../soak/mail/intake/plan";
+import { targetsOf, type Survey } from "../../soak/mail/intake/targets";
 
 const draw = (seed: number, count = 20) => Array.from({ length: count }, (_, index) => drawRound(seed, index + 1));
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { judge, type Observation } from "../../soak/intake/judge";
-import { movesIn } from "../../soak/intake/moves";
+import { judge, type Observation } from "../../soak/mail/intake/judge";
+import { movesIn } from "../../soak/mail/intake/moves";
 import type { Attempt } from "../../harness/intake/traffic";
 
 const accepted: Attempt = {

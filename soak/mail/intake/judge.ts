@@ -1,7 +1,7 @@
 /** Judges an intake round. What the remote clients have seen is the only truth about a node. */
 import type { Move } from "./moves";
 import type { Round } from "./plan";
-import type { Attempt } from "../../harness/intake/traffic";
+import type { Attempt } from "../../../harness/intake/traffic";
 
 /** The exit code of `explain --check`, and the clients' attempts at that time, on a cluster in maintenance mode. */
 export interface Comparison {

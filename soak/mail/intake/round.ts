@@ -1,20 +1,20 @@
 /** Runs one intake round: a new configuration, a fault in maintenance mode, a comparison, and the cluster's response. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Lab } from "../../lab";
-import { activeUnits, hotUnits, isControllerIdle } from "../../harness/cluster";
-import { ours } from "../../harness/commands/command";
-import { addressNode, otherNodes, results, sh } from "../../harness/postfix/stack";
-import type { Standby } from "../../harness/postfix/standby";
-import { configure, reload } from "../../harness/intake/configure";
+import type { Lab } from "../../../lab";
+import { activeUnits, hotUnits, isControllerIdle } from "../../../harness/cluster";
+import { ours } from "../../../harness/commands/command";
+import { addressNode, otherNodes, results, sh } from "../../../harness/postfix/stack";
+import type { Standby } from "../../../harness/postfix/standby";
+import { configure, reload } from "../../../harness/intake/configure";
 import { findLost, lastLogLines } from "./evidence";
 import { applyFault, drawFault, needsReload, outlastsMove, undoFaults, type Fault } from "./faults";
 import { isRefused, judge, mustHeal, type Comparison, type Miss } from "./judge";
 import { movesSince } from "./moves";
 import type { Round } from "./plan";
-import { requiredServers, unitOf } from "../../harness/intake/servers";
-import { awaitResources, forgetFailures, hasPassed, inMaintenance, pollUntil } from "../../harness/intake/stack";
+import { requiredServers, unitOf } from "../../../harness/intake/servers";
+import { awaitResources, forgetFailures, hasPassed, inMaintenance, pollUntil } from "../../../harness/intake/stack";
 import { surveyNode, targetsOf } from "./targets";
-import { describeAttempts, Traffic } from "../../harness/intake/traffic";
+import { describeAttempts, Traffic } from "../../../harness/intake/traffic";
 
 /** How long the check may take to pass on a healthy node. It first waits 10 s for services that have just started. */
 const passMs = 40_000;

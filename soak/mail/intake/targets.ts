@@ -1,9 +1,9 @@
 /** Finds the parts that can get a fault in what a node has: its configuration, its processes and its queue. */
-import type { Lab } from "../../lab";
-import { sh } from "../../harness/postfix/stack";
-import { tableFolder } from "../../harness/intake/compose";
-import { queue } from "../../harness/intake/nodes";
-import { isShared, serverAt, unitOf, type Server } from "../../harness/intake/servers";
+import type { Lab } from "../../../lab";
+import { sh } from "../../../harness/postfix/stack";
+import { tableFolder } from "../../../harness/intake/compose";
+import { queue } from "../../../harness/intake/nodes";
+import { isShared, serverAt, unitOf, type Server } from "../../../harness/intake/servers";
 
 export type Target =
   | { readonly kind: "file" | "queue"; readonly name: string }

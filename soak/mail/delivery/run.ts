@@ -1,16 +1,16 @@
 /** The delivery rounds of the mail soak: planned moves and faults under load, judged by the clients and by a relay. */
-import { labReset, type Lab } from "../../lab";
-import { makeProject, succeeded, type Project } from "../../harness/cluster";
-import { addressNode, program } from "../../harness/postfix/stack";
-import type { Standby } from "../../harness/postfix/standby";
-import type { SoakOptions } from "../arguments";
-import { Cleanup } from "../chaos/run";
-import { makeSticky } from "../../harness/intake/stack";
-import { missingAfter, startRelay } from "../../harness/mail/relay";
-import { Random } from "../../harness/random";
-import { events, type DeliveryEvent } from "../../harness/delivery/events";
-import { describeLoad, underLoad } from "../../harness/delivery/load";
-import { deliveryInputs, recipient } from "../../harness/delivery/stack";
+import { labReset, type Lab } from "../../../lab";
+import { makeProject, succeeded, type Project } from "../../../harness/cluster";
+import { addressNode, program } from "../../../harness/postfix/stack";
+import type { Standby } from "../../../harness/postfix/standby";
+import type { SoakOptions } from "../../arguments";
+import { Cleanup } from "../../chaos/run";
+import { makeSticky } from "../../../harness/intake/stack";
+import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { Random } from "../../../harness/random";
+import { events, type DeliveryEvent } from "../../../harness/delivery/events";
+import { describeLoad, underLoad } from "../../../harness/delivery/load";
+import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
 
 type Log = (line: string) => void;
 

@@ -1,15 +1,15 @@
 /** Draws a fault for one of a node's parts, puts it in, and undoes it. Nothing here says what follows from a fault. */
-import type { Lab } from "../../lab";
-import { onEveryNode } from "../../harness/cluster";
-import { sh } from "../../harness/postfix/stack";
-import { Random } from "../../harness/random";
-import { tableFolder } from "../../harness/intake/compose";
-import { fullQueue, readOnlyQueue } from "../../harness/intake/conditions";
-import { reload } from "../../harness/intake/configure";
-import { queue } from "../../harness/intake/nodes";
+import type { Lab } from "../../../lab";
+import { onEveryNode } from "../../../harness/cluster";
+import { sh } from "../../../harness/postfix/stack";
+import { Random } from "../../../harness/random";
+import { tableFolder } from "../../../harness/intake/compose";
+import { fullQueue, readOnlyQueue } from "../../../harness/intake/conditions";
+import { reload } from "../../../harness/intake/configure";
+import { queue } from "../../../harness/intake/nodes";
 import type { Round } from "./plan";
-import { addressOf, isShared, nodesOf, portOf, serverFolder, type Server } from "../../harness/intake/servers";
-import { tables } from "../../harness/intake/site";
+import { addressOf, isShared, nodesOf, portOf, serverFolder, type Server } from "../../../harness/intake/servers";
+import { tables } from "../../../harness/intake/site";
 import type { Target } from "./targets";
 
 export interface Fault {

@@ -1,6 +1,6 @@
 /** Reads from Pacemaker's log when the address has left a node, and whether the check had banned that node. */
-import type { Lab } from "../../lab";
-import { onEveryNode } from "../../harness/cluster";
+import type { Lab } from "../../../lab";
+import { onEveryNode } from "../../../harness/cluster";
 
 export interface Move {
   readonly from: string;

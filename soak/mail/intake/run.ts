@@ -1,18 +1,18 @@
 /** The intake rounds of the mail soak: composed configurations and their faults, judged by remote clients. */
-import { labReset, type Lab } from "../../lab";
-import { makeProject, onEveryNode, succeeded } from "../../harness/cluster";
-import type { Standby } from "../../harness/postfix/standby";
-import type { SoakOptions } from "../arguments";
-import { Cleanup } from "../chaos/run";
-import { keepBase, useNameServer } from "../../harness/intake/configure";
-import { engines, installDatabase } from "../../harness/intake/databases";
+import { labReset, type Lab } from "../../../lab";
+import { makeProject, onEveryNode, succeeded } from "../../../harness/cluster";
+import type { Standby } from "../../../harness/postfix/standby";
+import type { SoakOptions } from "../../arguments";
+import { Cleanup } from "../../chaos/run";
+import { keepBase, useNameServer } from "../../../harness/intake/configure";
+import { engines, installDatabase } from "../../../harness/intake/databases";
 import { undoFaults } from "./faults";
-import { addClientAddresses } from "../../harness/intake/network";
-import { mountSmallQueue } from "../../harness/intake/nodes";
+import { addClientAddresses } from "../../../harness/intake/network";
+import { mountSmallQueue } from "../../../harness/intake/nodes";
 import { drawRound, type Round } from "./plan";
 import { RoundRunner, type RoundResult } from "./round";
-import { allServers, installSmallServers, stopServers } from "../../harness/intake/servers";
-import { ignoreHostLoad, makeSticky, soakProgram } from "../../harness/intake/stack";
+import { allServers, installSmallServers, stopServers } from "../../../harness/intake/servers";
+import { ignoreHostLoad, makeSticky, soakProgram } from "../../../harness/intake/stack";
 
 type Log = (line: string) => void;
 

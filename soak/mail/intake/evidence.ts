@@ -1,9 +1,9 @@
 /** Reads the mailboxes, the queues and the logs of the nodes after an intake round. */
-import type { Lab } from "../../lab";
-import { onEveryNode } from "../../harness/cluster";
-import { mailLogFile } from "../../harness/intake/compose";
-import { queue } from "../../harness/intake/nodes";
-import type { Attempt } from "../../harness/intake/traffic";
+import type { Lab } from "../../../lab";
+import { onEveryNode } from "../../../harness/cluster";
+import { mailLogFile } from "../../../harness/intake/compose";
+import { queue } from "../../../harness/intake/nodes";
+import type { Attempt } from "../../../harness/intake/traffic";
 
 /** Postfix is running, and a message that it moves can escape one search, but not several. */
 const searches = 3;

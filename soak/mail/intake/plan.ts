@@ -1,6 +1,6 @@
 /** The intake rounds, by seed. A round has no expected outcome. */
-import { Random } from "../../harness/random";
-import { compose, type Configuration } from "../../harness/intake/compose";
+import { Random } from "../../../harness/random";
+import { compose, type Configuration } from "../../../harness/intake/compose";
 
 export type TargetKind = "file" | "server" | "daemon" | "queue";
 
