@@ -1,7 +1,7 @@
 /** The API of the lab, for the tests, the demo and the benchmarks. */
 
 export { basePath } from "./base";
-export { labUp, prepareLabs, type Log } from "./up";
+export { ensureLab, labUp, prepareLabs, type Log } from "./up";
 export { sshArgv } from "./ssh";
 export { resetsOf } from "./virtual/resets";
 export { growSecondDisk, replaceSecondDisk, secondDiskDevice } from "./virtual/disks";

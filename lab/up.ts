@@ -43,26 +43,41 @@ export async function prepareLabs(suites: readonly Suite[], log: Log = () => und
   for (const suite of suites) await ensureBase(suite, log);
 }
 
+export interface EnsuredLab {
+  readonly lab: Lab;
+  /** Whether the lab was up and healthy already. */
+  readonly isReused: boolean;
+}
+
+/** Like `ensureLab`, for callers that need only the lab. */
+export async function labUp(options?: LabOptions, log?: Log, signal?: AbortSignal): Promise<Lab> {
+  return (await ensureLab(options, log, signal)).lab;
+}
+
 /** Starts a lab, or reuses a healthy one. It removes the partial lab if it fails or is interrupted. */
-export async function labUp(options: LabOptions = {}, log: Log = () => undefined, signal?: AbortSignal): Promise<Lab> {
+export async function ensureLab(
+  options: LabOptions = {},
+  log: Log = () => undefined,
+  signal?: AbortSignal,
+): Promise<EnsuredLab> {
   const { name } = planLab(options);
   const obstacles = labObstacles();
   if (obstacles.length > 0) throw new ObstaclesError(obstacles);
-  const bringUp = async () => {
+  const bringUp = async (): Promise<EnsuredLab> => {
     refuseForeign(name);
     refuseElsewhere(name, allProcesses(unifiedCgroup(name)).length);
     const existing = describeLab(name);
     const reason = await reasonToRecreate(name, existing, options);
     if (existing && reason === undefined) {
       log(`lab ${name} is up already`);
-      return existing;
+      return { lab: existing, isReused: true };
     }
     if (reason !== undefined) log(`recreating lab ${name}: ${reason}`);
     const plan = planLab(withExistingOptions(options, existing));
     try {
       await removeLab(name);
       await installTools(log, signal, virtualAmong(plan.nodes).length > 0 ? virtualTools : {});
-      return await build(plan, log, signal);
+      return { lab: await build(plan, log, signal), isReused: false };
     } catch (error) {
       log("removing the partial lab");
       await removeLab(name);

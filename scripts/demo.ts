@@ -7,7 +7,16 @@ import { Interrupted } from "./demo/program";
 import { heading, say, seconds, stopwatch } from "./demo/screen";
 import { configure, pulumiArgv, stackExists, stackName, stackOn } from "./demo/stack";
 import { activeNode, again, endStandby, look, pulumi, seconds2 } from "./demo/tour";
-import { describeLab, labDown, labObstacles, labUp, ObstaclesError, type Lab, type Stage, type Suite } from "../lab";
+import {
+  describeLab,
+  ensureLab,
+  labDown,
+  labObstacles,
+  ObstaclesError,
+  type Lab,
+  type Stage,
+  type Suite,
+} from "../lab";
 import { passThrough } from "../lab/command";
 import { labDir } from "../lab/paths";
 
@@ -93,17 +102,8 @@ async function bringUp(
   signal: AbortSignal,
 ): Promise<Lab> {
   const started = Date.now();
-  let wasUp = false;
-  const log = stopwatch();
-  const lab = await labUp(
-    { name: labName, suite: wanted, stage },
-    (line) => {
-      wasUp ||= line.endsWith("is up already");
-      log(line);
-    },
-    signal,
-  );
-  if (!wasUp) figures.push(["lab up", seconds(Date.now() - started)]);
+  const { lab, isReused } = await ensureLab({ name: labName, suite: wanted, stage }, stopwatch(), signal);
+  if (!isReused) figures.push(["lab up", seconds(Date.now() - started)]);
   const nodes = lab.nodes.map(({ name, address }) => `${name} ${address}`);
   const versions = lab.stage ? "" : `, Pacemaker ${lab.versions.pacemaker}, pcs ${lab.versions.pcs}`;
   say(`\n${nodes.join(", ")}; Debian ${lab.suite}${versions}`);
