@@ -1,39 +1,65 @@
 /** A mail client in the lab's network, which asks the address for its banner every 50 ms, or as often as it is told. */
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { Writable } from "node:stream";
 import { inNamespace, type Lab } from "../../lab";
 import { eventually } from "./wait";
+
+export const smtpPort = 25;
 
 export interface Answer {
   /** Seconds since the epoch, when it was asked. */
   t: number;
+  /** Milliseconds since the epoch, when the answer came or the attempt failed. */
+  endedMs: number;
   ok: boolean;
   /** The reply of the server, or why there was no answer. */
   banner: string;
 }
 
+interface Timing {
+  /** The time from an answer to the next connection, or between two connections if they overlap. */
+  readonly pauseMs: number;
+  readonly connectMs: number;
+  /** How long a server that has accepted the connection may take to greet. */
+  readonly greetingMs: number;
+  /** Whether the next connection is made without waiting for the answer. */
+  readonly overlaps: boolean;
+}
+
+const defaultTiming: Timing = { pauseMs: 50, connectMs: 500, greetingMs: 500, overlaps: false };
+
 export class Prober {
   readonly answers: Answer[] = [];
-  private rest = "";
+  private readonly input: Writable;
+  private readonly closed: Promise<unknown>;
 
-  constructor(
-    lab: Lab,
-    private readonly child: ChildProcess = startIn(lab, 50),
-  ) {
-    child.stdout!.setEncoding("utf8").on("data", (text: string) => {
-      const lines = (this.rest + text).split("\n");
-      this.rest = lines.pop() ?? "";
-      for (const line of lines) this.answers.push(JSON.parse(line) as Answer);
-    });
+  constructor(lab: Lab, timing: Partial<Timing> = {}) {
+    const settings = JSON.stringify({ host: lab.floatingAddress, port: smtpPort, ...defaultTiming, ...timing });
+    const [program = "", ...args] = inNamespace(lab.namespace, [
+      process.execPath,
+      join(__dirname, "prober.mjs"),
+      settings,
+    ]);
+    const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
+    this.closed = once(child, "close");
+    // A signal to the process group may have ended the client before it is stopped.
+    this.input = child.stdin.on("error", () => undefined);
+    createInterface(child.stdout).on("line", (line) => this.answers.push(JSON.parse(line) as Answer));
   }
 
-  /**
-   * @param pause between one answer and the next question, in milliseconds
-   * @param patience how long a server that has accepted the connection may take to greet
-   */
-  static every(lab: Lab, pause: number, patience?: number): Prober {
-    return new Prober(lab, startIn(lab, pause, patience));
+  /** Makes one connection at a time. */
+  static every(lab: Lab, pauseMs: number, greetingMs = defaultTiming.greetingMs): Prober {
+    return new Prober(lab, { pauseMs, greetingMs });
+  }
+
+  /** Connects at a fixed rate, so that a connection without an answer does not delay the next one. */
+  static overlapping(lab: Lab, pauseMs: number): Prober {
+    // This is longer than the time after which a lost SYN is sent again.
+    const patienceMs = 2_000;
+    return new Prober(lab, { pauseMs, connectMs: patienceMs, greetingMs: patienceMs, overlaps: true });
   }
 
   /** Waits for a banner that was asked for from now on, and whose server is the node where one is given. */
@@ -52,31 +78,10 @@ export class Prober {
     );
   }
 
-  /** The longest time from one good answer to the next, in seconds. */
-  outage(): number {
-    const good = this.answers.filter(({ ok }) => ok);
-    const pauses = good.slice(1).map(({ t }, index) => t - good[index]!.t);
-    return Math.max(0, ...pauses);
-  }
-
   async stop(): Promise<void> {
-    if (this.child.exitCode !== null) return;
-    const closed = once(this.child, "close");
-    this.child.stdin!.end();
-    await closed;
+    this.input.end();
+    await this.closed;
   }
-}
-
-function startIn(lab: Lab, pause: number, patience = 500): ChildProcess {
-  const [program = "", ...args] = inNamespace(lab.namespace, [
-    process.execPath,
-    join(__dirname, "prober.mjs"),
-    lab.floatingAddress,
-    "25",
-    String(pause),
-    String(patience),
-  ]);
-  return spawn(program, args, { stdio: ["pipe", "pipe", "inherit"] });
 }
 
 /** The address's banner, once. */

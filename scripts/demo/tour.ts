@@ -2,7 +2,7 @@
 
 import type { Lab } from "../../lab";
 import { nodeOf, readEpoch, readStatus, showOnClient, showOnNode } from "./cluster";
-import { smtpPort } from "../../harness/cluster/outage";
+import { smtpPort } from "../../harness/cluster/prober";
 import { runOnTerminal } from "./program";
 import { prompt, say } from "./screen";
 import { pulumiArgv, type Stack } from "./stack";

@@ -1,8 +1,8 @@
 /** Parts of the harness that other tests rely on. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { labReset } from "../../lab";
-import { eventually, oneSuite, onLab, onlyOn, onNode, Sampler } from "../../harness/cluster";
+import { ensureLab, labReset } from "../../lab";
+import { eventually, oneSuite, onLab, onlyOn, onNode, Prober, Sampler } from "../../harness/cluster";
 
 onLab(oneSuite("bookworm"), "the harness", (lab) => {
   test("the sampler sees every start of Postfix on a node without the address, and reports its own end", async (t) => {
@@ -50,6 +50,30 @@ onLab(oneSuite("bookworm"), "the harness", (lab) => {
     const killed = await Sampler.start(lab(), [node]);
     await run("kill", "-KILL", String(killed.pidOn(node)));
     await assert.rejects(killed.stop(), /the sampler on node-02 ended/);
+  });
+
+  test("a lab that is up is reused, and the result says so", async () => {
+    assert.equal((await ensureLab({ name: lab().name })).isReused, true);
+  });
+
+  test("a prober waits for each answer before it connects again, unless its connections overlap", async (t) => {
+    const run = (...argv: string[]) => onNode(lab(), "node-01", ...argv);
+    const [serial, overlapping] = [Prober.every(lab(), 20), Prober.overlapping(lab(), 20)];
+    t.after(() => Promise.all([serial.stop(), overlapping.stop()]));
+    const hasOverlap = ({ answers }: Prober): boolean =>
+      answers.slice(1).some((answer, index) => Math.round(answer.t * 1000) < answers[index]!.endedMs);
+
+    // No node has the address yet, so each connection waits in vain.
+    await eventually(
+      "three failures",
+      () => (serial.answers.length >= 3 && overlapping.answers.length >= 3) || undefined,
+    );
+    assert.deepEqual([hasOverlap(serial), hasOverlap(overlapping)], [false, true]);
+
+    const address = [`${lab().floatingAddress}/${lab().cidrNetmask}`, "dev", "eth0"];
+    await run("ip", "address", "add", ...address);
+    t.after(() => run("ip", "address", "delete", ...address));
+    await Promise.all([serial.answered("node-01"), overlapping.answered("node-01")]);
   });
 
   // Debian 12 has a systemd generator that makes postfix.service want a unit for each instance in main.cf.

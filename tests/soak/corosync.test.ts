@@ -88,7 +88,7 @@ totem.token (u32) = 4000
   const votes = parseVotes("Expected votes:   2\nTotal votes:      2\nFlags:            2Node Quorate WaitForAll \n");
   const names = ["node-01", "node-02"];
   const snapshot = { files: { "node-01": "a", "node-02": "a", "node-03": "default" }, masterPid: "70" };
-  const greeting = { t: 1, ok: true, banner: "220 node-01" };
+  const greeting = { t: 1, endedMs: 1_010, ok: true, banner: "220 node-01" };
   const pacemaker: PacemakerState = { nodes: names, active: names, isInMaintenance: false, marks: [] };
   const node: NodeState = {
     name: "node-01",
@@ -136,7 +136,11 @@ totem.token (u32) = 4000
     ["an accepted invalid program", { validity: "votequorum" }, /votequorum refuses was accepted/],
     ["an update without an end", { validity: "schema", result: "timed out" }, /time limit/],
     ["a restart of Postfix", { after: { ...snapshot, masterPid: "71" } }, /pid 70, and now has 71/],
-    ["a missed greeting", { answers: [greeting, { t: 2, ok: false, banner: "refused" }] }, /1 of 2 connections/],
+    [
+      "a missed greeting",
+      { answers: [greeting, { t: 2, endedMs: 2_010, ok: false, banner: "refused" }] },
+      /1 of 2 connections/,
+    ],
     ["a second server", { answers: [greeting, { ...greeting, banner: "220 node-02" }] }, /2 servers/],
     ["a refusal that writes", { validity: "schema", result: "refused", ...withFile("node-03") }, /files on node-03/],
     ["different files", withFile("node-02"), /not have the same corosync.conf/],
