@@ -107,6 +107,8 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     await waitForResults(lab, { [first]: "passed" });
     assert.deepEqual(await masters(lab), before);
     nothingChanged(await project.up(["--refresh", "--expect-no-changes"]));
+    // sudo has mailed its refusal to root. On a passive node, explain would warn of that mail after two minutes.
+    await onEveryNode(lab, "postsuper -d ALL");
   });
 
   await t.test("adopt writes it as an input of the stack", async () => {
