@@ -50,6 +50,7 @@ export default {
           { path: sources(layers.slice(index + 1)) },
         ),
       ),
+    forbid("no-circle", "Files must not import each other in a circle, not even types.", {}, { circular: true }),
     forbid(
       "folder-without-layer",
       "Give each new top-level folder or file a place in .dependency-cruiser.mjs.",

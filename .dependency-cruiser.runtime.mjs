@@ -25,12 +25,6 @@ export default {
       { pathNot: sources(["sdk/", "plugin/"]) },
       { path: "node_modules/@pulumi/" },
     ),
-    forbid(
-      "no-circular-loading",
-      "In a circle, the module that is loaded first decides which exports are still undefined.",
-      {},
-      { circular: true },
-    ),
   ],
   options: {
     doNotFollow: { path: "node_modules" },

@@ -1,7 +1,11 @@
-export { SmtpStack, type SmtpStackArgs, type SmtpStackMember } from "./sdk/components/smtpStack";
-export { type HealthCheckArgs } from "./sdk/components/healthCheck";
-export { type RequiredServiceArgs } from "./sdk/components/requiredServices";
-export { type SpoolArgs } from "./sdk/components/spool";
+export { SmtpStack } from "./sdk/components/smtpStack";
+export type {
+  HealthCheckArgs,
+  RequiredServiceArgs,
+  SmtpStackArgs,
+  SmtpStackMember,
+  SpoolArgs,
+} from "./sdk/components/stackArgs";
 export { type Connection } from "./common/connection";
 export { type ErrorKind } from "./common/errors";
 export {

@@ -75,8 +75,8 @@ export const faults: readonly Fault[] = [
     name: "rename-deletes-resource",
     harm: "Renaming a resource in the program deletes the running resource from the cluster.",
     file: "provider/src/handlers/delete.ts",
-    text: "if (await isRenamed(context, state)) return;",
-    replacement: "if ((await isRenamed(context, state)) && !context.urn) return;",
+    text: "if (await isRenamed(context, state)) return",
+    replacement: "if ((await isRenamed(context, state)) && !context.urn) return",
     tests: ["tests/resources/renamed.test.ts"],
   },
   {

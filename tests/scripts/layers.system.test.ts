@@ -61,12 +61,12 @@ test("the lint refuses a type from a higher layer, and one from a folder without
   assert.deepEqual(result, { fails: true, rules: ["layer-cluster", "folder-without-layer"] });
 });
 
-test("the lint refuses a program that loads zod, and modules that load each other", () => {
+test("the lint refuses a program that loads zod, and modules that import each other", () => {
   const result = cruise({
     "index.ts": loads("./sdk/a"),
     "sdk/a.ts": loads("zod"),
-    "model/b.ts": loads("./c"),
-    "model/c.ts": loads("./b"),
+    "model/b.ts": importsType("./c"),
+    "model/c.ts": `${loads("./b")}\n${declaresType}`,
   });
-  assert.deepEqual(result, { fails: true, rules: ["program-loads-no-provider", "no-circular-loading"] });
+  assert.deepEqual(result, { fails: true, rules: ["no-circle", "program-loads-no-provider"] });
 });

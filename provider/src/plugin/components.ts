@@ -1,7 +1,8 @@
 /** Constructs component resources for programs in other languages. */
 import * as pulumi from "@pulumi/pulumi";
 import type { ConstructResult } from "@pulumi/pulumi/provider";
-import { SmtpStack, type SmtpStackArgs } from "../sdk/components/smtpStack";
+import { SmtpStack } from "../sdk/components/smtpStack";
+import type { SmtpStackArgs } from "../sdk/components/stackArgs";
 import { spoolFields } from "../sdk/components/spool";
 import { configuredConnection } from "./configuration";
 import { schema } from "./schema";

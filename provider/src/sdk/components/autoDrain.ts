@@ -9,9 +9,8 @@ import { deriveFromReferences } from "../reference";
 import { declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
-import type { RequiredServiceArgs } from "./requiredServices";
-import type { SmtpStackArgs } from "./smtpStack";
 import type { StackContext } from "./stackContext";
+import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
 
 const refusal = (name: string, problem: string): Error =>
   withoutStackTrace(new pulumi.RunError(`${name}: autoDrain ${problem}.`));

@@ -3,9 +3,9 @@ import * as pulumi from "@pulumi/pulumi";
 import { findDeclaredHotStandbyProblems } from "../../postfix/hotStandby";
 import { PostfixConfiguration, type PostfixArgs } from "../postfixConfiguration";
 import { withoutStackTrace } from "./errorWithoutStack";
-import type { SmtpStackArgs } from "./smtpStack";
 import type { StackContext } from "./stackContext";
 import { hotStandbyInputs, type RequiredServices } from "./stackInputs";
+import type { SmtpStackArgs } from "./stackArgs";
 
 export function declareConfiguration(
   { name, args, connection, ids, prefixedId }: StackContext,

@@ -23,27 +23,7 @@ import {
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 import { smtpPort, type StackContext } from "./stackContext";
-
-/** How the cluster checks that Postfix answers. `{}` takes the defaults. */
-export interface HealthCheckArgs {
-  /**
-   * Whether a node is healthy only if it would accept a remote client's message. The check then reads what Postfix has
-   * told its clients, holds such a client's dialogue up to RCPT, and has a hung service of `requires` restarted. A
-   * change that stops the stack from accepting mail fails. Default false: Postfix only has to greet and answer NOOP.
-   */
-  acceptsMail?: pulumi.Input<boolean | undefined>;
-  /** The pause between two checks, in whole seconds. Default "5s". */
-  interval?: pulumi.Input<string | undefined>;
-  /** How long the check waits for each reply of Postfix, in whole seconds. Default "3s". */
-  timeout?: pulumi.Input<string | undefined>;
-  /** How many dialogues must fail in a row before the address moves, from 1 to 100. Default 3. */
-  failures?: pulumi.Input<number | undefined>;
-  /**
-   * The TCP port of the dialogue. With port 465, TLS is used from the first byte. Default: 25, or the first of
-   * `listeningPorts` if 25 is not among them.
-   */
-  port?: pulumi.Input<number | undefined>;
-}
+import type { HealthCheckArgs } from "./stackArgs";
 
 const isValidDuration = (value: unknown): boolean =>
   typeof value === "string" && isPcsDuration(value) && isInRange(parseDuration(value)! / 1000, 3600);

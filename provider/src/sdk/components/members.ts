@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { deriveFromReferences } from "../reference";
 import { withoutStackTrace } from "./errorWithoutStack";
-import type { SmtpStackArgs } from "./smtpStack";
+import type { SmtpStackArgs } from "./stackArgs";
 
 /**
  * Returns the ids of the group's members in start order: the spool and the address (`leading`), the members with

@@ -9,7 +9,7 @@ import { OrderConstraint } from "../orderConstraint";
 import { Primitive } from "../primitive";
 import { ReplicatedDisk } from "../replicatedDisk";
 import { deriveFromId } from "./deriveFromId";
-import type { SpoolArgs } from "./spool";
+import type { SpoolArgs } from "./stackArgs";
 
 /**
  * Returns what the spool mounts. DRBD holds back writes while a lost node is fenced, and with "noatime" Postfix still

@@ -2,35 +2,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { requiredServiceSuffix } from "../../model/requiredServiceId";
 import { hotStandbyMeta } from "../../postfix/hotStandby";
-import type { AttributeValue, TimeoutsArgs } from "../args";
 import { SystemdResource, type SystemdResourceArgs } from "../systemdResource";
 import { withoutStackTrace } from "./errorWithoutStack";
 import type { StackContext } from "./stackContext";
 import { requiredServiceDefaults, type RequiredServices } from "./stackInputs";
-
-/** A service that Postfix requires, with the settings of a `SystemdResource`. */
-export interface RequiredServiceArgs {
-  /** The systemd service, such as "opendkim". It must exist on every node, and cannot be an Output. */
-  unit: string;
-  /**
-   * Whether the service runs on every node in cold standby too, so that a failover does not wait for it. It then starts
-   * before the address and all other members: such entries come first, and cannot be combined with `spool`. Changing
-   * this does not restart Postfix. It cannot be an Output. Default false.
-   */
-  everyNode?: boolean | undefined;
-  /** The id in the cluster. Default `NAME_UNIT`. A change replaces the service, and Postfix stops meanwhile. */
-  resourceId?: pulumi.Input<string> | undefined;
-  /** How often Pacemaker checks the service. Default: the stack's `monitorInterval`. */
-  monitorInterval?: pulumi.Input<string | undefined>;
-  /** The timeouts of the service, such as { start: "10s", stop: "10s" }. Default: the agent's own, 100 s. */
-  timeouts?: pulumi.Input<TimeoutsArgs | undefined>;
-  /** Meta attributes. Default: none, and in hot standby the `migration-threshold` and `failure-timeout` of Postfix. */
-  meta?: pulumi.Input<Record<string, pulumi.Input<AttributeValue>> | undefined>;
-  /** Whether to use the real instance if `unit` is only a wrapper. Default false. */
-  followWrapper?: pulumi.Input<boolean | undefined>;
-  /** Whether systemd tells Pacemaker at once when the service ends. Default: true if the stack has a `healthCheck`. */
-  reportCrashes?: pulumi.Input<boolean | undefined>;
-}
+import type { RequiredServiceArgs } from "./stackArgs";
 
 const fields: readonly string[] = [
   "unit",

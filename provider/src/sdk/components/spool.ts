@@ -8,38 +8,8 @@ import { SynchronizedFiles } from "../synchronizedFiles";
 import { withoutStackTrace } from "./errorWithoutStack";
 import { longerTimeouts, mountTimeouts } from "./longerTimeouts";
 import { declareReplication, replicatedMount } from "./replicatedSpool";
-import type { RequiredServiceArgs } from "./requiredServices";
 import type { StackContext } from "./stackContext";
-
-/** The storage for Postfix's queue: either `device` and `fstype`, or `replicate`. */
-export interface SpoolArgs {
-  /**
-   * Storage that every node can mount: an NFS export such as "198.51.100.5:/export/spool", or a shared block device
-   * that has a file system. It is never formatted or erased. Required unless `replicate` is set.
-   */
-  device?: pulumi.Input<string> | undefined;
-  /** With `device`, and then required: the type of its file system, such as "nfs4" or "ext4". */
-  fstype?: pulumi.Input<string> | undefined;
-  /**
-   * Instead of `device`: a disk that two nodes have at this path, such as "/dev/vdb". DRBD keeps the queue on both. A
-   * blank disk is formatted, and any other is refused unless it is a replica of this spool. Default: none.
-   */
-  replicate?: pulumi.Input<string> | undefined;
-  /**
-   * With `replicate`: the names of the two nodes that have the disk. Postfix runs only on these. Default: the nodes of
-   * the cluster, which must then be two.
-   */
-  nodes?: pulumi.Input<pulumi.Input<string>[]> | undefined;
-  /** With `replicate`: the TCP port that DRBD uses. Each spool must have a different port. Default 7788. */
-  port?: pulumi.Input<number> | undefined;
-  /** The options of the mount, such as "hard,noatime". Default: none, and "noatime" with `replicate`. */
-  options?: pulumi.Input<string | undefined>;
-  /**
-   * Postfix's `queue_directory`, which the preview compares with that of each node. Default: /var/spool/postfix, and
-   * /var/spool/postfix-NAME for a further instance.
-   */
-  directory?: pulumi.Input<string | undefined>;
-}
+import type { RequiredServiceArgs, SpoolArgs } from "./stackArgs";
 
 export const spoolFields: readonly string[] = [
   "device",

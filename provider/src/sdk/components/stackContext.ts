@@ -1,7 +1,7 @@
 /** What all parts of an SmtpStack share: its inputs, and the ids and ports with their defaults. */
 import * as pulumi from "@pulumi/pulumi";
 import { connectionInput, type ConnectionArgs } from "../connection";
-import type { SmtpStackArgs } from "./smtpStack";
+import type { SmtpStackArgs } from "./stackArgs";
 
 export const smtpPort = 25;
 

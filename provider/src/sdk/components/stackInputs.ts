@@ -6,9 +6,9 @@ import type { ResourceGroupArgs } from "../resourceGroup";
 import type { SystemdResource, SystemdResourceArgs } from "../systemdResource";
 import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
 import { orderMembers } from "./members";
-import type { SmtpStackArgs } from "./smtpStack";
 import type { DeclaredSpool } from "./spool";
 import { withFallback, type StackContext } from "./stackContext";
+import type { SmtpStackArgs } from "./stackArgs";
 
 /** Returns the inputs that the address and all services have in common. */
 function memberInputs(
