@@ -13,3 +13,7 @@ config:
     type: boolean
     description: Run without a fencing device. Only for a trial, because a lost node may go on serving
     default: false
+  fastTakeover:
+    type: boolean
+    description: Use hot standby and short timeouts. A node that stalls for more than a second may then be fenced
+    default: false

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as pacemaker from "pulumi-pacemaker";
+import { fastTakeover } from "./fastTakeover";
 
 interface Fencing {
   /** The package that has the agent, such as "fence-agents". */
@@ -12,11 +13,13 @@ interface Fencing {
 
 const config = new pulumi.Config();
 const device = config.getBoolean("withoutFencing") ? undefined : config.requireObject<Fencing>("fencing");
+const fast = config.getBoolean("fastTakeover") ? fastTakeover : undefined;
 
 // The hosts come from `pacemaker:connection`. A program that creates the machines passes their addresses instead.
 const cluster = new pacemaker.Cluster("mail", {
   trustOnFirstUse: true,
   packages: ["postfix", "nftables", ...(device ? [device.package] : [])],
+  ...fast?.cluster,
 });
 const { connection } = cluster;
 
@@ -41,9 +44,11 @@ const smtp = new pacemaker.SmtpStack(
     healthCheck: { acceptsMail: true },
     gracePeriod: "10s",
     autoDrain: true,
+    ...fast?.stack,
   },
   { dependsOn: fencing },
 );
+if (fast) new pacemaker.LocationConstraint("avoid-dc", { connection, resource: smtp.floatingIp, ...fast.avoidDc });
 
 export const nodes = cluster.nodes;
 export const activeNode = smtp.activeNode;

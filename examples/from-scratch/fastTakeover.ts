@@ -1,0 +1,15 @@
+/** The values for a takeover within seconds. docs/cluster.md says which stalls of a node they tolerate. */
+export const fastTakeover = {
+  cluster: {
+    totem: { token: 500, token_coefficient: 0 },
+    // By default a link counts as down after half the token timeout, and the token is lost before it is up again.
+    // With a second link, leave this out, so that corosync changes the link in time.
+    transport: { links: [{ ping_interval: 125, ping_timeout: 2000 }] },
+  },
+  stack: {
+    standby: "hot" as const,
+    healthCheck: { acceptsMail: true, interval: "1s", timeout: "1s", failures: 2 },
+  },
+  // A newly elected DC pauses for a second, so the address should not be lost together with the DC.
+  avoidDc: { rule: "#is_dc eq true", score: -1000 },
+};
