@@ -5,8 +5,13 @@ import { availableParallelism, loadavg } from "node:os";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeProject, onLab, oneSuite, onNode, succeeded } from "../../harness/cluster";
+import { deployFastTakeover, ringIds } from "../../harness/delivery/takeover";
+import { describeLoad, underLoad } from "../../harness/delivery/load";
+import { recipient } from "../../harness/delivery/stack";
 import { Operations } from "../../harness/life/operations";
+import { startRelay } from "../../harness/mail/relay";
 import { addressNode, checkLog, everywhere, program, results, sh, waitForResults } from "../../harness/postfix/stack";
+import type { Lab } from "../../lab";
 
 const seconds = Number(process.env.PACEMAKER_WATCH_SECONDS ?? 60);
 const processLimit = 5;
@@ -23,6 +28,27 @@ def hold():
 for _ in range(${4 * processLimit}): threading.Thread(target=hold, daemon=True).start()
 time.sleep(int(sys.argv[2]))`;
 
+/** Keeps every processor busy, and asserts that the check passes all the time and that nothing stops or starts. */
+async function watch(t: TestContext, lab: Lab, node: string): Promise<void> {
+  const operations = await Operations.watch(lab);
+  const loop = `const end = Date.now() + ${seconds * 1000}; while (Date.now() < end);`;
+  for (let count = 0; count < availableParallelism(); count += 1) {
+    const child = spawn(process.execPath, ["-e", loop]);
+    t.after(() => child.kill());
+  }
+  const loads = [];
+  for (const end = Date.now() + seconds * 1000; Date.now() < end;) {
+    assert.notEqual((await results(lab))[node], "failed");
+    loads.push(loadavg()[0]!);
+    await sleep(5000);
+  }
+  assert.deepEqual(await operations.words(), []);
+  await waitForResults(lab, everywhere(lab, "passed"));
+  const failed = (await checkLog(lab, node)).length;
+  const load = loads.reduce((sum, one) => sum + one) / loads.length;
+  t.diagnostic(`${seconds} s at a mean load of ${load.toFixed(1)}: no failover, ${failed} failed dialogues`);
+}
+
 onLab(oneSuite("bookworm"), "the health check under load", (lab) => {
   // In hot standby the check acts soonest, because it passes on the other nodes.
   async function stackWith(t: TestContext, postfix: object) {
@@ -30,27 +56,6 @@ onLab(oneSuite("bookworm"), "the health check under load", (lab) => {
     succeeded(await project.up());
     await waitForResults(lab(), everywhere(lab(), "passed"));
     return addressNode(lab());
-  }
-
-  /** Keeps every processor busy, and asserts that the check passes all the time and that nothing stops or starts. */
-  async function watch(t: TestContext, node: string): Promise<void> {
-    const operations = await Operations.watch(lab());
-    const loop = `const end = Date.now() + ${seconds * 1000}; while (Date.now() < end);`;
-    for (let count = 0; count < availableParallelism(); count += 1) {
-      const child = spawn(process.execPath, ["-e", loop]);
-      t.after(() => child.kill());
-    }
-    const loads = [];
-    for (const end = Date.now() + seconds * 1000; Date.now() < end;) {
-      assert.notEqual((await results(lab()))[node], "failed");
-      loads.push(loadavg()[0]!);
-      await sleep(5000);
-    }
-    assert.deepEqual(await operations.words(), []);
-    await waitForResults(lab(), everywhere(lab(), "passed"));
-    const failed = (await checkLog(lab(), node)).length;
-    const load = loads.reduce((sum, one) => sum + one) / loads.length;
-    t.diagnostic(`${seconds} s at a mean load of ${load.toFixed(1)}: no failover, ${failed} failed dialogues`);
   }
 
   const postfixLog = (node: string) => sh(lab(), node, "journalctl -q -b -o cat SYSLOG_FACILITY=2");
@@ -70,7 +75,7 @@ onLab(oneSuite("bookworm"), "the health check under load", (lab) => {
       lab().floatingAddress,
       String(seconds + 10),
     );
-    await watch(t, node);
+    await watch(t, lab(), node);
     assert.match(await postfixLog(node), new RegExp(`has reached its process limit "${processLimit}"`));
   });
 
@@ -80,9 +85,20 @@ onLab(oneSuite("bookworm"), "the health check under load", (lab) => {
       main: { postscreen_access_list: "", postscreen_greet_wait: "10s" },
       master: { "smtp/inet": "n - y - 1 postscreen", "smtpd/pass": "- - y - - smtpd" },
     });
-    await watch(t, node);
+    await watch(t, lab(), node);
     const log = await postfixLog(node);
     assert.match(log, /HANGUP after \S+ from \[127\.0\.0\.1\]/);
     assert.doesNotMatch(log, /PREGREET \S+ after \S+ from \[127\.0\.0\.1\]/);
   });
+});
+
+test("the values of the fast takeover tolerate busy processors and mail", async (t) => {
+  const lab = await deployFastTakeover(t);
+  const relay = await startRelay(lab);
+  t.after(() => relay.stop());
+  const rings = await ringIds(lab);
+  const load = await underLoad(lab, { recipient }, async () => watch(t, lab, await addressNode(lab)));
+  t.diagnostic(describeLoad(load));
+  assert.deepEqual(await ringIds(lab), rings, "corosync has formed a new membership");
+  assert.deepEqual(load.errors, []);
 });

@@ -1,0 +1,44 @@
+/** A cluster with the README's stack in hot standby, with the default timeouts or with those of examples/from-scratch. */
+import type { TestContext } from "node:test";
+import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
+import type { Lab } from "../../lab";
+import { freshMachines, makeProject, oneSuite, onEveryNode, succeeded } from "../cluster";
+import { everywhere, waitForResults } from "../postfix/stack";
+import { deliveryInputs } from "./stack";
+
+const avoidDc = `new pacemaker.LocationConstraint("avoid-dc", {
+  connection: cluster.connection,
+  resource: smtp.floatingIp,
+  ...${JSON.stringify(fastTakeover.avoidDc)},
+});`;
+
+/** The program for machines that form no cluster yet. */
+export function takeoverProgram(isFast: boolean): string {
+  const fast = isFast ? fastTakeover : undefined;
+  const stack = { ...deliveryInputs("hot"), ...fast?.stack };
+  return `
+const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(fast?.cluster ?? {})} });
+const fencing = new pacemaker.ClusterProperties("no-fencing", {
+  connection: cluster.connection,
+  properties: { "stonith-enabled": false },
+});
+const smtp = new pacemaker.SmtpStack(
+  "smtp",
+  { connection: cluster.connection, ip, cidrNetmask, ...${JSON.stringify(stack)} },
+  { dependsOn: fencing },
+);
+${isFast ? avoidDc : ""}`;
+}
+
+/** Returns three new machines that run the program with the example's values. They end with the test. */
+export async function deployFastTakeover(t: TestContext): Promise<Lab> {
+  const lab = await freshMachines(t, oneSuite("bookworm"), "installed", 3);
+  const project = await makeProject(t, lab, { program: takeoverProgram(true) });
+  succeeded(await project.up());
+  await waitForResults(lab, everywhere(lab, "passed"));
+  return lab;
+}
+
+/** By node: the id of corosync's membership. It changes whenever the token is lost, even if no node leaves. */
+export const ringIds = (lab: Lab): Promise<Record<string, string>> =>
+  onEveryNode(lab, "corosync-quorumtool -s | grep '^Ring ID'");
