@@ -9,6 +9,7 @@ export const parts = [
   "requires",
   "intake",
   "moves",
+  "keepalived",
   "smtp",
   "scale",
   "clusters",
@@ -54,7 +55,8 @@ results.svg and the tables of docs/measurements.md.
                      drill            every kind of fault, cold and hot, with and without healthCheck (slow)
                      requires         a planned failover with and without required services, cold and hot
                      intake           a full queue and a hung policy server, beside a hung Postfix (slow)
-                     moves            a planned move, a kill and a hang under load, without and with gracePeriod (slow)
+                     moves            a planned move, a kill, a hang and a power cut, without and with gracePeriod (slow)
+                     keepalived       the same faults in hot standby, with default and fast values, beside keepalived (slow)
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)

@@ -27,7 +27,7 @@ const fencing = new pacemaker.ClusterProperties("no-fencing", {
 new pacemaker.SmtpStack("smtp", { connection: cluster.connection, ip, cidrNetmask }, { dependsOn: fencing });
 `;
 
-async function onNewMachines<Result>(suite: Suite, work: (lab: Lab) => Promise<Result>): Promise<Result> {
+export async function onNewMachines<Result>(suite: Suite, work: (lab: Lab) => Promise<Result>): Promise<Result> {
   await labDown(labName);
   const lab = await labUp({ suite, name: labName, stage: "installed" });
   try {

@@ -8,6 +8,7 @@ import { measureClusters } from "./clusters";
 import { measureOutages, shortTimeoutsBenchmark } from "./failover";
 import { formationBenchmarks } from "./formation";
 import { measureIntake } from "./intake";
+import { measureKeepalived } from "./keepalived/measure";
 import { describeMachine, thisMachine } from "../harness/figures/machine";
 import { runInterleaved, load, type Figures } from "./measure";
 import { measureMoves } from "./moves";
@@ -39,11 +40,13 @@ interface Bench {
   readonly save: () => Promise<void>;
 }
 
+/** These parts bring up their own labs, or need none. */
+const separateParts = ["clusters", "formation", "keepalived", "replication", "size"] as const;
+type SharedPart = Exclude<Part, (typeof separateParts)[number]>;
+const isShared = (part: Part): part is SharedPart => !separateParts.some((separate) => separate === part);
+
 /** What is measured on the lab of three nodes. Each returns what could not be measured, and why. */
-const work: Record<
-  Exclude<Part, "clusters" | "formation" | "replication" | "size">,
-  (bench: Bench) => Promise<string[]>
-> = {
+const work: Record<SharedPart, (bench: Bench) => Promise<string[]>> = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
     runInterleaved(await smtpBenchmarks(lab, cleanUp, say), options.rounds, figures, say),
   placement: async ({ options, lab, figures, cleanUp }) =>
@@ -106,9 +109,8 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
   const lab = await labUp({ suite, name, nodes: 3 }, say);
   try {
     machine = thisMachine(suite, lab.versions);
-    for (const wanted of options.only)
-      if (wanted !== "clusters" && wanted !== "formation" && wanted !== "replication" && wanted !== "size")
-        await part(wanted, (save) => work[wanted]({ options, lab, figures, cleanUp, save }), roundsOf(wanted, options));
+    for (const wanted of options.only.filter(isShared))
+      await part(wanted, (save) => work[wanted]({ options, lab, figures, cleanUp, save }), roundsOf(wanted, options));
   } finally {
     if (!options.keep) await labDown(name);
   }
@@ -117,6 +119,8 @@ async function measure(options: BenchOptions, cleanUp: (() => void)[]): Promise<
     await part("clusters", () => measureClusters(suite, clusters, rounds, figures, cleanUp, say));
   if (options.only.includes("formation"))
     await part("formation", () => runInterleaved(formationBenchmarks(suite, cleanUp), rounds, figures, say));
+  if (options.only.includes("keepalived"))
+    await part("keepalived", () => measureKeepalived(options, figures, cleanUp, say));
   if (options.only.includes("replication"))
     await part("replication", () => measureReplication(options, figures, say), options.drillRounds);
   print(figures);

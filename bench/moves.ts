@@ -1,6 +1,5 @@
-/** What a planned move, a crash and a hang cost ten clients, without and with `gracePeriod` and `autoDrain`. */
-import type { Lab } from "../lab";
-import { startProber } from "../harness/cluster/outage";
+/** What a planned move, a crash, a hang and a power cut cost clients, without and with `gracePeriod` and `autoDrain`. */
+import { waitOnline, type Lab } from "../lab";
 import type { Standby } from "../harness/postfix/standby";
 import { underLoad } from "../harness/delivery/load";
 import { deliveryInputs, recipient } from "../harness/delivery/stack";
@@ -9,6 +8,7 @@ import { makeSticky, restore } from "../harness/intake/stack";
 import { startRelay } from "../harness/mail/relay";
 import { addressLeaves, addressNode, sh } from "../harness/postfix/stack";
 import { LabStack } from "./failover";
+import { cutPower, outageSeconds, restorePower } from "./faults";
 import { awaitEndOfCheck, type IntakeRun } from "./intake";
 import { runInterleaved, type Benchmark } from "./measure";
 import { moveFigure, type MoveMeasure } from "./movesFigures";
@@ -26,7 +26,7 @@ export async function measureMoves({ lab, rounds, figures, cleanUp, say }: Intak
     async run() {
       const plain = isGraceful ? {} : { gracePeriod: undefined, autoDrain: undefined };
       const inputs = { ...deliveryInputs(standby), ...plain, strandedMail: "leave" };
-      const measured = await stack.with(inputs, () => measureAll(lab, standby));
+      const measured = await stack.with(inputs, () => measureAll(lab, standby, isGraceful));
       const entries = Object.entries(measured) as [MoveMeasure, number][];
       return Object.fromEntries(entries.map(([measure, value]) => [moveFigure(standby, isGraceful, measure), value]));
     },
@@ -43,10 +43,10 @@ export async function measureMoves({ lab, rounds, figures, cleanUp, say }: Intak
   return failures;
 }
 
-async function measureAll(lab: Lab, standby: Standby): Promise<Measured> {
+async function measureAll(lab: Lab, standby: Standby, isGraceful: boolean): Promise<Measured> {
   await makeSticky(lab);
+  await restore(lab, standby);
   const onActiveNode = async <Result>(work: (node: string) => Promise<Result>): Promise<Result> => {
-    await restore(lab, standby);
     const result = await work(await addressNode(lab));
     await restore(lab, standby);
     return result;
@@ -65,25 +65,18 @@ async function measureAll(lab: Lab, standby: Standby): Promise<Measured> {
       });
       return seconds;
     });
+  const powerCut = async (node: string): Promise<number> => {
+    const seconds = await outageSeconds(lab, () => cutPower(lab, node));
+    await restorePower(lab, node);
+    await waitOnline(lab);
+    return seconds;
+  };
   return {
     "planned move, longest wait": loaded.longestWaitSeconds,
     "planned move, errors": loaded.refused + loaded.broken,
     "planned move, outage without load": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
     "kill, outage": await faultUnderLoad("pkill -KILL -x master"),
     "hang, outage": await faultUnderLoad(hungPostfix.apply),
+    ...(isGraceful && { "power cut, outage without load": await onActiveNode(powerCut) }),
   };
-}
-
-/** The longest time without a greeting for a client that connects every 25 ms. */
-async function outageSeconds(lab: Lab, cause: () => Promise<unknown>): Promise<number> {
-  const prober = startProber(lab, new AbortController().signal);
-  try {
-    await prober.greeted(10, Date.now());
-    const began = Date.now();
-    await cause();
-    await prober.greeted(40, Date.now());
-    return prober.outageSince(began) / 1000;
-  } finally {
-    await prober.stop();
-  }
 }

@@ -6,6 +6,7 @@ export const moveMeasures = [
   "planned move, outage without load",
   "kill, outage",
   "hang, outage",
+  "power cut, outage without load",
 ] as const;
 export type MoveMeasure = (typeof moveMeasures)[number];
 

@@ -36,12 +36,12 @@ export function outageRows(figures: Figures): string[][] {
     stack === "hot with healthCheck" ? hang("hot with the shortest healthCheck") : missing;
   const rows: [string, (stack: Stack) => string][] = [
     ["`standby`: a planned failover", outage("standby")],
-    ["`stop-node`: Pacemaker and corosync are stopped", outage("stop-node")],
-    ["`kill`: the main process of Postfix is killed", outage("kill")],
-    ["`kill`, counted from when Pacemaker knows", (stack) => median(recoveryFigure(stack))],
-    ["`hang`: all processes of Postfix are stopped", hang],
-    ["`hang`, with the shortest settings", shortest],
-    ["`cut`: the active node loses contact to the others", outage("cut")],
+    ["`stop-node`: the cluster stops", outage("stop-node")],
+    ["`kill`: Postfix's master dies", outage("kill")],
+    ["`kill`, from its detection", (stack) => median(recoveryFigure(stack))],
+    ["`hang`: Postfix is suspended", hang],
+    ["`hang`, shortest settings", shortest],
+    ["`cut`: the node is isolated", outage("cut")],
   ];
   return rows
     .map(([label, cell]) => [label, ...columns.map(cell)])

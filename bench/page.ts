@@ -7,9 +7,10 @@ import { formationFigures } from "./formationFigures";
 import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "../harness/figures/machine";
 import { shown, type Figures } from "./measure";
+import { keepalivedHead, keepalivedRows } from "./keepalived/table";
 import { moveFigure, moveMeasures } from "./movesFigures";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
-import { intakeRatios, moveRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
+import { ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
@@ -19,8 +20,8 @@ export const pageFile = join(__dirname, "../docs/measurements.md");
 
 export type FiguresBySuite = Readonly<Record<Suite, Figures>>;
 
-/** A row's label, and the names of the figures in its columns. */
-type Row = readonly [label: string, ...figures: (string | undefined)[]];
+/** A row's label, and for each column the name of a figure, or a ratio. */
+type Row = readonly [label: string, ...figures: (string | Derived | undefined)[]];
 
 const missing = "-";
 const notMeasured = "Not measured.";
@@ -51,16 +52,17 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
       [["token and consensus timeouts together", tokenFigure]],
     ),
     requires: requiresTable(figures),
-    intake: intakeTables(figures),
-    moves: movesTables(figures),
-    replication: replicationTables(figures),
+    intake: intakeTable(figures),
+    moves: movesTable(figures),
+    keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
+    replication: replicationTable(figures),
     smtp: smtpTables(figures),
     formation: formationTables(all),
     scale: scaleTables(figures),
-    clusters: clustersTables(figures),
+    clusters: clustersTable(figures),
     safety: safetyTable(figures),
-    preview: previewTables(figures),
-    size: sizeTables(figures),
+    preview: previewTable(figures),
+    size: sizeTable(figures),
     runs: runsTables(all),
   };
 }
@@ -69,7 +71,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
 function outageTables(all: FiguresBySuite): string {
   const tables = suites.flatMap((suite) => {
     const rows = outageRows(all[suite]);
-    const head = [`seconds without a greeting, ${releases[suite]}`, ...columns];
+    const head = [`outage in seconds, ${releases[suite]}`, ...columns];
     return rows.length > 0 ? [measuredTable(head, rows)] : [];
   });
   return tables.join("\n\n") || notMeasured;
@@ -101,35 +103,30 @@ function requiresTable(figures: Figures): string {
   );
 }
 
-function movesTables(figures: Figures): string {
+function movesTable(figures: Figures): string {
   const rows = moveMeasures.map((measure): Row => [
     measure,
     ...(["cold", "hot"] as const).flatMap((standby) =>
       [false, true].map((isGraceful) => moveFigure(standby, isGraceful, measure)),
     ),
   ]);
-  const head = ["seconds, or a count of errors", "cold", "cold with gracePeriod", "hot", "hot with gracePeriod"];
-  return [mediansTable(figures, head, rows), ratiosTable(figures, moveRatios)].join("\n\n");
+  const head = ["seconds, or errors", "cold", "cold, graceful", "hot", "hot, graceful"];
+  return mediansTable(figures, head, rows);
 }
 
-function intakeTables(figures: Figures): string {
+function intakeTable(figures: Figures): string {
   const rows = intakeFaults.map((fault): Row => [fault, intakeFigure("cold", fault), intakeFigure("hot", fault)]);
-  return [
-    mediansTable(figures, ["seconds until a message is accepted", "cold", "hot"], rows),
-    ratiosTable(figures, intakeRatios),
-  ].join("\n\n");
+  return mediansTable(figures, ["seconds until a message is accepted", "cold", "hot"], rows);
 }
 
-function replicationTables(figures: Figures): string {
-  const rows = deadNodes.map((node): Row => [
+function replicationTable(figures: Figures): string {
+  const rows = deadNodes.map((node, index): Row => [
     `the ${node} node dies`,
     replicationFigure("default", node),
     replicationFigure("example", node),
+    replicationRatios[index],
   ]);
-  return [
-    mediansTable(figures, ["seconds until a message is accepted", "defaults", "the example"], rows),
-    ratiosTable(figures, replicationRatios),
-  ].join("\n\n");
+  return mediansTable(figures, ["seconds until a message is accepted", "defaults", "the example", "ratio"], rows);
 }
 
 function smtpTables(figures: Figures): string {
@@ -180,37 +177,35 @@ function scaleTables(figures: Figures): string {
   return [
     mediansTable(
       figures,
-      ["addresses", ...sizes.map(String)],
+      ["seconds, by addresses", ...sizes.map(String)],
       [
-        row("`pulumi up` that creates them, seconds", "ours, whole up"),
-        row("the provider's part of it, seconds", "ours"),
-        row("`pcs -f`, one by one, seconds", "pcs -f"),
-        row("one raw CIB patch, seconds", "raw patch"),
-        row("`pulumi up` without changes, seconds", "a whole no-op up"),
-        row("the provider's part of it, seconds", "our part of a no-op up"),
-        row("its remote commands", "remote commands of a no-op up"),
-        row("the provider's part of a refresh, seconds", "our part of a refresh"),
-        row("its remote commands", "remote commands of a refresh"),
+        row("`pulumi up` that creates them", "ours, whole up"),
+        row("the provider's part of it", "ours"),
+        row("`pcs -f`, one by one", "pcs -f"),
+        row("one raw CIB patch", "raw patch"),
+        row("`pulumi up` without changes", "a whole no-op up"),
+        row("the provider's part of it", "our part of a no-op up"),
+        row("count of its remote commands", "remote commands of a no-op up"),
+        row("the provider's part of a refresh", "our part of a refresh"),
+        row("count of its remote commands", "remote commands of a refresh"),
       ],
     ),
     ratiosTable(figures, [ratios.manyRawPatch, ratios.manyPcs, ratios.noChange]),
   ].join("\n\n");
 }
 
-function clustersTables(figures: Figures): string {
-  return [
-    mediansTable(
-      figures,
-      ["one program", "the provider's part, seconds", "share of the processors in use"],
-      ["1 cluster", "10 clusters at once"].map((name) => [name, name, `${name}: share of the processors`]),
-    ),
-    ratiosTable(figures, [ratios.clusters]),
-  ].join("\n\n");
+function clustersTable(figures: Figures): string {
+  const row = (name: string, ratio?: Derived): Row => [name, name, ratio, `${name}: share of the processors`];
+  return mediansTable(
+    figures,
+    ["one program", "the provider's seconds", "ratio", "share of the processors"],
+    [row("1 cluster"), row("10 clusters at once", ratios.clusters)],
+  );
 }
 
 function safetyTable(figures: Figures): string {
   const rows = [
-    ["seconds of Postfix without its address, `pulumi up` and `destroy`", "ours, seconds out of place"],
+    ["seconds without the address, `up` and `destroy`", "ours, seconds out of place"],
     ["the same when it is set up by hand", "by hand, seconds out of place"],
     ["changes that concurrent writers have lost", "lost changes"],
   ] as const;
@@ -223,37 +218,36 @@ function safetyTable(figures: Figures): string {
   );
 }
 
-function previewTables(figures: Figures): string {
-  const row = (label: string, name: string): Row => [
+function previewTable(figures: Figures): string {
+  const row = (label: string, name: string, ratio: Derived): Row => [
     label,
     name,
     `${name}, no cluster contacted`,
+    ratio,
     `${name}: remote commands`,
   ];
-  return [
-    mediansTable(
-      figures,
-      ["`pulumi preview` of", "seconds", "with no cluster contacted", "remote commands"],
-      [
-        ["an empty program", "an empty preview", undefined, undefined],
-        row("300 new addresses", "preview of 300"),
-        row("300 changed addresses", "preview of 300 changes"),
-      ],
-    ),
-    ratiosTable(figures, [ratios.preview, ratios.previewChanges]),
-  ].join("\n\n");
+  return mediansTable(
+    figures,
+    ["`pulumi preview` of", "seconds", "baseline", "ratio", "remote commands"],
+    [
+      ["an empty program", "an empty preview", undefined, undefined, undefined],
+      row("300 new addresses", "preview of 300", ratios.preview),
+      row("300 changed addresses", "preview of 300 changes", ratios.previewChanges),
+    ],
+  );
 }
 
-function sizeTables(figures: Figures): string {
+function sizeTable(figures: Figures): string {
   const sizes = [smallSize, largeSize];
-  return [
-    mediansTable(
-      figures,
-      ["CPU time, seconds", ...sizes.map((size) => `${size} primitives`)],
-      sizeCommands.map((command) => [`\`${command}\``, ...sizes.map((size) => sizeFigure(command, size))]),
-    ),
-    ratiosTable(figures, sizeRatios),
-  ].join("\n\n");
+  return mediansTable(
+    figures,
+    ["CPU time, seconds", ...sizes.map((size) => `${size} primitives`), "ratio"],
+    sizeCommands.map((command, index) => [
+      `\`${command}\``,
+      ...sizes.map((size) => sizeFigure(command, size)),
+      sizeRatios[index],
+    ]),
+  );
 }
 
 /** How each part was measured, in one table for each machine. */
@@ -266,26 +260,27 @@ function runsTables(all: FiguresBySuite): string {
       const machine = describeMachine(run.machine);
       const day = run.date.slice(0, 10);
       const row = [
-        `\`${commandOf(part, suite, run.rounds)}\``,
+        `\`${optionsOf(part, suite, run.rounds)}\``,
         run.failures.length > 0 ? `${day}, incomplete` : day,
         run.load.join(", "),
       ];
       byMachine.set(machine, [...(byMachine.get(machine) ?? []), row]);
     }
   return [...byMachine]
-    .map(([machine, rows]) => `On ${machine}:\n\n${table(["command", "date", "load"], rows)}`)
+    .map(([machine, rows]) => `On ${machine}:\n\n${table(["options", "date", "load"], rows)}`)
     .join("\n\n");
 }
 
-function commandOf(part: Part, suite: string, rounds: number): string {
+function optionsOf(part: Part, suite: string, rounds: number): string {
   return [
-    `npm run bench -- --only ${part}`,
+    `--only ${part}`,
     `${part === "writers" ? "--writers" : "--rounds"} ${rounds}`,
     ...(suite === "bookworm" ? [] : [`--suite ${suite}`]),
   ].join(" ");
 }
 
-function medianCell(figures: Figures, name: string | undefined): string {
+function medianCell(figures: Figures, name: string | Derived | undefined): string {
+  if (typeof name === "object") return name.measured(figures)?.toFixed(2) ?? missing;
   const value = name === undefined ? undefined : figures.median(name);
   return value === undefined ? missing : shown(value);
 }
@@ -300,7 +295,7 @@ function mediansTable(figures: Figures, head: readonly string[], rows: readonly 
 function ratiosTable(figures: Figures, wanted: readonly Derived[]): string {
   return measuredTable(
     ["ratio", "median"],
-    wanted.map(({ what, measured }) => [what, measured(figures)?.toFixed(2) ?? missing]),
+    wanted.map((ratio) => [ratio.what, medianCell(figures, ratio)]),
   );
 }
 

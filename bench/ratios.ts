@@ -1,6 +1,7 @@
 /** The ratios between figures. Both sides of a ratio were measured in the same run. */
 import { formationFigures } from "./formationFigures";
 import { intakeFigure } from "./intakeFigures";
+import { takeoverFigure, takeoverOutages } from "./keepalivedFigures";
 import type { Figures } from "./measure";
 import { moveFigure } from "./movesFigures";
 import { deadNodes, replicationFigure } from "./replicationFigures";
@@ -43,20 +44,16 @@ export const ratios = {
     formationFigures.ours,
     formationFigures.byHand,
   ),
-  rawPatch: ratio(
-    "SmtpStack: the provider's part over one raw CIB patch, to the first greeting",
-    "ours, first handler to 220",
-    "raw patch",
-  ),
-  byHand: ratio("`pulumi up` over by hand, both to the first greeting", "ours, to 220", "by hand"),
-  byHandToEnd: ratio("`pulumi up` over by hand, both to their ends", "ours, whole up", "by hand, to its end"),
-  script: ratio("`pulumi up` over the script, both to the first greeting", "ours, to 220", "script"),
-  ansible: ratio("`pulumi up` over Ansible, both to the first greeting", "ours, to 220", "Ansible"),
-  ansibleToEnd: ratio("`pulumi up` over Ansible, both to their ends", "ours, whole up", "Ansible, to its end"),
-  manyRawPatch: ratio("100 addresses: the provider's part over one raw CIB patch", "100: ours", "100: raw patch"),
-  manyPcs: ratio("100 addresses: the provider's part over `pcs -f`", "100: ours", "100: pcs -f"),
+  rawPatch: ratio("the provider over a raw patch, to the greeting", "ours, first handler to 220", "raw patch"),
+  byHand: ratio("`pulumi up` over by hand, to the greeting", "ours, to 220", "by hand"),
+  byHandToEnd: ratio("`pulumi up` over by hand, to the end", "ours, whole up", "by hand, to its end"),
+  script: ratio("`pulumi up` over the script, to the greeting", "ours, to 220", "script"),
+  ansible: ratio("`pulumi up` over Ansible, to the greeting", "ours, to 220", "Ansible"),
+  ansibleToEnd: ratio("`pulumi up` over Ansible, to the end", "ours, whole up", "Ansible, to its end"),
+  manyRawPatch: ratio("100 addresses: the provider over a raw patch", "100: ours", "100: raw patch"),
+  manyPcs: ratio("100 addresses: the provider over `pcs -f`", "100: ours", "100: pcs -f"),
   noChange: ratio(
-    "the provider's part of an `up` without changes, 300 addresses over 3",
+    "the provider without changes, 300 over 3",
     "300: our part of a no-op up",
     "3: our part of a no-op up",
   ),
@@ -93,6 +90,15 @@ export const moveRatios: readonly Derived[] = (["cold", "hot"] as const).flatMap
   ),
 ]);
 
+/** In the order of `takeoverOutages`. keepalived has no DC, so each power cut is compared with its only one. */
+export const keepalivedRatios: readonly Derived[] = takeoverOutages.map((outage) =>
+  ratio(
+    `${outage}, our fast values over keepalived's defaults`,
+    takeoverFigure("our fast values", outage),
+    takeoverFigure("keepalived", outage.startsWith("power cut") ? "power cut" : outage),
+  ),
+);
+
 export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
   ratio(
     `CPU time of \`${command}\`, ${largeSize} primitives over ${smallSize}`,
@@ -106,6 +112,7 @@ export const comparisons: readonly Derived[] = [
   ...Object.values(ratios),
   ...intakeRatios,
   ...moveRatios,
+  ...keepalivedRatios,
   ...replicationRatios,
   ...sizeRatios,
 ];

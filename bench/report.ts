@@ -1,4 +1,5 @@
 /** The tables that are printed. */
+import { keepalivedHead, keepalivedRows } from "./keepalived/table";
 import { median, shown, type Figures } from "./measure";
 import { columns, outageRows } from "./outages";
 import { comparisons } from "./ratios";
@@ -16,9 +17,11 @@ export function tables(figures: Figures): string {
     return value === undefined ? [] : [[what, shown(value)]];
   });
   const outages = outageRows(figures);
+  const takeovers = keepalivedRows(figures);
   return [
     table(["measured, in seconds unless told", "median", "range", "rounds"], measured),
     ...(outages.length > 0 ? [table(["seconds without a greeting", ...columns], outages)] : []),
+    ...(takeovers.length > 0 ? [table(keepalivedHead, takeovers)] : []),
     table(["ratio", "median"], compared),
   ].join("\n\n");
 }

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { folderOf, parseArguments } from "../../bench/arguments";
+import { takeoverFigure } from "../../bench/keepalivedFigures";
 import { Figures } from "../../bench/measure";
 import { fillPage, pageFile } from "../../bench/page";
 import { filesOf, publish, publishedFigures } from "../../bench/publish";
@@ -68,7 +69,7 @@ test("a new measurement reaches the page with its command, date and load", async
   const text = filled.replace(/ +/g, " ");
   for (const row of [
     "| `standby`: a planned failover | 3.50 | - | 0.60 | - |",
-    "| `npm run bench -- --only drill --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
+    "| `--only drill --rounds 3` | 2030-01-02 | 0.1, 1.5 |",
   ])
     assert.ok(text.includes(row), `${row} is missing in:\n${filled}`);
 });
@@ -86,9 +87,9 @@ describe("the outages", () => {
   test("have one table, in which a hang that nothing noticed is no figure", async () => {
     const text = await filled();
     for (const row of [
-      "| seconds without a greeting, Debian 12 | cold | cold with healthCheck | hot | hot with healthCheck |",
-      "| `hang`: all processes of Postfix are stopped | no failover in 40 s | 35.50 | no failover in 40 s | 12.50 |",
-      "| `hang`, with the shortest settings | - | - | - | 4.50 |",
+      "| outage in seconds, Debian 12 | cold | cold with healthCheck | hot | hot with healthCheck |",
+      "| `hang`: Postfix is suspended | no failover in 40 s | 35.50 | no failover in 40 s | 12.50 |",
+      "| `hang`, shortest settings | - | - | - | 4.50 |",
     ])
       assert.ok(text.includes(row), `${row} is missing in:\n${text}`);
     assert.match(
@@ -99,10 +100,10 @@ describe("the outages", () => {
 
   test("of Debian 13 are shown only if that release was measured with these stacks", async () => {
     const withFigure = (name: string) => filled(measure(new Figures(), "drill", { [name]: [77.25] }));
-    assert.doesNotMatch(await withFigure("drill: cold, kill"), /77\.25|greeting, Debian 13/);
+    assert.doesNotMatch(await withFigure("drill: cold, kill"), /77\.25|seconds, Debian 13/);
     assert.match(
       await withFigure("outage: cold, kill"),
-      /greeting, Debian 13 .*\n.*\n\| `kill`: .* \| 77.25 \| - \| - \| - \|\n/,
+      /seconds, Debian 13 .*\n.*\n\| `kill`: .* \| 77.25 \| - \| - \| - \|\n/,
     );
   });
 
@@ -120,6 +121,25 @@ test("a failover with `requires` on every node is compared with one without `req
     [cold.everyNode]: [4.5],
   });
   assert.deepEqual(storedRatios(figures), [1.5]);
+});
+
+test("each power cut with our fast values is compared with that of keepalived's defaults", () => {
+  const figures = measure(new Figures(), "keepalived", {
+    [takeoverFigure("keepalived", "power cut")]: [4],
+    [takeoverFigure("fast keepalived", "power cut")]: [0.5],
+    [takeoverFigure("our defaults", "power cut")]: [8],
+    [takeoverFigure("our fast values", "power cut")]: [1],
+    [takeoverFigure("our fast values", "power cut, active DC")]: [2],
+    [takeoverFigure("keepalived", "move under load, errors")]: [10],
+    [takeoverFigure("our fast values", "move under load, errors")]: [0],
+  });
+  const printed = tables(figures).replace(/ +/g, " ");
+  for (const row of [
+    "| power cut | 4 | 0.50 | 8 | 1 | 0.25 |",
+    "| power cut, active DC | - | - | - | 2 | 0.50 |",
+    "| move under load, errors | 10 | - | - | 0 | - |",
+  ])
+    assert.ok(printed.includes(row), `${row} is missing in:\n${printed}`);
 });
 
 test("a page that lacks a marker is refused", async () => {

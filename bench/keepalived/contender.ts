@@ -1,0 +1,89 @@
+/** One round of the comparison with keepalived. Every contender gets the same clients and the same faults. */
+import { underLoad } from "../../harness/delivery/load";
+import { recipient } from "../../harness/delivery/stack";
+import { hungPostfix } from "../../harness/intake/conditions";
+import { sh } from "../../harness/postfix/stack";
+import type { Lab } from "../../lab";
+import { cutPower, outageSeconds, restorePower } from "../faults";
+import { takeoverFigure, type ContenderName, type TakeoverMeasure } from "../keepalivedFigures";
+import type { Benchmark } from "../measure";
+
+/** Kills every process. An smtpd that outlived its master would keep the port open, and keepalived would see a hang. */
+const killPostfix = `pkill -KILL -g "$(pgrep -x master)"`;
+
+type Measured = Partial<Record<TakeoverMeasure, number>>;
+
+export interface PowerCut {
+  readonly measure: TakeoverMeasure;
+  /** Places the address, calls `cut` with the node that is to lose its power, and returns that result. */
+  run(cut: (node: string) => Promise<number>): Promise<number>;
+}
+
+/** A way to keep the floating address on a node whose Postfix answers. A `phase` is a share of a period, from 0 to 1. */
+export interface Contender {
+  readonly name: ContenderName;
+  /** Undoes the last fault, and returns the node with the address. */
+  restore(): Promise<string>;
+  readonly powerCuts: readonly PowerCut[];
+  /** The shell command with which an operator takes the address from a node. */
+  handOver(node: string): string;
+  /** A shell command that ends at this phase of the pause between two checks of Postfix. */
+  awaitCheck(phase: number): string;
+  /** Returns at this phase of the pause between two heartbeats of the active node. */
+  awaitHeartbeat(phase: number): Promise<unknown>;
+  /** Waits for the last reaction to the loss of a node. */
+  awaitTakeover(lost: string): Promise<unknown>;
+  /** Waits for a node that boots. */
+  awaitBoot(node: string): Promise<unknown>;
+}
+
+/** The faults of the rounds are spread evenly over the pause between two checks, or between two heartbeats. */
+export function contenderBenchmark(lab: Lab, contender: Contender, rounds: number): Benchmark {
+  let round = 0;
+  return {
+    name: contender.name,
+    async run() {
+      const phase = (round + 0.5) / rounds;
+      round += 1;
+      const entries = Object.entries(await measureRound(lab, contender, phase)) as [TakeoverMeasure, number][];
+      return Object.fromEntries(entries.map(([measure, value]) => [takeoverFigure(contender.name, measure), value]));
+    },
+  };
+}
+
+async function measureRound(lab: Lab, contender: Contender, phase: number): Promise<Measured> {
+  const untilAddressLeaves = (node: string, script: string): Promise<string> =>
+    sh(lab, node, `${script}; while [ -n "$(ip -o address show to ${lab.floatingAddress})" ]; do sleep 0.1; done`);
+  const move = (node: string): Promise<string> => untilAddressLeaves(node, contender.handOver(node));
+  const postfixFault = async (script: string): Promise<number> => {
+    const node = await contender.restore();
+    const seconds = await outageSeconds(lab, () =>
+      untilAddressLeaves(node, `${contender.awaitCheck(phase)}; ${script}`),
+    );
+    await sh(lab, node, hungPostfix.undo);
+    return seconds;
+  };
+  const powerCut = async (node: string): Promise<number> => {
+    const seconds = await outageSeconds(lab, async () => {
+      await contender.awaitHeartbeat(phase);
+      await cutPower(lab, node);
+      await contender.awaitTakeover(node);
+    });
+    await restorePower(lab, node);
+    await contender.awaitBoot(node);
+    return seconds;
+  };
+  const onActiveNode = async <Result>(work: (node: string) => Promise<Result>): Promise<Result> =>
+    work(await contender.restore());
+
+  const loaded = await onActiveNode((node) => underLoad(lab, { recipient }, () => move(node)));
+  const measured: Measured = {
+    "move under load, errors": loaded.refused + loaded.broken,
+    "move under load, longest wait": loaded.longestWaitSeconds,
+    "planned move": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
+    "Postfix killed": await postfixFault(killPostfix),
+    "Postfix hangs": await postfixFault(hungPostfix.apply),
+  };
+  for (const cut of contender.powerCuts) measured[cut.measure] = await cut.run(powerCut);
+  return measured;
+}

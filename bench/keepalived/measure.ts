@@ -1,0 +1,39 @@
+/** Takeovers with Debian's keepalived and with this package, one after the other on machines of the same kind. */
+import { snapshotModules } from "../../harness/cluster/modules";
+import { startRelay } from "../../harness/mail/relay";
+import type { Lab, Log } from "../../lab";
+import type { BenchOptions } from "../arguments";
+import { onNewMachines } from "../formation";
+import { runInterleaved, type Figures } from "../measure";
+import { BenchProject } from "../project";
+import { contenderBenchmark, type Contender } from "./contender";
+import { ourContender } from "./ours";
+import { installKeepalived, keepalivedContender } from "./vrrp";
+
+/** Returns what could not be measured, and why. */
+export async function measureKeepalived(
+  { suite, rounds }: BenchOptions,
+  figures: Figures,
+  cleanUp: (() => void)[],
+  say: Log,
+): Promise<string[]> {
+  const failures: string[] = [];
+  const measure = async (lab: Lab, contender: Contender): Promise<void> => {
+    const relay = await startRelay(lab);
+    try {
+      failures.push(...(await runInterleaved([contenderBenchmark(lab, contender, rounds)], rounds, figures, say)));
+    } finally {
+      await relay.stop();
+    }
+  };
+  await onNewMachines(suite, async (lab) => {
+    const project = await BenchProject.make(lab, "", cleanUp, {}, snapshotModules());
+    for (const isFast of [true, false]) await measure(lab, await ourContender(lab, project, isFast));
+  });
+  await onNewMachines(suite, async (lab) => {
+    await installKeepalived(lab);
+    await measure(lab, await keepalivedContender(lab, "keepalived", 1));
+    await measure(lab, await keepalivedContender(lab, "fast keepalived", 0.1));
+  });
+  return failures;
+}

@@ -1,0 +1,69 @@
+/** The README's stack in hot standby, on a `Cluster`. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
+import { designatedController, eventually } from "../../harness/cluster";
+import { takeoverProgram } from "../../harness/delivery/takeover";
+import { awaitIdle, restore } from "../../harness/intake/stack";
+import { addressNode, otherNodes, sh } from "../../harness/postfix/stack";
+import { waitOnline, type Lab } from "../../lab";
+import { healthCheckDefaults } from "../../provider/src/model/healthCheck";
+import { awaitEndOfCheck } from "../intake";
+import type { BenchProject } from "../project";
+import type { Contender, PowerCut } from "./contender";
+
+/** Longer than a takeover with the fast values. Asking Pacemaker during that time would slow the takeover down. */
+const undisturbedMs = 3000;
+
+/** Deploys the program, or changes the running cluster to it. */
+export async function ourContender(lab: Lab, project: BenchProject, isFast: boolean): Promise<Contender> {
+  project.change(takeoverProgram(isFast), {});
+  await project.run("up");
+  const checkSeconds = parseInt((isFast ? fastTakeover.stack.healthCheck : healthCheckDefaults).interval, 10);
+  return {
+    name: isFast ? "our fast values" : "our defaults",
+    async restore() {
+      await restore(lab, "hot");
+      return addressNode(lab);
+    },
+    powerCuts: [
+      powerCut(lab, "power cut", (dc, other) => ({ active: other, victim: other })),
+      powerCut(lab, "power cut, active DC", (dc) => ({ active: dc, victim: dc })),
+      // Only with the fast values does the address follow an election.
+      ...(isFast ? [powerCut(lab, "power cut, passive DC", (dc, other) => ({ active: other, victim: dc }))] : []),
+    ],
+    handOver: (node) => `crm_attribute --node ${node} --name standby --update on`,
+    awaitCheck: (phase) => `${awaitEndOfCheck}; sleep ${phase * checkSeconds}`,
+    // Corosync's token has no period to which a fault could be tied.
+    awaitHeartbeat: () => Promise.resolve(),
+    async awaitTakeover(lost) {
+      await sleep(undisturbedMs);
+      if (isFast) await sh(lab, otherNodes(lab, lost)[0]!, "crm_resource --wait");
+    },
+    awaitBoot: () => waitOnline(lab),
+  };
+}
+
+/** @param choose gets the DC and another node, which is the one with the address if possible */
+function powerCut(
+  lab: Lab,
+  measure: PowerCut["measure"],
+  choose: (dc: string, other: string) => { active: string; victim: string },
+): PowerCut {
+  return {
+    measure,
+    async run(cut) {
+      await restore(lab, "hot");
+      const dc = await eventually("a DC", () => designatedController(lab));
+      const holder = await addressNode(lab);
+      const { active, victim } = choose(dc, holder === dc ? otherNodes(lab, dc)[0]! : holder);
+      if (active === holder) return cut(victim);
+      // The constraint of the move stays during the cut, because the address may avoid the DC otherwise.
+      await sh(lab, dc, `crm_resource --resource smtp_ip --move --node ${active}`);
+      await eventually(`the address on ${active}`, async () => (await addressNode(lab)) === active || undefined);
+      await awaitIdle(lab);
+      const seconds = await cut(victim);
+      await sh(lab, dc, "crm_resource --resource smtp_ip --clear");
+      return seconds;
+    },
+  };
+}

@@ -1,0 +1,22 @@
+/** The names of the figures of the part "keepalived". */
+
+export const contenderNames = ["keepalived", "fast keepalived", "our defaults", "our fast values"] as const;
+export type ContenderName = (typeof contenderNames)[number];
+
+export const takeoverOutages = [
+  "planned move",
+  "Postfix killed",
+  "Postfix hangs",
+  "power cut",
+  "power cut, passive DC",
+  "power cut, active DC",
+] as const;
+export const takeoverMeasures = [
+  ...takeoverOutages,
+  "move under load, errors",
+  "move under load, longest wait",
+] as const;
+export type TakeoverMeasure = (typeof takeoverMeasures)[number];
+
+export const takeoverFigure = (contender: ContenderName, measure: TakeoverMeasure): string =>
+  `keepalived: ${contender}, ${measure}`;
