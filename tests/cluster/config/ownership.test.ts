@@ -18,7 +18,7 @@ import {
 } from "../../../harness/cluster";
 import { oursIn } from "../../../harness/commands/command";
 import { installedFiles } from "../../../harness/postfix/stack";
-import { constraint, declare, deploy, dummy, shell } from "./helpers";
+import { constraint, createXml, declare, deploy, dummy, shell } from "./helpers";
 
 const mail = (inputs = "") =>
   `new pacemaker.SmtpStack("smtp", { connection, ip, cidrNetmask, listeningPorts: [], ${inputs} });\n`;
@@ -84,6 +84,17 @@ onFileCluster(oneSuite("trixie"), "the owner of an object", (lab) => {
     succeeded(await second.destroy());
     assert.equal(await configuration(lab()), before);
     assert.deepEqual(await owners(lab()), ["first/test"]);
+  });
+
+  test("a fencing level has its owner, whatever id another stack gives it", async (t) => {
+    await shell(lab(), createXml("resources", `<primitive id="power" class="stonith" type="fence_dummy"/>`));
+    const level = (id: string) => declare("StonithLevel", id, { node: "node-01", level: 1, devices: ["power"] });
+    succeeded(await (await makeProject(t, lab(), { name: "first", program: level("one") })).up());
+    const version = await epoch(lab());
+    const second = await makeProject(t, lab(), { name: "second", program: level("other") });
+    assert.match(succeeded(await second.up()).output, /belongs to the stack first\/test/);
+    succeeded(await second.destroy());
+    assert.equal(await epoch(lab()), version);
   });
 
   test("the command of the manual hands over all objects of a stack", async (t) => {

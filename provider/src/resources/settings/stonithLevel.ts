@@ -15,6 +15,7 @@ import { define, inputsOf } from "../../lifecycle/define";
 import { adopt, connection, id, text } from "../../lifecycle/schema";
 import { declaredNodes } from "../../lifecycle/namedNodes";
 import { hasRecordedReplacement } from "../../lifecycle/replacements";
+import { namedMark } from "../../marks/owner";
 import { settingsLifecycle } from "./lifecycle";
 import { deviceClaim } from "../primitives/stonithDevice";
 import { fencingLevelTraits } from "../../manifest/traits";
@@ -86,7 +87,8 @@ const lifecycle = settingsLifecycle<Inputs, object>({
     const otherClaims = session.program.claimedElsewhere(`stonithLevel ${state.resourceId}`);
     // A level is identified by its number and target, not by an id. Keep it if another resource now declares it.
     const isTakenOver = otherClaims.has(levelClaim(state)) && !hasRecordedReplacement(session, state);
-    return { commands: isTakenOver ? [] : planFencingLevelDeletion(cib, toDeclared(state)) };
+    const stays = isTakenOver || session.program.isForeign(levelClaim(state));
+    return { commands: stays ? [] : planFencingLevelDeletion(cib, toDeclared(state)) };
   },
 });
 
@@ -94,6 +96,13 @@ export const stonithLevel = define<object>()({
   name: "stonithLevel",
   schema,
   claims: (inputs: Inputs) => [levelClaim(inputs)],
+  // A level is identified by its number and target, so its owner mark is too.
+  declaredSettings(cib, inputs) {
+    const found = findMatchingFencingLevel(cib, toDeclared(inputs));
+    const mark = namedMark("level", String(inputs.level), ...Object.entries(targetOf(inputs)).flat());
+    const differs = found?.devices.join() !== inputs.devices.join();
+    return [{ name: levelClaim(inputs), mark, exists: found !== undefined, differs }];
+  },
   ...lifecycle,
 
   traits: fencingLevelTraits,
