@@ -93,6 +93,26 @@ describe("cluster properties", () => {
     ]);
   });
 
+  test("are written as XML if the value is a duration that pcs refuses", () => {
+    for (const value of ["50ms", "PT2S", "2 s", "2seconds"])
+      assert.deepEqual(plan(plain, declare({ "transition-delay": value, "dc-deadtime": "1min" })).commands, [
+        "property set dc-deadtime=1min",
+        `cibadmin --modify --scope crm_config --xml-text <cluster_property_set id="cib-bootstrap-options">` +
+          `<nvpair id="cib-bootstrap-options-transition-delay" name="transition-delay" value="${value}"/>` +
+          `</cluster_property_set>`,
+      ]);
+  });
+
+  test("are left to pcs if the value is no duration, or is the watchdog timeout", () => {
+    for (const [name, value] of [
+      ["transition-delay", "soon"],
+      ["placement-strategy", "50ms"],
+      ["stonith-watchdog-timeout", "9000ms"],
+      ["fencing-watchdog-timeout", "9000ms"],
+    ] as const)
+      assert.deepEqual(plan(plain, declare({ [name]: value })).commands, [`property set ${name}=${value}`]);
+  });
+
   test("are refused if they are set under a rule or the first set is missing", () => {
     const ruled = `<cluster_property_set id="night"><rule id="r"><date_expression id="d" operation="lt" end="2026-01-01"/></rule>${pair("e", "maintenance-mode", "true")}</cluster_property_set>`;
     assert.throws(

@@ -102,6 +102,8 @@ const durationAttributes: ReadonlySet<string> = new Set([
   ...["reboot", "off", "on", "list", "monitor", "status"].map((action) => `pcmk_${action}_timeout`),
 ]);
 
+export const isDurationAttribute = (name: string): boolean => durationAttributes.has(name);
+
 /** The cluster properties and meta attributes that Pacemaker reads as scores. */
 const scoreAttributes: ReadonlySet<string> = new Set([
   "priority",
@@ -135,7 +137,7 @@ export function sameValue(name: string, actual: string | undefined, declared: st
   const equalWhenParsedBy = (parse: (text: string) => unknown): boolean =>
     parse(actual) !== undefined && parse(actual) === parse(declared);
   if (booleanAttributes.has(name)) return equalWhenParsedBy(parseBoolean);
-  if (durationAttributes.has(name)) return sameDuration(actual, declared);
+  if (isDurationAttribute(name)) return sameDuration(actual, declared);
   if (scoreAttributes.has(name)) return equalWhenParsedBy((text) => text.replace(/^\+/, ""));
   if (name === "role") return equalWhenParsedBy(normalizeRole);
   if (name === "cidr_netmask") return equalWhenParsedBy(parsePrefix);

@@ -1,6 +1,7 @@
 /** Plans changes to cluster properties. */
 import { PacemakerError } from "../common/errors";
 import type { Cib } from "../model/cib";
+import { parseDuration } from "../model/duration";
 import {
   findProperty,
   acceptsNewPropertyNames,
@@ -8,7 +9,7 @@ import {
   withoutOverriddenProperties,
 } from "../model/propertyNames";
 import { bootstrapPropertySetId, propertySets, unconditionalValues, type SettingSet } from "../model/settings";
-import { sameValue } from "../model/values";
+import { isDurationAttribute, sameValue } from "../model/values";
 import { deleteByXPath, modifySectionSet, setProperties, type PcsCommand } from "../pcs/commands";
 import { planOwnedValues, type DeclaredValues, type OwnedValues, type ValueChanges } from "./values";
 
@@ -108,7 +109,14 @@ function writePropertyCommands(
   const [firstSet, ...otherSets] = sets;
   // pcs writes to the first set in the XML regardless of precedence, so it is only safe with at most one set, without a
   // rule.
-  if (otherSets.length === 0 && !firstSet?.isRuled) return [setProperties(changes)];
+  if (!firstSet) return [setProperties(changes)];
+  if (otherSets.length === 0 && !firstSet.isRuled) {
+    const forPcs = Object.entries(changes).filter((change) => !isDurationThatPcsRefuses(change));
+    return [
+      ...(forPcs.length > 0 ? [setProperties(Object.fromEntries(forPcs))] : []),
+      ...writeAsXml(cib, firstSet, Object.entries(changes).filter(isDurationThatPcsRefuses)),
+    ];
+  }
   const bootstrapSet = sets.find(({ id }) => id === bootstrapPropertySetId);
   if (!bootstrapSet || bootstrapSet.isRuled)
     throw new PacemakerError(
@@ -117,27 +125,30 @@ function writePropertyCommands(
         `${bootstrapPropertySetId} without a rule, which would take precedence over them. Create it ("pcs property set" does so on a cluster ` +
         `that has no other sets), and run this again. Nothing was changed.`,
     );
-  const toSet = Object.entries(changes).filter(([, value]) => value !== "");
-  const toRemove = Object.keys(changes).filter((name) => changes[name] === "");
-  return [
-    ...toRemove.map((name) =>
-      deleteByXPath(`//cluster_property_set[@id="${bootstrapSet.id}"]/nvpair[@name="${name}"]`),
-    ),
-    ...(toSet.length > 0
-      ? [
-          modifySectionSet(
-            "crm_config",
-            "cluster_property_set",
-            bootstrapSet.id,
-            toSet.map(([name, value]) => ({
-              id: bootstrapSet.ids[name] ?? freeId(cib, `${bootstrapSet.id}-${name}`),
-              name,
-              value,
-            })),
-          ),
-        ]
-      : []),
-  ];
+  return writeAsXml(cib, bootstrapSet, Object.entries(changes));
+}
+
+type Change = readonly [name: string, value: string];
+
+/**
+ * In a property, pcs accepts only whole seconds, minutes and hours. The watchdog timeout is left to pcs in any form,
+ * because pcs compares it with the configuration of sbd.
+ */
+function isDurationThatPcsRefuses([name, value]: Change): boolean {
+  if (!isDurationAttribute(name) || propertyNames("stonith-watchdog-timeout").includes(name)) return false;
+  return parseDuration(value) !== undefined && !/^\d+(s|sec|m|min|h|hr)?$/.test(value);
+}
+
+function writeAsXml(cib: Cib, set: SettingSet, changes: readonly Change[]): PcsCommand[] {
+  const removals = changes
+    .filter(([, value]) => value === "")
+    .map(([name]) => deleteByXPath(`//cluster_property_set[@id="${set.id}"]/nvpair[@name="${name}"]`));
+  const pairs = changes
+    .filter(([, value]) => value !== "")
+    .map(([name, value]) => ({ id: set.ids[name] ?? freeId(cib, `${set.id}-${name}`), name, value }));
+  return pairs.length > 0
+    ? [...removals, modifySectionSet("crm_config", "cluster_property_set", set.id, pairs)]
+    : removals;
 }
 
 function freeId(cib: Cib, preferredId: string): string {

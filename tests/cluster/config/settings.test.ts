@@ -293,6 +293,17 @@ onFileCluster(oneSuite("bookworm"), "settings", (lab) => {
     for (const text of [...outputs, output]) assert.ok(!text.includes(password), "the password was shown");
   });
 
+  test("may have a duration in milliseconds, which is restored too", async (t) => {
+    await shell(lab(), "crm_attribute --type crm_config --name dc-deadtime --update 20500ms");
+    const original = (await readSettings(lab())).properties;
+    const properties = { "transition-delay": "50ms", "dc-deadtime": "PT30S", "batch-limit": "9" };
+    const project = await makeProject(t, lab(), { program: "" });
+    await deploy(project, declare("ClusterProperties", "ours", { properties, adopt: "update" }));
+    assert.deepEqual((await readSettings(lab())).properties, { ...original, ...properties });
+    await deploy(project, "");
+    assert.deepEqual((await readSettings(lab())).properties, original);
+  });
+
   test('that exist and differ are refused, and are adopted with adopt: "update"', async (t) => {
     await installFenceAgentFor(t, lab());
     await shell(
