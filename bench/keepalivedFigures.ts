@@ -8,7 +8,6 @@ export const takeoverOutages = [
   "Postfix killed",
   "Postfix hangs",
   "power cut",
-  "power cut, passive DC",
   "power cut, active DC",
 ] as const;
 export const takeoverMeasures = [

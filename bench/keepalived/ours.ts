@@ -26,40 +26,30 @@ export async function ourContender(lab: Lab, project: BenchProject, isFast: bool
       return addressNode(lab);
     },
     powerCuts: [
-      powerCut(lab, "power cut", (dc, other) => ({ active: other, victim: other })),
-      powerCut(lab, "power cut, active DC", (dc) => ({ active: dc, victim: dc })),
-      // Only with the fast values does the address follow an election.
-      ...(isFast ? [powerCut(lab, "power cut, passive DC", (dc, other) => ({ active: other, victim: dc }))] : []),
+      powerCut(lab, "power cut", (dc, holder) => (holder === dc ? otherNodes(lab, dc)[0]! : holder)),
+      powerCut(lab, "power cut, active DC", (dc) => dc),
     ],
     handOver: (node) => `crm_attribute --node ${node} --name standby --update on`,
     awaitCheck: (phase) => `${awaitEndOfCheck}; sleep ${phase * checkSeconds}`,
     // Corosync's token has no period to which a fault could be tied.
     awaitHeartbeat: () => Promise.resolve(),
-    async awaitTakeover(lost) {
-      await sleep(undisturbedMs);
-      if (isFast) await sh(lab, otherNodes(lab, lost)[0]!, "crm_resource --wait");
-    },
+    awaitTakeover: () => sleep(undisturbedMs),
     awaitBoot: () => waitOnline(lab),
   };
 }
 
-/** @param choose gets the DC and another node, which is the one with the address if possible */
-function powerCut(
-  lab: Lab,
-  measure: PowerCut["measure"],
-  choose: (dc: string, other: string) => { active: string; victim: string },
-): PowerCut {
+/** @param choose gets the DC and the node with the address, and returns the node that gets the address and is cut */
+function powerCut(lab: Lab, measure: PowerCut["measure"], choose: (dc: string, holder: string) => string): PowerCut {
   return {
     measure,
     async run(cut) {
       await restore(lab, "hot");
       const dc = await eventually("a DC", () => designatedController(lab));
       const holder = await addressNode(lab);
-      const { active, victim } = choose(dc, holder === dc ? otherNodes(lab, dc)[0]! : holder);
-      if (active === holder) return cut(victim);
-      // The constraint of the move stays during the cut, because the address may avoid the DC otherwise.
-      await sh(lab, dc, `crm_resource --resource smtp_ip --move --node ${active}`);
-      await eventually(`the address on ${active}`, async () => (await addressNode(lab)) === active || undefined);
+      const victim = choose(dc, holder);
+      if (victim === holder) return cut(victim);
+      await sh(lab, dc, `crm_resource --resource smtp_ip --move --node ${victim}`);
+      await eventually(`the address on ${victim}`, async () => (await addressNode(lab)) === victim || undefined);
       await awaitIdle(lab);
       const seconds = await cut(victim);
       await sh(lab, dc, "crm_resource --resource smtp_ip --clear");

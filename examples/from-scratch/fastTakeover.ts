@@ -10,6 +10,6 @@ export const fastTakeover = {
     standby: "hot" as const,
     healthCheck: { acceptsMail: true, interval: "1s", timeout: "1s", failures: 2 },
   },
-  // A newly elected DC pauses for a second, so the address should not be lost together with the DC.
-  avoidDc: { rule: "#is_dc eq true", score: -1000 },
+  // The DC pauses for a second if it starts a transition while its own updates of the CIB are pending.
+  properties: { "transition-delay": "20ms" },
 };

@@ -48,7 +48,7 @@ const smtp = new pacemaker.SmtpStack(
   },
   { dependsOn: fencing },
 );
-if (fast) new pacemaker.LocationConstraint("avoid-dc", { connection, resource: smtp.floatingIp, ...fast.avoidDc });
+if (fast) new pacemaker.ClusterProperties("fast-takeover", { connection, properties: fast.properties });
 
 export const nodes = cluster.nodes;
 export const activeNode = smtp.activeNode;

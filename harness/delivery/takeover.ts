@@ -6,28 +6,22 @@ import { freshMachines, makeProject, oneSuite, onEveryNode, succeeded } from "..
 import { everywhere, waitForResults } from "../postfix/stack";
 import { deliveryInputs } from "./stack";
 
-const avoidDc = `new pacemaker.LocationConstraint("avoid-dc", {
-  connection: cluster.connection,
-  resource: smtp.floatingIp,
-  ...${JSON.stringify(fastTakeover.avoidDc)},
-});`;
-
 /** The program for machines that form no cluster yet. */
 export function takeoverProgram(isFast: boolean): string {
   const fast = isFast ? fastTakeover : undefined;
   const stack = { ...deliveryInputs("hot"), ...fast?.stack };
+  const properties = { "stonith-enabled": false, ...fast?.properties };
   return `
 const cluster = new pacemaker.Cluster("mail", { connection, ...${JSON.stringify(fast?.cluster ?? {})} });
-const fencing = new pacemaker.ClusterProperties("no-fencing", {
+const properties = new pacemaker.ClusterProperties("properties", {
   connection: cluster.connection,
-  properties: { "stonith-enabled": false },
+  properties: ${JSON.stringify(properties)},
 });
-const smtp = new pacemaker.SmtpStack(
+new pacemaker.SmtpStack(
   "smtp",
   { connection: cluster.connection, ip, cidrNetmask, ...${JSON.stringify(stack)} },
-  { dependsOn: fencing },
-);
-${isFast ? avoidDc : ""}`;
+  { dependsOn: properties },
+);`;
 }
 
 /** Returns three new machines that run the program with the example's values. They end with the test. */

@@ -12,8 +12,7 @@ test("examples/from-scratch declares the values that the bench measures if fastT
   });
   const inputsOf = (name: string) => registered.get(name)!.inputs;
   assert.deepEqual(inputsOf("mail").totem, fastTakeover.cluster.totem);
-  const { resource, rule, score } = inputsOf("avoid-dc");
-  assert.deepEqual({ resource, rule, score: Number(score) }, { resource: "smtp_ip", ...fastTakeover.avoidDc });
+  assert.deepEqual(inputsOf("fast-takeover").properties, fastTakeover.properties);
   assert.equal(inputsOf("smtp-stack").standby, fastTakeover.stack.standby);
   const { timeout, failures } = inputsOf("smtp-smtp_check").options as Record<string, unknown>;
   assert.deepEqual(
