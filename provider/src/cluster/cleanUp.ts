@@ -25,6 +25,9 @@ async function clearHistory(
   // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
   // another member has failed.
   const isGroupMember = primitive?.group !== undefined && primitive.parent === undefined;
+  // Without --force, a refresh deletes the history once for each instance of a clone. A later deletion can make the
+  // start that follows the first one fail.
+  const isForced = isGroupMember || verb === "--refresh";
   await withNodeFailover(session, (clusterNode) =>
     runClusterCommand(
       clusterNode,
@@ -34,7 +37,7 @@ async function clearHistory(
         "--resource",
         id,
         ...(node === undefined ? [] : ["--node", node]),
-        ...(isGroupMember ? ["--force"] : []),
+        ...(isForced ? ["--force"] : []),
       ],
       { reads: false },
     ),

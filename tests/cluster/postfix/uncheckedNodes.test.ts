@@ -1,7 +1,7 @@
 /** A node that lacks the health check's agent is a last resort, is reported, and gets the agent with the next update. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { labDown, labUp } from "../../../lab";
+import { labDown, labUp, type Lab } from "../../../lab";
 import {
   banner,
   eventually,
@@ -37,6 +37,12 @@ const remote = "node-03";
 const warning = (node: string) =>
   `1 PACEMAKER WARNING - ${node} lacks the agent of smtp_check, so a hang of smtp_service goes unnoticed there: ` +
   `list the node in connection.hosts, and run "pulumi up --refresh"`;
+
+/** How often a controller has been told to forget the check's history. */
+async function historyRemovals(lab: Lab): Promise<number> {
+  const count = `grep -c 'Notifying .* that smtp_check was deleted' /var/log/pacemaker/pacemaker.log || true`;
+  return Number(await sh(lab, "node-01", count)) + Number(await sh(lab, "node-02", count));
+}
 
 test(`nodes without the health check (${suite})`, async (t) => {
   // A lab with a remote node cannot be reset.
@@ -105,11 +111,13 @@ test(`nodes without the health check (${suite})`, async (t) => {
     const { output } = succeeded(await project.up(["--refresh"]));
     assert.ok(output.includes(`its files cannot be installed on ${remote}: not among connection.hosts`), output);
 
-    const before = await masters(lab);
+    const [before, removedBefore] = [await masters(lab), await historyRemovals(lab)];
     project.useConnection(allHosts);
     assert.match(succeeded(await project.preview()).output, /will replace \d+ files of this package on node-03\./);
     succeeded(await project.up(["--refresh"]));
     assert.match((await installedFiles(lab))[remote]!, /pulumi-pacemaker\/smtp_check\n.*smtp_service\.conf/s);
+    // A second removal can hit the start that follows the first, and Pacemaker then blames the connection's node.
+    assert.equal((await historyRemovals(lab)) - removedBefore, 1);
     assert.deepEqual(await masters(lab), before);
     await isOk("node-01");
   });
