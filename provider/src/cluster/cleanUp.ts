@@ -25,8 +25,8 @@ async function clearHistory(
   // Without --force, cleaning up a group member cleans up the whole group, which could then move back to a node where
   // another member has failed.
   const isGroupMember = primitive?.group !== undefined && primitive.parent === undefined;
-  // Without --force, a refresh deletes the history once for each instance of a clone. A later deletion can make the
-  // start that follows the first one fail.
+  // Without --force, `crm_resource --refresh` deletes a clone's operation history once for each instance. Pacemaker may
+  // already be starting the resource when a later deletion arrives, and that start then fails.
   const isForced = isGroupMember || verb === "--refresh";
   await withNodeFailover(session, (clusterNode) =>
     runClusterCommand(

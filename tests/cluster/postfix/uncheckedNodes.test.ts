@@ -116,7 +116,8 @@ test(`nodes without the health check (${suite})`, async (t) => {
     assert.match(succeeded(await project.preview()).output, /will replace \d+ files of this package on node-03\./);
     succeeded(await project.up(["--refresh"]));
     assert.match((await installedFiles(lab))[remote]!, /pulumi-pacemaker\/smtp_check\n.*smtp_service\.conf/s);
-    // A second removal can hit the start that follows the first, and Pacemaker then blames the connection's node.
+    // If the check's history is deleted again while the check starts on the remote node, Pacemaker records a failed
+    // start on the cluster node that holds the remote connection.
     assert.equal((await historyRemovals(lab)) - removedBefore, 1);
     assert.deepEqual(await masters(lab), before);
     await isOk("node-01");

@@ -59,8 +59,8 @@ export function agentFiles(ids: readonly [string, ...string[]], { modules, other
  */
 export function reprobeCommand(ids: readonly string[]): string[] {
   // Debian installs no crm_node on a remote node, which then has its full or its short host name.
-  // Without --force, the history is deleted once for each instance of a clone. A later deletion can make the start
-  // that follows the first one fail, which Pacemaker records against the node that connects to a remote node.
+  // --force makes crm_resource delete a clone's operation history only once. `clearHistory` in cluster/cleanUp.ts says
+  // why that matters.
   const script =
     `host=$(uname -n); for node in $(crm_node --name || printf '%s\\n' "$host" "\${host%%.*}" | uniq); do ` +
     `for id; do crm_resource --refresh --force --resource "$id" --node "$node"; done; done; exit 0`;

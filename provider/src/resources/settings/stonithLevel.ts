@@ -96,7 +96,7 @@ export const stonithLevel = define<object>()({
   name: "stonithLevel",
   schema,
   claims: (inputs: Inputs) => [levelClaim(inputs)],
-  // A level is identified by its number and target, so its owner mark is too.
+  // The owner mark of a fencing level is named after its number and target, which identify the level to Pacemaker.
   declaredSettings(cib, inputs) {
     const found = findMatchingFencingLevel(cib, toDeclared(inputs));
     const mark = namedMark("level", String(inputs.level), ...Object.entries(targetOf(inputs)).flat());
