@@ -15,5 +15,5 @@ config:
     default: false
   fastTakeover:
     type: boolean
-    description: Use hot standby and short timeouts. A node that stalls for more than a second may then be fenced
+    description: Use hot standby and short timeouts. A node that stalls for a second may then be fenced
     default: false
