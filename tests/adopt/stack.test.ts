@@ -41,7 +41,8 @@ const grace = (first: string, ports = "25") => ({
     agent("grace", "30s", { ports, seconds: "10" }, "70s", { critical: "false", "resource-stickiness": "0" }) +
     `<clone id="smtp_noreset-clone">${agent("noreset", "5s", { ports })}</clone>`,
   constraints: `<rsc_colocation id="colocation-smtp_grace" rsc="smtp_grace" with-rsc="smtp_ip" score="INFINITY"/>
-    <rsc_order id="order-smtp_grace" first="${first}" then="smtp_grace"/>`,
+    <rsc_order id="order-smtp_grace" first="${first}" then="smtp_grace"/>
+    <rsc_order id="order-smtp_noreset" first="smtp_noreset-clone" then="smtp_ip" kind="Optional" symmetrical="false"/>`,
 });
 
 /** As an SmtpStack makes it with `standby: "hot"`. */

@@ -26,6 +26,7 @@ describe("examples/smtp-stack", () => {
       ["smtp-smtp_grace_agent", "pulumi-nodejs:dynamic/pacemaker:SynchronizedFiles"],
       ["smtp-smtp_noreset", "pulumi-nodejs:dynamic/pacemaker:Primitive"],
       ["smtp-smtp_noreset-clone", "pulumi-nodejs:dynamic/pacemaker:Clone"],
+      ["smtp-smtp_noreset-order", "pulumi-nodejs:dynamic/pacemaker:OrderConstraint"],
       ["smtp-stack", "pulumi-nodejs:dynamic/pacemaker:ResourceGroup"],
       ["smtp_ip", "pulumi-nodejs:dynamic/pacemaker:FloatingIp"],
       ["smtp_service", "pulumi-nodejs:dynamic/pacemaker:SystemdResource"],
@@ -72,6 +73,7 @@ describe("examples/smtp-stack", () => {
       "smtp-smtp_grace_agent",
       "smtp-smtp_noreset",
       "smtp-smtp_noreset-clone",
+      "smtp-smtp_noreset-order",
       "smtp_ip",
       "smtp_service",
     ]);

@@ -8,6 +8,7 @@ import {
   graceInputs,
   maxGraceSeconds,
   noresetInputs,
+  noresetOrder,
   stackAgentId,
   type StackAgentInputs,
 } from "../model/stackAgents";
@@ -61,13 +62,15 @@ function graceObjects(
   ports: readonly number[],
 ): Record<string, object> {
   const id = stackAgentId(service, "grace");
+  const noreset = stackAgentId(service, "noreset");
   const ids = graceConstraintIds(service);
   const sets = [{ resources: [address, ...furtherMembers.toSorted()], sequential: false }, { resources: [id] }];
   return {
     [id]: graceInputs(service, { seconds, ports }),
-    ...cloned(stackAgentId(service, "noreset"), noresetInputs(service, { seconds, ports })),
+    ...cloned(noreset, noresetInputs(service, { seconds, ports })),
     [ids.colocation]: { resource: id, withResource: address },
     [ids.order]: { first: isHot ? address : service, then: id },
+    [ids.noreset]: { first: hotStandbyCloneId(noreset), then: address, ...noresetOrder },
     ...(furtherMembers.length > 0 && { [ids.members]: { kind: "Optional", sets } }),
   };
 }

@@ -83,8 +83,22 @@ export function drainInputs(service: string): StackAgentInputs {
   return inputsOf(service, "drain", "10s", {});
 }
 
-/** Returns the ids of the constraints that put the task "grace" with the address, and after the stack's members. */
-export function graceConstraintIds(service: string): Record<"colocation" | "order" | "members", string> {
+/**
+ * Returns the ids of the constraints of `gracePeriod`. They put the task "grace" with the address and after the stack's
+ * members, and the task "noreset" before the address.
+ */
+export function graceConstraintIds(service: string): Record<"colocation" | "order" | "members" | "noreset", string> {
   const id = stackAgentId(service, "grace");
-  return { colocation: `colocation-${id}`, order: `order-${id}`, members: `order-${id}-members` };
+  return {
+    colocation: `colocation-${id}`,
+    order: `order-${id}`,
+    members: `order-${id}-members`,
+    noreset: `order-${stackAgentId(service, "noreset")}`,
+  };
 }
+
+/**
+ * A node that leaves standby or boots can get the address in the transition that starts "noreset" there. This order
+ * makes the address wait for that start, and for nothing else: it also runs where the task does not.
+ */
+export const noresetOrder = { kind: "Optional", symmetrical: false } as const;

@@ -61,6 +61,16 @@ async function beginSlowMove(t: TestContext, lab: Lab, node: string): Promise<vo
   await eventually("the pause", () => sh(lab, node, `nft list table inet ${pauseTable}`));
 }
 
+/**
+ * Makes a node leave standby in the transition that moves the stack to it. Pacemaker runs one action at a time, as it
+ * does under high load, so that only the constraints decide what has started there before the address.
+ */
+async function swapStandby(lab: Lab, returning: string, leaving: string): Promise<void> {
+  const edits = [`node unstandby ${returning}`, `node standby ${leaving}`, "property set batch-limit=1"];
+  const script = ["pcs cluster cib swap.xml", ...edits.map((one) => `pcs -f swap.xml ${one}`)];
+  await sh(lab, returning, [...script, "pcs cluster cib-push swap.xml --config", "rm swap.xml"].join(" && "));
+}
+
 async function liftBan(lab: Lab, standby: "cold" | "hot"): Promise<void> {
   await sh(lab, "node-01", "crm_resource --clear --resource smtp_ip");
   await restore(lab, standby);
@@ -228,7 +238,8 @@ test(`gracePeriod (${suite})`, async (t) => {
       await sh(lab, node, `pcs node standby ${node}`);
       const other = await addressLeaves(lab, node);
       await Promise.all([load.served(), second.served()]);
-      await sh(lab, node, `pcs node unstandby ${node}; pcs node standby ${other}`);
+      await awaitIdle(lab);
+      await swapStandby(lab, node, other);
       await addressLeaves(lab, other);
       await second.served();
     });

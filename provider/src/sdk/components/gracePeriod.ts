@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { packageAgent } from "../../model/healthCheck";
-import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs } from "../../model/stackAgents";
+import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs, noresetOrder } from "../../model/stackAgents";
 import { graceCheckCommand, graceFiles } from "../../postfix/stackAgents/files";
 import { ColocationConstraint } from "../colocationConstraint";
 import { OrderConstraint } from "../orderConstraint";
@@ -86,6 +86,11 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
         { parent },
       ),
       new OrderConstraint(`${grace.name}-order`, { ...common("order"), first, then: resource }, { parent }),
+      new OrderConstraint(
+        `${noreset.name}-order`,
+        { ...common("noreset"), first: clone, then: floatingIp, ...noresetOrder },
+        { parent },
+      ),
     ];
     if (members === undefined) return constraints;
     // A further member, such as a second address, also waits for the sessions. The task runs without it too.
