@@ -9,7 +9,8 @@
  * Machines without a cluster, as above, get the program with a Cluster (format 3). A lab that is a cluster of three nodes
  * gets the program with every other resource type (format 2), and is reset before and afterwards. With the variant
  * `requires`, it gets a hot standby with required services instead (format 4), and with `acceptsMail` a cold standby
- * with a service on every node (format 5). Add the name to `recordings` in recording.ts.
+ * with a service on every node (format 5). With `agents`, it gets a health check, a grace period and the automatic drain
+ * (format 6). Add the name to `recordings` in recording.ts.
  *
  * A lab with `--stage bare --nodes 3 --virtual 2` gets a watchdog and a replicated spool (format 4). Its disks and
  * certificates are not recorded: tests/cluster/formation/replicated.test.ts opens that state.
@@ -98,7 +99,20 @@ new pacemaker.LocationConstraint("smtp-location", {
 });
 `;
 
-const variants: Readonly<Record<string, string>> = { requires: withRequires, acceptsMail: withAcceptsMail };
+const withAgents = `
+const smtp = new pacemaker.SmtpStack("smtp", {
+  connection, ip, cidrNetmask, healthCheck: { acceptsMail: true }, gracePeriod: "10s", autoDrain: true,
+});
+new pacemaker.LocationConstraint("smtp-location", {
+  connection, resource: smtp.group, node: "node-01", score: 100,
+});
+`;
+
+const variants: Readonly<Record<string, string>> = {
+  requires: withRequires,
+  acceptsMail: withAcceptsMail,
+  agents: withAgents,
+};
 
 /** Files that are newer than this one were written while the program ran. */
 const stamp = "/run/recording-started";
@@ -176,7 +190,7 @@ function modulesOf(t: TestContext, checkout: string): string {
 
 const [labName, name, givenCheckout = REPO, variant] = process.argv.slice(2);
 if (!labName || !name || !/^[\w-]+$/.test(name) || (variant !== undefined && !Object.hasOwn(variants, variant))) {
-  console.error("Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail]], with a NAME such as format-3");
+  console.error("Usage: record.ts LAB NAME [CHECKOUT [requires|acceptsMail|agents]], with a NAME such as format-3");
   process.exit(2);
 }
 const files = recordingFiles(name);
