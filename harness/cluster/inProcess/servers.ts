@@ -6,6 +6,17 @@ import type { MessageSink } from "../../../provider/src/common/reporter";
 const load = createRequire(require.resolve("@pulumi/pulumi"));
 const grpc = load("@grpc/grpc-js");
 
+/**
+ * By default, the gRPC clients of a process share their connections by address. An engine that gets the port of an
+ * earlier one would inherit a connection that has failed, and its first call would fail too.
+ */
+const ownConnection = { "grpc.use_local_subchannel_pool": 1 };
+
+/** Gives each client that the Pulumi SDK creates from now on a connection of its own. */
+export function separateSdkConnections(): void {
+  Object.assign(load("./runtime/settings").grpcClientOptions, ownConnection);
+}
+
 interface Call {
   readonly request: { getUrn?(): string; getAddress(): string };
 }
@@ -64,7 +75,7 @@ export function serveProvider(hooks: ProviderHooks): Promise<number> {
 export function connectLog(address: string): { send: MessageSink; close: () => void } {
   const { EngineClient } = load("./proto/engine_grpc_pb");
   const { LogRequest, LogSeverity } = load("./proto/engine_pb");
-  const client = new EngineClient(address, grpc.credentials.createInsecure());
+  const client = new EngineClient(address, grpc.credentials.createInsecure(), ownConnection);
   const send: MessageSink = ({ isWarning, text, urn = "", isEphemeral = false }) =>
     new Promise((resolve, reject) => {
       const request = new LogRequest()

@@ -11,7 +11,7 @@ import { resourceTypes } from "../../../provider/src/resources/registry";
 import { Deployment } from "../../../provider/src/lifecycle/deployment";
 import { createPool, type Transport } from "../../../provider/src/ssh/pool";
 import type { Command, Ports, Request } from "./index";
-import { connectLog, serveProgram, serveProvider } from "./servers";
+import { connectLog, separateSdkConnections, serveProgram, serveProvider } from "./servers";
 
 const requestUrn = new AsyncLocalStorage<string | undefined>();
 
@@ -59,6 +59,7 @@ async function main(): Promise<void> {
   let pool = createPool();
   let run: Run | undefined;
 
+  separateSdkConnections();
   provide(
     "pulumi-pacemaker/provider",
     providerExports(() => run!.deployment),
