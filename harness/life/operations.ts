@@ -1,6 +1,7 @@
 /** What Pacemaker has done to resources, from the log of each node. */
 import type { Lab } from "../../lab";
 import { onEveryNode } from "../cluster";
+import { logTime } from "./logTime";
 
 export interface Operation {
   /** Milliseconds, for ordering. */
@@ -59,7 +60,7 @@ function parse(node: string, line: string, after: number): Operation[] {
   const match = /^(\d+):(\w+ \d+ [\d:.]+) .*Result of (\w+) operation for (\S+) on \S+: (\w+)/.exec(line);
   if (!match || Number(match[1]) <= after) return [];
   const [, , when = "", task = "", resource = "", result] = match;
-  const t = Date.parse(`${when} 2000 UTC`);
+  const t = logTime(when);
   return [{ t, node, task, resource, ok: result?.toLowerCase() === "ok" }];
 }
 

@@ -2,6 +2,7 @@
  * Reads pacemaker.log of Pacemaker 2.1 and 3.0. For each transition, the scheduler on the DC logs the tickets and what is
  * to become of every resource. The DC's controller then logs each action when it begins and when it is confirmed.
  */
+import { logTime } from "../../harness/life/logTime";
 import type { Action, Instance, Situation } from "./allowed";
 
 /** A start or a promotion that the DC has initiated. */
@@ -44,11 +45,6 @@ export function readLogs(logs: readonly string[]): History {
   };
 }
 
-/** The log has no year. 2000 is a leap year, so every date exists in it. */
-function timeOf(line: string): number {
-  return Date.parse(`${/^\w+ +\d+ [\d:.]+/.exec(line)?.[0]} 2000 UTC`);
-}
-
 /** "db:1" is an instance of the cloned primitive "db". */
 const withoutInstance = (name: string): string => name.replace(/:\d+$/, "");
 
@@ -87,7 +83,7 @@ function actionsIn(lines: readonly string[]): LoggedAction[] {
     const { placed, running, tickets } = current;
     actions.push({
       ...actionOf(initiated),
-      decidedAt: timeOf(current.lines[0]!),
+      decidedAt: logTime(current.lines[0]!),
       situation: { placed, running: [...running], tickets },
       lines: [...current.lines, line],
     });
@@ -139,7 +135,7 @@ function changesIn(lines: readonly string[]): LoggedChange[] {
     const [, sign, text = ""] = /pacemaker-based.*?info: (\+\+?|--) +(.*)/.exec(line) ?? [];
     if (sign === undefined) continue;
     const add = (change: Omit<LoggedChange, "at" | "line">): void =>
-      void changes.push({ ...change, at: timeOf(line), line });
+      void changes.push({ ...change, at: logTime(line), line });
     if (sign === "--") {
       const [, id] = /\/constraints\/rsc_\w+\[@id='([^']+)'\]$/.exec(text) ?? [];
       if (id !== undefined) add({ what: "constraint removed", id });
