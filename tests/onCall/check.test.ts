@@ -20,11 +20,26 @@ async function check({
   return `${result.code} ${formatCheckResult(result)}`;
 }
 
-test("a stack that takes mail is OK with a standby, also if it is busy, and a warning without one", async () => {
+test("a stack that takes mail is OK with a standby, and a warning without one", async () => {
   const ok = "0 PACEMAKER OK - 192.0.2.25 takes mail on node-02, with a standby\n";
   assert.equal(await check({}), ok);
-  assert.equal(await check({ intake: { outcome: "busy", port: 25, limit: 2 } }), ok);
   assert.equal(await check({ weaknesses: [..."abcde"] }), "1 PACEMAKER WARNING - a; b; c; and 2 more\n");
+});
+
+test("clients that wait or are turned away are a warning, and a mere remark is none", async () => {
+  assert.equal(
+    await check({ intake: { outcome: "busy", port: 25, limit: 2 } }),
+    "1 PACEMAKER WARNING - mail_service is busy on node-02: all 2 smtpd processes of 192.0.2.25:25 have a session, and new clients wait\n",
+  );
+  const text = "clients of port 25 are refused (451 4.3.5 Server configuration error)";
+  const defect = { part: "Postfix", name: "log", problem: "clients", refuses: false, text, unit: null } as const;
+  const checked = (warns: boolean) =>
+    check({ intake: { outcome: "answered", port: 25, defects: [{ ...defect, warns }] } });
+  assert.equal(
+    await checked(true),
+    `1 PACEMAKER WARNING - on node-02, ${text}, so mail_service turns some clients away\n`,
+  );
+  assert.match(await checked(false), /^0 /);
 });
 
 test("what is not served or is missing is critical", async () => {

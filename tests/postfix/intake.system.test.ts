@@ -94,7 +94,10 @@ test("the intake test", needsPython36, async (t) => {
   }
   async function verdict(...args: Parameters<typeof probe>) {
     const { outcome, defects = [] } = await probe(...args);
-    return [outcome, ...defects.map(({ part, problem }: IntakeDefect) => `${part} ${problem}`)].join(", ");
+    return [
+      outcome,
+      ...defects.map(({ part, problem, warns }: IntakeDefect) => `${part} ${problem}${warns ? " (warns)" : ""}`),
+    ].join(", ");
   }
 
   await t.test("goes as far as RCPT, and leaves nothing in the queue", async (t) => {
@@ -194,9 +197,10 @@ test("the intake test", needsPython36, async (t) => {
     );
   });
 
-  /** Writes these lines as the log. Each is the program, and what it has logged just now. */
-  const logged = (t: TestContext, lines: string[]) => {
-    node.write("mail.log", lines.map((line) => `${new Date().toISOString()} mail postfix/${line}\n`).join(""));
+  /** Writes these lines as the log, once for each age in seconds. Each is the program, and what it has logged. */
+  const logged = (t: TestContext, lines: string[], ages = [0]) => {
+    const stamps = ages.map((age) => new Date(Date.now() - age * 1000).toISOString());
+    node.write("mail.log", stamps.flatMap((stamp) => lines.map((line) => `${stamp} mail postfix/${line}\n`)).join(""));
     t.after(() => node.write("mail.log", ""));
   };
   const session = (client: number, ...lines: string[]) => [
@@ -217,16 +221,20 @@ test("the intake test", needsPython36, async (t) => {
     ...session(client, `Q${client}: client=CLIENT`),
     `cleanup[7]: warning: Q${client}: write queue file: Input/output error`,
   ];
+  const logins = (reason: string) =>
+    [1, 2].flatMap((one) => session(one, `warning: CLIENT: SASL PLAIN authentication failed: ${reason}`));
   const both = [...refused(1, "one"), ...refused(2, "two")];
   const [failed, remarked] = ["refusing, Postfix clients", "answered, Postfix clients"];
 
   for (const [title, lines, expected] of [
-    ["faults for several clients and sender domains fail a node whose dialogue passes", both, failed],
+    ["a minute of faults for several clients fails a node whose dialogue passes", both, failed],
     ["so do faults after DATA", [...unwritten(1), ...unwritten(2)], failed],
     ["so does a milter that fails", [...byMilter(1, lostMilter), ...byMilter(2, lostMilter)], failed],
     ["a milter that greylists does not", [...byMilter(1), ...byMilter(2)], "answered"],
-    ["one client fails no node", [...refused(1, "one"), ...refused(1, "two")], remarked],
-    ["one sender domain fails no node", [...refused(1, "one"), ...refused(2, "one")], remarked],
+    ["one client causes a warning", refused(1, "one"), `${remarked} (warns)`],
+    ["one sender domain is enough", [...refused(1, "one"), ...refused(2, "one")], failed],
+    ["logins count that fail for want of their server", logins("generic failure"), failed],
+    ["wrong passwords do not", logins("authentication failure"), "answered"],
     [
       "senders whose domains do not resolve fail no node",
       [1, 2].flatMap((one) => refused(one, `d${one}`, "450 4.1.8 <a@d>: Sender address rejected: Domain not found")),
@@ -242,16 +250,28 @@ test("the intake test", needsPython36, async (t) => {
     ["the faults of another service do not count", both.map((line) => `submission/${line}`), "answered"],
   ] as const)
     await t.test(`in the log, ${title}`, async (t) => {
-      logged(t, [...lines]);
+      logged(t, [...lines], [70, 35, 0]);
       assert.equal(await verdict(`${(await smtpd(t)).master}\ncleanup unix n - y - 0 cleanup`), expected);
     });
 
-  await t.test("a message that is accepted during the test overrules a dialogue that fails", async (t) => {
+  await t.test("faults are no failure if they are new, have ended soon, or lie in the future", async (t) => {
+    const { master } = await smtpd(t);
+    for (const [ages, expected] of [
+      [[10, 5, 0], remarked],
+      [[310, 305, 300], "answered"],
+      [[-3400, -3500, -3600], "answered"],
+    ] as const) {
+      logged(t, both, [...ages]);
+      assert.equal(await verdict(master), expected);
+    }
+  });
+
+  await t.test("a message that is accepted during the test makes a failed dialogue a warning", async (t) => {
     const { port } = await serve(t, (socket) => {
       logged(t, accepted);
       socket.end("421 4.3.0 Error\r\n");
     });
-    assert.equal(await verdict(service(port)), "answered, Postfix dialogue");
+    assert.equal(await verdict(service(port)), "answered, Postfix dialogue (warns)");
   });
 
   await t.test("one from before the test does not", async (t) => {
@@ -259,19 +279,6 @@ test("the intake test", needsPython36, async (t) => {
     const { master } = await smtpd(t, { greeting: "421 4.3.0 Error" });
     assert.equal(await verdict(master, {}, {}, 0.1), "refusing, Postfix dialogue");
   });
-
-  await t.test(
-    "the health check holds no dialogue while mail is accepted, unless a later client met a fault",
-    async (t) => {
-      const { master, commands } = await smtpd(t);
-      const ofHealthCheck = { is_thorough: false } as Partial<IntakeRequest>;
-      logged(t, accepted);
-      assert.deepEqual([await verdict(master, {}, ofHealthCheck), commands], ["answered", []]);
-      logged(t, [...accepted, ...refused(1, "one")]);
-      await verdict(master, {}, ofHealthCheck);
-      assert.notDeepEqual(commands, []);
-    },
-  );
 
   await t.test("stays away from the port while its sessions come near one of Postfix's limits", async (t) => {
     const { master, commands } = await smtpd(t);

@@ -21,9 +21,8 @@ HEADER_CHECKS = Defect("table", "regexp:/header_checks", "missing", True, "missi
 
 CAUSES = {
     "database": Problem("down", False, shareable=[DATABASE]),
-    "header_checks": Problem("missing", False, shareable=[HEADER_CHECKS], is_in_log_only=True),
-    "log": Problem("refused", False, is_in_log_only=True, is_unexplained=True),
-    "queue": Problem("full", False),
+    "header_checks": Problem("missing", False, shareable=[HEADER_CHECKS]),
+    "queue": Problem("full", False, is_in_queue=True),
     "spool": Problem("full", False, moves_along=True),
     "dovecot": Problem("hung", False, ["dovecot.service"], shareable=[DATABASE._replace(unit="dovecot.service")]),
 }
@@ -44,7 +43,7 @@ class World:
     def sleep(self, seconds: float) -> None:
         self.now += seconds
 
-    def probe(self, request: Any, _: str) -> object:
+    def probe(self, request: Any, *_: object) -> object:
         self.events.append("probe")
         self.facts.update(self.facts.pop("afterProbe", {}))
         silence = None if self.facts["answers"] else Problem("timed out")
@@ -55,15 +54,17 @@ class World:
         return "".join(template.format(node, facts["check"], facts[node]) for node in "ab" if facts[node])
 
     def status(self) -> str:
+        nodes = self.facts["nodes"]
         resource = '<resource id="{}" resource_agent="systemd:u" role="{}" managed="true" failed="false">{}</resource>'
         resources = "".join(resource.format("mx", "Started", f'<node name="{node}"/>') for node in self.facts["runsOn"])
-        resources += "".join(resource.format(self.facts["check"], "Started", f'<node name="{one}"/>') for one in "ab")
+        resources += "".join(resource.format(self.facts["check"], "Started", f'<node name="{one}"/>') for one in nodes)
         role = self.facts["dovecot"]
         resources += resource.format("dovecot", role, "" if role == "Stopped" else '<node name="a"/>')
         parent = "clone" if "<clone" in self.facts["configuration"] else "group"
         attributes = self.attributes('<node name="{}"><attribute name="{}" value="{}"/></node>')
         shown = "" if self.facts["check"].startswith("standby") else attributes
-        return f"""<r><nodes><node name="a" online="true"/><node name="b" online="true"/></nodes>
+        online = "".join(f'<node name="{one}" online="true"/>' for one in nodes)
+        return f"""<r><nodes>{online}</nodes>
             <{parent}>{resources}</{parent}><node_attributes>{shown}</node_attributes></r>"""
 
     def cib(self) -> str:
@@ -102,6 +103,7 @@ def main(folder: Path) -> None:
     patch("comparison.findings_of", lambda *_: findings(world.facts["cause"])).start()
     patch("time.sleep", world.sleep).start()
     patch("time.monotonic", lambda: world.now).start()
+    patch("time.time", lambda: world.facts["timeOfDay"]).start()
     patch("syslog.syslog").start()
     options = dict(CRM_meta_on_node="a", service="mx", address="ip", ip="::1", port="25", timeout="1", failures="2")
     os.environ.update({"OCF_RESKEY_" + name: value for name, value in options.items()})
@@ -109,10 +111,7 @@ def main(folder: Path) -> None:
     for step in json.load(sys.stdin):
         world.facts.update(step)
         world.events.clear()
-        seconds = 60 * step.get("minutes", 0)
-        world.sleep(seconds)
-        for file in folder.iterdir():
-            os.utime(str(file), (0, file.stat().st_mtime - seconds))
+        world.sleep(60 * step.get("minutes", 0))
         os.environ["OCF_CHECK_LEVEL"] = "10" if world.facts["acceptsMail"] else "0"
         agent.HealthCheck(world.facts["check"], folder).monitor(1)
         print(" ".join(world.events))

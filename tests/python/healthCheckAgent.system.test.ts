@@ -16,6 +16,8 @@ const colocation = `<constraints><rsc_colocation rsc="mx-clone" with-rsc="doveco
 const initialFacts = {
   check: "smtp_check",
   configuration: group("mx"),
+  nodes: "ab",
+  timeOfDay: 1e9,
   /** The nodes that run Postfix. */
   runsOn: "a",
   /** The results of the two nodes. */
@@ -217,18 +219,42 @@ scenario(
 );
 
 scenario(
-  "hot: a pass of a node without clients does not count if it has the fault that only clients show",
+  "hot: the pass of another node does not count if the same table is broken there",
   { ...hot, answers: true, acceptsMail: true, cause: "header_checks", causeOnB: "header_checks" },
   [{}, gaveUp],
   [{ causeOnB: "" }, "probe failing probe probe banned"],
 );
 
 scenario(
-  "hot: a node whose clients were refused for no known reason stays banned for a time, although the check passes",
-  { ...hot, answers: true, acceptsMail: true },
-  [{ cause: "log" }, banned],
-  [{ cause: "", minutes: 9 }, "probe"],
-  [{ minutes: 2 }, "probe passed"],
+  "cold: a standby whose table fails is only suspected, and is banned only while another standby can be used",
+  { acceptsMail: true, runsOn: "b", b: "passed", cause: "header_checks" },
+  [{}, "probe suspected"],
+  [{ nodes: "abc" }, "probe banned"],
+  [{ b: "failed" }, "probe suspected findings"],
+  [{ cause: "" }, "probe cleared findings"],
+);
+
+scenario(
+  "cold: a hung Postfix moves to a suspected standby, and may come back if it fails there",
+  { acceptsMail: true, answers: false, b: "suspected", causeOnB: "header_checks" },
+  [{}, banned],
+  [{ runsOn: "b", b: "failed", answers: true }, "probe cleared findings"],
+);
+
+scenario(
+  "cold: a node stays banned for as long as it has the fault for which Postfix has left it",
+  { acceptsMail: true, cause: "header_checks" },
+  [{}, "probe failing probe probe banned"],
+  [{ runsOn: "b", b: "passed", minutes: 60 }, "probe"],
+  [{ cause: "" }, "probe cleared"],
+);
+
+scenario(
+  "cold: a change of the clock neither ends nor prolongs a ban",
+  {},
+  coldFailure,
+  [{ runsOn: "b", b: "passed", timeOfDay: 9e9 }, ""],
+  [{ timeOfDay: 1, minutes: 11 }, "cleared"],
 );
 
 scenario(

@@ -183,9 +183,19 @@ export function collectSmtpRemarks(probe: SmtpProbe): Diagnostic[] {
   ];
 }
 
-function describeTolerated({ service, node }: SmtpProbe, { name, problem, text }: IntakeDefect): Diagnostic {
-  const consequence =
+/** Says how clients suffer from a Postfix that has not failed. */
+export function describeSmtpWarnings(probe: SmtpProbe): string[] {
+  const defects = (probe.defects ?? []).filter(({ warns }) => warns);
+  return [
+    ...(probe.outcome === "busy" ? [describeNotableOutcome(probe)!] : []),
+    ...defects.map((defect) => describeTolerated(probe, defect).text),
+  ];
+}
+
+function describeTolerated({ service, node }: SmtpProbe, { name, problem, text, warns }: IntakeDefect): Diagnostic {
+  const harmless =
     problem === "untested" ? ": that needs root" : `, but that does not keep ${service} from taking mail`;
+  const consequence = warns ? `, so ${service} turns some clients away` : harmless;
   return {
     code: "smtp-remark",
     subject: service,

@@ -196,7 +196,11 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
     await sh(lab, node, readOnlyQueue.apply);
     try {
       await served(await addressLeaves(lab, node));
-      await eventually("the test of the standby", () => sh(lab, node, "ls /run/resource-agents/smtp_check.unfit"), 60);
+      await eventually(
+        "the test of the standby",
+        () => sh(lab, node, "grep unfit /run/resource-agents/smtp_check.memory"),
+        60,
+      );
       assert.equal((await results(lab))[node], "banned");
     } finally {
       await sh(lab, node, readOnlyQueue.undo);

@@ -20,7 +20,9 @@ import {
 import { domains, recipientIn, type DomainClass } from "../../../harness/intake/site";
 import { Traffic } from "../../../harness/intake/traffic";
 import { bringUp, hotUnits, oneSuite } from "../../../harness/cluster";
-import { sh } from "../../../harness/postfix/stack";
+import { installPackage } from "../../../harness/cluster/packages";
+import { hangPostfix, sh, tls } from "../../../harness/postfix/stack";
+import { healthCheckAgentFiles } from "../../../provider/src/postfix/healthCheck/agentFiles";
 
 const suite = oneSuite("trixie");
 const dead = "inet:127.0.0.1:1";
@@ -44,6 +46,8 @@ describe(`the intake test and real clients (${suite})`, () => {
       await addClientAddresses(lab);
       await installSmallServers(lab);
       await shell("mkdir -p /run/base; cp -p /etc/postfix/ma*.cf /etc/hosts /run/base");
+      for (const [path, { content }] of Object.entries(healthCheckAgentFiles("check").files))
+        await execOnNode(lab, "node-01", ["sh", "-c", 'mkdir -p "${0%/*}"; cat >"$0"', path], { stdin: content });
     },
     { timeout: 12 * 60_000 },
   );
@@ -81,6 +85,20 @@ describe(`the intake test and real clients (${suite})`, () => {
       refuses ? `${part} ${problem}` : `(${part} ${problem})`,
     );
     return [outcome, ...listed].join(", ");
+  }
+
+  /** What the health check finds: nothing, or a problem, and whether a node with the given findings shares it. */
+  async function check(others = ""): Promise<{ problem: string | null; isShared: boolean; findings: string }> {
+    const stdin = `import json, sys
+sys.path.insert(0, "/usr/lib/ocf/lib/pulumi-pacemaker/check")
+import comparison, probe
+asked = probe.Request("${lab.nodes[0]!.address}", 25, "running", [], [], 3, 3), "${hotUnits[suite]}"
+found, findings = probe.probe(*asked, []), comparison.findings_of(*asked)
+is_shared = bool(found) and comparison.shares("${others}" or findings, comparison.marks_of(found.shareable, *asked))
+print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings=findings)))`;
+    const { stdout, stderr } = await execOnNode(lab, "node-01", ["python3", "-I", "-"], { stdin });
+    assert.equal(stderr, "");
+    return JSON.parse(stdout);
   }
 
   /** Sends a message from each remote client, and returns how the attempts have ended. */
@@ -253,26 +271,122 @@ describe(`the intake test and real clients (${suite})`, () => {
       assert.deepEqual([await verdict(), await send()], ["refusing, resolver down", `RCPT: ${refusal}`]);
     });
 
-  for (const main of [{}, { maillog_file: "/var/log/postfix.log" }] as Record<string, string>[])
-    test(`missing content checks are a fault once ${main.maillog_file ?? "the journal"} shows a refusal`, async () => {
-      await configure({ ...main, header_checks: `regexp:${table}` });
-      assert.deepEqual(
-        [await verdict(), await send(), await verdict()],
-        ["answered, (table missing)", "end of data: 451 4.3.0", "refusing, table missing"],
+  test("the test's message is neither queued nor delivered, whatever a content check says", async () => {
+    for (const action of ["DUNNO", "HOLD", "REDIRECT root@localhost", "BCC root@localhost", "PASS", "REJECT"]) {
+      await configure(
+        { header_checks: `regexp:${table}` },
+        `postsuper -d ALL; ${writeFile(table, `/^From/ ${action}`)}`,
       );
-      await shell(`touch ${table}; postfix reload`);
-      assert.deepEqual([await verdict(), await send()], ["answered", "accepted"]);
+      assert.deepEqual([await verdict(), await shell("postqueue -j")], ["answered", ""]);
+      assert.doesNotMatch(await mailLog(), /queue active|status=/);
+    }
+  });
+
+  for (const name of ["header_checks", "mime_header_checks", "body_checks"])
+    test(`missing ${name} are a fault before any client has met them, unless smtpd turns them off`, async () => {
+      await configure({ [name]: `regexp:${table}` });
+      assert.equal((await check()).problem, `the table regexp:${table} has no file`);
+      await configure({ receive_override_options: "no_header_body_checks" });
+      assert.deepEqual([await verdict(), await send()], ["answered, (table missing)", "accepted"]);
     });
 
-  test("a dead milter for remote clients is a fault, and one for some of them once they have met it", async () => {
-    const main = { smtpd_milter_maps: `cidr:${table}`, milter_default_action: "tempfail" };
-    await configure(main, writeFile(table, "127.0.0.0/8 DISABLE", `0.0.0.0/0 ${dead}`));
-    assert.equal(await verdict(), "refusing, milter down");
-    await configure(main, writeFile(table, `192.0.2.0/24 ${dead}`));
+  for (const [stage, step] of [
+    ["data", "DATA"],
+    ["end_of_data", "end of data"],
+  ])
+    test(`a typo in the restrictions at ${step} is a fault, which a node with the same files shares`, async () => {
+      await configure({ [`smtpd_${stage}_restrictions`]: "reject_unauth_pipelinin" });
+      assert.deepEqual(
+        [await verdict(), (await check()).isShared, await send()],
+        ["refusing, Postfix configuration", true, `${step}: 451 4.3.5`],
+      );
+    });
+
+  test("a daemon that rejects its settings is a fault of the configuration, and asking it logs nothing", async () => {
+    await configure({}, "postconf -P cleanup/unix/ipc_timeout=oops");
+    assert.equal(await verdict({}, 0.2), "refusing, Postfix configuration");
+    assert.doesNotMatch(await mailLog(), /no transport type/);
+  });
+
+  test("a missing plugin is a fault that a node with the plugin does not share", async () => {
+    await installPackage(lab, "node-01", "postfix-pcre", ":");
+    await configure({ smtpd_sender_restrictions: `check_sender_access pcre:${table}` }, `touch ${table}`);
+    const withPlugin = await check();
+    await configure({}, "dpkg --remove postfix-pcre");
+    const { problem, isShared } = await check(withPlugin.findings);
     assert.deepEqual(
-      [await verdict(), await send(), await verdict()],
-      ["answered, (milter down)", "MAIL: 451 4.7.1", "refusing, milter down"],
+      [withPlugin.problem, problem, isShared],
+      [null, `the table pcre:${table} has a type for which Postfix has no plugin`, false],
     );
+  });
+
+  for (const main of [{}, { maillog_file: "/var/log/postfix.log" }] as Record<string, string>[])
+    test(`faults that clients provoke in ${main.maillog_file ?? "the journal"} are a remark, and pass the check`, async () => {
+      await configure({ ...main, smtpd_sender_restrictions: "check_sender_access inline:{operator@=REJCT}" });
+      assert.deepEqual(
+        [await send(), (await check()).problem, await verdict()],
+        ["RCPT: 451 4.3.5", null, "answered, (Postfix clients)"],
+      );
+    });
+
+  test("refusals that a local user logs count for nothing", async () => {
+    await configure({});
+    await shell(`for n in 1 2 3; do setpriv --reuid=nobody logger -i -p mail.info -t postfix/smtpd \
+      "NOQUEUE: reject: RCPT from a[192.0.2.$n]: 451 4.3.5 Error; from=<a@d$n> to=<b@c>"; done`);
+    assert.match(await mailLog(), /451 4\.3\.5/);
+    assert.deepEqual([(await check()).problem, await verdict()], [null, "answered"]);
+  });
+
+  test("a message that the log puts into the future does not hide a hang", async (t) => {
+    await configure({ maillog_file: "/var/log/postfix.log", import_environment: "TZ=CET-1 MAIL_CONFIG" });
+    assert.equal(await send(), "accepted");
+    await hangPostfix(lab, "node-01");
+    t.after(() => shell(`systemctl kill --signal=CONT ${hotUnits[suite]}`));
+    assert.equal((await check()).problem, "a signal has stopped the master process");
+  });
+
+  test("idle clients that hold every smtpd make the node busy, and pass the check", async (t) => {
+    await configure({}, "postconf -F smtp/inet/process_limit=1");
+    const hold = "exec 3<>/dev/tcp/127.0.0.1/25; read -r _ <&3; cat <&3 &";
+    await shell(`systemd-run --collect --unit=idle --service-type=forking bash -c '${hold}'`);
+    t.after(() => shell("systemctl stop idle"));
+    assert.deepEqual([await verdict(), (await check()).problem], ["busy", null]);
+  });
+
+  test("a login without saslauthd is a fault of the server", async () => {
+    await installPackage(lab, "node-01", "libsasl2-modules", ":");
+    const main = { smtpd_sasl_auth_enable: "yes", cyrus_sasl_config_path: "/etc/postfix/sasl" };
+    await configure(main, writeFile("/etc/postfix/sasl/smtpd.conf", "pwcheck_method: saslauthd", "mech_list: plain"));
+    const login = `import smtplib; s = smtplib.SMTP('${lab.nodes[0]!.address}'); s.ehlo(); print(s.docmd('AUTH PLAIN AGEAYg==')[0])`;
+    assert.deepEqual([await shell(`python3 -c "${login}"`), await verdict()], ["454\n", "answered, (Postfix clients)"]);
+  });
+
+  test("a dead milter for some clients, or a missing table, is a fault before they have met it", async () => {
+    const main = { smtpd_milter_maps: `cidr:${table}`, milter_default_action: "tempfail" };
+    await configure(main, writeFile(table, `192.0.2.0/24 ${dead}`));
+    assert.deepEqual([await verdict(), await send()], ["refusing, milter down", "MAIL: 451 4.7.1"]);
+    await configure({
+      smtpd_milter_maps: "",
+      smtpd_restriction_classes: "strict",
+      strict: `check_sender_access hash:${table}`,
+      smtpd_client_restrictions: "check_client_access inline:{192.0.2=strict}",
+    });
+    assert.deepEqual([await verdict(), await send()], ["refusing, table missing", "RCPT: 451 4.3.5"]);
+  });
+
+  test("a standby whose certificate does not match its key is unfit if TLS is mandatory", async () => {
+    const files = `${writeFile(table, tls.cert)}; ${writeFile(`${table}.key`, tls.key)}`;
+    const oldKey = "/etc/ssl/private/ssl-cert-snakeoil.key";
+    for (const [main, expected] of [
+      [{ smtpd_tls_cert_file: table }, "ready"],
+      [{ smtpd_tls_security_level: "encrypt" }, "refusing, certificate mismatched"],
+      [{ smtpd_tls_key_file: `${table}.key` }, "ready"],
+      [{ smtpd_tls_chain_files: `${oldKey} ${table}` }, "refusing, certificate mismatched"],
+      [{ smtpd_tls_chain_files: `${table}.key ${table}` }, "ready"],
+    ] as const) {
+      await configure(main, files);
+      assert.equal(await verdict({ role: "stopped" }), expected);
+    }
   });
 
   test("a policy server behind permit_mynetworks is asked, also if its default action is a refusal of its own", async () => {
@@ -295,6 +409,6 @@ describe(`the intake test and real clients (${suite})`, () => {
     await configure({ smtpd_tls_cert_file: table });
     assert.deepEqual([await verdict(), await send()], ["answered, (Postfix dialogue)", "accepted"]);
     await configure({ smtpd_tls_security_level: "encrypt" });
-    assert.deepEqual([await verdict(), await send()], ["refusing, Postfix configuration", "MAIL: 530 5.7.0"]);
+    assert.deepEqual([await verdict(), await send()], ["refusing, certificate missing", "MAIL: 530 5.7.0"]);
   });
 });

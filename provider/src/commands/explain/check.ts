@@ -2,7 +2,7 @@
 import { joinWithAnd } from "../../diagnosis/causes/evidence";
 import { formatDiagnostic, formatSummary, type DiagnosticCode } from "../../diagnosis/diagnostic";
 import type { ClusterInspection } from "../../diagnosis/inspectCluster";
-import { collectSmtpRemarks, describeSmtpFault } from "../../diagnosis/smtp";
+import { collectSmtpRemarks, describeSmtpFault, describeSmtpWarnings } from "../../diagnosis/smtp";
 import { isFencingDevice } from "../../model/cib";
 import { isHealthCheck, isPackageAgent } from "../../model/healthCheck";
 import { stableNodesOf } from "../../remotePostfix/intake";
@@ -57,6 +57,7 @@ export async function judge(
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
   if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
   const weaknesses = [
+    ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
     ...describeStopped(inspection, guards),
     ...(await findWeaknesses(services)),

@@ -11,6 +11,8 @@ import socket
 import time
 from typing import List
 
+from configuration import postconf
+from keys import key_files
 from needs import named_files
 from parts import Defect, Inspection
 from plan import Plan
@@ -35,13 +37,15 @@ def digest_of_defect(defect: Defect) -> str:
 
 
 def digest_of_configuration(plan: Plan) -> str:
-    """Covers main.cf, master.cf and the files that they name. The node's own name does not count."""
+    """Covers main.cf, master.cf and the files and plugins that they name. The node's own name and keys do not count."""
     configuration = plan.configuration
     text = repr([(one.name, one.type, one.columns, one.program, one.arguments) for one in configuration.services])
     text += repr(sorted(configuration.settings.items()))
+    text += repr([kind for kind in postconf(plan.folder, "-m") if f"{kind}:" in text])
+    keys = {path for one in configuration.services for paths in key_files(one.settings) for path in paths}
     for name in (configuration.settings["myhostname"], socket.gethostname()):
         text = text.replace(name, "") if name else text
-    for path in sorted(filter(os.path.isfile, named_files(plan.services, configuration))):
+    for path in sorted(filter(os.path.isfile, named_files(plan.services, configuration) - keys)):
         with contextlib.suppress(OSError), open(path, "rb") as file:
             text += path + hashlib.sha256(file.read()).hexdigest()
     return digest(text)

@@ -1,10 +1,13 @@
-"""What the health check remembers on its node between two monitors. A stop of the check or a reboot clears it."""
+"""What the health check remembers on its node between two monitors. A stop of the check or a reboot clears it.
 
+All times are those of the monotonic clock, so setting the time of day neither ends nor prolongs anything.
+"""
+
+import contextlib
 import json
-import os
 import time
 from pathlib import Path
-from typing import Dict, Set
+from typing import Any, Dict, List, Set
 
 FIRST_BAN_SECONDS = 600
 # How long the check must pass on a node before its earlier bans are forgotten.
@@ -16,13 +19,9 @@ MOST_TRIES = 3
 TRY_PAUSE_SECONDS = 600
 # The pause between two looks at the deliveries.
 REVIEW_SECONDS = 20
-
-
-def age(file: Path) -> float:
-    """The seconds since the file was written. A missing file is created."""
-    if not file.exists():
-        file.touch()
-    return time.time() - file.stat().st_mtime
+MOST_VISITS = 200
+# Up to release 0.3.0, each fact was a file with one of these endings.
+FORMER_FILES = "ban expired recovery waits unfit unexplained restarts retries unblocks review".split()
 
 
 def remove(*files: Path) -> None:
@@ -31,91 +30,95 @@ def remove(*files: Path) -> None:
             file.unlink()
 
 
-def count_try(file: Path) -> bool:
-    """Counts a try of a remedy, unless it has not helped several times in a row."""
-    earlier = "" if age(file) > TRY_PAUSE_SECONDS else file.read_text()
-    if earlier.count("\n") >= MOST_TRIES:
-        return False
-    file.write_text(earlier + "tried\n")
-    return True
-
-
 class Memory:
     def __init__(self, check: str, folder: Path) -> None:
-        # This file is as old as the ban. It has content once the check has passed on another node.
-        self.ban = folder / f"{check}.ban"
-        # This file has a line for each ban that has expired.
-        self.expired = folder / f"{check}.expired"
-        # This file is as old as the first dialogue that passed after the last ban.
-        self.recovery = folder / f"{check}.recovery"
-        # This file has the time since which the check has waited for each resource.
-        self.waits = folder / f"{check}.waits"
-        # This file exists while this node is banned for a fault that shows without Postfix.
-        self.unfit = folder / f"{check}.unfit"
-        # This file exists while the ban is for refusals of clients that no test of this node has explained.
-        self.unexplained = folder / f"{check}.unexplained"
-        # These files have a line for each try of a remedy since the last pass.
-        self.tries = {remedy: folder / f"{check}.{remedy}" for remedy in ("restarts", "retries")}
-        # This file has a line for each restart that was to get deliveries going. A passed dialogue does not reset it.
-        self.unblocks = folder / f"{check}.unblocks"
-        # This file is as old as the last look at the deliveries.
-        self.review = folder / f"{check}.review"
+        self.file = folder / f"{check}.memory"
+        self.facts: Dict[str, Any] = {}
+        with contextlib.suppress(OSError, ValueError):
+            self.facts = json.loads(self.file.read_text())
+        # The times of the check's sessions at the port.
+        self.visits: List[float] = self.facts.get("visits", [])
+
+    def save(self) -> None:
+        """The check also works on a file system that it cannot write."""
+        with contextlib.suppress(OSError):
+            self.file.write_text(json.dumps({**self.facts, "visits": self.visits[-MOST_VISITS:]}))
 
     def clear(self) -> None:
-        remove(self.ban, self.expired, self.recovery, self.waits, self.unfit, *self.tries.values())
-        remove(self.unblocks, self.review, self.unexplained)
+        remove(self.file, *(self.file.with_suffix(f".{one}") for one in FORMER_FILES))
 
-    def may_try(self, remedy: str) -> bool:
-        return count_try(self.tries[remedy])
+    def forget(self, *names: str) -> None:
+        for name in names:
+            self.facts.pop(name, None)
 
-    def may_unblock(self) -> bool:
-        return count_try(self.unblocks)
+    def age(self, name: str) -> float:
+        """The seconds since the moment with this name. A missing moment is set to the present."""
+        now = time.monotonic()
+        return now - float(self.facts.setdefault(name, now))
 
-    def is_review_due(self) -> bool:
-        is_due = age(self.review) >= REVIEW_SECONDS
+    def is_due(self, name: str, seconds: float) -> bool:
+        is_due = self.age(name) >= seconds
         if is_due:
-            self.review.touch()
+            self.facts[name] = time.monotonic()
         return is_due
 
-    def forget_faults(self) -> None:
-        remove(self.unfit, self.unexplained, *self.tries.values())
+    def is_review_due(self) -> bool:
+        return self.is_due("review", REVIEW_SECONDS)
 
-    def begin_ban(self, is_unexplained: bool = False) -> None:
-        self.ban.write_text("")
-        remove(self.recovery, self.unfit, self.unexplained)
-        if is_unexplained:
-            self.unexplained.touch()
+    def may_try(self, remedy: str) -> bool:
+        """Counts a try of a remedy, unless it has not helped several times in a row."""
+        now, tries = time.monotonic(), self.facts.get(remedy, [])
+        earlier = tries if tries and now - tries[-1] <= TRY_PAUSE_SECONDS else []
+        if len(earlier) < MOST_TRIES:
+            self.facts[remedy] = [*earlier, now]
+        return len(earlier) < MOST_TRIES
+
+    def may_unblock(self) -> bool:
+        """A passed dialogue does not reset these tries."""
+        return self.may_try("unblocks")
+
+    def forget_faults(self) -> None:
+        self.forget("unfit", "causes", "restarts", "retries")
+
+    def begin_ban(self, causes: List[str]) -> None:
+        """`causes` has the digests of the defects for which Postfix has failed on this node."""
+        self.forget("recovery", "unfit", "may return")
+        self.facts.update(ban=time.monotonic(), causes=causes)
+
+    def has_failed_for(self, causes: List[str]) -> bool:
+        return not set(causes).isdisjoint(self.facts.get("causes", []))
+
+    def record_unfit(self) -> None:
+        """From now on, the result of this passive node lasts for as long as a fault shows without Postfix."""
+        self.facts.update(ban=time.monotonic(), unfit=True)
+
+    def is_unfit(self) -> bool:
+        return "unfit" in self.facts
 
     def ban_seconds(self) -> int:
         """Each ban that has expired doubles the next one. A ban that an operator or a drill has lifted does not."""
-        return FIRST_BAN_SECONDS << (self.expired.read_text().count("\n") if self.expired.exists() else 0)
+        return FIRST_BAN_SECONDS << int(self.facts.get("expired", 0))
 
     def has_ban_expired(self) -> bool:
-        return age(self.ban) > self.ban_seconds()
+        return self.age("ban") > self.ban_seconds()
 
     def record_expiry(self) -> None:
-        with self.expired.open("a") as file:
-            file.write("expired\n")
+        self.facts["expired"] = self.facts.get("expired", 0) + 1
 
-    def has_passed_elsewhere(self) -> bool:
-        return self.ban.stat().st_size > 0
+    def allow_return(self) -> None:
+        """Lets Postfix be tried on this node again once its ban has ended."""
+        self.facts["may return"] = True
 
-    def record_pass_elsewhere(self) -> None:
-        ban = self.ban.stat()
-        if ban.st_size == 0:
-            self.ban.write_text("passed elsewhere")
-            os.utime(str(self.ban), (ban.st_atime, ban.st_mtime))
+    def may_return(self) -> bool:
+        return "may return" in self.facts
 
     def record_pass(self) -> None:
         self.forget_faults()
-        if self.expired.exists() and age(self.recovery) > RECOVERY_SECONDS:
-            remove(self.expired, self.recovery)
+        if "expired" in self.facts and self.age("recovery") > RECOVERY_SECONDS:
+            self.forget("expired", "recovery")
 
     def wait_for(self, resources: Set[str]) -> Set[str]:
         """Records that exactly these resources are not ready, and returns those within the limit of the wait."""
-        now = time.monotonic()
-        before: Dict[str, float] = json.loads(self.waits.read_text() or "{}") if self.waits.exists() else {}
-        since = {resource: before.get(resource, now) for resource in resources}
-        if since != before:
-            self.waits.write_text(json.dumps(since))
+        now, before = time.monotonic(), self.facts.get("waits", {})
+        since = self.facts["waits"] = {resource: before.get(resource, now) for resource in resources}
         return {resource for resource in resources if now - since[resource] < MAX_WAIT_SECONDS}

@@ -13,12 +13,15 @@ import recovery
 import unblock
 from memory import Memory
 from ocf import option
+from parts import Defect
 from probe import Problem, probe
 from visit import Request
 
 # How much longer than usual another node may take to publish its next result.
 SLOW_NODE_SECONDS = 20
 POLL_SECONDS = 0.2
+# The pause between two thorough tests of a node that passes.
+THOROUGH_SECONDS = 30
 # The OCF_CHECK_LEVEL of the monitor with acceptsMail.
 INTAKE_LEVEL = "10"
 
@@ -36,10 +39,11 @@ class HealthCheck:
         self.tests_intake = os.environ.get("OCF_CHECK_LEVEL") == INTAKE_LEVEL
 
     def monitor(self, interval: float) -> None:
-        # The lines of the log from this moment on are news to the next test.
-        self.news_from = time.monotonic() - interval
-        self.check_node(interval)
-        self.publish_findings()
+        try:
+            self.check_node(interval)
+            self.publish_findings()
+        finally:
+            self.memory.save()
 
     def check_node(self, interval: float) -> None:
         started = time.monotonic()
@@ -49,7 +53,7 @@ class HealthCheck:
                 return self.while_idle()
             problem = self.probe(attempt)
             if problem is None:
-                return self.while_idle() if self.serves_ban() else self.record_pass()
+                return self.record_pass()
             if self.is_banned_hot() and not self.hung(problem):
                 # The address has left already, and another restart would not help.
                 self.refresh_at(time.monotonic())
@@ -79,25 +83,27 @@ class HealthCheck:
     def request(self, role: str) -> Request:
         unit, mounts = self.status.unit_of(self.service), companions.mounts(self.status, self.service)
         request = Request(option("ip"), int(option("port")), role, mounts, [unit], self.timeout, self.timeout)
-        news_seconds = time.monotonic() - self.news_from
-        return request._replace(news_seconds=news_seconds, needs_mail=self.tests_intake, is_thorough=False)
+        return request._replace(needs_mail=self.tests_intake)
 
     def probe(self, attempt: int, role: str = "running") -> Optional[Problem]:
-        began = time.monotonic()
-        is_retry = attempt > 1 or self.result() == "failed"
-        problem = probe(self.request(role)._replace(is_retry=is_retry), self.status.unit_of(self.service))
+        is_retry = attempt > 1 or self.result() in ("failing", "failed")
+        # A node that fails deletes the results of the others, so the pass to which the address moves is thorough.
+        is_thorough = self.memory.is_due("thorough", 0 if is_retry or self.result() != "passed" else THOROUGH_SECONDS)
+        request = self.request(role)._replace(is_retry=is_retry, is_thorough=is_thorough)
+        problem = probe(request, self.status.unit_of(self.service), self.memory.visits)
         if problem:
             syslog.syslog(syslog.LOG_WARNING, f"the check of {self.service} failed: {problem.text}")
-        if not (problem and problem.is_lasting):
-            self.news_from = began
         return problem
 
     def may_be_shared(self, problem: Problem) -> bool:
-        """A service that moves with Postfix is started anew, and a dialogue that passes elsewhere is proof enough."""
+        """A service that moves with Postfix is started anew, and a dialogue that passes elsewhere is proof enough.
+
+        It is no proof for a table, of which a running daemon may still have an earlier version.
+        """
         units = [one.unit for one in problem.shareable if one.unit]
         if recovery.running_units(self.status, self.service, self.node, units):
             return False
-        return bool(problem.shareable) and (problem.is_in_log_only or not self.status.is_cloned)
+        return any(one.part == "table" or not self.status.is_cloned for one in problem.shareable)
 
     def nodes_sharing(self, problem: Problem, deadline: float) -> Set[str]:
         """Waits for the findings of the nodes that could take over, and returns those that have the problem too."""
@@ -119,15 +125,6 @@ class HealthCheck:
             findings = comparison.findings_of(self.request(role), status.unit_of(self.service))
         if findings != self.findings_on(self.node):
             cluster.publish(comparison.attribute_of(self.check), self.node, findings)
-
-    def serves_ban(self) -> bool:
-        """Whether this hot node has refused clients for a reason that no test shows, so that a pass proves nothing."""
-        if not (self.is_banned_hot() and self.memory.unexplained.exists()):
-            return False
-        if not self.memory.has_ban_expired():
-            return True
-        self.memory.record_expiry()
-        return False
 
     def record_pass(self) -> None:
         self.memory.record_pass()
@@ -188,18 +185,20 @@ class HealthCheck:
 
     def leave_node(self, problem: Problem) -> None:
         """Has Pacemaker take the address from this node. In cold standby, that stops the whole group here."""
-        self.ban(problem.is_unexplained)
+        self.ban(problem.shareable)
         if not self.status.is_cloned:
+            # If the suspicion proves right, a new start on this node is the best that is left.
+            if any(self.status.results.get(node) == "suspected" for node in self.candidates()):
+                self.memory.allow_return()
             return
         # A Postfix that is not at fault goes on delivering, which may be what empties a full queue.
         if problem.is_postfix_at_fault:
             recovery.request(self.service, self.node)
         recovery.restart_hung(self.hung(problem), self.node, self.memory)
 
-    def ban(self, is_unexplained: bool = False) -> None:
-        self.memory.begin_ban(is_unexplained)
-        is_timed = is_unexplained or not self.status.is_cloned
-        end = f"for {self.memory.ban_seconds() // 60} minutes" if is_timed else "until the check passes"
+    def ban(self, causes: Iterable[Defect] = ()) -> None:
+        self.memory.begin_ban([comparison.digest_of_defect(one) for one in causes])
+        end = "until the check passes" if self.status.is_cloned else f"for {self.memory.ban_seconds() // 60} minutes"
         syslog.syslog(syslog.LOG_ERR, f"banning {self.address} from this node {end}")
         self.publish("banned")
 
@@ -231,14 +230,14 @@ class HealthCheck:
         return self.tests_intake and not status.is_cloned and bool(status.running) and self.node not in status.running
 
     def review_cold_standby(self) -> bool:
-        """Bans this node for as long as a fault shows without Postfix. Returns whether that has decided the result."""
+        """Tests this node without Postfix. Returns whether that has decided the result."""
         clones = list(filter(self.status.is_in_clone, companions.find(self.status.cib, self.service)))
         for attempt in self.attempts:
             if not all(companions.is_ready(self.status, one, self.node) for one in clones):
-                return self.memory.unfit.exists()
+                return self.memory.is_unfit()
             problem = self.probe(attempt, "stopped")
             if problem is None:
-                was_unfit = self.memory.unfit.exists()
+                was_unfit = self.memory.is_unfit()
                 self.memory.forget_faults()
                 if was_unfit:
                     self.publish(None)
@@ -246,15 +245,31 @@ class HealthCheck:
             self.refresh_at(time.monotonic())
             if not self.is_cold_standby():
                 return False
-            # This ban interrupts nothing, so it does not wait for further attempts.
-            self.memory.begin_ban()
-            self.memory.unfit.touch()
-            self.publish("banned" if cluster.would_serve(self.address, self.service, [self.node]) else "failed")
+            # This result interrupts nothing, so it does not wait for further attempts.
+            self.judge_cold_standby(problem)
             hung = self.hung(problem)
             if not hung:
-                return True
+                break
         recovery.restart_hung(hung, self.node, self.memory)
-        return True
+        return self.memory.is_unfit()
+
+    def judge_cold_standby(self, problem: Problem) -> None:
+        """A part may work once Postfix starts: its unit may build a table, and a server may want the floating address.
+
+        Such a node gives way to a standby without a fault, but is better than a node that has failed, and than none.
+        """
+        status, memory = self.status, self.memory
+        if problem.is_in_queue or memory.has_failed_for(list(map(comparison.digest_of_defect, problem.shareable))):
+            result = "banned" if cluster.would_serve(self.address, self.service, [self.node]) else "failed"
+        elif self.result() in ("banned", "failed") and not memory.is_unfit():
+            # Postfix has failed here for another reason, and that result runs its course.
+            return
+        else:
+            is_needed = any(status.results.get(node) == "failed" for node in status.running)
+            has_rival = not is_needed and self.has_better_node(status.running | set(status.results))
+            result = "banned" if has_rival else "suspected"
+        memory.record_unfit()
+        self.publish(result)
 
     def review_hot_failure(self) -> None:
         """Keeps this node banned while another node can serve clients. Only a dialogue that passes ends the failure."""
@@ -269,11 +284,11 @@ class HealthCheck:
         """Lifts the ban when it has expired, or when the other nodes can no longer serve clients."""
         has_expired = self.memory.has_ban_expired()
         if self.status.passing():
-            self.memory.record_pass_elsewhere()
+            self.memory.allow_return()
         is_failing_elsewhere = any(self.status.results.get(node) == "failed" for node in self.status.running)
         if has_expired or is_failing_elsewhere or not cluster.would_serve(self.address, self.service, []):
             syslog.syslog(syslog.LOG_NOTICE, f"{self.service} may run on this node again")
-            self.publish(None if self.memory.has_passed_elsewhere() else "failed")
+            self.publish(None if self.memory.may_return() else "failed")
             if has_expired:
                 self.memory.record_expiry()
 

@@ -7,7 +7,7 @@ from typing import List, NamedTuple, Optional
 
 from bounded import HUNG
 from instance import folder_of
-from intake import examine
+from intake import Examination
 from needs import port_of
 from parts import Defect
 from plan import Plan, is_below, make_plan, plan_of_port
@@ -20,9 +20,6 @@ SYMPTOMS = {
     "unreachable": "no connection ({error})",
 }
 
-# Refusals that have lasted this long are no passing fault, even if few clients come.
-LASTING_SECONDS = 60
-
 
 class Problem(NamedTuple):
     text: str
@@ -34,12 +31,8 @@ class Problem(NamedTuple):
     moves_along: bool = False
     # The causes that another node may have too: servers, tables, and errors in the configuration.
     shareable: List[Defect] = []
-    # Whether only the log shows the problem. A node that has no clients would then pass although it has it too.
-    is_in_log_only: bool = False
-    # Whether no part explains what the log shows.
-    is_unexplained: bool = False
-    # Whether the log shows that it has lasted, so that each attempt need not find a new refusal.
-    is_lasting: bool = False
+    # Whether the queue cannot take a message, which no start of Postfix changes.
+    is_in_queue: bool = False
 
 
 def plan_for(request: Request, unit: str) -> Optional[Plan]:
@@ -63,20 +56,17 @@ def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]
     queue = [one for one in defects if one.part == "queue"]
     # A server whose socket is in a frozen queue is not to blame.
     units = [] if queue else [one.unit for one in defects if one.unit and one.problem in (HUNG, "closed")]
-    is_in_log_only = result.get("basis") == "clients"
     return Problem(
         "; ".join([*(one.text for one in defects), *symptoms]),
         bool(symptoms) or unit in units or any(one.problem in ("dialogue", "configuration") for one in defects),
         units if request.needs_mail else [],
         any(one.problem == "full" and is_below(one.name, request.mounts) for one in queue),
-        [] if queue else [one for one in defects if one.problem not in ("dialogue", "clients")],
-        is_in_log_only,
-        any(one.problem == "clients" for one in defects),
-        is_in_log_only and result.get("seconds", 0) >= LASTING_SECONDS,
+        [] if queue else [one for one in defects if one.problem != "dialogue"],
+        bool(queue),
     )
 
 
-def probe(request: Request, unit: str) -> Optional[Problem]:
+def probe(request: Request, unit: str, visits: List[float]) -> Optional[Problem]:
     began = time.monotonic()
     plan = plan_for(request, unit)
     if plan and not request.needs_mail:
@@ -85,4 +75,4 @@ def probe(request: Request, unit: str) -> Optional[Problem]:
         if request.role == "stopped":
             return None
         plan, request = plan_of_port(request.port), request._replace(needs_mail=False)
-    return problem_of(examine(request, plan, began), request, unit)
+    return problem_of(Examination(request, plan, began, visits).result(), request, unit)

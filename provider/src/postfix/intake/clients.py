@@ -9,15 +9,19 @@ from maillog import Line, read_log
 from replies import is_server_fault, needs_dns
 
 LOG_SECONDS = 600
-LOG_LINES = 2000
-# A session that has lasted this long without a result may be one that hangs.
-SLOW_SECONDS = 1
+# Faults have lasted if there were a few of them in this time. A flood of them can fill all of the log that is read.
+LASTING_SECONDS = 60
+FEW_FAULTS = 3
+FLOOD_OF_FAULTS = 1000
 
 # A client chooses parts of many lines, so each pattern starts where Postfix's own words do.
 ENTRY = re.compile(r"[^\[]*?(\S+)/([^/\s]+)\[(\d+)\]: (.*)")
 CLIENT = r"[^\[\s]*\[([^\]]*)\](?::\d+)?"
-REFUSAL = re.compile(
-    rf"(\w+): (?:milter-|proxy-)?reject: [\w-]+(?: from {CLIENT})?: (.*?)(?:; (?:from=<([^>]*)> ?|to=<|proto=).*)?$"
+REFUSAL = re.compile(rf"\w+: (?:milter-|proxy-)?reject: [A-Z-]+(?: from {CLIENT})?: (.*?)(?:; (?:from|to|proto)=.*)?$")
+# The reasons of Cyrus SASL and of Dovecot for which smtpd answers a login with 454. A wrong password has another.
+FAILED_LOGIN = re.compile(
+    rf"warning: {CLIENT}: (SASL [\w-]+ authentication failed: (?:generic failure|no memory available|transient failure"
+    r"|remote authentication server unavailable|Connection lost to authentication server|Temporary authentication \w+))"
 )
 COMPLAINT = re.compile(r"(warning|error|fatal|panic): ")
 LOOPBACK = re.compile(r"127\.|::1$")
@@ -26,8 +30,6 @@ LOOPBACK = re.compile(r"127\.|::1$")
 class Refusal(NamedTuple):
     time: float
     client: str
-    # It is empty for the null sender, and if the log does not have it.
-    sender_domain: str
     reply: str
 
 
@@ -51,7 +53,7 @@ class Clients:
         self.accepted: Optional[Line] = None
         self.faults: List[Refusal] = []
         self.unresolved: List[Refusal] = []
-        self.complaints: List[Line] = []
+        self.complaints: List[str] = []
         self.loopback_times: List[float] = []
         self.by_process: Dict[str, Connection] = {}
         self.by_queue_id: Dict[str, Connection] = {}
@@ -91,23 +93,24 @@ class Clients:
                 self.accept(line, connection)
 
     def read_complaint(self, line: Line, process: str, text: str) -> None:
-        self.complaints.append(Line(line.time, text))
+        self.complaints.append(text)
         # cleanup has no line for a session, so its complaints are kept by its process id too.
         self.by_process.setdefault(process, Connection("::1", line.time)).complaints.append(text)
         lost = re.match(r"warning: (\w+): (write queue file: .*|.* -- message not accepted, try again later)$", text)
         connection = self.by_queue_id.get(lost.group(1)) if lost else None
         if lost and connection and connection.is_remote():
-            # No sender can provoke a failure of the disk, so that counts for each client separately.
-            sender = connection.client if lost.group(2).startswith("write") else ""
-            self.faults.append(Refusal(line.time, connection.client, sender, lost.group(2)))
+            self.faults.append(Refusal(line.time, connection.client, lost.group(2)))
+        login = FAILED_LOGIN.match(text)
+        if login and not LOOPBACK.match(login.group(1)):
+            self.faults.append(Refusal(line.time, *login.groups()))
 
     def read_refusal(self, line: Line, process: str, text: str) -> None:
         found = REFUSAL.match(text)
         connection = self.by_process.get(process)
-        client = found and (found.group(2) or (connection and connection.client))
+        client = found and (found.group(1) or (connection and connection.client))
         if not found or not client or LOOPBACK.match(client):
             return
-        refusal = Refusal(line.time, client, (found.group(4) or "").rpartition("@")[2].lower(), found.group(3))
+        refusal = Refusal(line.time, client, found.group(2))
         if is_server_fault(refusal.reply, connection.complaints if connection else []):
             self.faults.append(refusal)
         elif needs_dns(refusal.reply):
@@ -124,20 +127,18 @@ class Clients:
     def has_accepted_within(self, seconds: float) -> bool:
         return self.accepted is not None and is_within(self.accepted.time, seconds)
 
-    def shows_trouble(self) -> bool:
-        """Whether a client who came after the last accepted message was refused by a fault, or still waits."""
-        return bool(self.faults or self.waiting(SLOW_SECONDS))
-
     def waiting(self, seconds: float) -> Set[str]:
         """The clients who came after the last accepted message, and whose sessions have lasted this long."""
         last = self.accepted.time if self.accepted else 0
         sessions = [one for one in self.by_process.values() if one.is_remote()]
         return {one.client for one in sessions if last <= one.began < time.time() - seconds}
 
-    def has_widespread_faults(self, seconds: float) -> bool:
-        """Whether the faults go on, and are more than one client or one sender domain could provoke."""
-        clients, domains = {one.client for one in self.faults}, {one.sender_domain for one in self.faults}
-        return len(clients) > 1 and len(domains) > 1 and is_within(self.faults[-1].time, seconds)
+    def has_lasting_faults(self) -> bool:
+        if len(self.faults) < FEW_FAULTS:
+            return False
+        first, last = self.faults[0].time, self.faults[-1].time
+        end = time.time() if is_within(last, LASTING_SECONDS / 2) else last
+        return end - first >= LASTING_SECONDS or len(self.faults) >= FLOOD_OF_FAULTS
 
 
 def is_within(moment: float, seconds: float) -> bool:
@@ -146,4 +147,4 @@ def is_within(moment: float, seconds: float) -> bool:
 
 
 def read_recent_log(configuration: Configuration) -> List[Line]:
-    return read_log(configuration.settings, time.time() - LOG_SECONDS, LOG_LINES)
+    return read_log(configuration.settings, time.time() - LOG_SECONDS)

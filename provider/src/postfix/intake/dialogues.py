@@ -5,14 +5,16 @@ import socket
 import time
 from typing import List
 
-from clients import Clients, is_within, read_recent_log
 from configuration import Service, seconds_of
+from content import ContentDialogue, content_services
+from daemons import start_errors
 from findings import quotable
 from limits import scaled
-from needs import named_files
+from needs import named_files, port_of
 from parts import Defect, Inspection, time_left
 from plan import Plan
 from replies import blamed
+from silence import looks_stuck
 from standalone import RATE_LIMITS, StandAloneDialogue, can_start, without_site_policy
 from visit import Request, Result, Visit, dialogue_defect
 
@@ -20,10 +22,6 @@ FAILURES = ("refusing", "suspended", "silent", "closed", "unreachable")
 
 # No transaction begins after this time, so that slow servers cannot make the test exceed its own limit.
 DIALOGUE_SECONDS = scaled(30)
-# The master starts a daemon that has failed again after a minute, so a lasting fault is logged within this time.
-COMPLAINT_SECONDS = 70
-# The pause between the health check's sessions at the port, while the stand-alone smtpd answers and no client waits.
-VISIT_SECONDS = 30
 
 
 def refusing(basis: str, defects: List[Defect]) -> Result:
@@ -31,15 +29,16 @@ def refusing(basis: str, defects: List[Defect]) -> Result:
 
 
 class Dialogues:
-    def __init__(self, request: Request, plan: Plan, inspection: Inspection, began: float) -> None:
+    def __init__(self, request: Request, plan: Plan, inspection: Inspection, visits: List[float]) -> None:
         self.request = request
         self.plan = plan
         self.inspection = inspection
-        self.began = began
-        self.deadline = began + DIALOGUE_SECONDS
+        self.visits = visits
+        self.deadline = inspection.began + DIALOGUE_SECONDS
 
-    def hold(self, service: Service, clients: Clients, is_stuck: bool) -> Result:
+    def hold(self, service: Service) -> Result:
         """The port is visited last, because a fault that shows there is logged, and may be mailed to the postmaster."""
+        is_stuck = service is self.plan.services[0] and looks_stuck(port_of(service))
         visited = self.visit(service, sends_envelope=False) if is_stuck else None
         if visited and visited["outcome"] in FAILURES:
             return visited
@@ -54,7 +53,7 @@ class Dialogues:
             result = self.ask_stand_alone(self.plan.receiver_of(service))
         if result["outcome"] in FAILURES or service is not self.plan.services[0]:
             return result
-        if (sends_envelope or not visited) and self.is_visit_due(service, clients, is_stand_alone):
+        if (sends_envelope or not visited) and self.is_visit_due(service, is_stand_alone):
             visited = self.visit(service, sends_envelope)
         visited = visited or result
         return {**visited, "defects": list(dict.fromkeys(visited.get("defects", []) + result.get("defects", [])))}
@@ -63,19 +62,18 @@ class Dialogues:
         """cleanup tries without end to create a queue file, so each dialogue would leave a process behind."""
         return self.inspection.only("queue").refusing()
 
-    def is_visit_due(self, service: Service, clients: Clients, is_stand_alone: bool) -> bool:
+    def is_visit_due(self, service: Service, is_stand_alone: bool) -> bool:
         # The kernel shows the clients that wait for an smtpd, but not those that postscreen holds.
         is_routine = is_stand_alone and service.program == "smtpd" and not self.request.is_thorough
-        is_recent = any(is_within(moment, VISIT_SECONDS) for moment in clients.loopback_times)
-        receiver = self.plan.receiver_of(service)
-        return self.request.is_retry or (is_within_rate(receiver, clients) and not (is_routine and is_recent))
+        return self.request.is_retry or (not is_routine and is_within_rate(self.plan.receiver_of(service), self.visits))
 
     def visit(self, service: Service, sends_envelope: bool) -> Result:
-        accept_seconds = time_left(self.request.accept_seconds, self.began)
+        self.visits.append(time.monotonic())
+        accept_seconds = time_left(self.request.accept_seconds, self.inspection.began)
         result = Visit(service, self.request, self.inspection, sends_envelope, accept_seconds).judge()
         if result["outcome"] not in FAILURES or result["outcome"] == "suspended":
             return result
-        causes = self.inspection.refusing() or self.configuration_errors(fatal(self.logged_complaints(service)))
+        causes = self.inspection.refusing() or self.configuration_errors(self.start_errors(service))
         if causes and self.request.needs_mail:
             return refusing("dialogue", causes)
         if result["outcome"] == "refusing":
@@ -90,10 +88,29 @@ class Dialogues:
         if dialogue.is_stopped_by_policy and not dialogue.faults and lenient is not service:
             dialogue = StandAloneDialogue(lenient, self.plan.folder, self.inspection, self.deadline)
             dialogue.hold()
-        if not dialogue.faults:
-            text = f'STARTTLS is answered with "{dialogue.tls_refusal}"'
-            remarks = [Defect("Postfix", "STARTTLS", "dialogue", False, text)] if dialogue.tls_refusal else []
-            return {"outcome": "answered", "defects": remarks}
+        if dialogue.faults:
+            return self.judge_fault(service, dialogue)
+        if self.request.is_thorough:
+            unmet = self.unmet_defects(service, dialogue)
+            if unmet:
+                return refusing("configuration", unmet)
+            for variant in content_services(service):
+                content = ContentDialogue(variant, self.plan.folder, self.inspection, self.deadline)
+                if content.may_go_on():
+                    content.hold()
+                if content.faults:
+                    return self.judge_fault(service, content)
+        text = f'STARTTLS is answered with "{dialogue.tls_refusal}"'
+        remarks = [Defect("Postfix", "STARTTLS", "dialogue", False, text)] if dialogue.tls_refusal else []
+        return {"outcome": "answered", "defects": remarks}
+
+    def unmet_defects(self, service: Service, passed: StandAloneDialogue) -> List[Defect]:
+        """The failed parts that only other clients meet: a table that smtpd could not open, or a milter of theirs."""
+        errors = [one for one in passed.complaints if one.startswith("error")]
+        milters = self.inspection.only("milter").refusing() if service.settings.get("smtpd_milter_maps") else []
+        return milters or (blamed(self.inspection.defects(), errors) if errors else [])
+
+    def judge_fault(self, service: Service, dialogue: StandAloneDialogue) -> Result:
         fault = dialogue.faults[0]
         has_timed_out = isinstance(fault.error, socket.timeout)
         failed = self.inspection.refusing() or (self.inspection.blocking() if has_timed_out else [])
@@ -101,15 +118,15 @@ class Dialogues:
             return {"outcome": "answered", "defects": self.inspection.defects()}
         causes = dialogue.causes or blamed(failed, dialogue.complaints) or failed
         if not causes:
-            complaints = dialogue.complaints + self.logged_complaints(service)
+            complaints = dialogue.complaints + self.start_errors(service)
             # A warning does not explain why Postfix is silent.
             causes = self.configuration_errors(fatal(complaints) if has_timed_out else complaints)
-        return refusing("dialogue", causes or [dialogue_defect(fault)])
+        # This status is Postfix's own word for an error in its configuration.
+        problem = "configuration" if " 4.3.5 " in fault.reply else "dialogue"
+        return refusing("dialogue", causes or [dialogue_defect(fault)._replace(problem=problem)])
 
-    def logged_complaints(self, service: Service) -> List[str]:
-        log = read_recent_log(self.plan.configuration) if self.plan.folder else []
-        complaints = Clients(log, self.plan.receiver_of(service), self.plan.configuration).complaints
-        return [one.text for one in complaints if is_within(one.time, COMPLAINT_SECONDS)]
+    def start_errors(self, service: Service) -> List[str]:
+        return start_errors(service, self.plan.configuration, self.plan.folder, self.request.reply_seconds)
 
     def configuration_errors(self, complaints: List[str]) -> List[Defect]:
         """Returns the complaint that names a parameter or a file of the configuration, if there is one."""
@@ -127,9 +144,9 @@ def fatal(complaints: List[str]) -> List[str]:
     return [one for one in complaints if one.startswith("fatal")]
 
 
-def is_within_rate(service: Service, clients: Clients) -> bool:
+def is_within_rate(service: Service, visits: List[float]) -> bool:
     """Whether one more session from the loopback address stays well below each of Postfix's limits for a client."""
     limits = [int(value) for value in (service.settings.get(name, "") for name in RATE_LIMITS) if value.isdigit()]
     unit = seconds_of(service.settings["anvil_rate_time_unit"], 60)
-    sessions = sum(is_within(moment, unit) for moment in clients.loopback_times)
+    sessions = sum(time.monotonic() - moment <= unit + 1 for moment in visits)
     return all(sessions < max(1, limit // 5) for limit in limits if limit > 0)

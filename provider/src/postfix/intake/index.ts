@@ -1,4 +1,4 @@
-/** Builds the intake test, which answers on a node whether that node takes mail. intake.py has its steps. */
+/** Builds the intake test, which answers on a node whether that node takes mail. monitoring.py has its steps. */
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { findConfigFolderCommand, postfixServiceNames } from "../instance";
 import { programOf, readModules, sharedModules, type PythonModule } from "../trial/modules";
@@ -27,6 +27,7 @@ export interface IntakeDefect {
     | "SASL server"
     | "proxy filter"
     | "table"
+    | "certificate"
     | "resolver"
     | "reverse lookup"
     | "Postfix";
@@ -42,6 +43,8 @@ export interface IntakeDefect {
     | "denied"
     | "missing"
     | "damaged"
+    | "unsupported"
+    | "mismatched"
     | "degraded"
     | "dialogue"
     | "clients"
@@ -49,6 +52,8 @@ export interface IntakeDefect {
     | "untested";
   /** False if Postfix has not refused mail for it, or if the part could not be tested. */
   readonly refuses: boolean;
+  /** True if some clients are turned away for it, although the service as a whole has not failed. */
+  readonly warns?: boolean;
   /** The node words the defect, because the health check logs it too. */
   readonly text: string;
   /** The systemd service that listens on the server's socket. */
@@ -97,11 +102,20 @@ export const intakeTimeoutSeconds = 90;
 
 /** Returns the modules of the test in dependency order. `sharedModules` describes the parameter. */
 export function intakeModules(scale?: TimeoutScale): PythonModule[] {
-  const ofParts = ["bounded", "storage", "pings", "owners", "needs", "lookups", "parts"];
+  const ofParts = ["bounded", "storage", "pings", "owners", "needs", "lookups", "keys", "parts"];
   const ofAnswers = ["replies", "maillog", "clients", "recipients", "silence", "visit", "standalone"];
   return [
     ...sharedModules(scale),
-    ...readModules(__dirname, [...ofParts, ...ofAnswers, "plan", "dialogues", "intake"]),
+    ...readModules(__dirname, [
+      ...ofParts,
+      ...ofAnswers,
+      "content",
+      "daemons",
+      "plan",
+      "dialogues",
+      "intake",
+      "monitoring",
+    ]),
   ];
 }
 

@@ -24,6 +24,8 @@ def test_file_table(table: str, origin: Origin, lists_recipients: bool) -> Optio
     """Postfix opens these tables as root. postmap knows which file belongs to a table, and whether it is intact."""
     path = table.partition(":")[2]
     messages = os.fsdecode(lookup_messages(table, origin.folder))
+    if "unsupported dictionary type" in messages:
+        return "unsupported"
     if path not in messages:
         return None
     if "fatal: " in messages:

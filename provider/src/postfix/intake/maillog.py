@@ -1,7 +1,12 @@
-"""Reads the end of Postfix's log, from maillog_file, the journal, or the file of a syslog daemon."""
+"""Reads the end of Postfix's log, from maillog_file, the journal, or the file of a syslog daemon.
+
+Any local user can add lines to the two files, so the log may be reported, but nothing may be moved or restarted for it.
+"""
 
 import datetime
+import itertools
 import os
+import pwd
 import re
 import subprocess
 import syslog
@@ -25,36 +30,46 @@ def read_log(settings: Dict[str, str], since: float, most: int = MOST_LINES) -> 
     if os.path.isfile(settings["maillog_file"]):
         return from_file(settings["maillog_file"], since, most)
     facility = getattr(syslog, "LOG_" + settings.get("syslog_facility", "mail").upper(), syslog.LOG_MAIL) >> 3
-    journal = from_journal(facility, since, most)
+    journal = from_journal(facility, settings["mail_owner"], since, most)
     return journal or next(filter(None, (from_file(one, since, most) for one in SYSLOG_FILES)), [])
 
 
-def from_journal(facility: int, since: float, most: int) -> List[Line]:
-    argv = ["journalctl", "--quiet", "--output=short-unix", f"--since=@{since:.0f}", "--reverse", f"-n{most}"]
-    argv.append(f"SYSLOG_FACILITY={facility}")
+def from_journal(facility: int, owner: str, since: float, most: int) -> List[Line]:
+    # With --reverse, the option --lines of systemd 239 skips the newest entries, so the lines are counted here.
+    argv = ["timeout", str(scaled(10)), "journalctl", "--quiet", "--output=short-unix", "--reverse"]
     try:
-        output = subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=scaled(10))
-    except (OSError, subprocess.SubprocessError):
+        argv += [f"--since=@{since:.0f}", f"SYSLOG_FACILITY={facility}", "_UID=0", f"_UID={pwd.getpwnam(owner).pw_uid}"]
+        with subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as journal:
+            output = b"".join(itertools.islice(journal.stdout or [], most))
+    except (OSError, KeyError):
         return []
     found = re.findall(r"(?m)^(\d+\.\d+) (.*)$", output.decode("utf-8", "replace"))
-    return [Line(float(stamp), text) for stamp, text in reversed(found)]
+    return [Line(float(stamp), text) for stamp, text in reversed(found) if is_past(float(stamp))]
 
 
 def from_file(path: str, since: float, most: int) -> List[Line]:
     try:
         with open(path, "rb") as file:
-            file.seek(max(0, os.fstat(file.fileno()).st_size - BYTES_PER_LINE * most))
-            texts = file.read().decode("utf-8", "replace").splitlines()
+            if file.seek(max(0, os.fstat(file.fileno()).st_size - BYTES_PER_LINE * most)) > 0:
+                # The rest of this line may be a client's text.
+                file.readline()
+            # Postfix keeps a client from ending a line with this character, but not with those of Unicode.
+            texts = file.read().decode("utf-8", "replace").split("\n")
     except OSError:
         return []
     lines = []
     for text in reversed(texts):
         moment = time_of(text)
-        if moment is not None:
+        if moment is not None and is_past(moment):
             if moment < since:
                 break
             lines.append(Line(moment, text))
     return lines[::-1]
+
+
+def is_past(moment: float) -> bool:
+    """A line from the future was written before a change of the clock or of the time zone, so its age is unknown."""
+    return moment <= time.time() + 1
 
 
 def time_of(line: str) -> Optional[float]:

@@ -70,6 +70,14 @@ def receivers(services: List[Service], configuration: Configuration) -> List[Ser
     return [with_helpers(service, configuration.services)[-1] for service in services]
 
 
+def readers(services: List[Service], configuration: Configuration) -> List[Service]:
+    """The receivers, and their cleanup services, which may have tables of their own."""
+    found = receivers(services, configuration)
+    names = {one.settings.get("cleanup_service_name", "cleanup") for one in found}
+    cleanups = [one for one in configuration.services if one.program == "cleanup" and one.name in names]
+    return found + [one._replace(settings={name: one.settings[name] for name in one.options}) for one in cleanups]
+
+
 def receipt_parameters(service: Service) -> Set[str]:
     # Postfix reads virtual_alias_maps for every recipient, and the other tables of a class only for its domains.
     unused = {maps for domains, maps in ADDRESS_CLASSES.items() if not service.settings.get(domains)}
@@ -113,14 +121,14 @@ def needed_servers(services: List[Service], configuration: Configuration) -> Lis
 
 
 def file_tables(services: List[Service], configuration: Configuration) -> List[str]:
-    values = [value for service in receivers(services, configuration) for value in receipt_values(service)]
+    values = [value for service in readers(services, configuration) for value in receipt_values(service)]
     return list(dict.fromkeys(re.findall(FILE_TABLE, " ".join(values))))
 
 
 def named_files(services: List[Service], configuration: Configuration) -> Set[str]:
     """The tables, lists, keys and certificates that the services read."""
     values: List[str] = []
-    for service in receivers(services, configuration):
+    for service in readers(services, configuration):
         values += receipt_values(service)
         values += [value for name, value in service.settings.items() if re.fullmatch(r"smtpd_\w+files?", name)]
     return set(re.findall(r"(?<![^\s,{:!])/[^\s,{}]+", " ".join(values)))

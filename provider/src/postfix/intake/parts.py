@@ -7,6 +7,7 @@ from typing import Callable, Dict, List, NamedTuple, Optional, Tuple, Union
 
 from bounded import HUNG, UNTESTED, Step
 from findings import quotable
+from keys import test_keys
 from lookups import DEGRADED, hosts_of, look_up_name, test_database, test_file_table, test_resolver
 from needs import addresses_of
 from owners import listeners_at, listeners_of_path, sockets_on, unit_of
@@ -26,6 +27,8 @@ PREDICATES = {
     "denied": "has a socket that Postfix may not open",
     "missing": "has no file",
     "damaged": "cannot be read",
+    "unsupported": "has a type for which Postfix has no plugin",
+    "mismatched": "does not match its key",
     "full": "is full",
     "read-only": "is read-only",
     "unwritable": "cannot be written",
@@ -41,6 +44,7 @@ class Defect(NamedTuple):
     refuses: bool
     text: str
     unit: Optional[str] = None
+    warns: bool = False
 
 
 class Part(NamedTuple):
@@ -66,6 +70,10 @@ def table_part(table: str, origin: Origin, lists_recipients: bool) -> Part:
         return None if problem == HUNG else problem
 
     return Part("table", table, test)
+
+
+def certificate_part(paths: List[str], is_chain: bool) -> Part:
+    return Part("certificate", paths[-1], lambda _: test_keys(paths, is_chain))
 
 
 def resolver_part(names: List[str], jail: Optional[str]) -> Part:

@@ -3,8 +3,9 @@
 from typing import List, NamedTuple
 
 from configuration import PARAMETERS, Configuration, Service, is_chrooted, items, read_despite_tables
+from keys import demands_tls, key_files
 from needs import ADDRESS_CLASSES, file_tables, needed_servers, needs_resolver, port_of, receivers, services_at
-from parts import Part, queue_part, resolver_part, server_part, table_part
+from parts import Part, certificate_part, queue_part, resolver_part, server_part, table_part
 from reach import Origin
 from standalone import CLIENT_DOMAIN
 from visit import Request
@@ -49,12 +50,14 @@ def parts_of(request: Request, plan: Plan) -> List[Part]:
     configuration, services, settings = plan.configuration, plan.services, plan.configuration.settings
     is_stopped, queue = request.role == "stopped", settings["queue_directory"]
     origin = Origin(settings["mail_owner"], queue, plan.folder, [request.address.partition("%")[0]])
-    files = [(queue, queue_part(settings))]
+    files = [([queue], queue_part(settings))]
     of_classes = items(" ".join(settings[name] for pair in ADDRESS_CLASSES.items() for name in pair))
     for table in file_tables(services, configuration):
         lists_recipients = table in of_classes or f"proxy:{table}" in of_classes
-        files.append((table.partition(":")[2], table_part(table, origin, lists_recipients)))
-    parts = [part for path, part in files if not (is_stopped and is_below(path, request.mounts))]
+        files.append(([table.partition(":")[2]], table_part(table, origin, lists_recipients)))
+    for own in filter(demands_tls, [one.settings for one in receivers(services, configuration)]):
+        files += [(paths, certificate_part(paths, bool(own.get("smtpd_tls_chain_files")))) for paths in key_files(own)]
+    parts = [part for paths, part in files if not (is_stopped and any(is_below(one, request.mounts) for one in paths))]
     parts += [server_part(server, origin) for server in needed_servers(services, configuration)]
     if needs_resolver(services, configuration):
         # The chroot gets its copy of resolv.conf when Postfix starts.

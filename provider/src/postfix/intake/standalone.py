@@ -34,15 +34,15 @@ PROMPT_SECONDS = 0.25
 
 RATE_LIMITS = [f"smtpd_client_{one}_rate_limit" for one in ("connection", "message", "recipient", "new_tls_session")]
 
+# With a log file and no socket to reach it by, a process logs to its standard error only.
+PRIVATE_LOG = {"maillog_file": "/dev/null", "maillog_file_prefixes": "/dev/null", "postlog_service_name": "none"}
+
 OVERRIDES = {
+    **PRIVATE_LOG,
     **dict.fromkeys(RATE_LIMITS, "0"),
     "smtpd_authorized_xclient_hosts": "127.0.0.1 [::1]",
     "smtpd_upstream_proxy_protocol": "",
     "notify_classes": "",
-    # With a log file and no socket to reach it by, the process logs to its standard error only.
-    "maillog_file": "/dev/null",
-    "maillog_file_prefixes": "/dev/null",
-    "postlog_service_name": "none",
     # A refusal by policy must not slow the dialogue down, end it, or keep it from opening a queue file.
     "smtpd_error_sleep_time": "0",
     "smtpd_hard_error_limit": "100",
@@ -60,7 +60,7 @@ Value = TypeVar("Value")
 
 
 def program_of(service: Service) -> str:
-    return os.path.join(service.settings["daemon_directory"], "smtpd")
+    return os.path.join(service.settings["daemon_directory"], service.program)
 
 
 def can_start(service: Service) -> bool:
@@ -73,14 +73,20 @@ def without_site_policy(service: Service) -> Service:
     """The service with warn_if_reject before these restrictions. A table that fails still causes a refusal."""
     lists = {name: value for name, value in service.settings.items() if re.fullmatch(r"smtpd_\w+_restrictions", name)}
     changed = {name: SITE_POLICY.sub("warn_if_reject ", value) for name, value in lists.items()}
-    if changed == lists:
-        return service
-    return service._replace(settings={**service.settings, **changed}, options=[*service.options, *changed])
+    return service if changed == lists else with_options(service, changed)
+
+
+def with_options(service: Service, options: Dict[str, str]) -> Service:
+    return service._replace(settings={**service.settings, **options}, options=[*service.options, *options])
+
+
+def option_arguments(service: Service, overrides: Dict[str, str]) -> List[str]:
+    options = {**{name: service.settings[name] for name in service.options}, **overrides}
+    return [f"-o{name}={value.replace('$', '$$')}" for name, value in options.items()]
 
 
 def command_of(service: Service) -> List[str]:
-    settings = service.settings
-    options = {**{name: settings[name] for name in service.options}, **OVERRIDES}
+    settings, options = service.settings, dict(OVERRIDES)
     # smtpd looks every recipient up in these tables, so it also meets those of a class whose domains we do not know.
     options["recipient_canonical_maps"] = " ".join(
         [settings.get("recipient_canonical_maps", ""), *unreached_tables(settings)]
@@ -88,7 +94,7 @@ def command_of(service: Service) -> List[str]:
     if not settings.get("mydestination"):
         options["local_recipient_maps"] = ""
     flags = ["-S", "-V", "-u", "-n", service.name] + (["-c"] if is_chrooted(service) else [])
-    return [program_of(service), *flags, *(f"-o{name}={value.replace('$', '$$')}" for name, value in options.items())]
+    return [program_of(service), *flags, *option_arguments(service, options)]
 
 
 def environment_of(service: Service, folder: str) -> Dict[str, str]:

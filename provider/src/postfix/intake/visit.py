@@ -30,11 +30,9 @@ class Request(NamedTuple):
     accept_seconds: float
     # How long each reply up to EHLO may take after that, and the test of each part.
     reply_seconds: float
-    # How old a line of the log may be to count as news. For the health check, that is the time since its last test.
-    news_seconds: float = 15
     # Without this, Postfix only has to greet.
     needs_mail: bool = True
-    # Whether the dialogues and the parts are also tested if the log shows that mail is accepted.
+    # Whether the test goes on after RCPT, and visits the port although nothing suggests a fault there.
     is_thorough: bool = True
     # Whether the previous test has failed.
     is_retry: bool = False
