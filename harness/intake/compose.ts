@@ -2,7 +2,7 @@
 import type { Random } from "../random";
 import { databaseTable, engines, type Engine } from "./databases";
 import { addressOf, endpointOf, tcpTableOf, type Server, type ServerKind, type ServerPlace } from "./servers";
-import { clients, domainClasses, domains, tables, type DomainClass, type TableName } from "./site";
+import { clients, domainClasses, domains, provokingUser, tables, type DomainClass, type TableName } from "./site";
 
 export interface Configuration {
   /** The names of what was drawn, for people and for the tests. */
@@ -257,6 +257,12 @@ function addDnsRestrictions(composer: Composer): void {
   }
 }
 
+function addWrongEntry(composer: Composer): void {
+  const action = composer.random.pick(["REJCT", "451 4.3.0 Temporary lookup failure", "452 4.3.1 No space"]);
+  const stage = composer.random.pick(stages);
+  composer.restrict(stage, `check_sender_access inline:{ { ${provokingUser}@ = ${action} } }`);
+}
+
 const addSetting =
   (feature: string, settings: Record<string, string>): Feature =>
   (composer) => {
@@ -279,6 +285,7 @@ const features: readonly (readonly [number, Feature])[] = [
   [0.35, addDnsRestrictions],
   [0.4, addSetting("mynetworks without loopback", { mynetworks: "198.51.100.0/24" })],
   [0.35, addSetting("maillog_file", { maillog_file: mailLogFile })],
+  [1, addWrongEntry],
 ];
 
 export function compose(random: Random): Configuration {

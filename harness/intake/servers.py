@@ -2,6 +2,7 @@
 
 milter  accepts every message.
 policy  has no objection. If the policy context is "greylist", it defers each new triplet for a second.
+        It hangs up on the sender "provoker".
 table   serves the tables of DATA: all as a socketmap on PORT, and each as a tcp: table on one of the following ports.
 dns     knows the names and addresses of DATA in both directions, and no others.
 """
@@ -57,6 +58,8 @@ def policy_server(address: str, port: int) -> Server:
             for line in self.rfile:
                 name, _, value = line.decode(errors="replace").strip().partition("=")
                 request[name] = value
+                if name == "sender" and value.startswith("provoker@"):
+                    return
                 if not name:
                     self.wfile.write(b"action=" + action(request) + b"\n\n")
                     request = {}

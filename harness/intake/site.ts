@@ -13,6 +13,9 @@ export const domains: Readonly<Record<DomainClass, string>> = {
 /** The user who has an address in each domain, and whose mailbox gets all mail. */
 export const user = "operator";
 
+/** The sender for whom a healthy node has a fault: a wrong entry in a table, and a policy server that hangs up. */
+export const provokingUser = "provoker";
+
 export const recipientIn = (domainClass: DomainClass): string => `${user}@${domains[domainClass]}`;
 
 export interface RemoteClient {

@@ -58,14 +58,15 @@ class Session:
                 smtp.ehlo()
         sender, recipient = self.message["sender"], self.message["recipient"]
         self.step = "MAIL"
-        self.check(smtp.mail(sender))
+        smtp.command_encoding = "utf-8"
+        self.check(smtp.docmd("MAIL", f"FROM:<{sender}>" + ("" if max(recipient) <= "~" else " SMTPUTF8")))
         self.step = "RCPT"
-        self.check(smtp.rcpt(recipient))
+        self.check(smtp.docmd("RCPT", f"TO:<{recipient}>"))
         self.step = "DATA"
         self.check(smtp.docmd("DATA"), 354)
         self.step = "end of data"
         headers = [f"From: {sender}", f"To: {recipient}", f"Message-ID: {self.message['messageId']}"]
-        smtp.send("\r\n".join([*headers, "", "A test message.", ".", ""]))
+        smtp.send("\r\n".join([*headers, "", "A test message.", ".", ""]).encode())
         self.check(smtp.getreply())
         self.is_accepted = True
         smtp.quit()

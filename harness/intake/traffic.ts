@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { basePath, inNamespace, type Lab } from "../../lab";
 import { readScript } from "./nodes";
-import { clients, recipientIn, user, type DomainClass } from "./site";
+import { clients, recipientIn, user, type DomainClass, type RemoteClient } from "./site";
 
 /** How long a client waits for each reply. */
 const patienceSeconds = 15;
@@ -29,6 +29,11 @@ export interface Attempt extends Outcome {
   readonly ended: number;
 }
 
+export interface Envelope extends RemoteClient {
+  readonly sender: string;
+  readonly recipient: string;
+}
+
 export class Traffic {
   /** The attempts that have ended. */
   readonly attempts: Attempt[] = [];
@@ -41,6 +46,7 @@ export class Traffic {
   constructor(
     lab: Lab,
     private readonly classes: readonly DomainClass[],
+    private readonly vary = (envelope: Envelope): Envelope => envelope,
   ) {
     const python = ["/usr/bin/python3", "-IBc", readScript("traffic.py"), lab.floatingAddress, String(patienceSeconds)];
     const [program = "", ...args] = inNamespace(lab.namespace, ["chroot", basePath(lab.suite), ...python]);
@@ -87,7 +93,8 @@ export class Traffic {
     const client = clients[(Math.floor(index / this.classes.length) + column) % clients.length]!;
     const messageId = `<${randomUUID()}@soak.lab.example>`;
     const began = Date.now();
-    const message = { messageId, ...client, sender: `${user}@${client.name}`, recipient: recipientIn(domainClass) };
+    const envelope = { ...client, sender: `${user}@${client.name}`, recipient: recipientIn(domainClass) };
+    const message = { messageId, ...this.vary(envelope) };
     const answered = new Promise<Outcome>((resolve) => this.waiting.set(messageId, resolve));
     this.child.stdin.write(`${JSON.stringify(message)}\n`);
     const attempt = Promise.race([answered, this.ended]).then((outcome) => {

@@ -66,7 +66,8 @@ test("without traffic, explain may miss only a late or a partial refusal, and ea
 
 test("the check may not move the address from a node that takes mail", () => {
   const moves = [ban];
-  assert.deepEqual(judged(true, 0, [accepted, refused], { moves }), needlessMove);
+  assert.deepEqual(judged(true, 0, [accepted, { ...refused, ended: 21_000 }], { moves }), needlessMove);
+  assert.deepEqual(judged(true, 1, [accepted, refused], { moves }), holds);
   assert.deepEqual(judged(false, 0, [accepted], { moves, attempts: [] }), needlessMove);
   assert.deepEqual(judged(false, 2, [accepted, refused], { moves }), holds);
   const earlierOrElsewhere = [

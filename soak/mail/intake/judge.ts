@@ -44,7 +44,7 @@ export interface Judgement {
   readonly miss?: Miss;
 }
 
-/** A node takes mail at a move if it has accepted a message this recently. The check needs longer to fail. */
+/** A node takes mail at a move if it has accepted messages this recently, and refused none. The check needs longer to fail. */
 const recentMs = 5000;
 
 const critical = 2;
@@ -76,10 +76,12 @@ function judgeComparison(hasTraffic: boolean, { code, attempts }: Comparison): J
 
 function tookMail({ hasTraffic, active, faultAt, comparison, attempts }: Observation, { from, at }: Move): boolean {
   if (!hasTraffic && from === active) return comparison.attempts.every(({ isAccepted }) => isAccepted);
-  return attempts.some(
-    ({ isAccepted, node, began, ended }) =>
-      isAccepted && node === from && began >= faultAt && began <= at && ended >= at - recentMs,
+  const recent = attempts.filter(
+    ({ node, began, ended }) => node === from && began >= faultAt && began <= at && ended >= at - recentMs,
   );
+  // A session that the move has cut does not count as refused.
+  const hasRefused = attempts.some(({ isAccepted, began, ended }) => !isAccepted && began >= faultAt && ended <= at);
+  return !isRefused(recent) && !hasRefused;
 }
 
 export function judge(observation: Observation): Judgement {

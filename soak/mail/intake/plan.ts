@@ -18,7 +18,7 @@ export interface Round {
 const deckOf = <Card extends string>(counts: Record<Card, number>): Card[] =>
   (Object.keys(counts) as Card[]).flatMap((card) => Array<Card>(counts[card]).fill(card));
 
-const kinds = deckOf({ file: 6, server: 7, daemon: 4, queue: 2, none: 1 });
+const kinds = deckOf({ file: 6, server: 6, daemon: 4, queue: 2, none: 2 });
 const places = deckOf({ active: 11, all: 6, passive: 3 });
 
 /** Each deck is shuffled, and is used up before any of its cards is repeated. */

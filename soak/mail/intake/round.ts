@@ -11,6 +11,7 @@ import { applyFault, drawFault, needsReload, outlastsMove, undoFaults, type Faul
 import { isRefused, judge, mustHeal, type Comparison, type Miss } from "./judge";
 import { movesSince } from "./moves";
 import type { Round } from "./plan";
+import { Provocation } from "./provocation";
 import { requiredServers, unitOf } from "../../../harness/intake/servers";
 import { awaitResources, forgetFailures, hasPassed, inMaintenance, pollUntil } from "../../../harness/intake/stack";
 import { surveyNode, targetsOf } from "./targets";
@@ -32,12 +33,15 @@ export interface RoundResult {
   /** Whether the clients were refused in the comparison. */
   readonly wasRefused: boolean;
   readonly accepted: number;
+  /** How many faults of the server the provoking clients have got. */
+  readonly provoked: number;
   /** The nodes whose Postfix may still suffer from the round. */
   readonly disturbed: readonly string[];
 }
 
 export class RoundRunner {
   private readonly traffic: Traffic;
+  private readonly provocation: Provocation;
   private readonly began = Date.now();
   private disturbed: readonly string[] = [];
   private wasRefused = false;
@@ -49,6 +53,7 @@ export class RoundRunner {
     private readonly say: (line: string) => void,
   ) {
     this.traffic = new Traffic(lab, round.configuration.classes);
+    this.provocation = new Provocation(lab, round);
   }
 
   /** @param restarted the nodes that the round before has disturbed */
@@ -63,10 +68,17 @@ export class RoundRunner {
       this.disturbed = lab.nodes.map(({ name }) => name);
     }
     traffic.close();
+    await this.provocation.stop();
     if (verdict.failures.length > 0) await this.printDetails();
     await undoFaults(lab);
     const accepted = traffic.attempts.filter(({ isAccepted }) => isAccepted).length;
-    return { ...verdict, wasRefused: this.wasRefused, accepted, disturbed: this.disturbed };
+    return {
+      ...verdict,
+      wasRefused: this.wasRefused,
+      accepted,
+      provoked: this.provocation.faults,
+      disturbed: this.disturbed,
+    };
   }
 
   /** Lets the check and the clients try the configuration without a fault. Returns what the check did wrong. */
@@ -81,6 +93,7 @@ export class RoundRunner {
     const since = Date.now();
     if (round.hasTraffic) traffic.startSteady();
     const isPassed = await pollUntil(since + passMs, () => hasPassed(lab, standby));
+    await this.provocation.prepare();
     const [first, published] = [await traffic.sendToAll(), await results(lab)];
     // Until all resources run, Pacemaker may still be recovering from the round before.
     const moves = (await movesSince(lab, configured)).filter(({ isBanned, at }) => isBanned || at > since);
@@ -101,6 +114,7 @@ export class RoundRunner {
       const comparison = await (round.hasTraffic ? this.compareInTraffic() : this.compareInSilence());
       const units = [hotUnits[lab.suite], ...requiredServers.map(unitOf)];
       const hasLostResource = (await activeUnits(lab, units))[active]?.length !== units.length;
+      await this.provocation.start();
       return { active, faultAt, comparison, hasLostResource, outlastsMove: fault !== undefined && outlastsMove(fault) };
     });
     this.wasRefused = isRefused(held.comparison.attempts);

@@ -81,5 +81,6 @@ function summarize(rounds: readonly Round[], results: readonly RoundResult[]): s
     `all mail was refused in ${results.filter(({ wasRefused }) => wasRefused).length}`,
     `allowed misses without traffic: ${kinds.join(", ") || "none"}`,
     `${results.reduce((sum, { accepted }) => sum + accepted, 0)} messages were accepted`,
+    `clients provoked ${results.reduce((sum, { provoked }) => sum + provoked, 0)} faults`,
   ].join("; ");
 }
