@@ -9,6 +9,9 @@ import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { buildStatements } from "../../provider/src/adopt/statements";
 import { parseCib } from "../../provider/src/model/cib";
 import { desiredRequirementConstraints } from "../../provider/src/model/hotStandby";
+import { drainInputs } from "../../provider/src/model/stackAgents";
+import { planPrimitive } from "../../provider/src/plan/primitive";
+import { declaredOperations } from "../../provider/src/resources/primitives/operationsSchema";
 import { renderXml } from "../../provider/src/model/xml";
 import { cibWith, suites } from "../model/fixtures";
 import { dummy, primitive } from "./primitives";
@@ -28,8 +31,9 @@ function agent(task: string, interval: string, options = {}, stopTimeout = "60s"
     meta,
   }).replace(
     "</primitive>",
-    `<operations><op id="${id}-m" name="monitor" interval="${interval}" timeout="60s" on-fail="restart"/>
-      <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="restart"/>
+    `<operations><op id="${id}-m" name="monitor" interval="${interval}" timeout="60s" on-fail="ignore"/>
+      <op id="${id}-p" name="monitor" interval="0s" on-fail="ignore"/>
+      <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="ignore"/>
       <op id="${id}-o" name="stop" interval="0s" timeout="${stopTimeout}" on-fail="ignore"/></operations></primitive>`,
   );
 }
@@ -93,8 +97,9 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
 /** The objects of `healthCheck`. @param monitor its interval and its timeout */
 function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {}) {
   const operations = `<operations>
-    <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="restart"/>
-    <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="restart"/>
+    <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="ignore"/>
+    <op id="${id}-p" name="monitor" interval="0s" on-fail="ignore"/>
+      <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="ignore"/>
     <op id="${id}-z" name="stop" interval="0s" on-fail="ignore"/></operations>`;
   const own = primitive(id, `ocf:pulumi-pacemaker:${id}`, {
     options: {
@@ -343,6 +348,21 @@ for (const [what, { resources, constraints, args }] of Object.entries(cases))
       assert.deepEqual(normalize(Object.fromEntries(given)), normalize({ ...inputs, resourceId: id }));
     }
   });
+
+test("the agents of 0.3.0 are recognized, and their adoption updates their operations", () => {
+  const { resources, constraints } = joined(cold, check(), preference("smtp_service"), grace("smtp_service"), drain);
+  const released = resources
+    .replace(/<op id="\w+-p"[^>]*>/g, "")
+    .replace(/(name="(?:monitor|start)"[^>]*on-fail=)"ignore"/g, '$1"restart"');
+  const cib = parseCib(cibWith(released, { constraints }));
+  const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
+  const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
+  assert.deepEqual(stack?.inputs, { ip: "192.0.2.25", cidrNetmask: 24, healthCheck: {}, gracePeriod: "10s", autoDrain: true });
+
+  const inputs = drainInputs("smtp_service");
+  const declared = { id: "smtp_drain", clone: "smtp_drain-clone", agents: [inputs.agent], meta: {}, options: {}, operations: declaredOperations(inputs)! };
+  assert.match(planPrimitive(cib, declared).join("\n"), /smtp_drain-probe/);
+});
 
 test("keeps an empty listeningPorts in the inputs of a stack", () => {
   const all = adoptCib(parseCib(cibWith(group(ip, service("systemd:postfix")))), new Map());

@@ -17,7 +17,7 @@ const instance = `<clone id="check-clone" multi_state="false" unique="false" man
 const ban = (resource: string) => `<rsc_location id="ban" rsc="${resource}" node="node-01" score="-INFINITY"/>`;
 
 /** The group `mail` and its check run on node-02. Nothing else keeps the group off node-01, and node-03 is in standby. */
-const cluster = ({ lacksAgent = false, constraints = "" }) =>
+const cluster = ({ lacksAgent = false, constraints = "", fault = "" }) =>
   nightOn(
     "bookworm",
     (cib) =>
@@ -31,6 +31,10 @@ const cluster = ({ lacksAgent = false, constraints = "" }) =>
         .replace(
           "</constraints>",
           `<rsc_colocation id="colocation-check" rsc="check-clone" with-rsc="mail_service" score="999999"/>${constraints}$&`,
+        )
+        .replace(
+          /<node_state [^>]*uname="node-01".*?<instance_attributes [^>]*>/s,
+          fault ? `$&<nvpair id="fault" name="check_broken" value="${fault}"/>` : "$&",
         )
         .replace(/<nvpair [^>]*name="fail-count-mail[^>]*>/g, "")
         .replace(/<node_state [^>]*uname="node-01".*?<lrm_resources>/s, lacksAgent ? `$&${probe}` : "$&"),
@@ -55,6 +59,19 @@ test("a node that lacks the agent is a warning, with the remedy", async () => {
     explanation.answers[0]!.elsewhere[0]!.why[0]!.text,
     /colocation-check prefers the nodes on which check-clone runs/,
   );
+});
+
+test("a broken agent is a warning, also on a node from which the stack is banned", async () => {
+  const inspection = cluster({ fault: "no-python", constraints: ban("mail") });
+  const explanation = explainResources(inspection, ["mail"]);
+  const requested = requestedPrimitives(inspection, ["mail"]);
+  assert.deepEqual(await judge({ inspection, explanation, requested, missing: [], unread: [] }, async () => []), {
+    code: 1,
+    state: "WARNING",
+    summary:
+      "the agent of check does not work on node-01 (Python cannot be started), so a hang of mail_service goes " +
+      `unnoticed there: see "journalctl -t check" there, and run "pulumi up --refresh" if its files are damaged`,
+  });
 });
 
 test("a constraint that keeps the check off a node is named", () => {

@@ -35,6 +35,13 @@ describe("a primitive with any agent", () => {
     assert.deepEqual(changes({}), []);
   });
 
+  test("gets an operation for its probe as XML, because pcs would replace the monitor", () => {
+    const monitor = [{ interval: "20s", timeout: "15s" }, { interval: "0s", "on-fail": "ignore" }] as const;
+    const [command, ...others] = changes({ operations: { monitor } });
+    assert.match(command!, /<op id="some-probe" name="monitor" interval="0s" on-fail="ignore"/);
+    assert.deepEqual(others, []);
+  });
+
   test("keeps undeclared attributes of an operation and of its utilization", () => {
     assert.deepEqual(
       changes({ operations: { monitor: { interval: "10s", timeout: "15s" } }, utilization: { memory: "200" } }),

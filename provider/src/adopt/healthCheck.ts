@@ -1,5 +1,4 @@
 /** Recognizes the CIB objects of a health check, and converts them to the `healthCheck` input of an SmtpStack. */
-import { isDeepStrictEqual } from "node:util";
 import { validateHealthCheck } from "../sdk/components/healthCheck";
 import {
   healthCheckBanConstraint,
@@ -10,6 +9,7 @@ import {
 import { healthCheckOperations, intakeCheckLevel } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
+import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
 import { omit } from "./spelling";
 
@@ -19,6 +19,11 @@ export interface AdoptedHealthCheck {
   readonly inputs: Inputs;
   /** The declarations that the input replaces: the check's primitive, its clone and its constraints. */
   readonly parts: readonly Declaration[];
+}
+
+interface Monitor {
+  readonly interval?: string;
+  readonly OCF_CHECK_LEVEL?: number;
 }
 
 const defaults: Inputs = { ...healthCheckDefaults, port: 25 };
@@ -50,11 +55,12 @@ export function asHealthCheck(
 ): AdoptedHealthCheck | undefined {
   const { options = {}, operations = {} } = check.inputs as {
     options?: { port?: number; timeout?: number; failures?: number };
-    operations?: { monitor?: { interval?: string; OCF_CHECK_LEVEL?: number } };
+    operations?: { monitor?: Monitor | Monitor[] };
   };
   const { port = 0, timeout = 0, failures = 0 } = options;
-  const interval = operations.monitor?.interval ?? "";
-  const acceptsMail = operations.monitor?.OCF_CHECK_LEVEL === intakeCheckLevel;
+  const [monitor] = [operations.monitor].flat();
+  const interval = monitor?.interval ?? "";
+  const acceptsMail = monitor?.OCF_CHECK_LEVEL === intakeCheckLevel;
   const settings = { acceptsMail, interval, timeout: `${timeout}s`, failures, port };
   if (!areValidSettings(settings)) return undefined;
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
@@ -79,8 +85,8 @@ export function asHealthCheck(
       [preference.id]: { resource: hotStandbyCloneId(check.id), withResource, score: preference.score },
     }),
   };
-  const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) => isDeepStrictEqual(inputs, expected[id]));
-  if (parts.length !== Object.keys(expected).length) return undefined;
+  const parts = findAgentObjects(expected, lookUpById);
+  if (!parts) return undefined;
   const inputs = Object.entries(settings).filter(([name, value]) => value !== defaults[name]);
   return { id: check.id, inputs: Object.fromEntries(inputs), parts };
 }

@@ -4,6 +4,7 @@
  */
 import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { parseDuration, sameDuration } from "../model/duration";
+import { isPackageAgent } from "../model/healthCheck";
 import type { AgentAction } from "../model/metadata";
 import { configurationOf } from "../model/settings";
 import { child, descendants } from "../model/xml";
@@ -14,7 +15,7 @@ import {
   impliedOperationTimeout,
   withCheckLevel,
 } from "../plan/operations";
-import { canonicalMonitorRole, recurringMonitors, sameRole, findMonitor } from "../plan/monitors";
+import { canonicalMonitorRole, recurringMonitors, sameRole, findMonitor, findProbe } from "../plan/monitors";
 import type { Inputs } from "./declaration";
 import { describeOperationSets } from "./parts";
 import { toTypedValues } from "../model/typedValues";
@@ -44,6 +45,8 @@ export function convertOperations(primitive: Primitive, agentActions: AgentActio
   const declared = customized.filter(
     (operation) => findOperation(primitive, operation.name, operation.attributes.role)?.id === operation.id,
   );
+  const probe = isPackageAgent(primitive) && !hasAdvisedMonitors && monitors.length > 0 && findProbe(primitive);
+  if (probe) declared.push(probe);
   const inputForName = (name: string): Inputs | Inputs[] => {
     const entries = declared.filter((operation) => operation.name === name).map(toOperationInput);
     return entries.length === 1 ? entries[0]! : entries;
@@ -105,12 +108,12 @@ function hasDefaultTimeout(cib: Cib): boolean {
 }
 
 /** Converts an operation to an entry of the `operations` input. */
-function toOperationInput({ interval, attributes, nested }: ConfiguredOperation): Inputs {
+function toOperationInput({ name, interval, attributes, nested }: ConfiguredOperation): Inputs {
   const { timeout, role, ...others } = attributes;
   const level = checkLevelOf({ nested });
   return {
     ...(role === undefined ? {} : { role: canonicalMonitorRole(role) ?? role }),
-    ...((parseDuration(interval) ?? 0) > 0 ? { interval: durationWithUnit(interval) } : {}),
+    ...(name === "monitor" || (parseDuration(interval) ?? 0) > 0 ? { interval: durationWithUnit(interval) } : {}),
     ...(timeout === undefined ? {} : { timeout: durationWithUnit(timeout) }),
     ...toTypedValues({ ...others, ...(level === undefined ? {} : { [checkLevelAttribute]: level }) }),
   };

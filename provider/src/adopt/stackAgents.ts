@@ -1,5 +1,4 @@
 /** Recognizes the CIB objects of `gracePeriod` and `autoDrain`, and converts them to these inputs of an SmtpStack. */
-import { isDeepStrictEqual } from "node:util";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import type { Lookup } from "../model/lookup";
 import {
@@ -12,6 +11,7 @@ import {
   stackAgentId,
   type StackAgentInputs,
 } from "../model/stackAgents";
+import { findAgentObjects } from "./agentObjects";
 import type { Declaration, Inputs } from "./declaration";
 
 export interface AdoptedAgents {
@@ -34,10 +34,7 @@ export interface AgentsOwner {
 /** An input is set only if all its objects are exactly what an SmtpStack would declare. */
 export function asStackAgents(owner: AgentsOwner, lookUpById: Lookup<Declaration>): AdoptedAgents {
   const { service, isHot } = owner;
-  const findAll = (expected: Readonly<Record<string, object>>): Declaration[] | undefined => {
-    const parts = lookUpById(Object.keys(expected)).filter(({ id, inputs }) => isDeepStrictEqual(inputs, expected[id]));
-    return parts.length === Object.keys(expected).length ? parts : undefined;
-  };
+  const findAll = (expected: Record<string, object>) => findAgentObjects(expected, lookUpById);
   const drain = isHot ? undefined : findAll(cloned(stackAgentId(service, "drain"), drainInputs(service)));
   const [primitive] = lookUpById([stackAgentId(service, "grace")]);
   const options = (primitive?.inputs.options ?? {}) as { seconds?: number; ports?: string | number };

@@ -2,13 +2,14 @@
 import type { Primitive } from "../model/cib";
 import { isHealthCheck, isPackageAgent } from "../model/healthCheck";
 import { indexBy } from "../model/lookup";
+import { diagnoseBrokenAgent } from "./brokenAgents";
 import { activeNodesOf, joinWithAnd } from "./causes/evidence";
 import { diagnoseOtherNodes } from "./causes/otherNodes";
 import type { Diagnostic } from "./diagnostic";
 import type { ClusterInspection } from "./inspectCluster";
 import { diagnoseNotInstalled, installAgentsRemedy } from "./missingAgent";
 
-/** Returns the remarks for the stacks that contain one of the primitives. Nodes that a stack may not use have none. */
+/** Returns the remarks for the stacks that contain one of the primitives. An agent may be missing where the stack may not run. */
 export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives: ReadonlySet<string>): Diagnostic[] {
   const agents = [...inspection.cib.primitives.values()].filter(isPackageAgent);
   const agentsOf = indexBy(agents, ({ options }) => [options.service ?? ""]);
@@ -16,7 +17,10 @@ export function diagnoseUnguardedNodes(inspection: ClusterInspection, primitives
     const own = agentsOf([service]);
     const address = own.find(isHealthCheck)?.options.address ?? service;
     if (![service, address, ...own.map(({ id }) => id)].some((id) => primitives.has(id))) return [];
-    return candidateNodes(inspection, address).flatMap((node) => diagnoseNode(inspection, service, own, node));
+    return [
+      ...candidateNodes(inspection, address).flatMap((node) => diagnoseNode(inspection, service, own, node)),
+      ...own.flatMap((agent) => diagnoseBrokenAgent(inspection, agent)),
+    ];
   });
 }
 

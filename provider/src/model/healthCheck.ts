@@ -14,6 +14,16 @@ export const healthCheckDefaults = { interval: "5s", timeout: "3s", failures: 3,
  */
 export type HealthCheckResult = "passed" | "failing" | "failed" | "banned";
 
+/** Returns the transient node attribute that one of our agents sets for as long as it does not work itself. */
+export const brokenAttributeOf = (id: string): string => `${id}_broken`;
+
+/** The values of that attribute, and what they mean. */
+export const agentFaults: ReadonlyMap<string, string> = new Map([
+  ["no-python", "Python cannot be started"],
+  ["timeout", "it was killed before it had finished"],
+  ["error", "it ends with an error"],
+]);
+
 /** Returns the agent that this package installs for the resource with this id, such as a health check. */
 export function packageAgent(id: string): string {
   return `ocf:${ocfProviderName}:${id}`;

@@ -1,4 +1,5 @@
 /** The operations that an SmtpStack declares for its health check. */
+import { agentOperations, type AgentOperations } from "./agentOperations";
 import { parseDuration } from "./duration";
 
 export interface HealthCheckTiming {
@@ -15,21 +16,13 @@ export interface HealthCheckTiming {
  */
 export const intakeCheckLevel = 10;
 
-/**
- * Returns the operations of a health check primitive. They set `on-fail` explicitly, so that neither the operation
- * defaults nor a failed stop can fence a node because of the check.
- */
-export function healthCheckOperations(timing: HealthCheckTiming) {
-  return {
-    monitor: {
-      interval: timing.interval,
-      timeout: monitorTimeout(timing),
-      "on-fail": "restart",
-      ...(timing.acceptsMail && { OCF_CHECK_LEVEL: intakeCheckLevel }),
-    },
-    start: { "on-fail": "restart" },
-    stop: { "on-fail": "ignore" },
-  } as const;
+/** Returns the operations of a health check primitive. */
+export function healthCheckOperations(timing: HealthCheckTiming): AgentOperations {
+  return agentOperations({
+    interval: timing.interval,
+    timeout: monitorTimeout(timing),
+    ...(timing.acceptsMail && { OCF_CHECK_LEVEL: intakeCheckLevel }),
+  });
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The objects in the CIB that make up `gracePeriod` and `autoDrain` of an SmtpStack. */
+import { agentOperations, type AgentOperations } from "./agentOperations";
 import type { Cib, Primitive } from "./cib";
 import { isPackageAgent, packageAgent } from "./healthCheck";
 
@@ -38,14 +39,13 @@ type Values = Record<string, string | number | boolean>;
 export interface StackAgentInputs {
   readonly agent: string;
   readonly options: Values;
-  readonly operations: Record<string, Values>;
+  readonly operations: AgentOperations;
   readonly meta?: Values;
 }
 
 /** What an operation may take besides its own wait. It is also the timeout that the agent advises. */
 const marginSeconds = 60;
 
-/** Sets `on-fail` explicitly, so that neither the operation defaults nor a failed stop can fence a node. */
 function inputsOf(
   service: string,
   task: StackAgentTask,
@@ -56,11 +56,10 @@ function inputsOf(
   return {
     agent: packageAgent(stackAgentId(service, task)),
     options: { task, service, ...options },
-    operations: {
-      monitor: { interval, timeout: `${marginSeconds}s`, "on-fail": "restart" },
-      start: { "on-fail": "restart" },
-      stop: { "on-fail": "ignore", ...(waitSeconds > 0 && { timeout: `${waitSeconds + marginSeconds}s` }) },
-    },
+    operations: agentOperations(
+      { interval, timeout: `${marginSeconds}s` },
+      waitSeconds > 0 ? { timeout: `${waitSeconds + marginSeconds}s` } : {},
+    ),
   };
 }
 
@@ -99,6 +98,6 @@ export function graceConstraintIds(service: string): Record<"colocation" | "orde
 
 /**
  * A node that leaves standby or boots can get the address in the transition that starts "noreset" there. This order
- * makes the address wait for that start, and for nothing else: it also runs where the task does not.
+ * makes the address wait for that start, and for nothing else: the address also runs where the task does not.
  */
 export const noresetOrder = { kind: "Optional", symmetrical: false } as const;

@@ -24,6 +24,15 @@ export function recurringMonitors({ operations }: Primitive): ConfiguredOperatio
   return operations.filter(({ name, interval }) => name === "monitor" && (parseDuration(interval) ?? 0) > 0);
 }
 
+/** Whether an entry in a list of monitors sets the attributes of the probe. */
+export function isProbe({ interval, role }: { readonly interval?: unknown; readonly role?: unknown }): boolean {
+  return role === undefined && interval !== undefined && parseDuration(String(interval)) === 0;
+}
+
+export function findProbe({ operations }: Primitive): ConfiguredOperation | undefined {
+  return operations.find(({ name, interval, attributes: { role } }) => name === "monitor" && isProbe({ interval, role }));
+}
+
 /** Returns the primitive's first recurring monitor for a role. The default role is "Started". */
 export function findMonitor(primitive: Primitive, role?: string): ConfiguredOperation | undefined {
   return recurringMonitors(primitive).find(({ attributes }) => sameRole(attributes.role, role));

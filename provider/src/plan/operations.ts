@@ -17,6 +17,8 @@ import {
   findMonitor,
   canonicalMonitorRole,
   findMonitorsForRoles,
+  findProbe,
+  isProbe,
   recurringMonitors,
   assertMonitorUnambiguous,
   assertIntervalUnused,
@@ -103,6 +105,11 @@ function matchOperations(
   name: string,
   declared: OneOrList<InputValues> | undefined,
 ): (ConfiguredOperation | undefined)[] {
+  if (isList(declared) && declared.some(isProbe)) {
+    const recurring = declared.filter((entry) => !isProbe(entry));
+    const matches = matchOperations(primitive, name, recurring);
+    return declared.map((entry) => (isProbe(entry) ? findProbe(primitive) : matches[recurring.indexOf(entry)]));
+  }
   const roles = entriesOf(declared).map(({ role }) => (role === undefined ? undefined : String(role)));
   // A single declared monitor without a role never matches a monitor in the CIB that has a role.
   return name === "monitor" && (isList(declared) || roles[0] !== undefined)
@@ -122,7 +129,7 @@ export function operationDifferences(primitive: Primitive, declared: Operations)
     return entriesOf(entries).flatMap((values, index) => {
       const operation = operations[index];
       const label = isList(entries) && values.role !== undefined ? `${values.role} ${name}` : name;
-      if (isList(entries) && !operation) return [`it has no ${label}`];
+      if (isList(entries) && !operation) return [`it has no ${isProbe(values) ? "operation for its probe" : label}`];
       return Object.entries(values)
         .filter(([key, value]) => !sameValue(key, operationAttribute(operation, key), value))
         .map(
@@ -281,7 +288,7 @@ function writeOperationCommand(
     ]),
   );
   const { [checkLevelAttribute]: level, ...attributes } = xmlValues;
-  const newOperationId = idForXmlOperation(cib, primitive, name, operation, values.role);
+  const newOperationId = idForXmlOperation(cib, primitive, name, operation, values);
   if (newOperationId !== undefined)
     return addOperation(
       id,
@@ -365,7 +372,8 @@ function withoutEmpty(values: Values): Record<string, string> {
 /**
  * Returns the id for a new operation that must be added as XML, or undefined if none is needed. XML is needed to
  * override or extend the operations of a template, which must not be changed itself. It is also needed for a new
- * operation with a role, because pcs versions spell roles differently.
+ * operation with a role, because pcs versions spell roles differently, and for a probe or a monitor beside one, because
+ * pcs would replace the other.
  *
  * @throws PacemakerError (conflict) if the operations belong to another resource (id-ref), because the primitive cannot
  *   have its own operation next to those
@@ -375,7 +383,7 @@ function idForXmlOperation(
   primitive: Primitive,
   name: string,
   operation: ConfiguredOperation | undefined,
-  declaredRole: string | undefined,
+  values: Values,
 ): string | undefined {
   const sharesOperations = primitive.source?.element.children.some(
     (part) => part.name === "operations" && "id-ref" in part.attributes,
@@ -387,9 +395,10 @@ function idForXmlOperation(
         `Give it operations of its own, or change the program to the operations that the cluster has. Nothing was changed.`,
     );
   if (operation && !operation.isForeign) return undefined;
-  const role = declaredRole ?? operation?.attributes.role;
+  if (name === "monitor" && isProbe(values)) return unusedId(cib, `${primitive.id}-probe`);
+  const role = values.role ?? operation?.attributes.role;
   const hasRole = !sameRole(role, "Started");
-  if (primitive.template === undefined && !hasRole) return undefined;
+  if (primitive.template === undefined && !hasRole && !(name === "monitor" && findProbe(primitive))) return undefined;
   const suffix = hasRole ? (canonicalMonitorRole(role) ?? "own").toLowerCase() : "own";
   return unusedId(cib, `${primitive.id}-${name}-${suffix}`);
 }

@@ -9,6 +9,8 @@ import { setAttributes, setMarks } from "../model/cibEdits";
 import { clearMeta, createPrimitive, setUtilization, withSecrets, type PcsCommand } from "../pcs/commands";
 import { formatWaitingMark } from "../marks/waiting";
 import { children, type XmlElement } from "../model/xml";
+import { earlierAgentOperations } from "../model/agentOperations";
+import { isPackageAgent } from "../model/healthCheck";
 import { planOperations, operationDifferences, operationsToCreate, type Operations } from "./operations";
 import {
   hasStagedMark,
@@ -173,7 +175,7 @@ function primitiveDifferences(existing: Primitive, declared: DeclaredPrimitive):
     ...(declared.absent ?? [])
       .filter((name) => name in existing.options)
       .map((name) => `its ${name} is ${existing.options[name]}, but the program declares none`),
-    ...operationDifferences(existing, declared.operations),
+    ...(isEarlierAgent(existing, declared) ? [] : operationDifferences(existing, declared.operations)),
     ...attributeDifferences(existing.meta, declared.meta, sameValue).map((line) => `meta: ${line}`),
     ...attributeDifferences(primitiveUtilization(existing), declared.utilization ?? {}, sameText).map(
       (line) => `utilization: ${line}`,
@@ -182,6 +184,11 @@ function primitiveDifferences(existing: Primitive, declared: DeclaredPrimitive):
       ? []
       : [`it is a member of the group ${existing.group}, but the program declares ${declared.group ?? "none"}`]),
   ];
+}
+
+/** Whether this is one of our agents with the operations of an earlier release, which an adoption brings up to date. */
+function isEarlierAgent(existing: Primitive, { operations }: DeclaredPrimitive): boolean {
+  return isPackageAgent(existing) && operationDifferences(existing, earlierAgentOperations(operations)).length === 0;
 }
 
 function attributeDifferences(

@@ -25,7 +25,7 @@ import {
 } from "../../../harness/cluster";
 import { all } from "../../../harness/cluster/xml";
 import { ours } from "../../../harness/commands/command";
-import { everywhere, sh, waitForResults } from "../../../harness/postfix/stack";
+import { everywhere, freshLabForChecks, sh, waitForResults } from "../../../harness/postfix/stack";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
 import {
@@ -101,6 +101,7 @@ async function assertScriptsAreReplaced(
   const { steps } = succeeded(await project.up(["--refresh"]));
   assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), [
     "create smtp-smtp_check-preferred",
+    "update smtp-smtp_check",
     ...updates,
   ]);
   await onEveryNode(lab, "grep -q on_fail_of_report /etc/systemd/system/postfix*.d/pulumi-pacemaker-smtp_service.sh");
@@ -125,6 +126,41 @@ async function upgradeRequires(t: TestContext, recording: Recording) {
   );
   await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
   await t.test("destroy removes everything", () => assertDestroysEverything(project, recording));
+}
+
+/** For a stack with a health check, a grace period and the automatic drain. */
+async function upgradeAgents(t: TestContext, recording: Recording) {
+  const lab = await freshLabForChecks(t, recording.cluster.suite);
+  await restoreCluster(t, lab, recording);
+  await waitForResults(lab, { "node-01": "passed" });
+  const project = await importStack(t, lab, recording);
+  const assertAdoptable = async () => {
+    const { stdout, stderr } = await ours(lab, ["adopt"]);
+    for (const input of [/acceptsMail: true/, /gracePeriod: "10s"/, /autoDrain: true/])
+      assert.match(stdout, input, stdout + stderr);
+  };
+
+  await t.test("adopt recognizes the released agents", assertAdoptable);
+
+  await t.test("a plain up replaces the agents, and neither restarts nor moves Postfix or the address", async () => {
+    const before = await activity(lab, recording);
+    const operations = await Operations.watch(lab);
+    const { steps } = succeeded(await project.up());
+    for (const task of ["check", "grace", "drain"])
+      assert.ok(steps.includes(`update smtp-smtp_${task}_agent`), steps.join());
+    await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
+    await waitForResults(lab, { "node-01": "passed" });
+    assert.deepEqual(await operations.words(), []);
+    assert.deepEqual((await activity(lab, recording)).processes, before.processes);
+    assert.equal(await whereAre(lab, ["smtp_ip", "smtp_service"]), "node-01");
+  });
+
+  await t.test("adopt recognizes the new agents", assertAdoptable);
+  await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
+  await t.test("destroy removes everything", async () => {
+    await assertDestroysEverything(project, recording);
+    assert.deepEqual(await onEveryNode(lab, "find /usr/lib/ocf -path '*pulumi-pacemaker/*'"), everywhere(lab, ""));
+  });
 }
 
 /** For a program that was deployed on an existing cluster. */
@@ -222,10 +258,10 @@ for (const recording of recordings.map(readRecording)) {
   const { name, cluster, configurationBefore } = recording;
   // A recorded cluster has the units and files of one Debian release.
   for (const suite of onlyOn(cluster.suite))
-    test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) =>
-      configurationBefore === undefined
-        ? upgradeFormedCluster(t, recording)
-        : recording.program.includes("requires:")
-          ? upgradeRequires(t, recording)
-          : upgrade(t, recording, configurationBefore));
+    test(`an upgrade from ${name} takes over the running cluster (${suite})`, (t) => {
+      if (configurationBefore === undefined) return upgradeFormedCluster(t, recording);
+      if (recording.program.includes("autoDrain:")) return upgradeAgents(t, recording);
+      if (recording.program.includes("requires:")) return upgradeRequires(t, recording);
+      return upgrade(t, recording, configurationBefore);
+    });
 }

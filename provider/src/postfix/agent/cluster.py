@@ -1,9 +1,10 @@
 """What the health check asks of Pacemaker and tells it, by Pacemaker's own commands."""
 
+import contextlib
 import os
 import subprocess
 import tempfile
-from typing import Dict, Iterable, List, Optional, Set
+from typing import Dict, Iterable, Iterator, List, Optional, Set
 from xml.etree import ElementTree
 
 COMMAND_TIMEOUT_SECONDS = 15
@@ -12,6 +13,32 @@ INFINITY = 1000000
 
 def run(argv: List[str]) -> bytes:
     return subprocess.check_output(argv, timeout=COMMAND_TIMEOUT_SECONDS)
+
+
+@contextlib.contextmanager
+def file_with(content: bytes) -> Iterator[str]:
+    """The path of a temporary file. launcher.sh sets TMPDIR to a folder in memory."""
+    with tempfile.NamedTemporaryFile() as file:
+        file.write(content)
+        file.flush()
+        yield file.name
+
+
+def simulate(*source: str) -> ElementTree.Element:
+    """Without --save-output, crm_simulate writes a shadow file to /var/lib/pacemaker, whose disk may be full."""
+    with file_with(b"") as output:
+        argv = ["crm_simulate", *source, "--simulate", "--save-output", output, "--output-as=xml"]
+        return ElementTree.fromstring(run(argv))
+
+
+def read_status() -> ElementTree.Element:
+    argv = ["crm_mon", "--output-as=xml", "--exclude=fencing,operations,bans"]
+    try:
+        return ElementTree.fromstring(run(argv))
+    except subprocess.CalledProcessError:
+        # The crm_mon of Pacemaker 2.1.3 and 2.1.4 does not connect while its node shuts down, but it reads a file.
+        with file_with(run(["cibadmin", "--query"])) as copy:
+            return ElementTree.fromstring(run(["env", f"CIB_file={copy}", *argv]))
 
 
 def elements_of(status: ElementTree.Element, resource: str) -> List[ElementTree.Element]:
@@ -32,7 +59,7 @@ class Status:
     """The state of a service and of its check on all nodes."""
 
     def __init__(self, check: str, service: str) -> None:
-        root = ElementTree.fromstring(run(["crm_mon", "--output-as=xml", "--exclude=fencing,operations,bans"]))
+        root = read_status()
         self.root = root
         self.cib = ElementTree.fromstring(run(["cibadmin", "--query"]))
         self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
@@ -116,10 +143,8 @@ def would_serve(address: str, service: str, without: Iterable[str]) -> bool:
         for number, node in enumerate(without):
             ban = {"id": f"hypothetical-ban-{number}", "rsc": address, "node": node, "score": "-INFINITY"}
             ElementTree.SubElement(constraints, "rsc_location", ban)
-    with tempfile.NamedTemporaryFile() as copy:
-        copy.write(ElementTree.tostring(cib))
-        copy.flush()
-        result = ElementTree.fromstring(run(["crm_simulate", "--xml-file", copy.name, "--simulate", "--output-as=xml"]))
+    with file_with(ElementTree.tostring(cib)) as copy:
+        result = simulate("--xml-file", copy)
     # If the scheduler has nothing to do, crm_simulate may print the current status only.
     outcome = (result.findall("cluster_status") + result.findall("revised_cluster_status"))[-1]
     return bool(nodes_of(instances(outcome, address)) & nodes_of(instances(outcome, service)))

@@ -1,5 +1,6 @@
 /** The files of this package's OCF agents, as they are installed on the nodes. */
-import { runPython } from "../../common/python";
+import { readNodeScript } from "../../common/nodeScripts";
+import { findPython } from "../../common/python";
 import { ocfProviderName } from "../../model/healthCheck";
 import { instanceShellFunctions } from "../instance";
 import { readModules, type PythonModule } from "../trial/modules";
@@ -33,7 +34,9 @@ export function agentFiles(ids: readonly [string, ...string[]], { modules, other
   const launcher = [
     "#!/bin/sh",
     "# The agent is named after its resource. -B keeps Python from writing byte code into the folder.",
-    `exec ${runPython} -B "${libraryFolder}" "\${0##*/}" "$@"\n`,
+    `library="${libraryFolder}"`,
+    `find_python() { ${findPython}; }`,
+    readNodeScript(__dirname, "launcher.sh"),
   ].join("\n");
   const allModules = [...["ocf", "cluster", "companions", "instance"].map(agentModule), ...modules];
   const library = {

@@ -1,4 +1,4 @@
-"""The OCF agent of an SmtpStack's health check. It runs as a clone on every node.
+"""The health check of an SmtpStack, which agent/launcher.sh calls. It runs as a clone on every node.
 
 Its monitor never fails because of Postfix. It publishes the result as a transient node attribute:
 
@@ -11,14 +11,9 @@ Its monitor never fails because of Postfix. It publishes the result as a transie
 import os
 import sys
 import syslog
-from pathlib import Path
-
-import cluster
-from memory import Memory, remove
 
 OCF_SUCCESS = 0
 OCF_ERR_UNIMPLEMENTED = 3
-OCF_NOT_RUNNING = 7
 
 DESCRIPTION = """Holds an SMTP dialogue with the local Postfix, and moves its address if that fails repeatedly.
 It is installed by the healthCheck input of pulumi-pacemaker's SmtpStack."""
@@ -33,40 +28,35 @@ PARAMETERS = (
 )
 
 
-def act(action: str, check: str) -> int:
-    if action == "meta-data":
-        # An upgrade may install this module after this file, and a monitor must not fail in between.
-        from ocf import metadata
+def stop(check: str) -> None:
+    import cluster
+    import ocf
+    from memory import Memory
 
-        print(metadata(check, "SMTP health check", DESCRIPTION, PARAMETERS))
-        return OCF_SUCCESS
-    if action == "validate-all":
-        return OCF_SUCCESS
-    state_folder = Path(os.environ.get("HA_RSCTMP", "/run/resource-agents"))
-    started_file = state_folder / f"{check}.started"
-    if action == "start":
-        state_folder.mkdir(exist_ok=True)
-        started_file.touch()
-        return OCF_SUCCESS
-    if action not in ("stop", "monitor"):
-        return OCF_ERR_UNIMPLEMENTED
-    if action == "monitor" and not started_file.exists():
-        return OCF_NOT_RUNNING
-    interval = int(os.environ.get("OCF_RESKEY_CRM_meta_interval", "0")) / 1000
+    Memory(check, ocf.state_folder()).clear()
+    for attribute in (check, f"{check}_findings"):
+        cluster.publish(attribute, ocf.option("CRM_meta_on_node"), None)
+
+
+def act(action: str, check: str) -> int:
+    # The modules are imported late, so that the error of a damaged one is logged too.
     try:
-        if action == "stop":
-            remove(started_file)
-            Memory(check, state_folder).clear()
-            for attribute in (check, f"{check}_findings"):
-                cluster.publish(attribute, os.environ["OCF_RESKEY_CRM_meta_on_node"], None)
-        elif interval > 0:
-            # An upgrade replaces the modules one by one, so this import can fail too.
+        import ocf
+
+        if action == "meta-data":
+            print(ocf.metadata(check, "SMTP health check", DESCRIPTION, PARAMETERS))
+        elif action == "stop":
+            stop(check)
+        elif action == "monitor":
             from monitor import HealthCheck
 
-            HealthCheck(check, state_folder).monitor(interval)
+            HealthCheck(check, ocf.state_folder()).monitor(int(ocf.option("CRM_meta_interval")) / 1000)
+        elif action != "start":
+            return OCF_ERR_UNIMPLEMENTED
     except Exception as error:
-        # A failed operation could get the node fenced, so an error of the check itself is only logged.
         syslog.syslog(syslog.LOG_ERR, f"the {action} operation could not finish: {error!r}")
+        # During an upgrade, the launcher may be one that sets no code, and that would hand a failure on to Pacemaker.
+        return int(os.environ.get("AGENT_ERROR_CODE", OCF_SUCCESS))
     return OCF_SUCCESS
 
 

@@ -1,19 +1,16 @@
 """The OCF agent behind the inputs gracePeriod and autoDrain of an SmtpStack. The parameter "task" selects a module.
 
 Each module has a function for the actions start, monitor and stop, and gets the id of its resource.
+agent/launcher.sh calls this file, and answers Pacemaker.
 """
 
-import contextlib
 import importlib
 import os
 import sys
 import syslog
 
-import ocf
-
 OCF_SUCCESS = 0
 OCF_ERR_UNIMPLEMENTED = 3
-OCF_NOT_RUNNING = 7
 
 DESCRIPTION = """Lets clients wait while Postfix moves, or delivers the mail of a node where Postfix does not run.
 It is installed by the inputs gracePeriod and autoDrain of pulumi-pacemaker's SmtpStack."""
@@ -27,28 +24,20 @@ PARAMETERS = (
 
 
 def act(action: str, resource: str) -> int:
-    if action == "meta-data":
-        print(ocf.metadata(resource, "Planned moves and queues of Postfix", DESCRIPTION, PARAMETERS))
-        return OCF_SUCCESS
-    if action == "validate-all":
-        return OCF_SUCCESS
-    if action not in ("start", "monitor", "stop", "deliver"):
-        return OCF_ERR_UNIMPLEMENTED
-    started_file = ocf.state_folder() / f"{resource}.started"
-    if action == "monitor" and not started_file.exists():
-        return OCF_NOT_RUNNING
+    # The modules are imported late, so that the error of a damaged one is logged too.
     try:
-        if action == "start":
-            started_file.parent.mkdir(exist_ok=True)
-            started_file.touch()
-        if action == "stop":
-            with contextlib.suppress(FileNotFoundError):
-                started_file.unlink()
-        if action != "monitor" or os.environ.get("OCF_RESKEY_CRM_meta_interval", "0") != "0":
+        import ocf
+
+        if action == "meta-data":
+            print(ocf.metadata(resource, "Planned moves and queues of Postfix", DESCRIPTION, PARAMETERS))
+        elif action in ("start", "monitor", "stop", "deliver"):
             getattr(importlib.import_module(ocf.option("task")), action)(resource)
+        else:
+            return OCF_ERR_UNIMPLEMENTED
     except Exception as error:
-        # A failed operation could move Postfix or get the node fenced, so an error is only logged.
         syslog.syslog(syslog.LOG_ERR, f"the {action} operation could not finish: {error!r}")
+        # During an upgrade, the launcher may be one that sets no code, and that would hand a failure on to Pacemaker.
+        return int(os.environ.get("AGENT_ERROR_CODE", OCF_SUCCESS))
     return OCF_SUCCESS
 
 

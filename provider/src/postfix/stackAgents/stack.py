@@ -61,7 +61,7 @@ class Stack:
 
     def stopping(self) -> Set[str]:
         """Those of Postfix and its addresses that the scheduler will stop on this node, or that are stopping."""
-        plan = ElementTree.fromstring(cluster.run(["crm_simulate", "--live-check", "--simulate", "--output-as=xml"]))
+        plan = cluster.simulate("--live-check")
         # The summary of the actions also calls it a restart if Postfix stops on the other nodes only.
         planned = {
             one.get("resource", "").partition(":")[0]

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { Properties } from "../../manifest/inputs";
 import { isPcsDuration, parseDuration } from "../../model/duration";
-import { canonicalMonitorRole } from "../../plan/monitors";
+import { canonicalMonitorRole, isProbe } from "../../plan/monitors";
 import type { Operations } from "../../plan/operations";
 import { asStrings, attributes, schemaFailures, text, unknownValue, type CheckFailure } from "../../lifecycle/schema";
 
@@ -26,11 +26,15 @@ const monitorList = z
   .min(1, { error: `is empty, but must have one monitor per role, or be left out` })
   .superRefine(checkMonitorsDiffer);
 
-/** Checks that every monitor in the list has a valid and unique role, and a unique interval above zero. */
+/**
+ * Checks that every monitor in the list has a valid and unique role, and a unique interval above zero. The last of
+ * several entries may be the probe instead.
+ */
 function checkMonitorsDiffer(monitors: readonly Attributes[], context: z.RefinementCtx): void {
   const roles = new Set<string>();
   const intervals = new Set<number>();
   for (const [index, monitor] of monitors.entries()) {
+    if (index > 0 && index === monitors.length - 1 && isProbe(monitor)) continue;
     const { role, interval } = asStrings(monitor);
     const canonicalRole = canonicalMonitorRole(role);
     if (canonicalRole === undefined && role !== unknownValue)

@@ -147,8 +147,12 @@ export async function restoreFormedCluster(lab: Lab, recording: Recording, crede
   await waitUntilIdle(lab);
 }
 
-/** By node, the inode and the change time of each recorded file. */
+/** By node, the inode and the change time of each recorded file. The agents have whatever files are installed now. */
 export function fingerprintFiles(lab: Lab, { cluster }: Recording): Promise<Record<string, string>> {
-  const paths = Object.values(cluster.nodes).flatMap(({ files }) => files.map(({ path }) => `'${path}'`));
-  return onEveryNode(lab, `stat -c '%n %i %z' ${[...new Set(paths)].join(" ")}`);
+  const paths = Object.values(cluster.nodes)
+    .flatMap(({ files }) => files)
+    .filter(({ path }) => !path.startsWith("/usr/lib/ocf/lib/"))
+    .map(({ path }) => `'${path}'`);
+  const modules = "$(find /usr/lib/ocf/lib -type f -path '*/pulumi-pacemaker/*' | sort)";
+  return onEveryNode(lab, `stat -c '%n %i %z' ${[...new Set(paths)].join(" ")} ${modules}`);
 }

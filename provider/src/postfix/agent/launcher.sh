@@ -1,0 +1,96 @@
+#!/bin/sh
+# The OCF agent that Pacemaker calls. files.ts puts the variable "library" and the function "find_python" before it.
+
+# A failed operation could move Postfix or get the node fenced. This script therefore answers Pacemaker itself, and
+# publishes a failure of the Python modules in the node attribute RESOURCE_broken. Each monitor tries them again.
+resource=${0##*/}
+action=${1-}
+node=${OCF_RESKEY_CRM_meta_on_node-}
+state=${HA_RSCTMP:-/run/resource-agents}
+started=$state/$resource.started
+# This file exists while the attribute is known to be absent, so that a monitor which works need not ask.
+working=$state/$resource.working
+
+# The state folder is in memory, and so takes temporary files while the disk is full or read-only.
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR="$state" AGENT_ERROR_CODE=1
+
+# Runs the modules, and kills them while there is still time to answer Pacemaker.
+run_modules() {
+  seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
+  seconds=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
+  LC_ALL=C.UTF-8 timeout -s KILL "$seconds" "$(find_python)" -I -B "${library:?}" "$resource" "$action"
+}
+
+# Takes a node, the name of an attribute, and options of crm_attribute.
+attribute() (
+  owner=$1 name=$2
+  shift 2
+  timeout 10 crm_attribute --quiet --lifetime reboot --node "$owner" --name "$name" "$@" 2>/dev/null
+)
+
+is_health_check() { [ -z "${OCF_RESKEY_task-}" ]; }
+
+# Whether the scheduler has a node for the address and Postfix on which the check has not failed.
+is_served() (
+  plan=$state/$resource.plan
+  trap 'rm -f "$plan"' EXIT
+  timeout 10 crm_simulate --live-check --simulate --save-output "$plan" >/dev/null 2>&1 || exit
+  nodes_of() { CIB_file=$plan crm_resource --quiet --locate --resource "$1" 2>/dev/null; }
+  holder=$(nodes_of "${OCF_RESKEY_address-}")
+  [ -n "$holder" ] && nodes_of "${OCF_RESKEY_service-}" | grep -qxF -- "$holder" &&
+    [ "$(attribute "$holder" "$resource" --query)" != failed ]
+)
+
+is_banned() { [ "$(attribute "$node" "$resource" --query)" = banned ]; }
+
+# Takes the exit code of the modules. `agentFaults` in model/healthCheck.ts has the values of the attribute.
+report_fault() {
+  case $1 in
+  126 | 127) fault=no-python ;;
+  124 | 137) fault=timeout ;;
+  *) fault=error ;;
+  esac
+  rm -f "$working"
+  [ "$(attribute "$node" "${resource}_broken" --query)" != "$fault" ] || return
+  attribute "$node" "${resource}_broken" --update "$fault"
+  if is_health_check; then
+    attribute "$node" "${resource}_findings" --delete
+    is_banned || attribute "$node" "$resource" --delete
+  fi
+  timeout 2 logger -p daemon.err -t "$resource" "the agent does not work: $fault (exit code $1)"
+}
+
+mark_started() { [ -e "$started" ] || { mkdir -p "$state" && true >"$started"; }; }
+
+case $action in
+start)
+  mark_started
+  # The first monitor follows at once, and reports a fault.
+  is_health_check || run_modules
+  ;;
+monitor)
+  if [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ]; then
+    [ -e "$started" ] || exit 7
+    exit 0
+  fi
+  mark_started
+  if run_modules; then
+    [ -e "$working" ] || { attribute "$node" "${resource}_broken" --delete && true >"$working"; }
+  else
+    report_fault $?
+    # The end of a ban could move the stack back, so the ban stays until this node is needed.
+    if is_health_check && is_banned && ! is_served; then attribute "$node" "$resource" --delete; fi
+  fi
+  ;;
+stop)
+  if ! run_modules && is_health_check; then
+    attribute "$node" "$resource" --delete
+    attribute "$node" "${resource}_findings" --delete
+  fi
+  [ -e "$working" ] || attribute "$node" "${resource}_broken" --delete
+  rm -f "$started" "$working"
+  ;;
+validate-all) ;;
+*) exec env LC_ALL=C.UTF-8 "$(find_python)" -I -B "$library" "$resource" "$@" ;;
+esac
+exit 0
