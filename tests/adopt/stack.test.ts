@@ -357,10 +357,23 @@ test("the agents of 0.3.0 are recognized, and their adoption updates their opera
   const cib = parseCib(cibWith(released, { constraints }));
   const declarations = adoptCib(cib, new Map()).sections.flatMap((section) => section.declarations);
   const stack = buildStatements(declarations).find(({ className }) => className === "SmtpStack");
-  assert.deepEqual(stack?.inputs, { ip: "192.0.2.25", cidrNetmask: 24, healthCheck: {}, gracePeriod: "10s", autoDrain: true });
+  assert.deepEqual(stack?.inputs, {
+    ip: "192.0.2.25",
+    cidrNetmask: 24,
+    healthCheck: {},
+    gracePeriod: "10s",
+    autoDrain: true,
+  });
 
   const inputs = drainInputs("smtp_service");
-  const declared = { id: "smtp_drain", clone: "smtp_drain-clone", agents: [inputs.agent], meta: {}, options: {}, operations: declaredOperations(inputs)! };
+  const declared = {
+    id: "smtp_drain",
+    clone: "smtp_drain-clone",
+    agents: [inputs.agent],
+    meta: {},
+    options: {},
+    operations: declaredOperations(inputs)!,
+  };
   assert.match(planPrimitive(cib, declared).join("\n"), /smtp_drain-probe/);
 });
 

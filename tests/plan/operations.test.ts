@@ -36,7 +36,10 @@ describe("a primitive with any agent", () => {
   });
 
   test("gets an operation for its probe as XML, because pcs would replace the monitor", () => {
-    const monitor = [{ interval: "20s", timeout: "15s" }, { interval: "0s", "on-fail": "ignore" }] as const;
+    const monitor = [
+      { interval: "20s", timeout: "15s" },
+      { interval: "0s", "on-fail": "ignore" },
+    ] as const;
     const [command, ...others] = changes({ operations: { monitor } });
     assert.match(command!, /<op id="some-probe" name="monitor" interval="0s" on-fail="ignore"/);
     assert.deepEqual(others, []);

@@ -13,8 +13,7 @@ const agents = {
     installed: healthCheckAgentFiles("smtp_check"),
     options: [],
     module: "monitor.py",
-    source: (statement: string) =>
-      `class HealthCheck:\n  def __init__(*_): pass\n  def monitor(*_): ${statement}\n`,
+    source: (statement: string) => `class HealthCheck:\n  def __init__(*_): pass\n  def monitor(*_): ${statement}\n`,
   },
   smtp_grace: {
     installed: graceFiles("smtp_service"),

@@ -30,7 +30,9 @@ export function isProbe({ interval, role }: { readonly interval?: unknown; reado
 }
 
 export function findProbe({ operations }: Primitive): ConfiguredOperation | undefined {
-  return operations.find(({ name, interval, attributes: { role } }) => name === "monitor" && isProbe({ interval, role }));
+  return operations.find(
+    ({ name, interval, attributes: { role } }) => name === "monitor" && isProbe({ interval, role }),
+  );
 }
 
 /** Returns the primitive's first recurring monitor for a role. The default role is "Started". */
