@@ -15,7 +15,7 @@ import {
   waitForResults,
 } from "../../../harness/postfix/stack";
 
-const suite = oneSuite("trixie");
+const suite = oneSuite("bookworm");
 const launcher = "/usr/lib/ocf/resource.d/pulumi-pacemaker/smtp_check";
 const hidePython = "mv /usr/bin/python3 /usr/bin/python3.hidden";
 const restorePython = "[ ! -e /usr/bin/python3.hidden ] || mv /usr/bin/python3.hidden /usr/bin/python3";
