@@ -55,7 +55,7 @@ test("without root, the counts decide, and mail on hold stays OK", async () => {
   assert.equal(await line(unchecked), "OK");
 });
 
-test("with autoDrain, deferred mail on a passive node is a warning only if it is overdue", () => {
+test("with autoDrain, deferred mail on a passive node is a warning only if it is overdue or stuck", () => {
   const drain = primitive("mail_drain", "ocf:pulumi-pacemaker:mail_drain", {
     options: { task: "drain", service: "mail_service" },
   });
@@ -68,6 +68,26 @@ test("with autoDrain, deferred mail on a passive node is a warning only if it is
   assert.deepEqual(remarksOf({}, { queue: { waiting, stall: null } }, view), []);
   const [overdue] = remarksOf({}, { queue: { waiting: { ...waiting, overdueSeconds: 120 }, stall: null } }, view);
   assert.match(overdue!.text, /mail_drain has not delivered it/);
+  const stuck = { cause: "failed", messages: 1, seconds: 9, reason: "said: 554 No" } as const;
+  const queue = { waiting: { ...waiting, seconds: 9, stuck }, stall: null };
+  const [refused] = remarksOf({ runs: true, isDraining: true }, { queue }, view);
+  assert.match(refused!.text, /1 message for up to 9 s \(said: 554 No\). mail_drain cannot deliver it/);
+});
+
+test("a relay that bounces everything is a warning although the queue is empty", async () => {
+  const stall = { cause: "bounces", messages: 25, seconds: 9, reason: "said: 554 No" } as const;
+  assert.match(
+    await line(remarksOf({ runs: true }, { queue: { waiting: null, stall } })),
+    /^WARNING - .*the relay has bounced 25 messages .*said: 554 No/,
+  );
+});
+
+test("a full active queue gets its limit named, and no advice to restart", async () => {
+  const stall = { ...waiting, cause: "limit", reason: "qmgr_message_active_limit = 20000" } as const;
+  assert.match(
+    await line(remarksOf({ runs: true }, { queue: { waiting, stall } })),
+    /active queue is full.*qmgr_message_active_limit = 20000\). Wait for the backlog, or change these limits$/,
+  );
 });
 
 test("a running Postfix with deferred mail is a warning only if it stalls", async () => {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { formatQueueTable } from "../../provider/src/commands/queues";
 import { findNode, isSameHost } from "../../provider/src/remotePostfix/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { countDrained, endDrainScript, startDrainScript, parseDrainOutput } from "../../provider/src/postfix/drain";
+import { countDrained, endDrainScript, startAutomaticDrainScript, startDrainScript, parseDrainOutput } from "../../provider/src/postfix/drain";
 import { parseQueueDenial, describeQueue, parseQueue, countQueueCommand } from "../../provider/src/postfix/queues";
 import { parseCib } from "../../provider/src/model/cib";
 import { findDrainServices } from "../../provider/src/postfix/drainServices";
@@ -66,6 +66,16 @@ esac`,
     assert.equal(parseQueue(outputFor(drain)).runs, true);
     assert.equal(parseQueue(outputFor("postfix@mx.service")).runs, true);
     assert.equal(parseQueue(outputFor("postfix@out.service")).runs, false);
+  });
+
+  test("leaves out the files of broken sessions, if sudo allows that", (t) => {
+    const [, , script = ""] = countQueueCommand("-");
+    const findmnt = "mkdir incoming; touch incoming/cut incoming/whole; chmod 700 incoming/whole";
+    const countFor = (uid: number, rule: string) => {
+      const sudo = `shift; if [ "$1" = -l ]; then echo "(root) NOPASSWD: ${rule}"; else "$@"; fi`;
+      return parseQueue(onNode(t, script, { id: `echo ${uid}`, systemctl: "exit 3", findmnt, sudo })).incoming;
+    };
+    assert.deepEqual([countFor(0, ""), countFor(1000, "ALL"), countFor(1000, "/usr/bin/true")], [1, 1, 2]);
   });
 
   test("takes the age from the messages if the file system has no birth times", () => {
@@ -250,67 +260,59 @@ test("a drain counts expired mail as bounced", (t) => {
   assert.deepEqual([...parseDrainOutput(ended).bounced], ["A2", "A3", "A4"]);
 });
 
-test("a drain sends from the address that Postfix would send from, of each family", (t) => {
-  const boundWhere = (interfaces: string): string[] => {
-    const commandLog = onNode(t, startDrainScript("-", 60), {
+describe("the configuration of a drain", () => {
+  /** Returns the output of a start, with a line for each edit of the configuration. */
+  const start = (t: test.TestContext, script: string, interfaces = "all", tools = {}): string =>
+    onNode(t, script, {
       "main.cf": "",
       "master.cf": "",
-      postqueue: "",
       "systemd-run": "",
-      chcon: "",
+      ip: "",
+      chcon: 'echo "chcon $*"',
       systemctl: "echo inactive; exit 3",
       mkdir: 'exec /bin/mkdir -p "$3"',
-      postconf: `case "$*" in *" -e "*) echo "$*";; *smtp_bind_address|*smtp_bind_address6) ;;
-*inet_interfaces) echo "${interfaces}";; *) dirname "$0";; esac`,
+      postconf: `case "$*" in *" -e "*|*" -P "*|*" -MX "*) shift 2; echo "$*";; *smtp_bind_address|*smtp_bind_address6) ;;
+*" -M") printf '%s unix - - n - - %s\\n' qmgr oqmgr out smtp local local box virtual lda pipe store lmtp;;
+*" -Px") echo "out/unix/soft_bounce = no";; *inet_interfaces) echo "${interfaces}";; *) dirname "$0";; esac`,
+      ...tools,
     });
-    return [...commandLog.matchAll(/smtp_bind_address(6?=\S+)$/gm)].map(([, found]) => found!);
-  };
-  const both = ["=192.0.2.25", "6=2001:db8::25"];
-  assert.deepEqual(boundWhere("192.0.2.25, [2001:db8::25]"), both);
-  assert.deepEqual(boundWhere("2001:db8::25"), both.slice(1));
-  for (const several of [
-    "all",
-    "loopback-only",
-    "127.0.0.1 ::1",
-    "192.0.2.25 localhost 2001:db8::25",
-    "192.0.2.25 127.0.0.1",
-  ])
-    assert.deepEqual(boundWhere(several), []);
-});
+  const byHand = startDrainScript("-", 60);
+  const automatic = (storage = "") => `STORAGE=${storage}\n${startAutomaticDrainScript("-", "supervisor.service")}`;
+  const keepsMail = /-e soft_bounce=yes\n-P out\/unix\/soft_bounce=yes\n-P qmgr\/unix\/maximal_queue_lifetime=100d /;
 
-test("a drain configures Postfix to defer mail that it cannot send from the configured address", (t) => {
-  const written = onNode(t, startDrainScript("-", 60), {
-    "main.cf": "",
-    "master.cf": "",
-    postqueue: "",
-    "systemd-run": "",
-    chcon: "",
-    systemctl: "echo inactive; exit 3",
-    mkdir: 'exec /bin/mkdir -p "$3"',
-    postconf: `case "$*" in *" -e "*) shift 3; printf '%s\\n' "$@";; "-d smtp_bind"*) echo "$2 = no";;
-*smtp_bind_address) echo 192.0.2.25;; *inet_interfaces) echo all;; *) dirname "$0";; esac`,
+  test("sends from the address that Postfix would send from, of each family", (t) => {
+    const boundWhere = (interfaces: string) => start(t, byHand, interfaces).match(/(?<=smtp_bind_address)6?=\S+$/gm);
+    assert.deepEqual(boundWhere("192.0.2.25, [2001:db8::25]"), ["=192.0.2.25", "6=2001:db8::25"]);
+    assert.deepEqual(boundWhere("2001:db8::25"), ["6=2001:db8::25"]);
+    for (const several of ["all", "loopback-only", "127.0.0.1 ::1", "192.0.2.25 localhost 2001:db8::25", "192.0.2.25 127.0.0.1"])
+      assert.equal(boundWhere(several), null);
   });
-  const settings = Object.fromEntries(written.split("\n").map((line) => line.split("=", 2) as [string, string]));
-  assert.equal(settings.smtp_bind_address_enforce, "yes");
-  assert.equal(settings.lmtp_bind_address_enforce, "yes");
-  assert.equal(settings.soft_bounce, undefined);
-});
 
-test("a drain with Postfix before 3.7 uses soft_bounce, and gives its files Postfix's SELinux type", (t) => {
-  const commandLog = onNode(t, startDrainScript("-", 60), {
-    "main.cf": "",
-    "master.cf": "",
-    postqueue: "",
-    "systemd-run": "",
-    systemctl: "echo inactive; exit 3",
-    chcon: 'echo "chcon $*"',
-    mkdir: 'exec /bin/mkdir -p "$3"',
-    postconf: `case "$*" in *" -e "*) echo "$*";; "-d smtp_bind"*|*smtp_bind_address) ;;
-*inet_interfaces) echo 192.0.2.25;; *) dirname "$0";; esac`,
+  test("enforces that address, gives filters the real directory, and has Postfix's SELinux type", (t) => {
+    const output = start(t, byHand);
+    assert.match(output, /^-e smtp_bind_address_enforce=yes\n-e lmtp_bind_address_enforce=yes$/m);
+    assert.match(output, /export_environment=.* MAIL_CONFIG=\/(?!run)/);
+    assert.match(output, /^chcon --reference=/m);
   });
-  assert.match(commandLog, /-e smtp_bind_address=192\.0\.2\.25$/m);
-  assert.match(commandLog, /soft_bounce=yes/);
-  // What a filter hands back by sendmail goes by the usual configuration.
-  assert.match(commandLog, /export_environment=.* MAIL_CONFIG=\/(?!run)/);
-  assert.match(commandLog, /^chcon --reference=/m);
+
+  test("returns mail only if a person has asked, and the node has no handicap", (t) => {
+    assert.doesNotMatch(start(t, byHand), /soft_bounce|lifetime/);
+    assert.match(start(t, automatic()), keepsMail);
+    assert.match(start(t, byHand, "192.0.2.25"), keepsMail);
+    assert.match(start(t, startDrainScript("-", 60, { handicaps: [{ kind: "route", subject: "source" }] })), keepsMail);
+  });
+
+  test("has no transport to a mailbox if storage may be missing", (t) => {
+    const removed = (storage: string) => start(t, automatic(storage)).match(/(?<=^-MX )\w+/gm);
+    assert.deepEqual(removed("disk"), ["local", "box", "lda", "store"]);
+    assert.equal(removed(""), null);
+  });
+
+  test("is not started if a message would outlive even the longest lifetime", (t) => {
+    const obstacleAt = (days: number) => {
+      const write = `/bin/mkdir deferred; printf 'T\\021%s 1' $(($(date +%s) - ${days} * 86400)) >deferred/A; chmod 700 deferred/A`;
+      return parseDrainOutput(start(t, automatic(), "all", { chcon: write })).obstacle?.kind;
+    };
+    assert.deepEqual([obstacleAt(98), obstacleAt(100)], [undefined, "ancient"]);
+  });
 });

@@ -11,6 +11,7 @@ import { agentPath, needsPython36, rhel8Node } from "../python/node";
 
 interface Deferred {
   readonly reason: string;
+  readonly status?: string;
   readonly domain?: string;
   readonly minutes?: number;
   readonly queue?: string;
@@ -19,8 +20,10 @@ interface Deferred {
 interface Situation {
   readonly main?: Record<string, string>;
   readonly mail?: readonly Deferred[];
-  /** The deliveries in the log: how many minutes ago, through which relay, and to which domain. */
-  readonly sent?: readonly (readonly [number, string, string?])[];
+  /** The deliveries in the log: how many minutes ago, through which relay, to which domain, and the status code. */
+  readonly sent?: readonly (readonly [number, string, string?, string?])[];
+  /** A shell script that changes the queue directory. */
+  readonly change?: string;
 }
 
 const many = (count: number, make: (index: number) => Deferred) =>
@@ -136,20 +139,21 @@ test("the report of a node", needsPython36, async (t) => {
   const ago = (minutes: number) => Math.floor(Date.now() / 1000) - minutes * 60;
   node.stub("nft", "exit 1");
 
-  async function report({ main = {}, mail = [], sent = [] }: Situation, stamp?: (time: Date) => string) {
+  async function report({ main = {}, mail = [], sent = [], change = "" }: Situation, stamp?: (time: Date) => string) {
     rmSync(queue, { recursive: true, force: true });
     node.write("queue/deferred/.keep", "");
     chmodSync(join(queue, "deferred/.keep"), 0o600);
-    for (const [index, { reason, domain = "dest.test", minutes = 5, queue: folder = "deferred" }] of mail.entries()) {
+    for (const [index, { reason, status = "4.4.1", domain = "dest.test", minutes = 5, queue: folder = "deferred" }] of mail.entries()) {
       node.write(`queue/${folder}/A/A${index}`, `C\x05 100 T\x11${ago(minutes)} 123456S\x00`);
       node.write(
         `queue/defer/A/A${index}`,
-        `\n<a@${domain}>: x\nrecipient=a@${domain}\nstatus=4.4.1\nreason=${reason}\n\n`,
+        `\n<a@${domain}>: x\nrecipient=a@${domain}\nstatus=${status}\nreason=${reason}\n\n`,
       );
     }
-    const lines = sent.map(([minutes, via, domain = "dest.test"]) => {
+    execFileSync("sh", ["-ec", change], { cwd: queue });
+    const lines = sent.map(([minutes, via, domain = "dest.test", dsn = "2.0.0"], index) => {
       const time = stamp ? stamp(new Date(ago(minutes) * 1000)) : `${ago(minutes)}.000000`;
-      return `${time} mail postfix/smtp[7]: 4A: to=<a@${domain}>, relay=${via}, delay=0.1, dsn=2.0.0, status=sent (250 Ok)\n`;
+      return `${time} mail postfix/smtp[7]: 4A${index}: to=<a@${domain}>, relay=${via}, delay=0.1, dsn=${dsn}, status=${dsn < "5" ? "sent (250 Ok)" : "bounced (said: 554 No)"}\n`;
     });
     const log = node.write("mail.log", (stamp ? lines : lines.toReversed()).join(""));
     node.stub("journalctl", stamp ? "exit 1" : `cat ${log}`);
@@ -202,6 +206,32 @@ test("the report of a node", needsPython36, async (t) => {
     }
   });
 
+  await t.test("a relay that bounces everything is a stall, and ordinary bounces are none", async () => {
+    const bounces = (via: string, dsn: string) => Array.from({ length: 25 }, () => [1, via, "dest.test", dsn] as const);
+    const stallOf = async (sent: NonNullable<Situation["sent"]>, main: Record<string, string> = relayed) =>
+      (await report({ main, sent }, (time) => time.toISOString())).queue!.stall;
+    const stall = await stallOf([[9, relay], ...bounces(relay, "5.7.1"), [0, "local"]]);
+    assert.deepEqual([stall?.cause, stall?.messages, stall?.reason], ["bounces", 25, "said: 554 No"]);
+    assert.equal(await stallOf([...bounces(relay, "5.7.1"), [0, relay]]), null);
+    assert.equal(await stallOf(bounces(relay, "5.1.1")), null);
+    assert.equal(await stallOf(bounces("mx.test[203.0.113.1]:25", "5.7.1")), null);
+    assert.equal(await stallOf(bounces(relay, "5.7.1"), {}), null);
+  });
+
+  await t.test("one message on a passive node is stuck, unless its destination defers within its lifetime", async () => {
+    const causeOf = async (one: Deferred, main = {}) => (await report({ main, mail: [one] })).queue!.waiting!.stuck?.cause;
+    assert.equal(await causeOf({ reason: "host a[b] said: 554 5.7.1 No", status: "4.7.1" }), "failed");
+    assert.equal(await causeOf({ reason: 'unknown user: "a"', status: "4.1.1" }), "failed");
+    assert.equal(await causeOf({ reason: greylisted, status: "4.7.1" }), undefined);
+    assert.equal(await causeOf({ reason: refusedBy(relay) }, { maximal_queue_lifetime: "1" }), undefined);
+    assert.equal(await causeOf({ reason: greylisted }, { bounce_queue_lifetime: "4m" }), "expired");
+  });
+
+  await t.test("no link is followed, and no FIFO is opened", async () => {
+    for (const change of ["mv defer/A/A0 x; ln -s ../../x defer/A/A0", "mv defer/A x; ln -s ../x defer/A", "rm defer/A/A0; mkfifo defer/A/A0"])
+      assert.equal((await report({ mail: [{ reason: "secret" }], change })).queue!.waiting!.reason, "");
+  });
+
   await t.test("waiting mail leaves out the messages on hold", async () => {
     const { waiting } = (await report({ mail: [{ reason: "why" }, { reason: "old", minutes: 60, queue: "hold" }] }))
       .queue!;
@@ -249,4 +279,33 @@ print(json.dumps(sorted(missing_transports(Configuration(main, services, {"trans
     missing({ transport_maps: tables }),
     ["fast", "slow", "smpt"].map((name) => ["transport_maps", name]),
   );
+});
+
+/** Prints the result of a script that has a `survey()` of a running Postfix, and can `put` a message into its queue. */
+async function withSurvey(t: test.TestContext, script: string): Promise<string> {
+  const { root, python } = await rhel8Node(t);
+  const start = `import os, stalls
+from pathlib import Path
+from unittest.mock import Mock, patch
+from configuration import Configuration
+def put(path, text=""):
+    Path(path).parent.mkdir(exist_ok=True)
+    Path(path).write_text(text)
+    os.chmod(path, 0o700)
+put("pid/master.pid")
+stalls.daemons_of = lambda _: [Mock(is_stopped=False)]
+stalls.attempts_under_way = lambda *_: {}
+stalls.read_log = None
+survey = lambda **main: stalls.Survey(Configuration(dict(main, queue_directory=os.getcwd()), [], set()), 0)
+`;
+  return execFileSync(python, ["-Bc", start + script], { cwd: root, encoding: "utf8", env: { PYTHONPATH: agentPath } });
+}
+
+test("a full active queue is not taken for a hung qmgr", needsPython36, async (t) => {
+  const script = `put("incoming/B")
+for number in range(20): put(f"active/A{number}")
+for limit in ("20", "20000"):
+    stall = next(survey(qmgr_message_active_limit=limit, smtp_destination_rate_delay="1s").stalls())
+    print(stall.cause, stall.reason)`;
+  assert.equal(await withSurvey(t, script), "limit qmgr_message_active_limit = 20, smtp_destination_rate_delay = 1s\nqmgr \n");
 });

@@ -9,6 +9,7 @@ import { withTimeoutFallback } from "../common/deferred";
 import { describeSpool, locateSpool, type SpoolLocation } from "../postfix/spool/locate";
 import type { Connection } from "../common/connection";
 import { scaleLimit } from "../common/timeoutFactor";
+import { describeHandicaps } from "../postfix/drainHandicaps";
 import { instanceOption, isValidInstanceName } from "../postfix/instance";
 import { describeAge, describeQueue, countQueuedMessages, toQueueCounts } from "../postfix/queues";
 import { defineCommand, parseIntegerOption, type Output, type Cli } from "./command";
@@ -25,7 +26,8 @@ export const queuesCommand = defineCommand({
                        This runs Postfix there temporarily, on loopback only, with its
                        common milters and filters, and Dovecot. If Pacemaker starts
                        one of them there, the drain ends at once.
-                       Each message is tried once; none is deleted or copied
+                       Each message is tried once. One that is refused or has expired
+                       returns to its sender, unless the node may be the cause
   --seconds N          the time limit for --drain (default: 300)
   --release-hold       with --drain, also deliver the messages that are on hold
   --all-services       with --drain, run every service that starts before Postfix
@@ -186,6 +188,9 @@ function formatDrainResult({
   endedBy,
   isTakenOver,
   reasons,
+  missesService,
+  handicaps,
+  visit,
 }: DrainResult): string {
   const parts = [
     `${delivered} delivered`,
@@ -196,10 +201,16 @@ function formatDrainResult({
     ? ` Ended early: ${earlyEndReasons[endedBy === "postfix" && !isTakenOver ? "stopped" : endedBy]}.`
     : "";
   const held = after.hold > 0 ? " Add --release-hold to deliver the messages on hold too." : "";
-  const why = [
-    "Postfix has logged:",
-    ...reasons.map((reason) => `  ${reason}`),
-    `If a milter or a filter is stopped on ${node}, add it to "requires", so that a drain with --all-services runs it. Start it by hand only if the cluster does not manage it.`,
-  ];
-  return [`${node}: ${parts.join(", ")}.${end}${held}`, ...(reasons.length > 0 ? why : []), ""].join("\n");
+  const lines = [`${node}: ${parts.join(", ")}.${end}${held}`];
+  if (reasons.length > 0) lines.push("Postfix has logged:", ...reasons.map((reason) => `  ${reason}`));
+  if (handicaps.length > 0 && remaining > after.hold) {
+    lines.push(`The drain has refused to return any mail: ${describeHandicaps(handicaps)}.`);
+    if (handicaps.every(({ kind }) => kind === "relay")) lines.push(`First make sure that the relay accepts ${node}.`);
+    if (visit) lines.push(`To deliver it, move Postfix there with "${visit[0]}". When the queue is empty, run "${visit[1]}".`);
+  }
+  if (missesService && remaining > 0 && !handicaps.some(({ kind }) => kind === "storage"))
+    lines.push(
+      `If a milter or a filter is stopped on ${node}, add it to "requires", so that a drain with --all-services runs it. Start it by hand only if the cluster does not manage it.`,
+    );
+  return `${lines.join("\n")}\n`;
 }

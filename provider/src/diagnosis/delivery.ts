@@ -1,9 +1,10 @@
 /** Diagnoses mail that Postfix has accepted and that does not leave, and certificates that expire. */
 import type { Cib } from "../model/cib";
-import { stackAgentOf } from "../model/stackAgents";
+import { stackAgentId, stackAgentOf } from "../model/stackAgents";
 import type { ClusterStatus } from "../model/status";
 import { findExpiringCertificates } from "../postfix/certificates";
-import { patienceSeconds, type DeliveryReport, type Stall } from "../postfix/delivery";
+import { patienceSeconds, type DeliveryReport, type Stall, type StuckMail, type WaitingMail } from "../postfix/delivery";
+import { describeHandicaps, findHandicaps, visitCommands } from "../postfix/drainHandicaps";
 import { formatPostfixCommand } from "../postfix/instance";
 import { countQueuedMessages, describeAge, type QueueStatus } from "../postfix/queues";
 import type { NodeDelivery } from "../remotePostfix/delivery";
@@ -11,7 +12,7 @@ import { stableNodesOf } from "../remotePostfix/intake";
 import { isSameHost, type Queues } from "../remotePostfix/queues";
 import { formatDrainCommand } from "../remotePostfix/strandedMail";
 import { quoteArgv } from "../common/quote";
-import { commandRemedy, type Diagnostic } from "./diagnostic";
+import { commandRemedy, inlineRemedy, type Diagnostic, type Remedy } from "./diagnostic";
 import { restartCommand } from "./smtp";
 
 interface ClusterView {
@@ -65,7 +66,7 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
   const { service, node, queue } = place;
   const details = delivery && "output" in delivery ? delivery.output.queue : undefined;
   // Without root, the age is that of all messages, also of those on hold.
-  const waiting = details
+  const waiting: WaitingMail | null = details
     ? details.waiting
     : {
         messages: countQueuedMessages(queue) - queue.hold,
@@ -73,49 +74,95 @@ function diagnoseQueue(view: ClusterView, place: Place, delivery: NodeDelivery |
         overdueSeconds: 0,
         reason: "",
       };
-  if (!waiting || waiting.messages === 0 || waiting.seconds < patienceSeconds) return [];
+  const report = (mail: Finding): Diagnostic[] => [diagnoseFinding(view.cib, place, mail)];
+  const stall = details?.stall;
+  if (stall?.cause === "bounces" && !isPassive(queue)) return report(stall);
+  if (!waiting || waiting.messages === 0) return [];
   const drain = stackAgentOf(view.cib, service, "drain");
   const isDrained = drain && stableNodesOf(view.status, drain.id).some((name) => isSameHost(name, node));
-  if (!queue.runs && (!isDrained || waiting.overdueSeconds >= patienceSeconds)) {
-    const log = isDrained ? `. ${drain.id} has not delivered it ("journalctl -t ${drain.id}" there says why)` : "";
-    return [
-      {
-        code: "mail-waits",
-        subject: service,
-        nodes: [node],
-        text: `mail waits on ${node}, where ${service} does not run: ${describeWait(waiting)}${log}. Deliver it`,
-        remedy: commandRemedy(formatDrainCommand(node, place.instance), ""),
-      },
-    ];
-  }
-  if (details) return details.stall ? [diagnoseStall(view.cib, place, details.stall)] : [];
+  if (drain && isPassive(queue) && waiting.stuck) return report(waiting.stuck);
+  if (waiting.seconds < patienceSeconds) return [];
+  if (!queue.runs && !isDrained) return report({ ...waiting, cause: "undrained" });
+  if (isDrained && isPassive(queue) && waiting.overdueSeconds >= patienceSeconds && !stall)
+    return report({ ...waiting, cause: "overdue" });
+  if (details) return stall ? report(stall) : [];
   const obstacle = delivery && "error" in delivery ? delivery.error : "that needs root";
   const text = `whether ${service} delivers its queue on ${node} could not be checked: ${obstacle}`;
   return [{ code: "smtp-remark", subject: service, nodes: [node], details: ["delivery"], text }];
 }
 
-function describeWait({ messages, seconds, reason }: Omit<Stall, "cause">): string {
-  return `${messages} ${messages === 1 ? "message" : "messages"} for up to ${describeAge(seconds)}${reason && ` (${reason})`}`;
+const isPassive = ({ runs, isDraining }: QueueStatus): boolean => !runs || isDraining === true;
+
+/** Mail that does not leave. It is `undrained` if no automatic drain runs, and `overdue` if that has not tried it. */
+interface Finding extends Omit<Stall, "cause"> {
+  readonly cause: Stall["cause"] | StuckMail["cause"] | "undrained" | "overdue";
 }
 
-function diagnoseStall(cib: Cib, { service, instance, node, queue }: Place, stall: Stall): Diagnostic {
-  const identity = { code: "mail-stalls", subject: service, nodes: [node] } as const;
-  const wait = describeWait(stall);
-  if (stall.cause === "qmgr" || stall.cause === "pickup")
+function diagnoseFinding(cib: Cib, place: Place, { cause, messages, seconds, reason }: Finding): Diagnostic {
+  const { service, instance, node, queue } = place;
+  const count = `${messages} ${messages === 1 ? "message" : "messages"}`;
+  const mail = `${count} for up to ${describeAge(seconds)}${reason && ` (${reason})`}`;
+  const drain = stackAgentId(service, "drain");
+  const identity = { subject: service, nodes: [node] };
+  const stalls = (text: string, remedy?: Remedy): Diagnostic => ({
+    ...identity,
+    code: "mail-stalls",
+    text: `mail does not leave ${node}: ${text}`,
+    ...(remedy && { remedy }),
+  });
+  const waits = (remark: string, advice: string): Diagnostic => {
+    const [text, remedy] = wayOut(cib, place, cause, advice);
     return {
       ...identity,
-      text:
-        `mail does not leave ${node}: ${stall.cause} has not taken up ${wait}. ` +
-        `Read Postfix's log there (journalctl -e SYSLOG_FACILITY=2), and if ${stall.cause} hangs, restart Postfix`,
-      remedy: commandRemedy(restartCommand(cib, service, node), ""),
+      code: "mail-waits",
+      text: `mail waits on ${node}, where ${service} does not run: ${mail}${remark}. ${text}`,
+      remedy,
     };
-  const isOwnPostfix = queue.runs && !queue.isDraining;
-  return {
-    ...identity,
-    text: `mail does not leave ${node}: ${wait}. Remove the cause. Then try all of it at once${isOwnPostfix ? ` on ${node}` : ""}`,
-    remedy: commandRemedy(
-      isOwnPostfix ? formatPostfixCommand(instance, queue.folder, "postqueue -f") : formatDrainCommand(node, instance),
-      "",
-    ),
   };
+  switch (cause) {
+    case "undrained":
+      return waits("", "Deliver it");
+    case "overdue":
+      return waits(`. ${drain} has not delivered it ("journalctl -t ${drain}" there says why)`, "Deliver it");
+    case "unbound":
+      return waits(". The node lacks the address from which Postfix sends", "Deliver it");
+    case "failed":
+      return waits(`. ${drain} cannot deliver it, and keeps it`, "Remove the cause if it lies with this node. Then deliver the mail, or return it");
+    case "expired":
+      return waits(`. Its lifetime is over, and ${drain} keeps it`, "Try it once more, or return it");
+    case "bounces":
+      return stalls(
+        `the relay has bounced ${count} in the last ${describeAge(seconds)}, and has taken none since (${reason}). ` +
+          `Set soft_bounce = yes to keep further mail queued until the relay accepts it`,
+      );
+    case "limit":
+      return stalls(`the active queue is full, which has held up ${mail}. Wait for the backlog, or change these limits`);
+    case "qmgr":
+    case "pickup":
+      if (isPassive(queue)) return waits("", "Deliver it");
+      return stalls(
+        `${cause} has not taken up ${mail}. ` +
+          `Read Postfix's log there (journalctl -e SYSLOG_FACILITY=2), and if ${cause} hangs, restart Postfix`,
+        commandRemedy(restartCommand(cib, service, node), ""),
+      );
+    case "hop":
+    case "everywhere": {
+      const advice = "Remove the cause. Then try all of it at once";
+      const [text, remedy] = isPassive(queue)
+        ? wayOut(cib, place, cause, advice)
+        : [`${advice} on ${node}`, commandRemedy(formatPostfixCommand(instance, queue.folder, "postqueue -f"), "")];
+      return stalls(`${mail}. ${text}`, remedy);
+    }
+  }
+}
+
+/** Advises a drain by hand with the words `advice`, or a move if the passive node lacks a part of the stack. */
+function wayOut(cib: Cib, { service, instance, node, queue }: Place, cause: Finding["cause"], advice: string): [string, Remedy] {
+  // Mail that no drain has tried may not need what the node lacks.
+  const handicaps = cause === "undrained" ? [] : findHandicaps(cib, service, queue.directory);
+  if (handicaps.length === 0 && cause !== "unbound") return [advice, commandRemedy(formatDrainCommand(node, instance), "")];
+  return [
+    `${handicaps.length > 0 ? `${describeHandicaps(handicaps)}. ` : ""}Move Postfix there`,
+    inlineRemedy(visitCommands(cib, service, node), (move, clear) => ` with ${move}. When the queue is empty, run ${clear}`),
+  ];
 }

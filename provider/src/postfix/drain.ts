@@ -1,155 +1,81 @@
 /** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
+import { readNodeScript } from "../common/nodeScripts";
 import { quoteArgv } from "../common/quote";
-import {
-  beginDrainScript,
-  drainConfigFolder,
-  drainPostfixUnit,
-  startPartsScript,
-  stopDrainScript,
-  unitShellFunctions,
-} from "./drainUnits";
-import { instanceShellFunctions, emptyMynetworksOption, postfixServiceNames } from "./instance";
-import type { TimeoutScale } from "../common/timeoutFactor";
+import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
+import { handicapKinds, type Handicap } from "./drainHandicaps";
+import { drainUnit, instanceShellFunctions, postfixServiceNames } from "./instance";
 
-/** How many different reasons for deferred mail are reported. */
-const maxReasons = 5;
-
-const prelude = `set -eu
-export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-umask 022
-${instanceShellFunctions}
-${unitShellFunctions}
-`;
-
-/**
- * Returns shell code that sets `$queue` to the queue directory, enters it, and prints "id QUEUE_ID" for each message.
- */
-const listQueueIdsScript = (instance: string): string => `
-queue=$(queueOf ${instance})
-cd "$queue"
-find incoming maildrop active deferred hold -type f -printf 'id %f\\n' 2>/dev/null || :
-`;
-
-/**
- * Returns shell code that sets `$postfixUnits` and `$services` to the names that the cluster's units have on the node.
- * The services are the given ones, or else the arguments of the script.
- */
-const findUnitsScript = (instance: string, services?: readonly string[]): string => `postfixUnits= services=
-for one in ${postfixServiceNames(instance).join(" ")}; do
-  [ "$(propertyOf $one LoadState)" = loaded ] || continue
-  # Skip oneshot wrappers, such as Debian 12's postfix.service: they count as active without running anything.
-  [ "$(propertyOf $one Type)" = oneshot ] || postfixUnits="$postfixUnits $one"
-done
-${services ? quoteArgv(["set", "--", ...services]) : ""}
-for one; do services="$services $(propertyOf "$one" Id)"; done`;
-
-/**
- * Returns the script that starts a drain. The drain runs Postfix on its usual queue, with a copy of its configuration.
- * It stops at its time limit even if this process dies.
- *
- * The script prints "started" on success. Otherwise it leaves nothing running, and prints "busy" if another drain is
- * running, or one of the refusals of `startPartsScript`.
- *
- * @param seconds The time after which systemd stops the drain.
- * @param services The units that Postfix needs, in start order.
- * @param releasesHold Whether the messages on hold are delivered too.
- */
-export function startDrainScript(
-  instance: string,
-  seconds: number,
-  services: readonly string[] = [],
-  releasesHold = false,
-  scale: TimeoutScale = {},
-): string {
-  return `${prelude}
-${findUnitsScript(instance, services)}
-config=$(configOf ${instance})
-${beginDrainScript(instance, seconds)}
-${listQueueIdsScript(instance)}
-${findLogFileScript(instance)}
-echo since "$(date +%s.%6N)"
-echo offset "$(stat -Lc %s "$logFile" 2>/dev/null || echo 0)"
-${configureDrainScript(instance)}
-${startPartsScript(instance, scale)}
-${releasesHold ? `postsuper -c ${drainConfigFolder(instance)} -H ALL` : ""}
-postqueue -c ${drainConfigFolder(instance)} -f || fail ${drainPostfixUnit(instance)}
-trap - EXIT
-echo started
-`;
-}
+/** How long the copy of a service may take to start, and then to listen. */
+export const serviceStartSeconds = 60;
 
 /** After this time, an automatic drain ends even if it is still delivering. The next one goes on. */
 const automaticDrainSeconds = 3600;
 
+/** Returns the script that runs a step of drain.sh. */
+function scriptOf(instance: string, step: string, own: Record<string, string | number | boolean>): string {
+  const variables = {
+    INSTANCE: instance,
+    POSTFIX_NAMES: postfixServiceNames(instance).join(" "),
+    DRAIN: drainUnit(instance),
+    MASTER: `${drainUnit(instance)}:master.service`,
+    FOLDER: `/run/${drainUnit(instance)}`,
+    ...own,
+  };
+  return [
+    "set -eu; umask 022; export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C",
+    ...Object.entries(variables).map(([name, value]) => `${name}=${quoteArgv([String(value)])}`),
+    instanceShellFunctions,
+    ...["drainUnits.sh", "drainConfig.sh", "drain.sh"].map((name) => readNodeScript(__dirname, name)),
+    `${step}\n`,
+  ].join("\n");
+}
+
+export interface DrainPlan {
+  /** The units that Postfix needs, in start order. */
+  readonly services?: readonly string[];
+  /** Whether the messages on hold are delivered too. */
+  readonly releasesHold?: boolean | undefined;
+  /** Those that the CIB shows. The script looks for further ones. With any handicap, no mail is returned. */
+  readonly handicaps?: readonly Handicap[];
+}
+
 /**
- * Like `startDrainScript`, for the drain that the cluster starts. The script's arguments are the units that Postfix
- * needs. The queue is not flushed, so Postfix tries only the messages that are due.
+ * Returns the script that starts a drain. The drain runs Postfix on its usual queue, with a copy of its configuration.
+ * systemd stops it after `seconds`, even if this process dies.
+ *
+ * The script prints "started" on success. Otherwise it leaves nothing running, and prints "busy" if another drain is
+ * running, "runs" if Postfix does, or an obstacle.
+ */
+export function startDrainScript(
+  instance: string,
+  seconds: number,
+  { services = [], releasesHold = false, handicaps = [] }: DrainPlan = {},
+  scale: TimeoutScale = {},
+): string {
+  const subjectsOf = (kind: Handicap["kind"]): string =>
+    handicaps.flatMap((one) => (one.kind === kind ? one.subject : [])).join(" ");
+  return scriptOf(instance, quoteArgv(["startByHand", ...services]), {
+    LIMIT_SECONDS: seconds,
+    START_SECONDS: scaleLimit(scale, serviceStartSeconds),
+    RELEASES_HOLD: releasesHold,
+    STORAGE: subjectsOf("storage"),
+    ROUTES: subjectsOf("route"),
+  });
+}
+
+/**
+ * Like `startDrainScript`, for the drain that the cluster starts, which never returns mail. The script's arguments are
+ * the units that Postfix needs, and its environment must have STORAGE.
  *
  * @param supervisor the unit that runs the script, and with which the drain ends
  */
 export function startAutomaticDrainScript(instance: string, supervisor: string): string {
-  return `${prelude}
-${findUnitsScript(instance)}
-config=$(configOf ${instance})
-queue=$(queueOf ${instance})
-${beginDrainScript(instance, automaticDrainSeconds, supervisor)}
-${configureDrainScript(instance)}
-${startPartsScript(instance, {})}
-trap - EXIT
-echo started
-`;
+  return scriptOf(instance, 'startAutomatically "$@"', {
+    LIMIT_SECONDS: automaticDrainSeconds,
+    START_SECONDS: serviceStartSeconds,
+    SUPERVISOR: supervisor,
+  });
 }
-
-/** Returns shell code that fills the drain's folder from the configuration directory `$config`. */
-function configureDrainScript(instance: string): string {
-  const folder = drainConfigFolder(instance);
-  return `
-# With SELinux, Postfix can only read files of its configuration's type. New files inherit the type of the directory.
-chcon --reference="$config" ${folder} 2>/dev/null || :
-for file in "$config"/*; do ln -s "$file" ${folder}/; done
-for file in main.cf master.cf; do
-  rm ${folder}/$file
-  cp -p "$config/$file" ${folder}/$file
-  # Mail stays queued if its milter does not answer, instead of leaving unsigned or bouncing.
-  sed -i -E 's/\\b((milter_)?default_action *= *)(accept|reject|quarantine)\\b/\\1tempfail/gI' ${folder}/$file
-done
-postconf -c ${folder} -e milter_default_action=tempfail
-interfaces=$(postconf -c "$config" ${emptyMynetworksOption} -hx inet_interfaces 2>/dev/null | tr ',[]' '   ')
-# Mail that must be sent from that address stays queued. From another address it might be rejected permanently.
-postconf -c ${folder} -e smtp_bind_address_enforce=yes lmtp_bind_address_enforce=yes
-# Give filters the real directory. sendmail refuses the temporary one, which the default main.cf does not list.
-postconf -c ${folder} -e "export_environment=$(postconf -c "$config" ${emptyMynetworksOption} -h export_environment) MAIL_CONFIG=$config"
-# Postfix before 3.7 lacks smtp_bind_address_enforce and sends from another address. soft_bounce keeps rejected mail.
-[ -n "$(postconf -d smtp_bind_address_enforce 2>/dev/null)" ] || postconf -c ${folder} -e soft_bounce=yes
-# If inet_interfaces has exactly one address of a family, Postfix sends from it. Keep that source address.
-four= six=
-for one in $interfaces; do
-  case "$one" in *:*) six="$six $one";; *[!0-9.]*) four="$four name" six="$six name";; *) four="$four $one";; esac
-done
-sendFrom() {
-  case "$#:\${2-}" in
-    2:name|2:127.*|2:::1) ;;
-    2:*) [ -n "$(postconf -c "$config" ${emptyMynetworksOption} -h $1 2>/dev/null)" ] || postconf -c ${folder} -e "$1=$2";;
-  esac
-}
-sendFrom smtp_bind_address $four
-sendFrom smtp_bind_address6 $six
-postconf -c ${folder} -e inet_interfaces=loopback-only
-# Keep only the loopback ports, at which filters hand mail back. The floating IP address is on another node.
-postconf -c "$config" ${emptyMynetworksOption} -M 2>/dev/null | while read -r name type rest; do
-  [ "$type" = inet ] || continue
-  case "$name" in
-    127.*:*|'[127.'*|'[::1]:'*|::1:*|localhost:*|'[localhost]:'*) continue;;
-    *:*|smtp|25|submission|587|submissions|smtps|465) ;;
-    *) case " $interfaces " in *" all "*|*" loopback-only "*|*" localhost "*|*" 127.0.0.1 "*|*" ::1 "*) continue;; esac;;
-  esac
-  postconf -c ${folder} -MX "$name/inet"
-done`;
-}
-
-/** Returns shell code that sets `$logFile`, which is empty if Postfix logs to syslog. */
-const findLogFileScript = (instance: string): string =>
-  `logFile=$(postconf -c "$(configOf ${instance})" ${emptyMynetworksOption} -hx maillog_file 2>/dev/null || :)`;
 
 /** Where the drain's part of Postfix's log begins. */
 export interface LogPosition {
@@ -159,18 +85,9 @@ export interface LogPosition {
   readonly offset: number;
 }
 
-/** Returns shell code that prints the log of the drain's Postfix, without time stamps. It can start a pipeline. */
-const readLogScript = (instance: string, { since, offset }: LogPosition): string => `${findLogFileScript(instance)}
-if [ -f "$logFile" ]; then tail -c +${offset + 1} "$logFile" | sed 's/^[^]]*]: //'
-else journalctl --quiet --unit=${drainPostfixUnit(instance)} --since=@${since.toFixed(6)} --output=cat 2>/dev/null; fi`;
-
 /** Returns the script that prints "ended" if the drain has stopped, and the number of `postponed` messages. */
-export function drainProgressScript(instance: string, position: LogPosition): string {
-  return `${prelude}
-systemctl is-active --quiet ${drainPostfixUnit(instance)} || echo ended
-${readLogScript(instance, position)} |
-  awk '$2 ~ /^uid=/ { picked[$1] = 1 } $2 == "milter-reject:" && picked[$1] && /: 4\\./ { n++; picked[$1] = 0 } END { print "postponed", n + 0 }'
-`;
+export function drainProgressScript(instance: string, { since, offset }: LogPosition): string {
+  return scriptOf(instance, "reportProgress", { SINCE: since.toFixed(6), OFFSET: offset });
 }
 
 /**
@@ -179,24 +96,11 @@ ${readLogScript(instance, position)} |
  *
  * @param copies The units of which the drain has started a copy.
  */
-export function endDrainScript(instance: string, position: LogPosition, copies: readonly string[] = []): string {
-  return `${prelude}
-systemctl is-active --quiet ${drainPostfixUnit(instance)} || echo ended
-${stopDrainScript(instance)}
-${listQueueIdsScript(instance)}
-${findUnitsScript(instance, copies)}
-for one in $postfixUnits $services; do isStopped "$one" || echo runs; done
-journalctl --sync >/dev/null 2>&1 || :
-${readLogScript(instance, position)} | sed -nE '
-  s/^[0-9A-Za-z]+: .* status=deferred \\((delivery temporarily suspended: )?(.*)\\)$/reason \\2/p
-  s/^warning: (connect to Milter service .*)/milter \\1/p
-  s/^[0-9A-Za-z]+: (milter-reject: [^;]*: 4\\.[^;]*);.*/reason \\1/p
-  s/^([0-9A-Za-z]+): .* status=(bounced|(force-)?expired)[ ,].*/bounced \\1/p
-  s/^[0-9A-Za-z]+: (sender|postmaster) [a-z -]*notification: ([0-9A-Za-z]+)$/notice \\2/p' |
-  awk '!seen[$0]++ && ($1 != "reason" || ++reasons <= ${maxReasons})'
-echo end
-`;
+export function endDrainScript(instance: string, { since, offset }: LogPosition, copies: readonly string[] = []): string {
+  return scriptOf(instance, quoteArgv(["endDrain", ...copies]), { SINCE: since.toFixed(6), OFFSET: offset });
 }
+
+const obstacleKinds = ["bus", "needs", "failed", "ancient"] as const;
 
 /** The parsed output of a script of a drain. */
 export interface DrainOutput {
@@ -211,8 +115,9 @@ export interface DrainOutput {
   readonly position: LogPosition;
   /** The units of which the drain runs a copy. */
   readonly copies: readonly string[];
-  /** The unit that kept the drain from starting. `startPartsScript` describes the kinds. */
-  readonly obstacle: { readonly kind: "bus" | "needs" | "failed"; readonly unit: string } | undefined;
+  /** The unit or the queue that kept the drain from starting. See `startParts` and `refuseAncientMail` in the scripts. */
+  readonly obstacle: { readonly kind: (typeof obstacleKinds)[number]; readonly subject: string } | undefined;
+  readonly handicaps: readonly Handicap[];
   /** How often a milter has postponed a message from sendmail. Such a message stays in the maildrop queue. */
   readonly postponed: number;
   /** Why messages were deferred, from Postfix's log. */
@@ -233,9 +138,8 @@ export function parseDrainOutput(text: string): DrainOutput {
     words: new Set(lines.filter((line) => !line.includes(" "))),
     position: { since: numberOf("since"), offset: numberOf("offset") },
     copies: valuesOf("copy"),
-    obstacle: (["bus", "needs", "failed"] as const).flatMap((kind) =>
-      valuesOf(kind).map((unit) => ({ kind, unit })),
-    )[0],
+    obstacle: obstacleKinds.flatMap((kind) => valuesOf(kind).map((subject) => ({ kind, subject })))[0],
+    handicaps: handicapKinds.flatMap((kind) => valuesOf(kind).map((subject) => ({ kind, subject }))),
     postponed: numberOf("postponed"),
     reasons: valuesOf("reason"),
     milterErrors: valuesOf("milter"),

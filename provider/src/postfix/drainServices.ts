@@ -15,6 +15,9 @@ const instanceOf = (primitive: Primitive): string | undefined => postfixInstance
 const isService = (one: Primitive): boolean =>
   unitOf(one) !== undefined && fullUnitName(unitOf(one)!).endsWith(".service");
 
+export const findPostfixResource = (cib: Cib, instance: string): Primitive | undefined =>
+  [...cib.primitives.values()].find((one) => shortInstanceName(instanceOf(one) ?? "") === shortInstanceName(instance));
+
 export interface DrainChoice<Service> {
   /** The services that the drain runs beside Postfix. */
   readonly copied: readonly Service[];
@@ -68,7 +71,7 @@ export function findDrainServices(
       probed,
       `a probe by ${probed.agent} would find Postfix active on two nodes, and Pacemaker would stop it on both`,
     );
-  const postfix = primitives.find((one) => shortInstanceName(instanceOf(one) ?? "") === shortInstanceName(instance));
+  const postfix = findPostfixResource(cib, instance);
   if (!postfix) return [];
 
   const members = cib.groups.get(postfix.group ?? "")?.members;

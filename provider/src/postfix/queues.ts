@@ -47,7 +47,8 @@ export interface QueueStatus extends Queue {
  * (the first T record with a time). Other users get the file's change time, which may be that of the last attempt.
  *
  * Only root and Postfix may read the queue. Other users run `find` through sudo, as one command that a sudoers rule can
- * name.
+ * name. A file without the owner's execute bit is no message yet, or the rest of a broken session. A second `find`
+ * leaves these out, if sudo allows that one too.
  *
  * @param instance The instance name, as `postfixInstanceOfUnit` returns it.
  */
@@ -83,10 +84,15 @@ else
   sudo="${maySudo ? "sudo -n " : ""}"
   [ -z "$active" ] || echo running 1
 fi
-counts=$({ \${sudo}find "$queue" -type f -printf '%P %B@ %C@\\n'; echo "ended $?"; } 2>&1 | awk '${awkProgram}')
+count() { { \${sudo}find "$queue" -type f "$@" -printf '%P %B@ %C@\\n'; echo "ended $?"; } 2>&1 | awk '${awkProgram}'; }
+counts=$(count)
+if echo "$counts" | grep -Eq '^(incoming|maildrop) '; then
+  if [ -z "$sudo" ] || COLUMNS=10000 sudo -n -l 2>/dev/null | grep -Eq "NOPASSWD:(.*,)? (ALL(,|$)|/usr/bin/find $queue -type f -perm -100 )"
+  then counts=$(count -perm -100); fi
+fi
 echo "$counts"
 case "$sudo$counts" in "sudo"*) ;; *"births lost"*)
-  echo arrived $(find incoming maildrop active deferred hold -type f -exec \\
+  echo arrived $(find incoming maildrop active deferred hold -type f -perm -100 -exec \\
     timeout ${scaleLimit(scale, 10)} grep -aohm1 'T.[0-9]\\{10\\} [0-9]' {} + 2>/dev/null | cut -c3-12 | sort -n | head -n 1);;
 esac
 echo end

@@ -66,13 +66,13 @@ function toMember({ type, inputs }: CheckedResource): GroupMember {
   };
 }
 
-function configures({ type, inputs }: CheckedResource, instance: string): boolean {
+export function configures({ type, inputs }: CheckedResource, instance: string): boolean {
   const configured = type.configuredPostfix?.(inputs);
   return configured !== undefined && postfixConfigFolder(configured) === postfixConfigFolder(instance);
 }
 
 /** Reads Postfix on the node that runs it, or on any node. Other checks report a node that cannot be read. */
-async function readCurrentPostfix(
+export async function readCurrentPostfix(
   session: ClusterSession,
   service: string,
   instance: string,
@@ -83,10 +83,10 @@ async function readCurrentPostfix(
   return { node, snapshot: await inspectPostfix(session, node, instance).catch(() => undefined) };
 }
 
-type Settings = Pick<PostfixSetup, "main" | "master">;
+export type Settings = Pick<PostfixSetup, "main" | "master">;
 
 /** Returns a node's settings as they are after the rollout. A value that is not known for the node counts as unset. */
-function withDeclared(current: Settings, { name, inputs }: CheckedResource, node: string): Settings {
+export function withDeclared(current: Settings, { name, inputs }: CheckedResource, node: string): Settings {
   const { main = {}, master = {} } = inputs as Partial<DeclaredPostfix>;
   return {
     main: overlay(current.main, main, (value) =>

@@ -17,6 +17,7 @@ import { disruptionError, type DisruptionViolation } from "./disruption/error";
 import { holdsUnknown } from "../lifecycle/schema";
 import { findViolations } from "./disruption/violations";
 import { reportMembersAfterPostfix } from "./afterPostfix";
+import { warnOfDrainLimits } from "./autoDrain";
 import { reportAddressesInUse } from "./lintFindings";
 import { hasWork, shadowEffects, dryRunEffects, effectsForDisplay, dryRun } from "./dryRun";
 import { changesCluster, warnOfUnsurvivedLosses, reportDryRun } from "./messages";
@@ -128,6 +129,7 @@ async function previewIfComplete(deployment: Deployment): Promise<PacemakerError
       throw error;
     });
     if (refused) return refused;
+    await warnOfDrainLimits(session, here);
   }
   return undefined;
 }

@@ -2,19 +2,21 @@
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
 import { PacemakerError } from "../common/errors";
 import { cibadmin } from "../cluster/cibReader";
-import { parseCib } from "../model/cib";
+import { parseCib, type Cib } from "../model/cib";
 import {
   countDrained,
   drainProgressScript,
   endDrainScript,
   parseDrainOutput,
+  serviceStartSeconds,
   startDrainScript,
   type DrainCount,
   type DrainOutput,
   type LogPosition,
 } from "../postfix/drain";
-import { findDrainServices } from "../postfix/drainServices";
-import { serviceStartSeconds } from "../postfix/drainUnits";
+import { findHandicaps, visitCommands, type Handicap } from "../postfix/drainHandicaps";
+import { findDrainServices, findPostfixResource } from "../postfix/drainServices";
+import { mountDirectoryOf } from "../postfix/spool/locate";
 import { drainUnit, formatPostfixCommand } from "../postfix/instance";
 import { countQueuedMessages, toQueueCounts, type Queue, type QueueStatus } from "../postfix/queues";
 import { parseToolOutput, type NodeClient } from "../cluster/nodes/nodeSet";
@@ -38,6 +40,12 @@ export interface DrainResult extends DrainCount {
   readonly services: readonly string[];
   /** Why mail remains, from Postfix's log. */
   readonly reasons: readonly string[];
+  /** Whether a milter, or a server on the node itself, did not answer. */
+  readonly missesService: boolean;
+  /** What the node lacks. If there is anything, the drain has refused to return mail. */
+  readonly handicaps: readonly Handicap[];
+  /** The result of `visitCommands`, if the cluster has this Postfix. */
+  readonly visit?: readonly [string, string];
 }
 
 export interface DrainOptions {
@@ -59,8 +67,8 @@ const systemdGraceSeconds = 30;
 
 /**
  * Tries once to deliver each queued message on a node where Postfix is stopped, within a time limit. The temporary
- * Postfix listens on loopback only, and stops at once if Pacemaker starts Postfix on that node. No message is deleted
- * or copied: mail that is undeliverable or on hold stays in the queue.
+ * Postfix listens on loopback only, and stops at once if Pacemaker starts Postfix on that node. Mail that is refused
+ * or has expired returns to its sender, unless the node has a handicap.
  *
  * @throws PacemakerError (conflict) if Postfix or another drain is running on the node, or an SSH error if the node
  *   cannot be reached.
@@ -74,11 +82,14 @@ export async function drainQueue(
   const before = await readQueue(session, clusterNode, instance);
   if (before.isDraining) throw drainRunningError(clusterNode, instance);
   if (before.runs) throw postfixRunningError(node, instance, before);
-  const needed = await readDrainServices(clusterNode, instance, before, runsAllServices);
+  const cib = await readOwnCib(clusterNode);
+  const needed = cib ? findDrainServices(cib, clusterNode.node, instance, before.folder, runsAllServices, before.directory) : [];
+  const postfix = cib && findPostfixResource(cib, instance);
+  const handicaps = postfix ? await readHandicaps(clusterNode, cib, postfix.id, before) : [];
   const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
   const startSeconds = 2 * serviceStartSeconds * services.length;
   const unitSeconds = seconds + scaleLimit(clusterNode.host, startSeconds + systemdGraceSeconds);
-  const startScript = startDrainScript(instance, unitSeconds, services, releasesHold, clusterNode.host);
+  const startScript = startDrainScript(instance, unitSeconds, { services, releasesHold, handicaps }, clusterNode.host);
   const startReport = parseDrainOutput(await runDrainScript(clusterNode, "start", startScript, startSeconds));
   if (startReport.words.has("runs")) throw postfixRunningError(node, instance, before);
   if (startReport.words.has("busy")) throw drainRunningError(clusterNode, instance);
@@ -102,6 +113,11 @@ export async function drainQueue(
     ...(endReport.words.has("ended") ? { endedBy: "postfix" } : endedBy && { endedBy }),
     isTakenOver: endReport.words.has("runs"),
     services: copies,
+    missesService:
+      endReport.milterErrors.length > 0 ||
+      endReport.reasons.some((reason) => /^connect to \S*\[(127\.|::1\]|\S*\/)/.test(reason)),
+    handicaps: startReport.handicaps.map(({ kind, subject }) => ({ kind, subject: printable(clusterNode.host, subject) })),
+    ...(postfix && { visit: visitCommands(cib, postfix.id, clusterNode.node) }),
     reasons:
       endReport.ids.size > 0
         ? [...endReport.milterErrors, ...endReport.reasons].map((line) => printable(clusterNode.host, line))
@@ -110,27 +126,22 @@ export async function drainQueue(
 }
 
 /** Reads the node's own copy of the CIB, because a drain must also work without quorum and without Pacemaker. */
-async function readDrainServices(
-  clusterNode: ClusterNode,
-  instance: string,
-  { folder, directory }: QueueStatus,
-  allowsAll: boolean,
-): Promise<string[]> {
+async function readOwnCib(clusterNode: ClusterNode): Promise<Cib | undefined> {
   const file = "/var/lib/pacemaker/cib/cib.xml";
   const xml = await runDrainScript(
     clusterNode,
     "read the CIB",
     `${cibadmin} --query || [ ! -e ${file} ] || cat ${file}`,
   );
-  if (xml.trim() === "") return [];
-  return findDrainServices(
-    parseToolOutput(clusterNode, "the CIB", xml, parseCib),
-    clusterNode.node,
-    instance,
-    folder,
-    allowsAll,
-    directory,
-  );
+  return xml.trim() === "" ? undefined : parseToolOutput(clusterNode, "the CIB", xml, parseCib);
+}
+
+/** Returns the handicaps that the CIB shows, without the file systems that the node has mounted. */
+async function readHandicaps(clusterNode: ClusterNode, cib: Cib, service: string, queue: QueueStatus): Promise<Handicap[]> {
+  const handicaps = findHandicaps(cib, service, queue.directory);
+  if (handicaps.length === 0) return [];
+  const mounts = (await runDrainScript(clusterNode, "list the mounts", "findmnt -ln -o TARGET")).split("\n");
+  return handicaps.filter(({ subject }) => !mounts.some((one) => one === mountDirectoryOf(cib.primitives.get(subject)!)));
 }
 
 /**
@@ -174,12 +185,13 @@ function drainRunningError({ node, host }: ClusterNode, instance: string): Pacem
 
 function obstacleError(
   { node, host }: ClusterNode,
-  { kind, unit }: NonNullable<DrainOutput["obstacle"]>,
+  { kind, subject }: NonNullable<DrainOutput["obstacle"]>,
 ): PacemakerError {
   const reasons = {
-    bus: `Postfix needs ${unit}, which has a D-Bus name and so cannot run in a temporary unit.`,
-    needs: `a service that Postfix needs depends on ${unit}, which is stopped. Add it to "requires", or start it on the node if the cluster does not manage it.`,
-    failed: `its temporary unit did not start. Run "journalctl -u '${unit}'" on the node to see why.`,
+    bus: `Postfix needs ${subject}, which has a D-Bus name and so cannot run in a temporary unit.`,
+    needs: `a service that Postfix needs depends on ${subject}, which is stopped. Add it to "requires", or start it on the node if the cluster does not manage it.`,
+    ancient: `a message in ${subject} is about 100 days old, so that Postfix would give it up.`,
+    failed: `its temporary unit did not start. Run "journalctl -u '${subject}'" on the node to see why.`,
   };
   return new PacemakerError(
     "cluster",

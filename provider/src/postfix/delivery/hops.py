@@ -11,6 +11,7 @@ from needs import addresses_of
 
 # The parameters that send a whole class of mail to one transport.
 TRANSPORTS = re.compile(r"content_filter|(default|relay|virtual|local|mailbox|fallback)_transport")
+RELAYS = {"relayhost", "default_transport"}
 ROUTING_TABLES = ("transport_maps", "sender_dependent_relayhost_maps", "sender_dependent_default_transport_maps")
 
 
@@ -85,6 +86,11 @@ class Routes:
 
     def is_shared(self, hop: Hop) -> bool:
         return hop.is_local() or self.is_all_relayed or bool(self.parameters_of(hop))
+
+    def is_relay(self, hop: Hop) -> bool:
+        """Whether it is the server for all mail that has no other route, and so for the notices to senders."""
+        parameters = self.parameters_of(hop)
+        return bool(RELAYS.intersection(parameters)) if parameters else self.is_all_relayed and not hop.is_local()
 
     def socket_file_of(self, transport: str) -> Optional[Hop]:
         return next((hop for _, name, hop in self.entries if name == transport and hop.is_socket_file()), None)

@@ -14,8 +14,10 @@ export interface Stall {
    * - `qmgr`, `pickup`: that daemon does not take the messages from its queue.
    * - `hop`: a transport, a filter, a mail store or a relay takes no message.
    * - `everywhere`: much mail has been deferred, and none has been delivered since.
+   * - `limit`: the active queue is full. The reason has the settings that limit it.
+   * - `bounces`: the relay refuses everything. These messages have left the queue.
    */
-  readonly cause: "qmgr" | "pickup" | "hop" | "everywhere";
+  readonly cause: "qmgr" | "pickup" | "hop" | "everywhere" | "limit" | "bounces";
   readonly messages: number;
   /** How long the oldest of them has waited. */
   readonly seconds: number;
@@ -27,6 +29,20 @@ export interface Stall {
 export interface WaitingMail extends Omit<Stall, "cause"> {
   /** How long ago a running Postfix would have tried one of them. */
   readonly overdueSeconds: number;
+  /** Only for a passive node. */
+  readonly stuck?: StuckMail | null;
+}
+
+/** The messages that an automatic drain keeps, and that waiting will not deliver. */
+export interface StuckMail extends Omit<Stall, "cause"> {
+  /**
+   * That of the oldest message.
+   *
+   * - `unbound`: the node lacks the address from which Postfix must send.
+   * - `failed`: the last attempt has failed, and not because the destination defers.
+   * - `expired`: the message's lifetime is over.
+   */
+  readonly cause: "unbound" | "failed" | "expired";
 }
 
 export interface ServerCertificate {

@@ -1,5 +1,6 @@
 """Lists the messages in Postfix's queues by their files, so that it also works if Postfix is stopped or hangs."""
 
+import contextlib
 import itertools
 import os
 import re
@@ -10,6 +11,8 @@ from typing import Iterator, List, NamedTuple
 FLOWING = ("maildrop", "incoming", "active")
 # A longer queue is sampled.
 MOST_FILES = 20000
+# A Python that was built for an old C library lacks this name.
+O_PATH = getattr(os, "O_PATH", 0o10000000)
 
 
 class Message(NamedTuple):
@@ -28,7 +31,8 @@ def files_below(folder: str) -> Iterator[str]:
 def messages(directory: str, *queues: str, is_complete: bool = True) -> Iterator[Message]:
     """Postfix sets the owner's execute bit when it has received all of a message."""
     for queue in queues:
-        for path in itertools.islice(files_below(os.path.join(directory, queue)), MOST_FILES):
+        folder = os.path.join(os.path.realpath(directory), queue)
+        for path in itertools.islice(files_below(folder), MOST_FILES):
             try:
                 found = os.lstat(path)
             except FileNotFoundError:
@@ -38,12 +42,18 @@ def messages(directory: str, *queues: str, is_complete: bool = True) -> Iterator
 
 
 def read_start(path: str) -> bytes:
-    """Returns nothing if Postfix has moved or removed the file meanwhile."""
-    try:
-        with open(path, "rb") as file:
-            return file.read(65536)
-    except OSError:
-        return b""
+    """Reads a regular file whose path has no link: this runs as root, in folders that the user postfix can write to.
+
+    Returns nothing for anything else, and if Postfix has moved or removed the file meanwhile.
+    """
+    with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
+        # O_PATH only locates the file, so it neither waits for a FIFO nor opens a device.
+        descriptor = os.open(path, O_PATH | os.O_NOFOLLOW)
+        stack.callback(os.close, descriptor)
+        located = f"/proc/self/fd/{descriptor}"
+        if stat.S_ISREG(os.fstat(descriptor).st_mode) and os.readlink(located) == path:
+            return stack.enter_context(open(located, "rb")).read(65536)
+    return b""
 
 
 def arrival_of(message: Message) -> float:
@@ -55,17 +65,19 @@ def arrival_of(message: Message) -> float:
 class Deferral(NamedTuple):
     recipient: str
     reason: str
+    # The enhanced status code, such as 4.4.1.
+    status: str
 
 
 def deferrals_of(directory: str, message: Message) -> List[Deferral]:
     """Why the last attempt has failed, for each recipient. Postfix keeps that in the folder "defer"."""
-    name = os.path.basename(message.path)
+    directory, name = os.path.realpath(directory), os.path.basename(message.path)
     # Both folders are hashed by default, and then in the same way.
     hashed = os.path.relpath(message.path, os.path.join(directory, message.queue))
     text = b"".join(read_start(os.path.join(directory, "defer", one)) for one in {hashed, name, f"{name[0]}/{name}"})
-    records = re.findall(r"(?ms)^recipient=(.*?)$.*?^reason=(.*?)$", text.decode("utf-8", "replace"))
+    records = re.findall(r"(?ms)^recipient=(.*?)$.*?^status=(.*?)$.*?^reason=(.*?)$", text.decode("utf-8", "replace"))
     suspended = "delivery temporarily suspended: "
-    return [Deferral(recipient, reason.replace(suspended, "", 1)) for recipient, reason in records]
+    return [Deferral(recipient, reason.replace(suspended, "", 1), status) for recipient, status, reason in records]
 
 
 def seconds_of(value: str) -> int:

@@ -11,8 +11,8 @@ from typing import Dict, Iterator, List, NamedTuple, Optional
 
 import queued
 from attempts import Attempt, attempts_under_way, daemons_of
-from configuration import Configuration
-from hops import Hop, Routes, hop_in
+from configuration import Configuration, seconds_of
+from hops import RELAYS, Hop, Routes, hop_in
 from maillog import Line, read_log
 
 # Of a longer queue, only the messages with the latest attempts are read.
@@ -20,9 +20,16 @@ MOST_MESSAGES = 500
 # Without a shared hop, a stall needs this many domains that defer, or this many messages.
 MANY_DOMAINS = 5
 MANY_MESSAGES = 20
+# A relay refuses everything if it has bounced this many messages in a row, within this time.
+MANY_BOUNCES = 5
+BOUNCE_SECONDS = 3600
 
 # These reasons are about one message or one recipient, unless the server has closed the session with 421.
 ABOUT_MESSAGE = re.compile(r"^(?!.* said: 421).*(\(in reply to (MAIL|RCPT|DATA|end of)|while sending (message|end of))")
+# These status codes are about the recipient's address or mailbox, or the size of the message.
+ABOUT_RECIPIENT = re.compile(r"5\.(1\.[0-6]|2\.|3\.4)")
+# The anchors keep a client from forging a delivery, with an address or a header that Postfix logs.
+OUTCOME = r"^[^\]]*\]: (\w+): to=<([^\s>]*)>, (?:orig_to=<[^\s>]*>, )?relay=([^\s,]+), [^()]*dsn=([\d.]+), status="
 # Postfix gives these reasons if one of its own services is missing or has crashed.
 ABOUT_TRANSPORT = re.compile(r"mail transport unavailable|unknown mail transport error|address resolver failure")
 
@@ -62,6 +69,8 @@ class Survey:
         """A message counts once it has waited for `patience` seconds."""
         self.settings = configuration.settings
         self.queue = self.settings["queue_directory"]
+        managers = (one.settings for one in configuration.services if one.program in ("qmgr", "oqmgr"))
+        self.qmgr_settings = next(managers, self.settings)
         self.routes = Routes(configuration)
         self.daemons = daemons_of(self.queue)
         self.now = time.time()
@@ -69,7 +78,11 @@ class Survey:
 
     def stalls(self) -> Iterator[Stall]:
         """The most fundamental one comes first."""
-        yield from self.untouched("incoming", "qmgr")
+        yield from self.bounced_by_relay()
+        not_taken = list(self.untouched("incoming", "qmgr"))
+        limits = self.reached_limits() if not_taken else ""
+        if not limits:
+            yield from not_taken
         deferred = list(self.deferred())
         under_way = self.under_way()
         waiting = [one.since for one in deferred if one.since <= self.limit]
@@ -80,7 +93,35 @@ class Survey:
             yield from self.at_local_agents(under_way, deliveries)
             if log:
                 yield from self.everywhere(deferred, deliveries)
+        if limits:
+            yield not_taken[0]._replace(cause="limit", reason=limits)
         yield from self.untouched("maildrop", "pickup")
+
+    def reached_limits(self) -> str:
+        """If the active queue is full, the settings that limit its size and its pace."""
+        name = "qmgr_message_active_limit"
+        settings = {name: "20000", **self.qmgr_settings}
+        active = sum(1 for _ in queued.files_below(os.path.join(self.queue, "active")))
+        # Messages leave while they are counted.
+        if active < 0.9 * int(settings[name]) or any(one.is_stopped for one in self.daemons):
+            return ""
+        delays = sorted(one for one in settings if one.endswith("_rate_delay") and seconds_of(settings[one], 0))
+        return ", ".join(f"{one} = {settings[one]}" for one in [name, *delays])
+
+    def bounced_by_relay(self) -> Iterator[Stall]:
+        if not any(parameter in RELAYS for parameter, _, _ in self.routes.entries):
+            return
+        bounces: List[Delay] = []
+        for line in read_log(self.settings, self.now - BOUNCE_SECONDS):
+            for name, _, relay, code, status, reason in re.findall(OUTCOME + r"(sent|bounced) \((.*)\)", line.text):
+                hop = hop_in(relay)
+                if hop and self.routes.is_relay(hop):
+                    if status == "sent":
+                        bounces.clear()
+                    elif not ABOUT_RECIPIENT.match(code):
+                        bounces.append(Delay(name, line.time, line.time, reason, hop))
+        if len({one.id for one in bounces}) >= MANY_BOUNCES:
+            yield self.stall("bounces", bounces)
 
     def restartable_stalls(self) -> Iterator[Stall]:
         """Those of qmgr and of the servers on this node. The log is read only if such a server has failed."""
@@ -108,7 +149,7 @@ class Survey:
         messages = queued.messages(self.queue, "deferred")
         for message in heapq.nlargest(MOST_MESSAGES, messages, key=lambda one: one.entered):
             name, since = os.path.basename(message.path), queued.arrival_of(message)
-            for recipient, reason in queued.deferrals_of(self.queue, message):
+            for recipient, reason, _ in queued.deferrals_of(self.queue, message):
                 yield Delay(name, since, message.entered, reason, hop_in(reason), domain_of(recipient))
 
     def under_way(self) -> Dict[queued.Message, Attempt]:
@@ -165,10 +206,8 @@ def domain_of(recipient: str) -> str:
 
 
 def deliveries_in(log: List[Line]) -> List[Delivery]:
-    # The anchors keep a client from forging a delivery, with an address or a header that Postfix logs.
-    fields = r"^[^\]]*\]: \w+: to=<([^\s>]*)>, (?:orig_to=<[^\s>]*>, )?relay=([^\s,]+), [^()]*status=sent \("
     return [
         Delivery(line.time, hop_in(relay), relay, domain_of(recipient))
         for line in log
-        for recipient, relay in re.findall(fields, line.text)
+        for _, recipient, relay, _ in re.findall(OUTCOME + r"sent \(", line.text)
     ]

@@ -1,7 +1,7 @@
 """The task "drain". It runs on every node, and starts a drain where mail is due and Postfix does not run.
 
-The drain is that of "queues --drain": start.sh, which is installed beside this file, starts it. Its unit is bound to
-the unit of the action "deliver", and so it ends with that action.
+start.sh, which is installed beside this file, starts the drain. Its unit is bound to the unit of the action "deliver",
+and so it ends with that action.
 """
 
 import contextlib
@@ -17,6 +17,7 @@ import cluster
 import instance
 import ocf
 import queued
+import ties
 
 LIBRARY = Path(__file__).parent
 # Postfix's pickup looks at the maildrop queue this often.
@@ -29,6 +30,10 @@ STOP_TIMEOUT_SECONDS = 50
 def settings() -> Any:
     """`autoDrainFiles` in files.ts writes them."""
     return json.loads((LIBRARY / "settings.json").read_text())
+
+
+def config_folder() -> str:
+    return instance.folder_of("postfix@" + settings()["instance"]) or ""
 
 
 def ended_file(resource: str) -> Path:
@@ -50,13 +55,13 @@ def stop(resource: str) -> None:
 
 def monitor(resource: str) -> None:
     service, node, units = ocf.option("service"), ocf.option("CRM_meta_on_node"), settings()
+    if not is_due(config_folder(), ended_file(resource)):
+        return
     status = cluster.Status("", service)
     # A Postfix that runs nowhere is about to start on some node, or is stopped on purpose.
     if status.is_cloned or not status.running or status.on_node(service, node):
         return
-    folder = instance.folder_of(status.unit_of(service))
-    is_running = subprocess.call(["systemctl", "is-active", "--quiet", units["supervisor"], units["drain"]]) == 0
-    if folder is None or is_running or not is_due(folder, ended_file(resource)):
+    if subprocess.call(["systemctl", "is-active", "--quiet", units["supervisor"], units["drain"]]) == 0:
         return
     names = ("task", "service", "CRM_meta_on_node")
     environment = [f"--setenv=OCF_RESKEY_{name}={ocf.option(name)}" for name in names]
@@ -92,10 +97,12 @@ def deliver(resource: str) -> None:
                 syslog.LOG_ERR, f'the mail is not delivered: it may need {unknown}, which is not in "requires"'
             )
             return
-        queue = instance.setting(instance.folder_of(status.unit_of(service)) or "", "queue_directory")
+        queue = instance.setting(config_folder(), "queue_directory")
         began = time.time()
         needed = [status.unit_of(one) for one in declared["services"]]
-        output = subprocess.run(["sh", str(LIBRARY / "start.sh"), *filter(None, needed)], stdout=subprocess.PIPE)
+        storage = " ".join(ties.storage_of(status.cib, service, queue, declared["fileless"]))
+        argv = ["sh", str(LIBRARY / "start.sh"), *filter(None, needed)]
+        output = subprocess.run(argv, stdout=subprocess.PIPE, env=dict(os.environ, STORAGE=storage))
         outcome = (output.stdout.decode("utf-8", "replace").splitlines() or [""])[-1]
         if outcome != "started":
             syslog.syslog(syslog.LOG_WARNING, f"the drain has not started: {outcome} (exit code {output.returncode})")

@@ -4,6 +4,7 @@ import { stackAgentId } from "../../model/stackAgents";
 import { agentFiles, libraryFolderOf, type AgentFiles } from "../agent/files";
 import { deliveryModules } from "../delivery";
 import { startAutomaticDrainScript } from "../drain";
+import { filelessAgents } from "../drainHandicaps";
 import { drainUnit } from "../instance";
 import { limitsModule, readModules, type PythonModule } from "../trial/modules";
 
@@ -39,9 +40,9 @@ export interface AutoDrainPlan {
 export function autoDrainFiles({ service, instance, services, known }: AutoDrainPlan): AgentFiles {
   const id = stackAgentId(service, "drain");
   const supervisor = `pulumi-pacemaker-${id}-deliver.service`;
-  const settings = { supervisor, drain: `${drainUnit(instance)}.service`, services, known };
+  const settings = { supervisor, drain: `${drainUnit(instance)}.service`, instance, services, known, fileless: filelessAgents.source };
   return agentFiles([id], {
-    modules: withMain("drain"),
+    modules: withMain("ties", "drain"),
     others: {
       "start.sh": startAutomaticDrainScript(instance, supervisor),
       "settings.json": `${JSON.stringify(settings)}\n`,

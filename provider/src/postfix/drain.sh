@@ -1,0 +1,105 @@
+#!/bin/sh
+# The steps of a drain. drain.ts joins this file with drainUnits.sh and drainConfig.sh, and parses what the steps print.
+# The arguments of a step are the units that Postfix needs. $STORAGE names the storage that this node may lack.
+
+locate() {
+  CONFIG=$(configOf "$INSTANCE")
+  queue=$(postconf -c "$CONFIG" -omynetworks= -hx queue_directory)
+  logFile=$(declared -hx maillog_file || :)
+  cd "$queue" || exit
+}
+
+# Postfix sets the owner's execute bit when it has received all of a message.
+listMessages() { find incoming maildrop active deferred hold -type f -perm -100 -printf 'id %f\n' 2>/dev/null || :; }
+
+# Prints the log of the drain's Postfix, without time stamps.
+readLog() {
+  if [ -f "$logFile" ]; then tail -c "+$((OFFSET + 1))" "$logFile" | sed 's/^[^]]*]: //'
+  else journalctl --quiet --unit="$MASTER" --since="@$SINCE" --output=cat 2>/dev/null; fi
+}
+
+prepare() {
+  locate
+  findUnits "$@"
+  copyConfiguration
+  STORAGE=$STORAGE$(missingMounts)
+  [ -n "$STORAGE" ] || return 0
+  forbidLocalDelivery
+  # No service is copied either, because it might write to that storage.
+  findUnits
+}
+
+# Prints a line for each sign that mail could fail here although the active node would deliver it.
+findHandicaps() {
+  for one in $STORAGE; do printf 'storage %s\n' "$one"; done
+  for one in $ROUTES; do echo "route $one"; done
+  missingSourceAddresses | sed 's/^/address /'
+  # A relay that has refused mail, and not because of its recipient, would also refuse the notice to the sender.
+  relay=$(declared -hx relayhost)
+  if [ -n "$relay" ] && grep -rhs '^diag_text=5' defer | grep -qvE '^diag_text=5...5\.(1\.[0-6]|2\.)'; then
+    printf 'relay %s\n' "$relay"
+  fi
+}
+
+# Even the longest lifetime would not keep a message of 100 days. Its first record of the type T has its time of arrival.
+refuseAncientMail() {
+  oldest=$(find incoming active deferred -type f -perm -100 -exec grep -D skip -aoHm1 'T.[0-9]\{10\} [0-9]' {} + 2>/dev/null |
+    awk -F: '!seen[$1]++ { print substr($0, length($0) - 11, 10) }' | sort -n | head -n 1)
+  [ -z "$oldest" ] || [ $(($(date +%s) - oldest + LIMIT_SECONDS)) -lt $((99 * 86400)) ] || refuse ancient "$queue"
+}
+
+startByHand() {
+  beginDrain
+  prepare "$@"
+  if findHandicaps | grep .; then
+    refuseAncientMail
+    forbidReturns
+  fi
+  listMessages
+  echo since "$(date +%s.%6N)"
+  echo offset "$(stat -Lc %s "$logFile" 2>/dev/null || echo 0)"
+  startParts "$queue"
+  [ "$RELEASES_HOLD" = false ] || postsuper -c "$FOLDER" -H ALL
+  postqueue -c "$FOLDER" -f || fail "$MASTER"
+  trap - EXIT
+  echo started
+}
+
+# The queue is not flushed, so Postfix tries only the messages that are due.
+startAutomatically() {
+  beginDrain --property="BindsTo=$SUPERVISOR" --property="After=$SUPERVISOR"
+  prepare "$@"
+  refuseAncientMail
+  forbidReturns
+  startParts "$queue"
+  trap - EXIT
+  echo started
+}
+
+reportProgress() {
+  systemctl is-active --quiet "$MASTER" || echo ended
+  locate
+  readLog | awk '
+    $2 ~ /^uid=/ { picked[$1] = 1 }
+    picked[$1] && ($2 == "milter-reject:" && /: 4\./ || / relay=none, .* status=SOFTBOUNCE /) { n++; picked[$1] = 0 }
+    /\(queue active\)$/ { picked[$1] = 0 }
+    END { print "postponed", n + 0 }'
+}
+
+endDrain() {
+  systemctl is-active --quiet "$MASTER" || echo ended
+  stopDrain
+  locate
+  listMessages
+  findUnits "$@"
+  reportTakeover
+  journalctl --sync >/dev/null 2>&1 || :
+  readLog | sed -nE '
+    s/^[0-9A-Za-z]+: .* status=(deferred|SOFTBOUNCE) \((delivery temporarily suspended: )?(.*)\)$/reason \3/p
+    s/^warning: (connect to Milter service .*)/milter \1/p
+    s/^[0-9A-Za-z]+: (milter-reject: [^;]*: 4\.[^;]*);.*/reason \1/p
+    s/^([0-9A-Za-z]+): .* status=(bounced|(force-)?expired)[ ,].*/bounced \1/p
+    s/^[0-9A-Za-z]+: (sender|postmaster) [a-z -]*notification: ([0-9A-Za-z]+)$/notice \2/p' |
+    awk '!seen[$0]++ && ($1 != "reason" || ++reasons <= 5)'
+  echo end
+}

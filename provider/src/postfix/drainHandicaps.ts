@@ -1,0 +1,107 @@
+/** Finds what a passive node lacks for delivering mail as the active node does. */
+import { isIP } from "node:net";
+import type { Cib, Primitive } from "../model/cib";
+import { sameAddress } from "../model/network";
+import { descendants, parseXml, type XmlElement } from "../model/xml";
+import { expandReferences } from "./references";
+import { mountDirectoryOf } from "./spool/locate";
+import type { PostfixSetup } from "./sync";
+
+export const handicapKinds = ["storage", "route", "address", "relay"] as const;
+
+export interface Handicap {
+  readonly kind: (typeof handicapKinds)[number];
+  /** The id of the resource, the source address, or the relayhost. */
+  readonly subject: string;
+}
+
+const descriptions: Record<Handicap["kind"], (subject: string) => string> = {
+  storage: (id) => `${id} may hold the mailboxes, so a drain delivers by SMTP only, without milters and filters`,
+  route: (id) => `${id} sets the source address or a route on the active node only`,
+  address: (ip) => `Postfix sends from ${ip}, which a passive node does not have`,
+  relay: (host) => `the relay ${host} may refuse all mail from this node`,
+};
+
+export const describeHandicaps = (handicaps: readonly Handicap[]): string =>
+  handicaps.map(({ kind, subject }) => descriptions[kind](subject)).join("; ");
+
+/** The agents that are known to provide no files. Any other may be storage. A block device needs a file system. */
+export const filelessAgents = new RegExp(
+  `^(${[
+    "(stonith|ocf:pacemaker|ocf:pulumi-pacemaker):.*",
+    "(systemd|service|lsb):(?!.*\\.(mount|automount|target)$).*",
+    "ocf:[^:]+:(IPaddr2?|IPv6addr|AliasIP|IPsrcaddr|Route|SendArp|iface-.*|ethmonitor|portblock)",
+    "ocf:[^:]+:(awsvip|awseip|aws-vpc-.*|azure-lb|gcp-vpc-.*|gcp-ilb)",
+    "ocf:[^:]+:(drbd|LVM|LVM-activate|lvmlockd|iscsi|Raid1|mdraid|crypt)",
+    "ocf:[^:]+:(postfix|MailTo|Dummy|Delay|apache|nginx)",
+  ].join("|")})$`,
+);
+
+const routingAgents = /:(IPsrcaddr|Route|iface-.*|awseip)$/;
+
+/** Returns the handicaps among the resources that are tied to Postfix. A drain does not use a spool. */
+export function handicapsAmong(
+  tied: readonly Pick<Primitive, "id" | "agent" | "options">[],
+  queueDirectory: string | undefined,
+): Handicap[] {
+  return tied.flatMap((one): Handicap[] => {
+    if (routingAgents.test(one.agent)) return [{ kind: "route", subject: one.id }];
+    const isSpool = queueDirectory !== undefined && mountDirectoryOf(one) === queueDirectory;
+    return isSpool || filelessAgents.test(one.agent) ? [] : [{ kind: "storage", subject: one.id }];
+  });
+}
+
+/**
+ * Returns the ids that a chain of groups, clones and constraints connects with the service, in either direction.
+ * stackAgents/ties.py applies the same rule on the nodes.
+ *
+ * @param further sets of ids that are tied together, but not yet in the CIB
+ */
+export function findTiedIds(cib: Cib, service: string, further: readonly (readonly string[])[] = []): Set<string> {
+  const idsIn = (element: XmlElement, ...names: string[]): string[] =>
+    [...descendants(element)].flatMap((one) => (names.includes(one.name) ? (one.attributes.id ?? []) : []));
+  const constraints = cib.constraints
+    .filter(({ attributes }) => !attributes.score?.startsWith("-"))
+    .map(({ attributes, element }) => [
+      ...["rsc", "with-rsc", "first", "then", "ticket"].flatMap((name) => attributes[name] ?? []),
+      ...idsIn(element, "resource_ref"),
+    ]);
+  // A tag or a template ties its resources only if a constraint names it.
+  const named = new Set(constraints.flat());
+  const containers = [...descendants(parseXml(cib.text))].flatMap((element) => {
+    const { id = "", template = "" } = element.attributes;
+    if (named.has(template)) return [[id, template]];
+    const isTie = element.name === "tag" ? named.has(id) : /^(group|clone|master|bundle)$/.test(element.name);
+    return isTie ? [[id, ...idsIn(element, "primitive", "obj_ref")]] : [];
+  });
+  const ties = [...constraints, ...containers, ...further];
+  const tied = new Set([service]);
+  for (const id of tied) for (const other of ties.filter((tie) => tie.includes(id)).flat()) tied.add(other);
+  return tied;
+}
+
+export function findHandicaps(cib: Cib, service: string, queueDirectory: string | undefined): Handicap[] {
+  const tied = [...findTiedIds(cib, service)].sort().flatMap((id) => cib.primitives.get(id) ?? []);
+  return handicapsAmong(tied, queueDirectory);
+}
+
+/** Returns the floating addresses from which Postfix must send. */
+export function findBoundAddresses({ main, master }: Pick<PostfixSetup, "main" | "master">, floating: readonly string[]): Handicap[] {
+  const wordsOf = (value = ""): string[] => expandReferences(value, new Map(Object.entries(main)))?.match(/[^\s,[\]]+/g) ?? [];
+  const lines = [...Object.entries(main).map((pair) => pair.join("=")), ...Object.values(master)];
+  const sources = [...lines.join("\n").matchAll(/\b[sl]mtp_bind_address6? *= *(\S+)/g)].flatMap(([, value]) => wordsOf(value));
+  // If inet_interfaces has exactly one address of a family, Postfix sends from it.
+  for (const [family, parameter] of [[4, "smtp_bind_address"], [6, "smtp_bind_address6"]] as const) {
+    const interfaces = wordsOf(main.inet_interfaces).filter((word) => [0, family].includes(isIP(word)));
+    if (interfaces.length === 1 && !main[parameter]) sources.push(...interfaces);
+  }
+  return [...new Set(floating)]
+    .filter((ip) => sources.some((source) => isIP(source) !== 0 && sameAddress(source, ip)))
+    .map((subject) => ({ kind: "address", subject }));
+}
+
+/** Returns the commands that make the cluster run Postfix on the node, and that end this preference. */
+export function visitCommands(cib: Cib, service: string, node: string): [move: string, clear: string] {
+  const resource = `--resource ${cib.primitives.get(service)?.group ?? service}`;
+  return [`crm_resource --move ${resource} --node ${node}`, `crm_resource --clear ${resource} --node ${node}`];
+}
