@@ -309,3 +309,16 @@ for limit in ("20", "20000"):
     print(stall.cause, stall.reason)`;
   assert.equal(await withSurvey(t, script), "limit qmgr_message_active_limit = 20, smtp_destination_rate_delay = 1s\nqmgr \n");
 });
+
+test("a filter is tested for a restart if it takes no message for a minute, whatever the log says", needsPython36, async (t) => {
+  const script = `import unblock
+for name in ("A1", "A2"):
+    put("deferred/" + name)
+    put("defer/" + name, "recipient=a\\nstatus=4.4.2\\nreason=conversation with ${filter} timed out\\n")
+facts = {}
+for second in (0, 40, 70, 110):
+    if second == 40: os.remove("deferred/A1")
+    with patch("time.monotonic", lambda: second):
+        print([hop.port for hop in unblock.idle_parts(survey(), facts)])`;
+  assert.equal(await withSurvey(t, script), "[]\n[]\n[]\n[10024]\n");
+});

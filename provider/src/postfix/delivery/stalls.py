@@ -123,14 +123,13 @@ class Survey:
         if len({one.id for one in bounces}) >= MANY_BOUNCES:
             yield self.stall("bounces", bounces)
 
-    def restartable_stalls(self) -> Iterator[Stall]:
-        """Those of qmgr and of the servers on this node. The log is read only if such a server has failed."""
-        yield from self.untouched("incoming", "qmgr")
-        delays = [*self.deferred(), *self.slow(self.under_way())]
-        local = [one for one in delays if one.hop and one.hop.is_local() and not ABOUT_MESSAGE.match(one.reason)]
-        if local:
-            log = read_log(self.settings, min(self.limit, *(one.tried for one in local)))
-            yield from self.at_shared_hops(local, deliveries_in(log))
+    def waiting_for_local_servers(self) -> Dict[Hop, List[Delay]]:
+        """By server on this node, the messages that it has not answered for. This does not read the log."""
+        found: Dict[Hop, List[Delay]] = {}
+        for one in [*self.deferred(), *self.slow(self.under_way())]:
+            if one.hop and one.hop.is_local() and not ABOUT_MESSAGE.match(one.reason):
+                found.setdefault(self.routes.with_port(one.hop)._replace(name=""), []).append(one)
+        return found
 
     def stall(self, cause: str, delays: List[Delay]) -> Stall:
         latest = max(delays, key=lambda one: (bool(one.domain), one.tried))

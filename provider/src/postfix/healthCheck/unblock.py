@@ -1,13 +1,15 @@
 """Restarts a hung qmgr or required service, which keeps mail from leaving a Postfix that accepts it.
 
-A restart needs two proofs: mail has waited for that part, and the part does not answer the check either.
+A restart needs two proofs: mail has waited for that part, and the part does not answer the check either. Both come
+from the queue and the part itself, and never from the log.
 """
 
 import os
 import signal
 import socket
 import syslog
-from typing import Optional
+import time
+from typing import Any, Dict, List, Optional
 
 import cluster
 import queued
@@ -25,23 +27,49 @@ PATIENCE_SECONDS = 60
 # A part that is only busy gets at least this long to answer.
 ANSWER_SECONDS = 10
 
+QUEUES = ("incoming", "active", "deferred")
+QMGR = Hop("qmgr")
+
 
 def review_deliveries(status: cluster.Status, service: str, node: str, memory: Memory, timeout: float) -> None:
     folder = folder_of(status.unit_of(service)) if memory.is_review_due() else None
-    if folder is None or not any(queued.messages(setting(folder, "queue_directory"), "incoming", "active", "deferred")):
+    if folder is None:
         return
-    survey, seconds = Survey(read_configuration(folder), PATIENCE_SECONDS), max(timeout, ANSWER_SECONDS)
-    for stall in survey.restartable_stalls():
-        if stall.cause == "qmgr":
+    if not any(queued.messages(setting(folder, "queue_directory"), *QUEUES)):
+        memory.forget("awaited")
+        return
+    survey, seconds = Survey(read_configuration(folder), 0), max(timeout, ANSWER_SECONDS)
+    for hop in idle_parts(survey, memory.facts):
+        if hop == QMGR:
             restart_qmgr(survey, memory, seconds)
-        elif stall.hop:
-            hop = survey.routes.with_port(stall.hop)
-            unit = unit_at(hop, survey.queue)
-            resources = recovery.running_units(status, service, node, [unit] if unit else [])
-            if resources and hangs(hop, survey.queue, seconds) and memory.may_unblock():
-                syslog.syslog(syslog.LOG_ERR, f"{service} delivers no mail: {stall.reason}")
-                for resource in resources:
-                    recovery.request(resource, node)
+            continue
+        unit = unit_at(hop, survey.queue)
+        resources = recovery.running_units(status, service, node, [unit] if unit else [])
+        if resources and hangs(hop, survey.queue, seconds) and memory.may_unblock():
+            syslog.syslog(syslog.LOG_ERR, f"{service} delivers no mail: {unit} does not answer")
+            # The restarted server gets the whole patience again.
+            memory.forget("awaited")
+            for resource in resources:
+                recovery.request(resource, node)
+
+
+def idle_parts(survey: Survey, facts: Dict[str, Any]) -> List[Hop]:
+    """The parts that have taken none of their waiting messages within the patience. A busy one takes some."""
+    # A message can move between the queues while they are listed, which at worst delays a restart.
+    present = {one: set(map(os.path.basename, queued.files_below(os.path.join(survey.queue, one)))) for one in QUEUES}
+    anywhere = {name for names in present.values() for name in names}
+    waiting = {hop: [one.id for one in delays] for hop, delays in survey.waiting_for_local_servers().items()}
+    waiting[QMGR] = [os.path.basename(one.path) for one in queued.messages(survey.queue, "incoming")]
+    earlier, now, idle = facts.get("awaited", {}), time.monotonic(), []
+    facts["awaited"] = {}
+    for hop in filter(waiting.get, waiting):
+        since, names = earlier.get(str(hop), (now, []))
+        if not (present["incoming"] if hop == QMGR else anywhere).issuperset(names):
+            since = now
+        facts["awaited"][str(hop)] = (since, waiting[hop])
+        if now - since >= PATIENCE_SECONDS:
+            idle.append(hop)
+    return idle
 
 
 def restart_qmgr(survey: Survey, memory: Memory, seconds: float) -> None:
