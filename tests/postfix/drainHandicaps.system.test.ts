@@ -31,19 +31,35 @@ for (const [title, parts, isStorage] of [
   ["a pool with a template", { others: template, constraints: order("t") }, true],
   ["a cloned file system", { others: `<clone id="k">${disk}</clone>`, constraints: order("k") }, true],
   ["a mount unit", { others: primitive("disk", "systemd:var-mail.mount"), constraints: order("disk") }, true],
-  ["the file system of a tied service", { others: disk + primitive("imap", "systemd:dovecot"), constraints: order("imap") + order("disk", "imap") }, true],
+  [
+    "the file system of a tied service",
+    { others: disk + primitive("imap", "systemd:dovecot"), constraints: order("imap") + order("disk", "imap") },
+    true,
+  ],
   ["an unrelated file system", { tags }, false],
   ["a file system that avoids Postfix", { constraints: colocation("-INFINITY") }, false],
-  ["a replicated spool", { members: mount(queue), others: primitive("r", "ocf:linbit:drbd"), constraints: order("r") }, false],
+  [
+    "a replicated spool",
+    { members: mount(queue), others: primitive("r", "ocf:linbit:drbd"), constraints: order("r") },
+    false,
+  ],
 ] as const)
   test(`${title} ${isStorage ? "may hold" : "does not hold"} mailboxes`, needsPython36, async () => {
     const cib = cibOf(parts);
-    assert.deepEqual(findHandicaps(parseCib(cib), "mx", queue), isStorage ? [{ kind: "storage", subject: "disk" }] : []);
-    const script = "import sys, ties, xml.etree.ElementTree as t; print(*ties.storage_of(t.XML(sys.argv[1]), *sys.argv[2:]))";
-    const output = execFileSync(await ensurePython36(console.log), ["-Bc", script, cib, "mx", queue, filelessAgents.source], {
-      encoding: "utf8",
-      env: { PYTHONPATH: join(__dirname, "../../provider/src/postfix/stackAgents") },
-    });
+    assert.deepEqual(
+      findHandicaps(parseCib(cib), "mx", queue),
+      isStorage ? [{ kind: "storage", subject: "disk" }] : [],
+    );
+    const script =
+      "import sys, ties, xml.etree.ElementTree as t; print(*ties.storage_of(t.XML(sys.argv[1]), *sys.argv[2:]))";
+    const output = execFileSync(
+      await ensurePython36(console.log),
+      ["-Bc", script, cib, "mx", queue, filelessAgents.source],
+      {
+        encoding: "utf8",
+        env: { PYTHONPATH: join(__dirname, "../../provider/src/postfix/stackAgents") },
+      },
+    );
     assert.equal(output.trim(), isStorage ? "disk" : "");
   });
 

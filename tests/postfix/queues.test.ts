@@ -7,7 +7,13 @@ import { join } from "node:path";
 import { formatQueueTable } from "../../provider/src/commands/queues";
 import { findNode, isSameHost } from "../../provider/src/remotePostfix/queues";
 import { PacemakerError } from "../../provider/src/common/errors";
-import { countDrained, endDrainScript, startAutomaticDrainScript, startDrainScript, parseDrainOutput } from "../../provider/src/postfix/drain";
+import {
+  countDrained,
+  endDrainScript,
+  startAutomaticDrainScript,
+  startDrainScript,
+  parseDrainOutput,
+} from "../../provider/src/postfix/drain";
 import { parseQueueDenial, describeQueue, parseQueue, countQueueCommand } from "../../provider/src/postfix/queues";
 import { parseCib } from "../../provider/src/model/cib";
 import { findDrainServices } from "../../provider/src/postfix/drainServices";
@@ -284,7 +290,13 @@ describe("the configuration of a drain", () => {
     const boundWhere = (interfaces: string) => start(t, byHand, interfaces).match(/(?<=smtp_bind_address)6?=\S+$/gm);
     assert.deepEqual(boundWhere("192.0.2.25, [2001:db8::25]"), ["=192.0.2.25", "6=2001:db8::25"]);
     assert.deepEqual(boundWhere("2001:db8::25"), ["6=2001:db8::25"]);
-    for (const several of ["all", "loopback-only", "127.0.0.1 ::1", "192.0.2.25 localhost 2001:db8::25", "192.0.2.25 127.0.0.1"])
+    for (const several of [
+      "all",
+      "loopback-only",
+      "127.0.0.1 ::1",
+      "192.0.2.25 localhost 2001:db8::25",
+      "192.0.2.25 127.0.0.1",
+    ])
       assert.equal(boundWhere(several), null);
   });
 

@@ -143,7 +143,10 @@ test("the report of a node", needsPython36, async (t) => {
     rmSync(queue, { recursive: true, force: true });
     node.write("queue/deferred/.keep", "");
     chmodSync(join(queue, "deferred/.keep"), 0o600);
-    for (const [index, { reason, status = "4.4.1", domain = "dest.test", minutes = 5, queue: folder = "deferred" }] of mail.entries()) {
+    for (const [
+      index,
+      { reason, status = "4.4.1", domain = "dest.test", minutes = 5, queue: folder = "deferred" },
+    ] of mail.entries()) {
       node.write(`queue/${folder}/A/A${index}`, `C\x05 100 T\x11${ago(minutes)} 123456S\x00`);
       node.write(
         `queue/defer/A/A${index}`,
@@ -157,7 +160,7 @@ test("the report of a node", needsPython36, async (t) => {
     });
     const log = node.write("mail.log", (stamp ? lines : lines.toReversed()).join(""));
     node.stub("journalctl", stamp ? "exit 1" : `cat ${log}`);
-    const values = { queue_directory: queue, maillog_file: stamp ? log : "", ...main };
+    const values = { queue_directory: queue, mail_owner: "root", maillog_file: stamp ? log : "", ...main };
     const outputs = {
       "-h": "/etc/postfix",
       "-M": "smtp inet n - y - - smtpd",
@@ -218,17 +221,25 @@ test("the report of a node", needsPython36, async (t) => {
     assert.equal(await stallOf(bounces(relay, "5.7.1"), {}), null);
   });
 
-  await t.test("one message on a passive node is stuck, unless its destination defers within its lifetime", async () => {
-    const causeOf = async (one: Deferred, main = {}) => (await report({ main, mail: [one] })).queue!.waiting!.stuck?.cause;
-    assert.equal(await causeOf({ reason: "host a[b] said: 554 5.7.1 No", status: "4.7.1" }), "failed");
-    assert.equal(await causeOf({ reason: 'unknown user: "a"', status: "4.1.1" }), "failed");
-    assert.equal(await causeOf({ reason: greylisted, status: "4.7.1" }), undefined);
-    assert.equal(await causeOf({ reason: refusedBy(relay) }, { maximal_queue_lifetime: "1" }), undefined);
-    assert.equal(await causeOf({ reason: greylisted }, { bounce_queue_lifetime: "4m" }), "expired");
-  });
+  await t.test(
+    "one message on a passive node is stuck, unless its destination defers within its lifetime",
+    async () => {
+      const causeOf = async (one: Deferred, main = {}) =>
+        (await report({ main, mail: [one] })).queue!.waiting!.stuck?.cause;
+      assert.equal(await causeOf({ reason: "host a[b] said: 554 5.7.1 No", status: "4.7.1" }), "failed");
+      assert.equal(await causeOf({ reason: 'unknown user: "a"', status: "4.1.1" }), "failed");
+      assert.equal(await causeOf({ reason: greylisted, status: "4.7.1" }), undefined);
+      assert.equal(await causeOf({ reason: refusedBy(relay) }, { maximal_queue_lifetime: "1" }), undefined);
+      assert.equal(await causeOf({ reason: greylisted }, { bounce_queue_lifetime: "4m" }), "expired");
+    },
+  );
 
   await t.test("no link is followed, and no FIFO is opened", async () => {
-    for (const change of ["mv defer/A/A0 x; ln -s ../../x defer/A/A0", "mv defer/A x; ln -s ../x defer/A", "rm defer/A/A0; mkfifo defer/A/A0"])
+    for (const change of [
+      "mv defer/A/A0 x; ln -s ../../x defer/A/A0",
+      "mv defer/A x; ln -s ../x defer/A",
+      "rm defer/A/A0; mkfifo defer/A/A0",
+    ])
       assert.equal((await report({ mail: [{ reason: "secret" }], change })).queue!.waiting!.reason, "");
   });
 
@@ -307,11 +318,17 @@ for number in range(20): put(f"active/A{number}")
 for limit in ("20", "20000"):
     stall = next(survey(qmgr_message_active_limit=limit, smtp_destination_rate_delay="1s").stalls())
     print(stall.cause, stall.reason)`;
-  assert.equal(await withSurvey(t, script), "limit qmgr_message_active_limit = 20, smtp_destination_rate_delay = 1s\nqmgr \n");
+  assert.equal(
+    await withSurvey(t, script),
+    "limit qmgr_message_active_limit = 20, smtp_destination_rate_delay = 1s\nqmgr \n",
+  );
 });
 
-test("a filter is tested for a restart if it takes no message for a minute, whatever the log says", needsPython36, async (t) => {
-  const script = `import unblock
+test(
+  "a filter is tested for a restart if it takes no message for a minute, whatever the log says",
+  needsPython36,
+  async (t) => {
+    const script = `import unblock
 for name in ("A1", "A2"):
     put("deferred/" + name)
     put("defer/" + name, "recipient=a\\nstatus=4.4.2\\nreason=conversation with ${filter} timed out\\n")
@@ -320,5 +337,6 @@ for second in (0, 40, 70, 110):
     if second == 40: os.remove("deferred/A1")
     with patch("time.monotonic", lambda: second):
         print([hop.port for hop in unblock.idle_parts(survey(), facts)])`;
-  assert.equal(await withSurvey(t, script), "[]\n[]\n[]\n[10024]\n");
-});
+    assert.equal(await withSurvey(t, script), "[]\n[]\n[]\n[10024]\n");
+  },
+);

@@ -206,7 +206,8 @@ function formatDrainResult({
   if (handicaps.length > 0 && remaining > after.hold) {
     lines.push(`The drain has refused to return any mail: ${describeHandicaps(handicaps)}.`);
     if (handicaps.every(({ kind }) => kind === "relay")) lines.push(`First make sure that the relay accepts ${node}.`);
-    if (visit) lines.push(`To deliver it, move Postfix there with "${visit[0]}". When the queue is empty, run "${visit[1]}".`);
+    if (visit)
+      lines.push(`To deliver it, move Postfix there with "${visit[0]}". When the queue is empty, run "${visit[1]}".`);
   }
   if (missesService && remaining > 0 && !handicaps.some(({ kind }) => kind === "storage"))
     lines.push(

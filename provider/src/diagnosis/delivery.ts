@@ -3,7 +3,13 @@ import type { Cib } from "../model/cib";
 import { stackAgentId, stackAgentOf } from "../model/stackAgents";
 import type { ClusterStatus } from "../model/status";
 import { findExpiringCertificates } from "../postfix/certificates";
-import { patienceSeconds, type DeliveryReport, type Stall, type StuckMail, type WaitingMail } from "../postfix/delivery";
+import {
+  patienceSeconds,
+  type DeliveryReport,
+  type Stall,
+  type StuckMail,
+  type WaitingMail,
+} from "../postfix/delivery";
 import { describeHandicaps, findHandicaps, visitCommands } from "../postfix/drainHandicaps";
 import { formatPostfixCommand } from "../postfix/instance";
 import { countQueuedMessages, describeAge, type QueueStatus } from "../postfix/queues";
@@ -127,7 +133,10 @@ function diagnoseFinding(cib: Cib, place: Place, { cause, messages, seconds, rea
     case "unbound":
       return waits(". The node lacks the address from which Postfix sends", "Deliver it");
     case "failed":
-      return waits(`. ${drain} cannot deliver it, and keeps it`, "Remove the cause if it lies with this node. Then deliver the mail, or return it");
+      return waits(
+        `. ${drain} cannot deliver it, and keeps it`,
+        "Remove the cause if it lies with this node. Then deliver the mail, or return it",
+      );
     case "expired":
       return waits(`. Its lifetime is over, and ${drain} keeps it`, "Try it once more, or return it");
     case "bounces":
@@ -136,7 +145,9 @@ function diagnoseFinding(cib: Cib, place: Place, { cause, messages, seconds, rea
           `Set soft_bounce = yes to keep further mail queued until the relay accepts it`,
       );
     case "limit":
-      return stalls(`the active queue is full, which has held up ${mail}. Wait for the backlog, or change these limits`);
+      return stalls(
+        `the active queue is full, which has held up ${mail}. Wait for the backlog, or change these limits`,
+      );
     case "qmgr":
     case "pickup":
       if (isPassive(queue)) return waits("", "Deliver it");
@@ -157,12 +168,21 @@ function diagnoseFinding(cib: Cib, place: Place, { cause, messages, seconds, rea
 }
 
 /** Advises a drain by hand with the words `advice`, or a move if the passive node lacks a part of the stack. */
-function wayOut(cib: Cib, { service, instance, node, queue }: Place, cause: Finding["cause"], advice: string): [string, Remedy] {
+function wayOut(
+  cib: Cib,
+  { service, instance, node, queue }: Place,
+  cause: Finding["cause"],
+  advice: string,
+): [string, Remedy] {
   // Mail that no drain has tried may not need what the node lacks.
   const handicaps = cause === "undrained" ? [] : findHandicaps(cib, service, queue.directory);
-  if (handicaps.length === 0 && cause !== "unbound") return [advice, commandRemedy(formatDrainCommand(node, instance), "")];
+  if (handicaps.length === 0 && cause !== "unbound")
+    return [advice, commandRemedy(formatDrainCommand(node, instance), "")];
   return [
     `${handicaps.length > 0 ? `${describeHandicaps(handicaps)}. ` : ""}Move Postfix there`,
-    inlineRemedy(visitCommands(cib, service, node), (move, clear) => ` with ${move}. When the queue is empty, run ${clear}`),
+    inlineRemedy(
+      visitCommands(cib, service, node),
+      (move, clear) => ` with ${move}. When the queue is empty, run ${clear}`,
+    ),
   ];
 }

@@ -96,7 +96,11 @@ export function drainProgressScript(instance: string, { since, offset }: LogPosi
  *
  * @param copies The units of which the drain has started a copy.
  */
-export function endDrainScript(instance: string, { since, offset }: LogPosition, copies: readonly string[] = []): string {
+export function endDrainScript(
+  instance: string,
+  { since, offset }: LogPosition,
+  copies: readonly string[] = [],
+): string {
   return scriptOf(instance, quoteArgv(["endDrain", ...copies]), { SINCE: since.toFixed(6), OFFSET: offset });
 }
 

@@ -86,12 +86,21 @@ export function findHandicaps(cib: Cib, service: string, queueDirectory: string 
 }
 
 /** Returns the floating addresses from which Postfix must send. */
-export function findBoundAddresses({ main, master }: Pick<PostfixSetup, "main" | "master">, floating: readonly string[]): Handicap[] {
-  const wordsOf = (value = ""): string[] => expandReferences(value, new Map(Object.entries(main)))?.match(/[^\s,[\]]+/g) ?? [];
+export function findBoundAddresses(
+  { main, master }: Pick<PostfixSetup, "main" | "master">,
+  floating: readonly string[],
+): Handicap[] {
+  const wordsOf = (value = ""): string[] =>
+    expandReferences(value, new Map(Object.entries(main)))?.match(/[^\s,[\]]+/g) ?? [];
   const lines = [...Object.entries(main).map((pair) => pair.join("=")), ...Object.values(master)];
-  const sources = [...lines.join("\n").matchAll(/\b[sl]mtp_bind_address6? *= *(\S+)/g)].flatMap(([, value]) => wordsOf(value));
+  const sources = [...lines.join("\n").matchAll(/\b[sl]mtp_bind_address6? *= *(\S+)/g)].flatMap(([, value]) =>
+    wordsOf(value),
+  );
   // If inet_interfaces has exactly one address of a family, Postfix sends from it.
-  for (const [family, parameter] of [[4, "smtp_bind_address"], [6, "smtp_bind_address6"]] as const) {
+  for (const [family, parameter] of [
+    [4, "smtp_bind_address"],
+    [6, "smtp_bind_address6"],
+  ] as const) {
     const interfaces = wordsOf(main.inet_interfaces).filter((word) => [0, family].includes(isIP(word)));
     if (interfaces.length === 1 && !main[parameter]) sources.push(...interfaces);
   }

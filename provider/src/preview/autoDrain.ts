@@ -22,7 +22,10 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
   const cib = drains.length > 0 && mayAsk ? (await observeForLint(session))?.cib : undefined;
   if (!cib) return;
   const resources = new Map<string, Resource>([...cib.primitives, ...declared.map((one) => [one.id, one] as const)]);
-  const addresses = [...floatingAddressesOf(cib), ...program.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? [])];
+  const addresses = [
+    ...floatingAddressesOf(cib),
+    ...program.flatMap(({ type, inputs }) => type.networkAddress?.(inputs) ?? []),
+  ];
   for (const { id, options } of drains) {
     const service = options.service ?? "";
     const instance = postfixInstanceOfUnit(resources.get(service)?.agent.replace(/^systemd:/, "") ?? "");
@@ -30,10 +33,21 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
     const { node, snapshot } = await readCurrentPostfix(session, service, instance);
     const settings = program
       .filter((one) => configures(one, instance))
-      .reduce<Settings>((current, one) => withDeclared(current, one, node), snapshot?.setup ?? { main: {}, master: {} });
+      .reduce<Settings>(
+        (current, one) => withDeclared(current, one, node),
+        snapshot?.setup ?? { main: {}, master: {} },
+      );
     const queue = settings.main.queue_directory ?? defaultQueueDirectory(instance);
-    const tied = [...findTiedIds(cib, service, declaredTies(program))].sort().flatMap((one) => resources.get(one) ?? []);
-    const handicaps = [...handicapsAmong(tied, queue), ...findBoundAddresses(settings, addresses.map(({ ip }) => ip))];
+    const tied = [...findTiedIds(cib, service, declaredTies(program))]
+      .sort()
+      .flatMap((one) => resources.get(one) ?? []);
+    const handicaps = [
+      ...handicapsAmong(tied, queue),
+      ...findBoundAddresses(
+        settings,
+        addresses.map(({ ip }) => ip),
+      ),
+    ];
     const blocker = membersBefore(program, service)
       .flatMap((one) => resources.get(one) ?? [])
       .find((one) => !one.agent.endsWith(":IPaddr2") && mountDirectoryOf(one) !== queue);

@@ -83,7 +83,9 @@ export async function drainQueue(
   if (before.isDraining) throw drainRunningError(clusterNode, instance);
   if (before.runs) throw postfixRunningError(node, instance, before);
   const cib = await readOwnCib(clusterNode);
-  const needed = cib ? findDrainServices(cib, clusterNode.node, instance, before.folder, runsAllServices, before.directory) : [];
+  const needed = cib
+    ? findDrainServices(cib, clusterNode.node, instance, before.folder, runsAllServices, before.directory)
+    : [];
   const postfix = cib && findPostfixResource(cib, instance);
   const handicaps = postfix ? await readHandicaps(clusterNode, cib, postfix.id, before) : [];
   const services = countQueuedMessages(before) > (releasesHold ? 0 : before.hold) ? needed : [];
@@ -116,7 +118,10 @@ export async function drainQueue(
     missesService:
       endReport.milterErrors.length > 0 ||
       endReport.reasons.some((reason) => /^connect to \S*\[(127\.|::1\]|\S*\/)/.test(reason)),
-    handicaps: startReport.handicaps.map(({ kind, subject }) => ({ kind, subject: printable(clusterNode.host, subject) })),
+    handicaps: startReport.handicaps.map(({ kind, subject }) => ({
+      kind,
+      subject: printable(clusterNode.host, subject),
+    })),
     ...(postfix && { visit: visitCommands(cib, postfix.id, clusterNode.node) }),
     reasons:
       endReport.ids.size > 0
@@ -137,11 +142,18 @@ async function readOwnCib(clusterNode: ClusterNode): Promise<Cib | undefined> {
 }
 
 /** Returns the handicaps that the CIB shows, without the file systems that the node has mounted. */
-async function readHandicaps(clusterNode: ClusterNode, cib: Cib, service: string, queue: QueueStatus): Promise<Handicap[]> {
+async function readHandicaps(
+  clusterNode: ClusterNode,
+  cib: Cib,
+  service: string,
+  queue: QueueStatus,
+): Promise<Handicap[]> {
   const handicaps = findHandicaps(cib, service, queue.directory);
   if (handicaps.length === 0) return [];
   const mounts = (await runDrainScript(clusterNode, "list the mounts", "findmnt -ln -o TARGET")).split("\n");
-  return handicaps.filter(({ subject }) => !mounts.some((one) => one === mountDirectoryOf(cib.primitives.get(subject)!)));
+  return handicaps.filter(
+    ({ subject }) => !mounts.some((one) => one === mountDirectoryOf(cib.primitives.get(subject)!)),
+  );
 }
 
 /**

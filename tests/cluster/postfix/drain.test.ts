@@ -28,12 +28,16 @@ test(`a drain gives no message up (${suite})`, async (t) => {
     return node;
   }
   const warning = (pattern: RegExp) =>
-    eventually("the warning", async () => {
-      const line = await checkLine(lab);
-      assert.match(line, /^1 PACEMAKER WARNING/);
-      assert.match(line, pattern);
-      return line;
-    }, 120);
+    eventually(
+      "the warning",
+      async () => {
+        const line = await checkLine(lab);
+        assert.match(line, /^1 PACEMAKER WARNING/);
+        assert.match(line, pattern);
+        return line;
+      },
+      120,
+    );
   const deferredOn = (node: string) =>
     eventually("a deferred message", () => sh(lab, node, "find /var/spool/postfix/deferred -type f | grep ."), 120);
   const manageDrain = (node: string, role: string) =>
@@ -67,11 +71,19 @@ test(`a drain gives no message up (${suite})`, async (t) => {
   await t.test("a refusal keeps mail queued whatever master.cf says, and only a person returns it", async (t) => {
     const node = await passiveNode();
     const sink = (reply: string) =>
-      sh(lab, node, `systemctl stop sink || :; systemd-run --collect -u sink smtp-sink -u nobody -f RCPT -B '${reply}' 127.0.0.1:2526 9`);
+      sh(
+        lab,
+        node,
+        `systemctl stop sink || :; systemd-run --collect -u sink smtp-sink -u nobody -f RCPT -B '${reply}' 127.0.0.1:2526 9`,
+      );
     t.after(() => sh(lab, node, "systemctl stop sink"));
     await sink("554 5.7.1 Not from there");
-    await sh(lab, node, `postconf -e smtp_bind_address= 'relayhost=[127.0.0.1]:2526'
-      sed -i -E 's/^relay +unix.*/& -osoft_bounce=no -o { soft_bounce = no }/' /etc/postfix/master.cf`);
+    await sh(
+      lab,
+      node,
+      `postconf -e smtp_bind_address= 'relayhost=[127.0.0.1]:2526'
+      sed -i -E 's/^relay +unix.*/& -osoft_bounce=no -o { soft_bounce = no }/' /etc/postfix/master.cf`,
+    );
     await handIn(lab, node, recipient);
     await deferredOn(node);
     await warning(/1 message .*said: 554 5.7.1 Not from there.*queues --drain/);
@@ -84,8 +96,12 @@ test(`a drain gives no message up (${suite})`, async (t) => {
   await t.test("the drain has the sandbox of Postfix's unit", async () => {
     const node = await passiveNode();
     const folder = `/etc/systemd/system/${hotUnits[suite].replace(/\.service$/, "")}.service.d`;
-    await sh(lab, node, `mkdir -p ${folder}; printf '[Service]\\nInaccessiblePaths=/srv\\n' >${folder}/sandbox.conf
-      systemctl daemon-reload; postconf -e 'mailbox_command=ls /srv'`);
+    await sh(
+      lab,
+      node,
+      `mkdir -p ${folder}; printf '[Service]\\nInaccessiblePaths=/srv\\n' >${folder}/sandbox.conf
+      systemctl daemon-reload; postconf -e 'mailbox_command=ls /srv'`,
+    );
     await handIn(lab, node, "nobody@localhost");
     await deferredOn(node);
     await warning(/srv.*Permission denied/);
@@ -95,9 +111,13 @@ test(`a drain gives no message up (${suite})`, async (t) => {
 
   await t.test("nothing is delivered beneath a mount that constraints tie to the stack", async (t) => {
     await onEveryNode(lab, "rm -f /var/mail/nobody");
-    await sh(lab, "node-01", `pcs resource create boxes ocf:heartbeat:Filesystem device=tmpfs directory=/var/mail fstype=tmpfs force_unmount=false --disabled
+    await sh(
+      lab,
+      "node-01",
+      `pcs resource create boxes ocf:heartbeat:Filesystem device=tmpfs directory=/var/mail fstype=tmpfs force_unmount=false --disabled
       pcs constraint colocation add boxes with smtp-stack; pcs resource enable boxes; crm_resource --wait
-      pcs constraint order boxes then smtp-stack; crm_resource --wait`);
+      pcs constraint order boxes then smtp-stack; crm_resource --wait`,
+    );
     t.after(() => sh(lab, "node-01", "pcs resource delete boxes --force; crm_resource --wait"));
     const node = await passiveNode();
     const messageId = await handIn(lab, node, "nobody@localhost");

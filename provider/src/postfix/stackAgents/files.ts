@@ -40,7 +40,14 @@ export interface AutoDrainPlan {
 export function autoDrainFiles({ service, instance, services, known }: AutoDrainPlan): AgentFiles {
   const id = stackAgentId(service, "drain");
   const supervisor = `pulumi-pacemaker-${id}-deliver.service`;
-  const settings = { supervisor, drain: `${drainUnit(instance)}.service`, instance, services, known, fileless: filelessAgents.source };
+  const settings = {
+    supervisor,
+    drain: `${drainUnit(instance)}.service`,
+    instance,
+    services,
+    known,
+    fileless: filelessAgents.source,
+  };
   return agentFiles([id], {
     modules: withMain("ties", "drain"),
     others: {
