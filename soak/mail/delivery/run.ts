@@ -1,21 +1,31 @@
 /** The delivery rounds of the mail soak: planned moves and faults under load, judged by the clients and by a relay. */
 import { labReset, type Lab } from "../../../lab";
 import { makeProject, succeeded, type Project } from "../../../harness/cluster";
-import { addressNode, program } from "../../../harness/postfix/stack";
+import { addressNode, handIn, otherNodes, program } from "../../../harness/postfix/stack";
 import type { Standby } from "../../../harness/postfix/standby";
 import type { SoakOptions } from "../../arguments";
 import { Cleanup } from "../../chaos/run";
-import { makeSticky } from "../../../harness/intake/stack";
-import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { ignoreHostLoad, makeSticky } from "../../../harness/intake/stack";
 import { Random } from "../../../harness/random";
-import { events, type DeliveryEvent } from "../../../harness/delivery/events";
+import { events, type DeliveryEvent, type Scene } from "../../../harness/delivery/events";
 import { describeLoad, underLoad } from "../../../harness/delivery/load";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
+import { startSendingPostfix } from "../../../harness/delivery/sendingPostfix";
+import {
+  afterEvent,
+  afterRound,
+  beforeEvent,
+  describeDifferences,
+  drawDifferences,
+  isObstacle,
+  lateRecipients,
+  mailboxOf,
+  repair,
+} from "./differences";
+import { awaitArrival, awaitArrivalOrReport, type Verdict } from "./judge";
+import { startSelectiveRelay } from "./relay";
 
 type Log = (line: string) => void;
-
-/** How long after the end of an event its mail may take. */
-const deliveryMs = 120_000;
 
 /** The events are shuffled, and each occurs once before any is repeated. */
 export function drawEvent(seed: number, standby: Standby, number: number): DeliveryEvent {
@@ -31,6 +41,7 @@ export async function deliveryRounds(lab: Lab, options: SoakOptions, say: Log): 
     say(`delivery: ${lab.suite}, ${standby}, seed ${options.seed}`);
     await labReset(lab);
     await makeSticky(lab);
+    await ignoreHostLoad(lab);
     if (!(await runRounds(lab, standby, options, cleanup, say).finally(() => cleanup.run()))) code = 1;
   }
   return code;
@@ -46,11 +57,11 @@ async function runRounds(
 ): Promise<boolean> {
   const project = await makeProject(cleanup.context, lab, { program: program(deliveryInputs(standby)) });
   succeeded(await project.up([], { timeoutSeconds: 600 }));
-  const totals = { failed: 0, accepted: 0, missing: 0, errors: 0 };
+  const totals = { failed: 0, accepted: 0, reported: 0, missing: 0, errors: 0 };
   for (let number = from; number < from + rounds; number += 1) {
     const event = drawEvent(seed, standby, number);
     say(`round ${number}: ${event.name}`);
-    const { accepted, missing, errors } = await runRound(
+    const { accepted, reported, missing, errors } = await runRound(
       project,
       standby,
       event,
@@ -58,6 +69,7 @@ async function runRounds(
       say,
     );
     totals.accepted += accepted;
+    totals.reported += reported;
     totals.missing += missing;
     totals.errors += errors;
     if (missing + errors === 0) continue;
@@ -68,7 +80,8 @@ async function runRounds(
   }
   console.log(
     `delivery: ${rounds - totals.failed} rounds passed, ${totals.failed} failed; ${totals.errors} errors in planned moves; ` +
-      `${totals.accepted - totals.missing} of ${totals.accepted} accepted messages arrived (seed ${seed}, ${lab.suite}, ${standby})`,
+      `${totals.accepted - totals.missing} of ${totals.accepted} accepted messages arrived, ` +
+      `${totals.reported} after they were queued and reported (seed ${seed}, ${lab.suite}, ${standby})`,
   );
   return totals.failed === 0;
 }
@@ -79,23 +92,60 @@ async function runRound(
   event: DeliveryEvent,
   random: Random,
   say: Log,
-): Promise<Record<"accepted" | "missing" | "errors", number>> {
+): Promise<Record<"accepted" | "reported" | "missing" | "errors", number>> {
   const { lab } = project;
-  const node = await addressNode(lab);
-  const relay = await startRelay(lab);
+  const began = Date.now();
+  const differences = drawDifferences(random, standby);
+  say(`  ${describeDifferences(differences)}`);
+  const relay = startSelectiveRelay(lab);
   try {
-    let ended = Date.now();
-    const summary = await underLoad(lab, { recipient, seconds: [1, 3] }, async (load) => {
-      await event.run({ lab, project, standby, node, load, relay, random, say });
-      ended = Date.now();
-    });
-    const missing = await missingAfter(relay, summary.accepted, Math.max(0, ended + deliveryMs - Date.now()));
-    const arrival = missing.length > 0 ? `${missing.length} have not arrived` : "all arrived";
-    say(`  ${describeLoad(summary)}; ${arrival} within ${Math.ceil((Date.now() - ended) / 1000)} s`);
-    if (event.isPlanned) for (const error of summary.errors) say(`  a client saw ${error}`);
-    const errors = event.isPlanned ? summary.refused + summary.broken : 0;
-    return { accepted: summary.accepted.length, missing: missing.length, errors };
+    await beforeEvent(lab, relay, differences);
+    const node = await addressNode(lab);
+    const { accepted, errors } = await sendThrough(event, { lab, project, standby, node, relay, random, say });
+    const passive = otherNodes(lab, await addressNode(lab))[0]!;
+    await afterEvent(lab, relay, differences, passive);
+    const mail = { lab, relay, mailbox: mailboxOf(differences), accepted };
+    const { reported, wrong, check }: Verdict = isObstacle(differences)
+      ? await awaitArrivalOrReport(mail, passive)
+      : { reported: 0, wrong: await awaitArrival(mail) };
+    if (check) say(`  ${reported} are queued on ${passive} and reported: ${check}`);
+    await repair(lab, relay, differences);
+    const missing = wrong.length > 0 ? wrong : await awaitArrival(mail);
+    const fault = wrong.length > 0 ? "are lost, hidden or left waiting" : "have not arrived after the repair";
+    await afterRound(lab, differences);
+    const arrival = missing.length > 0 ? `${missing.length} ${fault}, such as ${missing[0]!}` : "all arrived";
+    say(`  ${arrival}; the round took ${Math.ceil((Date.now() - began) / 1000)} s`);
+    return { accepted: accepted.length, reported, missing: missing.length, errors };
   } finally {
     await relay.stop();
+  }
+}
+
+/** Runs the event while all senders are at work. Only the errors in a planned event count. */
+async function sendThrough(
+  event: DeliveryEvent,
+  scene: Omit<Scene, "load">,
+): Promise<{ accepted: string[]; errors: number }> {
+  const { lab, node, say } = scene;
+  // With these, the passive node has mail also after an event that moves nothing.
+  const handedIn = await Promise.all(lateRecipients.map((one) => handIn(lab, otherNodes(lab, node)[0]!, one)));
+  const sender = startSendingPostfix(lab, { recipients: [...lateRecipients, recipient], connections: 5, backlog: 15 });
+  try {
+    const summary = await underLoad(lab, { recipient, seconds: [1, 3] }, async (load) => {
+      await sender.reuses();
+      await event.run({ ...scene, load });
+    });
+    if (event.isPlanned) await sender.finish();
+    const { accepted, failures } = sender.outcome();
+    say(
+      `  clients: ${describeLoad(summary)}; Postfix: ${accepted.length} sent, ${failures.length} deferred or bounced`,
+    );
+    if (event.isPlanned) for (const error of new Set([...summary.errors, ...failures])) say(`  a sender saw ${error}`);
+    return {
+      accepted: [...handedIn, ...summary.accepted, ...accepted],
+      errors: event.isPlanned ? summary.refused + summary.broken + failures.length : 0,
+    };
+  } finally {
+    await sender.stop();
   }
 }
