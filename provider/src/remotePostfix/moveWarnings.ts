@@ -1,9 +1,13 @@
-/** Warns before a change that moves Postfix to a node where it would not listen, or would send another greeting. */
+/** Warns of what clients would notice in a move of Postfix: no listener, another greeting, or a port that refuses them. */
 import type { Cib } from "../model/cib";
 import { findHotStandby } from "../model/hotStandby";
 import type { TransitionDiff } from "../model/simulatedActions";
+import type { ClusterStatus } from "../model/status";
 import { smtpBannerOf, greetingParameters, findListeningProblems } from "../postfix/hotStandby";
 import { postfixInstanceOfUnit } from "../postfix/instance";
+import { editMasterCf, type MasterChanges } from "../postfix/masterCf";
+import { findSmtpPorts } from "../postfix/smtpPorts";
+import { queryNodes } from "../cluster/nodes/onEach";
 import { asPacemakerError, findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
 import { readPostfixSettings } from "./instance";
 import { findSystemdUnitName } from "./strandedMail";
@@ -83,5 +87,33 @@ function warnMoveUnchecked(session: NodeClient, { service, from, to }: PostfixMo
   session.reporter.warn(
     service,
     `moves to ${to} with this change; could not check whether Postfix would respond there as it does on ${from}: ${reason}`,
+  );
+}
+
+/** What the program declares for a Postfix with `gracePeriod`. */
+export interface PausedPostfix extends Pick<PostfixMove, "service" | "instance" | "addresses"> {
+  readonly ports: readonly number[];
+  readonly master: MasterChanges;
+}
+
+/** Warns of the SMTP ports that are not paused. For a node that cannot read its master.cf, only the program counts. */
+export async function warnOfUnpausedPorts(
+  session: NodeClient,
+  { nodes }: ClusterStatus,
+  { service, instance, addresses, ports, master }: PausedPostfix,
+): Promise<void> {
+  const online = nodes.filter((node) => node.online && !node.pending).map(({ name }) => name);
+  const byNode = await queryNodes(session, online, async (clusterNode) => {
+    const settings = await readPostfixSettings(clusterNode, instance, ["inet_interfaces"]).catch(() => undefined);
+    return findSmtpPorts(editMasterCf(settings?.services.join("\n") ?? "", master), addresses);
+  });
+  const missing = [...new Set([...byNode.values()].flat())]
+    .filter((port) => !ports.includes(port))
+    .sort((a, b) => a - b);
+  if (missing.length === 0) return;
+  session.reporter.warnOnce(
+    service,
+    `gracePeriod does not cover the SMTP ${missing.length > 1 ? "ports" : "port"} ${missing.join(", ")} of master.cf, so a planned move breaks sessions ` +
+      `and can refuse clients there. Set listeningPorts to [${[...ports, ...missing].join(", ")}].`,
   );
 }

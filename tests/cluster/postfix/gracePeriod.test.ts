@@ -2,12 +2,16 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { inNamespace, type Lab } from "../../../lab";
 import { startLoad, summarize, underLoad } from "../../../harness/delivery/load";
+import { startSendingPostfix } from "../../../harness/delivery/sendingPostfix";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
 import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
-import { startRelay } from "../../../harness/mail/relay";
+import { missingAfter, startRelay } from "../../../harness/mail/relay";
+import { libraryFolderOf } from "../../../provider/src/postfix/agent/files";
 import { addClientIp6 } from "../examples/client";
 import { installFirewall } from "../formation/firewallPackages";
 import {
@@ -18,6 +22,7 @@ import {
   nothingChanged,
   oneSuite,
   onEveryNode,
+  onNode,
   succeeded,
 } from "../../../harness/cluster";
 import { Operations } from "../../../harness/life/operations";
@@ -52,7 +57,13 @@ async function openIdleSession(t: TestContext, lab: Lab): Promise<void> {
 
 /** How often a stop on the node has waited for the whole grace period. */
 const expiries = async (lab: Lab, node: string) =>
-  Number(await sh(lab, node, "journalctl --sync; journalctl -qb -t smtp_grace | grep -c 'sessions are open' || :"));
+  Number(
+    await sh(
+      lab,
+      node,
+      "journalctl --sync; journalctl -qb -t smtp_grace | grep -c 'grace period of .* has ended' || :",
+    ),
+  );
 
 /** Begins a move that waits for an idle session. */
 async function beginSlowMove(t: TestContext, lab: Lab, node: string): Promise<void> {
@@ -69,6 +80,16 @@ async function swapStandby(lab: Lab, returning: string, leaving: string): Promis
   const edits = [`node unstandby ${returning}`, `node standby ${leaving}`, "property set batch-limit=1"];
   const script = ["pcs cluster cib swap.xml", ...edits.map((one) => `pcs -f swap.xml ${one}`)];
   await sh(lab, returning, [...script, "pcs cluster cib-push swap.xml --config", "rm swap.xml"].join(" && "));
+}
+
+/** Sets a parameter of main.cf on every node, until the test ends. */
+async function setParameter(t: TestContext, lab: Lab, name: string, value: string): Promise<void> {
+  const edit = async (args: string) => {
+    await onEveryNode(lab, `postconf ${args}`);
+    await sh(lab, await addressNode(lab), "postfix reload");
+  };
+  t.after(() => edit(`-X ${name}`));
+  await edit(`-e '${name} = ${value}'`);
 }
 
 async function liftBan(lab: Lab, standby: "cold" | "hot"): Promise<void> {
@@ -117,6 +138,18 @@ test(`gracePeriod (${suite})`, async (t) => {
     failedWith(await project.preview(), "node-02", "gracePeriod needs the program nft: install the package nftables");
   });
 
+  await t.test("the preview warns of a long period, and of SMTP ports on the nodes or in the program", async (t) => {
+    await sh(lab, "node-02", "postconf -M 'submission/inet=submission inet n - y - - smtpd'");
+    t.after(() => sh(lab, "node-02", "postconf -MX submission/inet"));
+    const postfix = { ...plain.postfix, master: { "2525/inet": "n - y - - smtpd" } };
+    project.writeProgram(program({ ...graceful, postfix, gracePeriod: "20s" }));
+    const { output } = succeeded(await project.preview());
+    assert.match(output, /warning: smtp: clients may not wait out this gracePeriod/);
+    assert.match(output, /does not cover the SMTP ports 587, 2525 .* Set listeningPorts to \[25, 587, 2525\]/);
+    project.writeProgram(program({ ...graceful, gracePeriod: "10s", listeningPorts: [25, 587] }));
+    assert.doesNotMatch(succeeded(await project.preview()).output, /wait out|does not cover/);
+  });
+
   await t.test("turning it on restarts nothing", (t) => assertRestartsNothing(t, graceful));
 
   await t.test("adopt recognizes both inputs", async () => {
@@ -129,6 +162,59 @@ test(`gracePeriod (${suite})`, async (t) => {
     const report = await drill(lab);
     assert.deepEqual([report.connectionsRefused, report.sessionsReset], [0, 0]);
     assert.ok(report.longestWaitMs > 0);
+  });
+
+  await t.test("a sending Postfix that reuses its connections defers none of its backlog", async (t) => {
+    await setParameter(t, lab, "smtpd_end_of_data_restrictions", "sleep 1");
+    const node = await addressNode(lab);
+    const before = await expiries(lab, node);
+    const sender = startSendingPostfix(lab, { recipients: [recipient], connections: 20, backlog: 600, total: 600 });
+    t.after(() => sender.stop());
+    const connections = `ss -Htn state established 'sport = :25 and not dst 127.0.0.1' | wc -l`;
+    await eventually("20 connections", async () => Number(await sh(lab, node, connections)) >= 20 || undefined);
+    await sender.reuses();
+    await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
+    await addressLeaves(lab, node);
+    assert.ok(sender.outcome().accepted.length < 600, "the backlog has outlasted the move");
+    await sender.finish();
+    await liftBan(lab, "cold");
+    const { accepted, failures } = sender.outcome();
+    assert.deepEqual([failures.length, accepted.length], [0, 600], `${failures.length} failures: ${failures[0]}`);
+    assert.deepEqual(await missingAfter(relay, accepted, 60_000), []);
+    assert.equal(await expiries(lab, node), before);
+  });
+
+  await t.test("only a segment of exactly RSET ends a session, and none does if nft refuses the rule", async () => {
+    const python = ["python3", "-Bc", readFileSync(join(__dirname, "reuse.py"), "utf8"), libraryFolderOf("smtp_grace")];
+    const fates = async (...args: string[]) =>
+      (await onNode(lab, "node-01", "unshare", "--net", ...python, ...args)).trim().split("\n");
+    for (const address of [lab.floatingAddress, ip6])
+      assert.deepEqual(await fates(address, "knows"), ["reset", "passed", "passed", "passed", "3"]);
+    assert.deepEqual(await fates(lab.floatingAddress, "refuses"), ["passed", "passed", "passed", "passed", "4"]);
+  });
+
+  await t.test("a throttled backlog does not hold new clients for the period", async (t) => {
+    await setParameter(t, lab, "default_destination_rate_delay", "1s");
+    const node = await addressNode(lab);
+    t.after(() => sh(lab, node, "postsuper -d ALL"));
+    const before = await expiries(lab, node);
+    await sh(lab, node, `smtp-source -d -m 100 -t ${recipient} 127.0.0.1`);
+    await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
+    await addressLeaves(lab, node);
+    await liftBan(lab, "cold");
+    assert.equal(await expiries(lab, node), before);
+  });
+
+  await t.test("a delivery that is under way gets the whole period", async (t) => {
+    const node = await addressNode(lab);
+    const before = await expiries(lab, node);
+    relay.freeze(true);
+    t.after(() => relay.freeze(false));
+    await sh(lab, node, `smtp-source -t ${recipient} 127.0.0.1`);
+    await sh(lab, node, `crm_resource --ban --resource smtp_ip --node ${node}`);
+    await addressLeaves(lab, node);
+    await liftBan(lab, "cold");
+    assert.equal(await expiries(lab, node), before + 1);
   });
 
   await t.test("an idle session delays a move only by the bound, also across a reload of the firewall", async (t) => {

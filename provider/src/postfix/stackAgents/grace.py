@@ -4,6 +4,8 @@ In a planned stop, it pauses new connections, and waits for the open sessions an
 """
 
 import contextlib
+import os
+import re
 import syslog
 import time
 from pathlib import Path
@@ -15,11 +17,14 @@ import ocf
 import pause
 import pauses
 import queued
-import sockets
 from stack import Stack, ports
 
 # New clients wait for each millisecond after the last session, and a late end can cost them a whole second more.
 POLL_SECONDS = 0.002
+# Some clients send RSET before their first message, and do not connect again. They get this time to pass that point.
+HEAD_START_SECONDS = 1
+# The pace at which the queue empties is measured over at least this time.
+PACE_SECONDS = 1
 
 
 def addresses_file(resource: str) -> Path:
@@ -61,19 +66,56 @@ def own_queue(stack: Stack) -> Optional[str]:
     return None if any((queue + "/").startswith(one.rstrip("/") + "/") for one in mounts) else queue
 
 
-def is_delivering(queue: Optional[str]) -> bool:
-    # One look can miss a message that a content filter is handing back.
-    return queue is not None and any(queued.messages(queue, *queued.FLOWING, *queued.FLOWING))
+def in_transfer() -> Set[str]:
+    """The queue ids of the messages that are being delivered. A delivery agent keeps the file open and locked."""
+    paths = []
+    for pid in set(re.findall(r"(?:READ|WRITE) +(\d+) ", Path("/proc/locks").read_text())):
+        with contextlib.suppress(OSError):
+            for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+                with contextlib.suppress(OSError):
+                    paths.append(os.readlink(str(descriptor)))
+    return {os.path.basename(one) for one in paths if "/active/" in one}
+
+
+class Deliveries:
+    """Compares the queue with an earlier look at it, to tell mail that is leaving from a backlog."""
+
+    def __init__(self, queue: str, deadline: float) -> None:
+        self.queue = queue
+        self.deadline = deadline
+        self.looked = time.monotonic() - PACE_SECONDS
+        self.sending: Set[str] = set()
+        self.waiting: Set[str] = set()
+
+    def are_worth_waiting_for(self) -> bool:
+        """Whether mail is left, and at the present pace all of it will be tried before the deadline."""
+        # One pass can miss a message that a content filter is handing back.
+        ids = {os.path.basename(one.path) for one in queued.messages(self.queue, *queued.FLOWING, *queued.FLOWING)}
+        now = time.monotonic()
+        if not ids or now < self.looked + PACE_SECONDS:
+            return bool(ids)
+        sending = ids & in_transfer()
+        if sending & self.sending:
+            return True
+        left = len(self.waiting & (ids - sending))
+        pace = (len(self.waiting) - left) / (now - self.looked)
+        self.looked, self.sending, self.waiting = now, sending, ids - sending
+        return left <= pace * (self.deadline - now)
 
 
 def await_quiet(service: str, addresses: Set[str], queue: Optional[str], deadline: float) -> None:
     """Also returns when the pause has ended, because of a fault, maintenance mode or a lifted ban."""
+    now = time.monotonic()
+    sessions = pause.Sessions(service, addresses, now + min(HEAD_START_SECONDS, (deadline - now) / 4))
+    deliveries = None if queue is None else Deliveries(queue, deadline)
     while not pauses.is_abandoned(service):
-        sessions = sockets.count_sessions(ports(), addresses)
-        if sessions == 0 and not is_delivering(queue):
+        count = sessions.count()
+        if count == 0 and not (deliveries and deliveries.are_worth_waiting_for()):
             return
         if time.monotonic() >= deadline:
-            rest = f"{sessions} sessions are open" if sessions else "mail is still being delivered"
+            rest = f"{count} sessions are open" if count else "mail is still being delivered"
             syslog.syslog(syslog.LOG_WARNING, f"the grace period of {service} has ended: {rest}")
             return
         time.sleep(POLL_SECONDS)
+    # The last count may have renewed its table after the end of the pause.
+    pause.end(service)

@@ -2,8 +2,10 @@
 
 import contextlib
 import os
+import subprocess
+import syslog
 import time
-from typing import Set
+from typing import Set, Tuple
 
 import pauses
 import rules
@@ -16,11 +18,49 @@ RENEWAL_SECONDS = 1
 MAX_STOP_SECONDS = 120
 
 
+def reuse_table_name(service: str) -> str:
+    return f"pulumi-pacemaker-{service}-reuse"
+
+
+class Sessions:
+    """The open sessions during a pause. From the time `resets_from` on, one ends when its client reuses it."""
+
+    def __init__(self, service: str, addresses: Set[str], resets_from: float) -> None:
+        self.table = reuse_table_name(service)
+        self.addresses = addresses
+        self.next_renewal = resets_from
+        self.is_resetting = False
+        self.has_warned = False
+        # Only the client gets the reset, so the kernel still lists these sessions.
+        self.ended: Set[Tuple[str, int]] = set()
+
+    def count(self) -> int:
+        clients = sockets.clients(ports(), self.addresses)
+        if clients:
+            self.end_reused()
+        return sum(one not in self.ended for one in clients)
+
+    def end_reused(self) -> None:
+        """If nft or the kernel refuses the table, the sessions stay open, and the pause is not affected."""
+        try:
+            if time.monotonic() >= self.next_renewal:
+                self.next_renewal = time.monotonic() + RENEWAL_SECONDS
+                rules.renew(self.table, rules.reuse_table(self.addresses, ports()))
+                self.is_resetting = True
+            if self.is_resetting:
+                self.ended |= rules.ended_clients(self.table)
+        except subprocess.SubprocessError as error:
+            if not self.has_warned:
+                syslog.syslog(syslog.LOG_WARNING, f"connections that clients reuse may stay open: {error}")
+            self.is_resetting, self.has_warned = False, True
+
+
 def end(service: str) -> None:
     """Ends the pause, whoever has begun it."""
     with contextlib.suppress(FileNotFoundError):
         pauses.owner_file(service).unlink()
     rules.replace(pauses.table_name(service))
+    rules.replace(reuse_table_name(service))
 
 
 def end_if_abandoned(service: str) -> None:

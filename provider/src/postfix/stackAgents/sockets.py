@@ -18,11 +18,11 @@ def local_addresses() -> Set[str]:
 
 
 def sockets_on(ports: List[int]) -> List[Tuple[str, str, str]]:
-    """The state, the local host and the peer's host of each TCP socket on the ports."""
+    """The state, the local host and the peer's host with its port, of each TCP socket on the ports."""
     states = ["state", "listening", "state", "established", "state", "syn-recv"]
     output = cluster.run(["ss", "-Htn", *states, "( " + " or ".join(f"sport = :{one}" for one in ports) + " )"])
     rows = [line.split() for line in output.decode().splitlines()]
-    return [(row[0], row[3].rpartition(":")[0], row[4].rpartition(":")[0]) for row in rows]
+    return [(row[0], row[3].rpartition(":")[0], row[4]) for row in rows]
 
 
 def is_listening(ports: List[int], addresses: Set[str]) -> bool:
@@ -31,9 +31,12 @@ def is_listening(ports: List[int], addresses: Set[str]) -> bool:
     return any(host.startswith("*") or normalized(host) in {*addresses, "0.0.0.0", "::"} for host in hosts)
 
 
-def count_sessions(ports: List[int], addresses: Set[str]) -> int:
-    """The sessions of the health check, which come from the loopback address, do not count."""
-    return sum(
-        state != "LISTEN" and normalized(local) in addresses and not ipaddress.ip_address(normalized(peer)).is_loopback
+def clients(ports: List[int], addresses: Set[str]) -> List[Tuple[str, int]]:
+    """The peer of each session. Those of the health check, which come from the loopback address, do not count."""
+    peers = [
+        peer.rpartition(":")
         for state, local, peer in sockets_on(ports)
-    )
+        if state != "LISTEN" and normalized(local) in addresses
+    ]
+    found = [(normalized(host), int(port)) for host, _, port in peers]
+    return [(host, port) for host, port in found if not ipaddress.ip_address(host).is_loopback]

@@ -41,8 +41,23 @@ export function validateGracePeriod(name: string, given: unknown): void {
 }
 
 /**
- * Declares the tasks "grace" and "noreset". Neither is a member of the group, and nothing depends on them in the
- * cluster, so that adding or removing them restarts nothing.
+ * Within 30 s, Linux repeats a connection request for the last time after 19 s, or after 15 s before version 6.5. The
+ * move itself needs the rest of that time.
+ */
+const longestSafeSeconds = 10;
+
+function warnOfLongPeriod({ name, parent }: AgentOwner, seconds: number): void {
+  if (seconds <= longestSafeSeconds) return;
+  void pulumi.log.warn(
+    `${name}: clients may not wait out this gracePeriod. One idle session makes new connections wait for the whole period and the move, ` +
+      `and a client with a timeout of 30 s, such as Postfix, makes its last attempt after 15 to 19 s. Set it to "${longestSafeSeconds}s" or less.`,
+    parent,
+  );
+}
+
+/**
+ * Declares the tasks "grace" and "noreset". Neither is a member of the group. The address has only an optional order
+ * after "noreset", and nothing depends on "grace", so adding or removing them restarts nothing.
  */
 export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPorts }: StackContext): StackAgents {
   const { gracePeriod, standby, members } = args;
@@ -59,7 +74,9 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
   const settings = pulumi.all([gracePeriod, listeningPorts]).apply(([period, resolved]) => {
     if (resolved.length === 0)
       throw withoutStackTrace(new pulumi.RunError(`${name}: gracePeriod needs at least one port in listeningPorts.`));
-    return { seconds: parseGracePeriod(name, period), ports: resolved };
+    const seconds = parseGracePeriod(name, period);
+    warnOfLongPeriod(owner, seconds);
+    return { seconds, ports: resolved };
   });
   const inputsOf = (id: pulumi.Input<string>, derive: typeof graceInputs) => {
     const inputs = pulumi.all([serviceId, settings]).apply(([service, resolved]) => derive(service, resolved));
