@@ -6,6 +6,7 @@ import type { MasterChanges } from "../../postfix/masterCf";
 import { warnOfPostfixDifferences } from "../../remotePostfix/configDifferences";
 import { warnOfExpiringCertificates } from "../../remotePostfix/delivery";
 import { warnOfUnpausedPorts } from "../../remotePostfix/moveWarnings";
+import type { ClusterSession } from "../../session/clusterSession";
 import { postfixInstanceOfResource, type MailQueueState } from "./mailQueues";
 
 type Service = MailQueueState & { readonly verifySync?: boolean | undefined };
@@ -26,7 +27,7 @@ async function warnOfCertificates(session: ClusterReader, service: Service): Pro
 }
 
 /** The service depends on its configuration and on the task "noreset", so Pulumi has checked those before it. */
-async function warnOfPorts(session: ClusterReader, service: Service): Promise<void> {
+async function warnOfPorts(session: ClusterSession, service: Service): Promise<void> {
   const { program } = session;
   const instance = postfixInstanceOfResource(service);
   const task: { options?: { ports?: unknown } } | undefined = program.declaredAs(
@@ -50,7 +51,7 @@ async function warnOfPorts(session: ClusterReader, service: Service): Promise<vo
 }
 
 /** Warns about differences between the nodes, certificates that expire, and ports that `gracePeriod` does not cover. */
-export async function warnOfPostfixSetup(session: ClusterReader, service: Service): Promise<void> {
+export async function warnOfPostfixSetup(session: ClusterSession, service: Service): Promise<void> {
   await Promise.all([
     warnIfNodesDiffer(session, service),
     warnOfCertificates(session, service),

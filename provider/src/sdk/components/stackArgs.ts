@@ -35,10 +35,12 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    */
   healthCheck?: HealthCheckArgs | undefined;
   /**
-   * Makes a planned move or restart cost no client an error. New connections wait until Postfix takes mail again. Open
-   * sessions, and the delivery of their mail, get at most this time to finish: whole seconds, up to "2min". Recovery
-   * from a failure does not wait. This installs a resource agent on every node, and needs nftables there. Default: a
-   * move breaks open sessions, and new connections are refused meanwhile.
+   * Lets clients wait during a planned move or restart. New connections to `listeningPorts` wait until Postfix takes
+   * mail again. Open sessions, and the delivery of their mail, get at most this time to finish: whole seconds, up to
+   * "2min". Above "10s", waiting clients can time out. A session that outlasts the period is broken, as is that of a
+   * busy pool or one that is reused inside TLS. One that sends RSET is reset, upon which a sending Postfix connects again
+   * without an error. Recovery from a failure does not wait. This installs a resource agent on every node, and needs
+   * nftables there. Default: a move breaks open sessions, and new connections are refused meanwhile.
    *
    * @example
    * gracePeriod: "10s"
