@@ -2,10 +2,11 @@
 
 Its monitor never fails because of Postfix. It publishes the result as a transient node attribute:
 
-    passed   Postfix has answered on this node. With acceptsMail, the node takes mail.
-    failing  An attempt has failed, and the next attempts are under way.
-    failed   All attempts have failed. This node is no candidate for a move.
-    banned   The same, and a location rule keeps the address off this node.
+    passed     Postfix has answered on this node. With acceptsMail, the node takes mail.
+    suspected  A part fails on this cold standby, but may work once Postfix starts.
+    failing    An attempt has failed, and the next attempts are under way.
+    failed     All attempts have failed. This node is no candidate for a move.
+    banned     The same, and a location rule keeps the address off this node.
 """
 
 import os
