@@ -65,6 +65,13 @@ test("check, create, read and update return the list as monitors, not as operati
   assert.deepEqual(formOf(updated.outs), given);
 });
 
+test("the list that an SmtpStack declares for a child is accepted, and returned as monitors", async () => {
+  const child = urnOf("SmtpStack$pacemaker:index:Primitive");
+  const given = { ...setUp().base, operations: { monitor: monitors, stop } };
+  const { inputs, failures } = await provider.check!(child, {}, given);
+  assert.deepEqual([failures, formOf(inputs)], [[], { monitors, operations: { stop } }]);
+});
+
 test("a refresh shows the drift of a monitor in monitors", async () => {
   const { cluster, base } = setUp();
   cluster.primitive("db")!.operations[1]!.attributes.interval = "17s";

@@ -14,7 +14,7 @@ import { validateMonitorsInput } from "../resources/primitives/operationsSchema"
 import { withMonitorsInOperations } from "../lifecycle/storedMonitors";
 import { constructComponent } from "./components";
 import { readImportedState, markLikelySecrets } from "./importState";
-import { classNameFromUrn, resourceNameFromUrn, resourceTypeFor } from "./typeTokens";
+import { classNameFromUrn, isStackChild, resourceNameFromUrn, resourceTypeFor } from "./typeTokens";
 import {
   hasListInOperations,
   secretTemplate,
@@ -93,7 +93,8 @@ async function checkResource(
   if (refusal) return refusal;
   const { type } = resourceTypeFor(classNameFromUrn(urn));
   const name = resourceNameFromUrn(urn);
-  const declared = unwrapProperties(news);
+  // An SmtpStack declares its children in TypeScript, whatever the language of the program is.
+  const declared = unwrapProperties(isStackChild(urn) ? extractMonitorsInput(news) : news);
   const monitorFailures = takesMonitors(classNameFromUrn(urn)) ? validateMonitorsInput(declared) : [];
   if (monitorFailures.length > 0)
     return { inputs: news, failures: redactFailures(news, monitorFailures.map(toCheckFailure)) };

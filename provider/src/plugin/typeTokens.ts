@@ -8,6 +8,10 @@ import { classFacts } from "../sdk/resource";
 /** Returns the last part of the type token in a URN, such as "FloatingIp". */
 export const classNameFromUrn = (urn: string): string => urn.split("::")[2]?.split(":").at(-1) ?? "";
 
+/** Whether the parent in a URN is an SmtpStack. */
+export const isStackChild = (urn: string): boolean =>
+  urn.split("::")[2]?.split("$").at(-2) === "pacemaker:index:SmtpStack";
+
 /** Returns the Pulumi name in a URN. */
 export const resourceNameFromUrn = (urn: string): string => urn.split("::").slice(3).join("::");
 
