@@ -32,7 +32,7 @@ function agent(task: string, interval: string, options = {}, stopTimeout = "60s"
   }).replace(
     "</primitive>",
     `<operations><op id="${id}-m" name="monitor" interval="${interval}" timeout="60s" on-fail="ignore"/>
-      <op id="${id}-p" name="monitor" interval="0s" on-fail="ignore"/>
+      <op id="${id}-p" name="monitor" interval="0s" on-fail="restart"/>
       <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="ignore"/>
       <op id="${id}-o" name="stop" interval="0s" timeout="${stopTimeout}" on-fail="ignore"/></operations></primitive>`,
   );
@@ -98,7 +98,7 @@ function byPcs([interval, timeout]: readonly [string, string], meta = "") {
 function check({ id = "smtp_check", options = {}, monitor = ["5s", "143s"] } = {}) {
   const operations = `<operations>
     <op id="${id}-m" name="monitor" interval="${monitor[0]}" timeout="${monitor[1]}" on-fail="ignore"/>
-    <op id="${id}-p" name="monitor" interval="0s" on-fail="ignore"/>
+    <op id="${id}-p" name="monitor" interval="0s" on-fail="restart"/>
       <op id="${id}-a" name="start" interval="0s" timeout="60s" on-fail="ignore"/>
     <op id="${id}-z" name="stop" interval="0s" on-fail="ignore"/></operations>`;
   const own = primitive(id, `ocf:pulumi-pacemaker:${id}`, {
