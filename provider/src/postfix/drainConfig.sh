@@ -16,7 +16,6 @@ enforce() {
 
 copyConfiguration() {
   entries=$(declared -M)
-  overrides=$(declared -Px)
   interfaces=$(declared -hx inet_interfaces | tr ',[]' '   ')
   # With SELinux, Postfix can only read files of its configuration's type. New files inherit the type of the directory.
   chcon --reference="$CONFIG" "$FOLDER" 2>/dev/null || :
@@ -27,6 +26,11 @@ copyConfiguration() {
     # Mail stays queued if its milter does not answer, instead of leaving unsigned or bouncing.
     sed -i -E 's/\b((milter_)?default_action *= *)(accept|reject|quarantine)\b/\1tempfail/gI' "$FOLDER/$file"
   done
+  # The daemons accept "-oname=value", but postconf misreads it, and every option after it.
+  sed -i -E 's/([[:space:]]-v*o)([a-z][a-z0-9_]{3,}=)/\1 \2/g' "$FOLDER/master.cf"
+  # postconf would wait until a new file is a second old.
+  touch -r "$CONFIG/main.cf" "$FOLDER/main.cf"
+  overrides=$(postconf -c "$FOLDER" -omynetworks= -Px 2>/dev/null)
   # Give filters the real directory. sendmail refuses the temporary one, which the default main.cf does not list.
   edit -e inet_interfaces=loopback-only "export_environment=$(declared -h export_environment) MAIL_CONFIG=$CONFIG"
   enforce milter_default_action tempfail
