@@ -74,6 +74,10 @@ test("a broken agent is a warning, also on a node from which the stack is banned
   });
 });
 
+test("a broken agent does not hide another finding about its node", () => {
+  assert.equal(remarksOn({ fault: "error", constraints: ban("check-clone") }).length, 2);
+});
+
 test("a constraint that keeps the check off a node is named", () => {
   const [remark, ...others] = remarksOn({ constraints: ban("check-clone") });
   assert.match(

@@ -21,7 +21,7 @@ export function diagnoseBrokenAgent(inspection: ClusterInspection, agent: Primit
       [`journalctl -t ${id}`, "pulumi up --refresh"],
       (log, update) => `: see ${log} there, and run ${update} if its files are damaged`,
     );
-    return [{ code: "unguarded-node", subject: service, nodes: [node], text, remedy }];
+    return [{ code: "unguarded-node", subject: id, nodes: [node], text, remedy }];
   });
 }
 
