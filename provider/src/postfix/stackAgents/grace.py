@@ -17,7 +17,7 @@ import ocf
 import pause
 import pauses
 import queued
-from stack import Stack, ports
+from stack import Stack
 
 # New clients wait for each millisecond after the last session, and a late end can cost them a whole second more.
 POLL_SECONDS = 0.002
