@@ -112,10 +112,9 @@ export function startSendingPostfix(
   const script = readFileSync(join(__dirname, "sendingPostfix.py"), "utf8");
   const args = [randomBytes(4).toString("hex"), backlog, total, ...recipients].map(String);
   // The script is the first process of a PID namespace, so all of Postfix ends with it.
-  const [program = "", ...argv] = inNamespace(lab.namespace, [
-    ...["unshare", "--mount", "--pid", "--kill-child", "sh", "-ec", startScript, "sh", folder, basePath(lab.suite)],
-    ...["/usr/bin/python3", "-IBc", script, ...args],
-  ]);
+  const isolated = ["unshare", "--mount", "--pid", "--kill-child", "sh", "-ec", startScript, "sh"];
+  const python = ["/usr/bin/python3", "-IBc", script, ...args];
+  const [program = "", ...argv] = inNamespace(lab.namespace, [...isolated, folder, basePath(lab.suite), ...python]);
   const child = spawn(program, argv, { stdio: ["pipe", "ignore", "inherit"] });
   const closed = once(child, "close");
   const outcome = (): SenderOutcome => parseLog(read("log"));
