@@ -210,7 +210,8 @@ function addPolicyServer(composer: Composer): void {
   const mode = random.pick(["mandatory", "greylisting", "warn_if_reject", "default DUNNO"] as const);
   const settings = Object.entries({
     timeout: shortWait,
-    try_limit: "1",
+    // With a single try, the client after a provoking one would inherit the connection that the server has closed.
+    try_limit: "2",
     ...(mode === "default DUNNO" && { default_action: "DUNNO" }),
     ...(mode === "greylisting" && { policy_context: "greylist" }),
   });
