@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { ensurePython36 } from "../../harness/tools/python36";
 import { parseCib } from "../../provider/src/model/cib";
-import { filelessAgents, findBoundAddresses, findHandicaps } from "../../provider/src/postfix/drainHandicaps";
+import { filelessAgents, findBoundAddresses } from "../../provider/src/postfix/drainHandicaps";
+import { findHandicaps } from "../../provider/src/postfix/drainTies";
 import { primitive } from "../adopt/primitives";
 import { needsPython36 } from "../python/node";
 

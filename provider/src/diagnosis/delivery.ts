@@ -10,7 +10,8 @@ import {
   type StuckMail,
   type WaitingMail,
 } from "../postfix/delivery";
-import { describeHandicaps, findHandicaps, visitCommands } from "../postfix/drainHandicaps";
+import { describeHandicaps, visitCommands } from "../postfix/drainHandicaps";
+import { findHandicaps } from "../postfix/drainTies";
 import { formatPostfixCommand } from "../postfix/instance";
 import { countQueuedMessages, describeAge, type QueueStatus } from "../postfix/queues";
 import type { NodeDelivery } from "../remotePostfix/delivery";

@@ -2,7 +2,6 @@
 import { isIP } from "node:net";
 import type { Cib, Primitive } from "../model/cib";
 import { sameAddress } from "../model/network";
-import { descendants, parseXml, type XmlElement } from "../model/xml";
 import { expandReferences } from "./references";
 import { mountDirectoryOf } from "./spool/locate";
 import type { PostfixSetup } from "./sync";
@@ -49,40 +48,6 @@ export function handicapsAmong(
     const isSpool = queueDirectory !== undefined && mountDirectoryOf(one) === queueDirectory;
     return isSpool || filelessAgents.test(one.agent) ? [] : [{ kind: "storage", subject: one.id }];
   });
-}
-
-/**
- * Returns the ids that a chain of groups, clones and constraints connects with the service, in either direction.
- * stackAgents/ties.py applies the same rule on the nodes.
- *
- * @param further sets of ids that are tied together, but not yet in the CIB
- */
-export function findTiedIds(cib: Cib, service: string, further: readonly (readonly string[])[] = []): Set<string> {
-  const idsIn = (element: XmlElement, ...names: string[]): string[] =>
-    [...descendants(element)].flatMap((one) => (names.includes(one.name) ? (one.attributes.id ?? []) : []));
-  const constraints = cib.constraints
-    .filter(({ attributes }) => !attributes.score?.startsWith("-"))
-    .map(({ attributes, element }) => [
-      ...["rsc", "with-rsc", "first", "then", "ticket"].flatMap((name) => attributes[name] ?? []),
-      ...idsIn(element, "resource_ref"),
-    ]);
-  // A tag or a template ties its resources only if a constraint names it.
-  const named = new Set(constraints.flat());
-  const containers = [...descendants(parseXml(cib.text))].flatMap((element) => {
-    const { id = "", template = "" } = element.attributes;
-    if (named.has(template)) return [[id, template]];
-    const isTie = element.name === "tag" ? named.has(id) : /^(group|clone|master|bundle)$/.test(element.name);
-    return isTie ? [[id, ...idsIn(element, "primitive", "obj_ref")]] : [];
-  });
-  const ties = [...constraints, ...containers, ...further];
-  const tied = new Set([service]);
-  for (const id of tied) for (const other of ties.filter((tie) => tie.includes(id)).flat()) tied.add(other);
-  return tied;
-}
-
-export function findHandicaps(cib: Cib, service: string, queueDirectory: string | undefined): Handicap[] {
-  const tied = [...findTiedIds(cib, service)].sort().flatMap((id) => cib.primitives.get(id) ?? []);
-  return handicapsAmong(tied, queueDirectory);
 }
 
 /** Returns the floating addresses from which Postfix must send. */

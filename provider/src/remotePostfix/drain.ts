@@ -14,7 +14,8 @@ import {
   type DrainOutput,
   type LogPosition,
 } from "../postfix/drain";
-import { findHandicaps, visitCommands, type Handicap } from "../postfix/drainHandicaps";
+import { visitCommands, type Handicap } from "../postfix/drainHandicaps";
+import { findHandicaps } from "../postfix/drainTies";
 import { findDrainServices, findPostfixResource } from "../postfix/drainServices";
 import { mountDirectoryOf } from "../postfix/spool/locate";
 import { drainUnit, formatPostfixCommand } from "../postfix/instance";

@@ -1,4 +1,4 @@
-"""Finds the storage that the cluster ties to a Postfix, by the rule of `findHandicaps` in drainHandicaps.ts."""
+"""Finds the storage that the cluster ties to a Postfix, by the rule of `findHandicaps` in drainTies.ts."""
 
 import re
 from typing import List, Set
