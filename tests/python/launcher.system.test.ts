@@ -117,3 +117,10 @@ test("the status is read from a copy of the CIB if crm_mon does not connect", ne
   await call("monitor");
   assert.equal(readFileSync(join(root, "nodes"), "utf8"), "a\n");
 });
+
+test("the modules stay in the process group that Pacemaker kills to cancel a monitor", needsPython36, async (t) => {
+  const { root, setWork, call } = await install(t, "smtp_check");
+  setWork(`import os; print(os.getpgrp() == os.getpgid(${process.pid}), file=open("${root}/same", "w"), flush=True)`);
+  await call("monitor");
+  assert.equal(readFileSync(join(root, "same"), "utf8"), "True\n");
+});

@@ -18,7 +18,8 @@ export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR="$state" AGENT_ERROR_CODE=1
 run_modules() {
   seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
   seconds=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
-  LC_ALL=C.UTF-8 timeout -s KILL "$seconds" "$(find_python)" -I -B "${library:?}" "$resource" "$action"
+  # Pacemaker cancels a monitor by killing its process group, which timeout would leave without --foreground.
+  LC_ALL=C.UTF-8 timeout --foreground -s KILL "$seconds" "$(find_python)" -I -B "${library:?}" "$resource" "$action"
 }
 
 # Takes a node, the name of an attribute, and options of crm_attribute.
