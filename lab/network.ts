@@ -48,7 +48,7 @@ export async function makeNetwork(plan: LabPlan): Promise<void> {
   }
 }
 
-async function ipBatch(namespace: string, lines: string[]): Promise<void> {
+export async function ipBatch(namespace: string, lines: readonly string[]): Promise<void> {
   await run(["ip", "-netns", namespace, "-batch", "-"], { stdin: lines.join("\n") });
 }
 

@@ -7,6 +7,7 @@ import { viewFrom, waitHealthy } from "./health";
 import type { Lab } from "./lab";
 import { resetAddresses, setLink } from "./network";
 import type { NodePlan } from "./plan";
+import { dropServiceFloatingAddresses } from "./serviceNetwork";
 import { captureOverSsh } from "./ssh";
 import { isPoweredOn, powerOn } from "./virtual/power";
 import { waitUntil } from "./wait";
@@ -34,6 +35,7 @@ export async function stopNode(lab: Lab, node: string): Promise<void> {
   await powerOff(lab.name, plan.name);
   // The namespace of a container outlives it, and would still answer ARP requests for a floating address.
   if (!plan.isVirtual) await resetAddresses(plan);
+  await dropServiceFloatingAddresses(lab, plan);
 }
 
 /** Boots a node that is off. Does not wait: see waitOnline. */

@@ -11,6 +11,7 @@ import { setLink } from "./network";
 import { pristineDir } from "./node-files";
 import { baselineFile } from "./paths";
 import { nodeInterface } from "./plan";
+import { removeServiceNetwork } from "./serviceNetwork";
 import { allDone, waitUntil } from "./wait";
 
 export async function labReset(lab: Lab): Promise<void> {
@@ -24,6 +25,7 @@ export async function labReset(lab: Lab): Promise<void> {
 async function resetLab(lab: Lab): Promise<void> {
   await recoverNodes(lab);
   await emptyCluster(lab);
+  await removeServiceNetwork(lab);
   await allDone(lab.nodes.map((node) => resetNode(lab, node.name, node.address)));
   await waitHealthy(lab.name, lab.nodes, { timeoutMs: 120_000 });
 }
