@@ -60,6 +60,9 @@ export type DiagnosticCode =
   | "misconfigured"
   | "not-installed"
   | "cleanup-needed"
+  // The network of a floating address.
+  | "network-outage"
+  | "network-fault"
   // Postfix and its health check.
   | "health-check-ban"
   | "health-check-result"

@@ -136,7 +136,8 @@ export function explainResources(
   const healthChecks = readHealthVerdicts(inspection).filter(({ check, service }) =>
     [check, service, inspection.cib.primitives.get(check)?.options.address ?? ""].some((id) => primitives.has(id)),
   );
-  const causeKeys = new Set(answers.flatMap(({ causes }) => causes.map(findingKey)));
+  const tested = answers.map((answer) => withTestResults(inspection, answer, smtp, nodeRemarks));
+  const causeKeys = new Set(tested.flatMap(({ causes }) => causes.map(findingKey)));
   const running = answers
     .filter(({ state }) => state === "runs")
     .flatMap(({ id }) => runnablePartsOf(inspection.evidence, id));
@@ -154,7 +155,7 @@ export function explainResources(
     ...pastFailureRemarks(inspection, running),
   ];
   const result = {
-    answers: answers.map((answer) => withSmtpFaults(inspection, answer, smtp)),
+    answers: tested,
     remarks: uniqueDiagnostics(remarks, findingKey).filter((remark) => !causeKeys.has(findingKey(remark))),
     smtp,
     standbys,
@@ -164,16 +165,26 @@ export function explainResources(
 }
 
 /**
- * Adds SMTP faults to an answer. A Postfix that does not take mail, and its address, count as failed even if Pacemaker
- * reports them as running.
+ * Adds the faults that our own tests have found to an answer. A Postfix that does not take mail, its address, and an
+ * address that clients cannot reach count as failed even if Pacemaker reports them as running.
  */
-export function withSmtpFaults(inspection: ClusterInspection, answer: Answer, smtp: readonly SmtpProbe[]): Answer {
+export function withTestResults(
+  inspection: ClusterInspection,
+  answer: Answer,
+  smtp: readonly SmtpProbe[],
+  nodeRemarks: readonly Diagnostic[],
+): Answer {
   const parts = runnablePartsOf(inspection.evidence, answer.id);
-  const faults = smtp.flatMap((probe) => {
-    const ids = [probe.addressId, probe.service].filter((id) => parts.includes(id));
-    const cause = ids.length > 0 && diagnoseSmtpFault(inspection, probe);
-    return cause ? [{ ids, cause }] : [];
-  });
+  const faults = [
+    ...nodeRemarks
+      .filter(({ code, subject }) => code === "network-outage" && parts.includes(subject))
+      .map((cause) => ({ ids: [cause.subject], cause })),
+    ...smtp.flatMap((probe) => {
+      const ids = [probe.addressId, probe.service].filter((id) => parts.includes(id));
+      const cause = ids.length > 0 && diagnoseSmtpFault(inspection, probe);
+      return cause ? [{ ids, cause }] : [];
+    }),
+  ];
   if (faults.length === 0) return answer;
   return {
     ...answer,

@@ -38,7 +38,7 @@ export interface CheckSubject {
   readonly requested: ReadonlySet<string>;
   /** The ids that the command line or the stack's state names, and that the cluster does not have. */
   readonly missing: readonly string[];
-  /** Why the stack's state, or a resource in it, could not be compared with the cluster. */
+  /** What could not be checked, such as the stack's state or a resource in it, and why. */
   readonly unread: readonly string[];
 }
 
@@ -57,6 +57,7 @@ export async function judge(
   const unknown = [...unread, ...describeOutcomes(explanation, "unknown")];
   if (unknown.length > 0) return checkResult("UNKNOWN", unknown);
   const weaknesses = [
+    ...describeRemarks(explanation, "network-fault"),
     ...explanation.smtp.flatMap(describeSmtpWarnings),
     ...describeRemarks(explanation, "mail-stalls", "mail-waits", "certificate-expiry", "unguarded-node"),
     ...describeStopped(inspection, guards),
@@ -112,6 +113,7 @@ function findOutages({ inspection, explanation, requested, missing }: CheckSubje
   return [
     ...[...missing, ...deleted].map((id) => `${id} is missing from the cluster`),
     ...(cib.primitives.size === 0 ? ["the cluster has no resources"] : []),
+    ...describeRemarks(explanation, "network-outage"),
     ...explanation.smtp.flatMap((probe) => describeSmtpFault(probe) ?? []),
     ...describeOutcomes(explanation, "not configured"),
     ...describeRemarks(explanation, "connections-paused"),
@@ -122,8 +124,9 @@ function findOutages({ inspection, explanation, requested, missing }: CheckSubje
 }
 
 /** Each text has its command, because the line is all that a monitoring system shows. */
-function describeRemarks({ remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
-  return codes.flatMap((wanted) => remarks.filter(({ code }) => code === wanted)).map(formatDiagnostic);
+function describeRemarks({ answers, remarks }: Explanation, ...codes: DiagnosticCode[]): string[] {
+  const findings = [...answers.flatMap(({ causes }) => causes), ...remarks];
+  return codes.flatMap((wanted) => findings.filter(({ code }) => code === wanted)).map(formatDiagnostic);
 }
 
 function describeOutcomes({ smtp }: Explanation, wanted: "unknown" | "not configured"): string[] {

@@ -6,6 +6,8 @@ import { findUnmanagedServices, readServiceQueues } from "../../remotePostfix/un
 import { inspectCluster, type ClusterInspection } from "../../diagnosis/inspectCluster";
 import { diagnoseDeliveries } from "../../diagnosis/delivery";
 import { inspectMembership } from "../../diagnosis/membership";
+import { diagnoseFailedConnection, diagnoseNetwork } from "../../diagnosis/network";
+import { connectFromHere, surveyNetwork } from "../../remotePostfix/network";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import type { ClusterSession } from "../../session/clusterSession";
@@ -21,10 +23,11 @@ import { detectDrift } from "../status/drift";
 import { UsageError } from "../usage";
 
 export const explainCommand = defineCommand({
-  usage: "[RESOURCE...] [--check] [--json] [CONNECTION]",
+  usage: "[RESOURCE...] [--check] [--connect] [--json] [CONNECTION]",
   help: `explain shows why a resource is not running: the cause, related observations, and the
 commands that fix it. For a running resource, it shows why it is on its node. It also
-tests on the nodes whether each Postfix stack takes mail, and whether that mail leaves.
+tests on the nodes the network of each floating address, whether each Postfix stack takes
+mail, and whether that mail leaves.
 
   RESOURCE             the id of a resource, group, clone, fencing device or tag
                        (default: all resources)
@@ -32,48 +35,72 @@ tests on the nodes whether each Postfix stack takes mail, and whether that mail 
                        with a standby), 1 (served, but the next failure is an outage,
                        mail does not leave, or a certificate expires), 2 (not served,
                        or a resource is missing) or 3 (could not ask)
+  --connect            also connect to the addresses of each Postfix stack from this
+                       machine, which shows a firewall or a wrong route
   --json               print the result as JSON
 `,
-  options: { ...connectionOptions, check: { type: "boolean" }, json: { type: "boolean" } },
+  options: {
+    ...connectionOptions,
+    check: { type: "boolean" },
+    connect: { type: "boolean" },
+    json: { type: "boolean" },
+  },
   takesWords: true,
   run: ({ values, output, words: ids, cli }) =>
     withConnection(cli, values, (connection) => {
-      const options = { ids, json: values.json === true, stack: stackOfConnection(values) };
+      const options = {
+        ids,
+        connect: values.connect === true,
+        json: values.json === true,
+        stack: stackOfConnection(values),
+      };
       return (values.check ? check : explain)(cli.deployment.session(connection), options, output);
     }),
 });
 
 interface ExplainOptions {
   readonly ids: readonly string[];
+  readonly connect: boolean;
   readonly json: boolean;
   readonly stack: StackChoice | undefined;
 }
 
 /** Prints the explanation for the given resources, or for all. Returns exit code 1 if any of them is not running. */
-async function explain(session: ClusterSession, { ids, json }: ExplainOptions, { out }: Output): Promise<number> {
+async function explain(
+  session: ClusterSession,
+  { ids, connect, json }: ExplainOptions,
+  { out }: Output,
+): Promise<number> {
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const unknown = ids.find((id) => !known.includes(id));
   if (unknown !== undefined)
     throw new UsageError(`the cluster has no resource "${unknown}"; it has ${known.join(", ") || "none"}`);
-  const explanation = await collectExplanation(session, inspection, ids);
+  const explanation = await collectExplanation(session, inspection, ids, connect);
   out(json ? `${JSON.stringify(explanation, undefined, 2)}\n` : formatExplanation(explanation, ids.length > 0));
   return explanation.answers.some(({ state }) => state !== "runs") ? 1 : 0;
 }
 
 /** Prints the line for a monitoring system, and returns its exit code. */
-async function check(session: ClusterSession, { ids, json, stack }: ExplainOptions, { out }: Output): Promise<number> {
+async function check(
+  session: ClusterSession,
+  { ids, connect, json, stack }: ExplainOptions,
+  { out }: Output,
+): Promise<number> {
   const compared = stack && ids.length === 0 ? await compareWithStack(session, stack) : undefined;
   const inspection = await inspectCluster(session);
   const known = listExplainableIds(inspection);
   const present = ids.filter((id) => known.includes(id));
-  const explanation = await collectExplanation(session, inspection, present);
+  const explanation = await collectExplanation(session, inspection, present, connect);
   const subject: CheckSubject = {
     inspection,
     explanation,
     requested: requestedPrimitives(inspection, present),
     missing: compared?.missing ?? ids.filter((id) => !known.includes(id)),
-    unread: compared?.unread ?? [],
+    unread: [
+      ...(compared?.unread ?? []),
+      ...(connect && explanation.smtp.length === 0 ? ["--connect has found no Postfix stack to connect to"] : []),
+    ],
   };
   const result = await judge(subject, (served) => findWeaknesses(session, inspection, explanation, served));
   out(
@@ -99,22 +126,27 @@ async function collectExplanation(
   session: ClusterSession,
   inspection: ClusterInspection,
   ids: readonly string[],
+  connect: boolean,
 ): Promise<Explanation> {
   const requested = requestedPrimitives(inspection, ids);
   const targets = findSmtpTargets(inspection).filter(
     ({ service, addressId }) => requested.has(service) || requested.has(addressId),
   );
-  const [smtp, standbys, queues, membership] = await Promise.all([
+  const [smtp, standbys, queues, membership, network] = await Promise.all([
     probeSmtp(session, inspection, targets),
     probeStandbys(session, inspection, targets),
     readServiceQueues(session, inspection, (id) => requested.has(id)),
     inspectMembership(session, inspection.from),
+    surveyNetwork(session, inspection, (id) => requested.has(id)),
   ]);
-  const [unmanaged, deliveries] = await Promise.all([
+  const [unmanaged, deliveries, unconnected] = await Promise.all([
     findUnmanagedServices(session, inspection, queues),
     readDeliveries(session, queues),
+    connectFromHere(session, connect ? smtp : []),
   ]);
   const nodeRemarks = [
+    ...diagnoseNetwork(inspection, network),
+    ...unconnected.map(diagnoseFailedConnection),
     ...diagnoseDeliveries(inspection, queues, deliveries),
     ...membership,
     ...diagnoseReplicas(await readSpoolReplicas(session, inspection, queues)),

@@ -16,6 +16,8 @@ import { locateSpool } from "../../postfix/spool/locate";
 import { diagnoseDeliveries } from "../../diagnosis/delivery";
 import type { Diagnostic } from "../../diagnosis/diagnostic";
 import { inspectMembership } from "../../diagnosis/membership";
+import { diagnoseNetwork } from "../../diagnosis/network";
+import { surveyNetwork } from "../../remotePostfix/network";
 import { diagnoseReplicas } from "../../diagnosis/replicas";
 import { diagnoseSpools } from "../../diagnosis/spool";
 import { detectDrift } from "./drift";
@@ -66,7 +68,7 @@ interface StatusOptions {
 /** The pause between two refreshes with `--watch`. */
 const watchIntervalMs = 2000;
 
-/** How long the mail queues are cached while no stack moves. Reading them takes a command on every node. */
+/** How long the mail queues and the networks are cached while no stack moves. Reading them takes a command on every node. */
 const queueCacheMs = 10_000;
 
 /**
@@ -127,11 +129,15 @@ export function createStatusReader(
     if (declared) drift = { epoch, at: Date.now(), found: await findStackDrift(session.deployment, declared) };
     if (queues?.of !== targetsKey || Date.now() - queues.at > queueCacheMs) {
       const byService = await readServiceQueues(session, inspection);
-      const [unmanaged, deliveries] = await Promise.all([
+      const [unmanaged, deliveries, network] = await Promise.all([
         findUnmanagedServices(session, inspection, byService),
         readDeliveries(session, byService),
+        surveyNetwork(session, inspection),
       ]);
-      const remarks = diagnoseDeliveries(inspection, byService, deliveries);
+      const remarks = [
+        ...diagnoseNetwork(inspection, network),
+        ...diagnoseDeliveries(inspection, byService, deliveries),
+      ];
       queues = { at: Date.now(), of: targetsKey, byService, unmanaged, remarks };
     }
     const [first] = queues.byService.values();

@@ -8,7 +8,7 @@ import type { Queue } from "../../postfix/queues";
 import type { SpoolLocation } from "../../postfix/spool/locate";
 import type { Drift } from "./drift";
 import { diagnosticToJson, findingKey, formatSummary, type Diagnostic } from "../../diagnosis/diagnostic";
-import { explainResources, explainResource, withSmtpFaults, type Answer } from "../explain/answer";
+import { explainResources, explainResource, withTestResults, type Answer } from "../explain/answer";
 import { findFailovers, type Failover } from "../explain/failovers";
 import type { HealthVerdict } from "../../diagnosis/smtp";
 
@@ -83,7 +83,7 @@ export function buildStatusReport(
     controller: status.dc,
     quorate: status.quorate,
     nodes,
-    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, id, 0)),
+    resources: answers.flatMap(({ id }) => buildRows(inspection, smtp, nodeRemarks, id, 0)),
     failovers: findFailovers(inspection),
     remarks: remarks.filter((remark) => !nodeKeys.has(findingKey(remark))),
     smtp,
@@ -108,11 +108,17 @@ function reportToJson(report: StatusReport): object {
 function buildRows(
   inspection: ClusterInspection,
   smtp: readonly SmtpProbe[],
+  nodeRemarks: readonly Diagnostic[],
   id: string,
   depth: number,
 ): ResourceRow[] {
   const resource = inspection.evidence.placement.objects.get(id)!;
-  const { state, nodes, kind, causes } = withSmtpFaults(inspection, explainResource(inspection, id, false), smtp);
+  const { state, nodes, kind, causes } = withTestResults(
+    inspection,
+    explainResource(inspection, id, false),
+    smtp,
+    nodeRemarks,
+  );
   const primitive = inspection.cib.primitives.get(id);
   const address = primitive?.options.ip ?? primitive?.options.ipv6addr;
   return [
@@ -126,6 +132,6 @@ function buildRows(
       ...(primitive ? { agent: primitive.agent } : {}),
       ...(causes[0] ? { why: causes[0] } : {}),
     },
-    ...resource.children.flatMap((child) => buildRows(inspection, smtp, child, depth + 1)),
+    ...resource.children.flatMap((child) => buildRows(inspection, smtp, nodeRemarks, child, depth + 1)),
   ];
 }

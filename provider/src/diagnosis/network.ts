@@ -1,0 +1,133 @@
+/** Diagnoses what keeps clients from a floating address although Pacemaker reports it as started. */
+import { quoteArgv } from "../common/quote";
+import type { Attachment, NetworkFault } from "../postfix/network";
+import { stableNodesOf } from "../remotePostfix/intake";
+import type { FailedConnection, NetworkView, SurveyedAddress } from "../remotePostfix/network";
+import { joinWithAnd } from "./causes/evidence";
+import { diagnoseOtherNodes } from "./causes/otherNodes";
+import { commandRemedy, type Diagnostic, type DiagnosticCode } from "./diagnostic";
+import type { ClusterInspection } from "./inspectCluster";
+
+/** One node's part in the survey of one address. */
+type Site = Attachment & { readonly node: string; readonly isHolding: boolean };
+
+/** These causes keep a resource off a node on purpose, so the node may well lack its network. */
+const exclusions: readonly DiagnosticCode[] = ["location-ban", "opt-in-cluster", "exclusive-discovery", "node-standby"];
+
+const hasNoLink = ({ fault }: Site): boolean => fault === "down" || fault === "no-carrier";
+const isUnanswered = ({ fault }: Site): boolean => fault === "silent" || fault === "no-gateway";
+
+/** Returns the text of a fault, and the object of `ip` that shows it. */
+function describeFault(fault: NetworkFault, { interface: nic, gateways = [], lost = [] }: Site): [string, string] {
+  const texts: Record<NetworkFault, [string, string]> = {
+    down: [`the interface ${nic} is down or missing`, "link"],
+    "no-carrier": [`${nic} has no carrier`, "link"],
+    silent: [`no gateway or neighbour answers on ${nic}`, "neighbour"],
+    "no-gateway": [`the gateway ${gateways.join(" or ")} does not answer on ${nic}`, "neighbour"],
+    "no-default-route": [`${nic} lacks the default route that other nodes have`, "route"],
+    "no-route": [`the route to ${joinWithAnd(lost)} is missing`, "route"],
+    "no-address": [`${nic} has no address of its own`, "address"],
+  };
+  return texts[fault];
+}
+
+/** A finding with the code "network-outage" makes its subject count as failed. */
+export function diagnoseNetwork(inspection: ClusterInspection, view: NetworkView): Diagnostic[] {
+  const { addresses, surveys, splitOff } = view;
+  const split: Diagnostic = {
+    code: "network-fault",
+    subject: "",
+    nodes: splitOff,
+    text: `the cluster is split: Pacemaker also runs on ${joinWithAnd(splitOff)}, which ${inspection.from} takes for offline. Look at corosync's network`,
+    remedy: commandRemedy("corosync-cfgtool -s", ""),
+  };
+  return [
+    ...(splitOff.length > 0 ? [split] : []),
+    ...[...surveys].flatMap(([node, survey]): Diagnostic[] =>
+      "error" in survey
+        ? [
+            {
+              code: "network-fault",
+              subject: node,
+              text: `the network of ${node} could not be tested: ${survey.error}`,
+            },
+          ]
+        : [],
+    ),
+    ...addresses.flatMap((address) => {
+      const sites = [...surveys].flatMap(([node, survey]) =>
+        "error" in survey ? [] : { ...survey.report[address.ip], node, isHolding: survey.held.includes(address.ip) },
+      );
+      return [
+        ...sites.flatMap((site) => diagnoseSite(inspection, address, site, sites)),
+        ...diagnoseHolders(inspection, address, sites, splitOff.length > 0),
+      ];
+    }),
+  ];
+}
+
+function diagnoseSite(
+  { status, evidence }: ClusterInspection,
+  { id, ip }: SurveyedAddress,
+  site: Site,
+  sites: readonly Site[],
+): Diagnostic[] {
+  const { node, fault } = site;
+  if (fault === undefined) return [];
+  const isActive = stableNodesOf(status, id).includes(node);
+  const causes = isActive ? [] : diagnoseOtherNodes(evidence, id).find((one) => one.node === node)?.why;
+  if (causes?.some(({ code }) => exclusions.includes(code))) return [];
+  // If no node gets an answer, the clients of the same network may still be served.
+  const isAlone = isUnanswered(site) && sites.some((one) => !one.fault && (fault === "silent" || one.gateways));
+  const isCutOff = hasNoLink(site) || fault === "no-default-route" || isAlone;
+  const [text, object] = describeFault(fault, site);
+  const verb = !isCutOff ? "may not" : isActive ? "cannot" : "could not";
+  return [
+    {
+      code: isActive && isCutOff ? "network-outage" : "network-fault",
+      subject: id,
+      nodes: [node],
+      details: [fault],
+      text: `on ${node}, ${text}, so clients ${verb} reach ${ip} there`,
+      remedy: commandRemedy(`ip ${ip.includes(":") ? "-6 " : ""}${object}`, `on ${node}`),
+    },
+  ];
+}
+
+function diagnoseHolders(
+  { status }: ClusterInspection,
+  { id, ip }: SurveyedAddress,
+  sites: readonly Site[],
+  isSplit: boolean,
+): Diagnostic[] {
+  const holders = sites.filter(({ isHolding }) => isHolding);
+  const active = sites.find(({ node }) => stableNodesOf(status, id).includes(node));
+  const restart = commandRemedy(`pcs resource restart ${id}`, "");
+  if (active && !active.isHolding) {
+    const text = `${active.node} does not have ${ip}, although Pacemaker has started ${id} there`;
+    return [{ code: "network-outage", subject: id, nodes: [active.node], text, remedy: restart }];
+  }
+  if (holders.length < 2) return [];
+  const nodes = holders.map(({ node }) => node);
+  const stray = holders.find((one) => one !== active)!;
+  const removal = quoteArgv(["ip", "address", "flush", "to", ip]);
+  return [
+    {
+      code: holders.filter((one) => !hasNoLink(one)).length > 1 ? "network-outage" : "network-fault",
+      subject: id,
+      nodes,
+      text: `${ip} is on ${joinWithAnd(nodes)} at once${isSplit ? ", because the cluster is split" : `. Remove it on ${stray.node}`}`,
+      ...(!isSplit && { remedy: commandRemedy(removal, "") }),
+    },
+  ];
+}
+
+export function diagnoseFailedConnection({ addressId, address, port, node, reason }: FailedConnection): Diagnostic {
+  return {
+    code: "network-outage",
+    subject: addressId,
+    nodes: [node],
+    details: [port],
+    text: `this machine cannot connect to ${address}, port ${port} (${reason}). Look at the firewall of ${node}, and at the routing to it`,
+  };
+}

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { explainResources, requestedPrimitives } from "../../provider/src/commands/explain/answer";
+import { judge } from "../../provider/src/commands/explain/check";
+import { diagnoseNetwork } from "../../provider/src/diagnosis/network";
+import type { NetworkFault, Survey } from "../../provider/src/postfix/network";
+import { nightOn } from "./situations";
+
+const ip = "192.0.2.25";
+
+const site = (isHolding: boolean, fault?: NetworkFault): Survey => ({
+  report: { [ip]: { interface: "eth1", gateways: ["192.0.2.1"], ...(fault && { fault }) } },
+  held: isHolding ? [ip] : [],
+});
+
+/** The stack runs on node-02, and node-03 is in standby. */
+async function check(surveys: Record<string, Survey | { error: string }>, splitOff: string[] = []) {
+  const inspection = nightOn("bookworm");
+  const all = new Map(Object.entries({ "node-01": site(false), "node-02": site(true), ...surveys }));
+  const remarks = diagnoseNetwork(inspection, { addresses: [{ id: "mail_ip", ip, nic: "" }], surveys: all, splitOff });
+  const explanation = explainResources(inspection, ["mail"], [], [], remarks);
+  const requested = requestedPrimitives(inspection, ["mail"]);
+  const { state, summary } = await judge(
+    { inspection, explanation, requested, missing: [], unread: [] },
+    async () => [],
+  );
+  return `${explanation.answers[0]!.state} ${state} ${summary}`;
+}
+
+test("a fault is critical on the active node, a warning on a passive one, and nothing on one in standby", async () => {
+  assert.equal(
+    await check({ "node-02": site(true, "down") }),
+    `failed CRITICAL on node-02, the interface eth1 is down or missing, so clients cannot reach ${ip} there: run "ip link" on node-02`,
+  );
+  assert.match(await check({ "node-01": site(false, "down") }), /^runs WARNING on node-01, .* could not reach/);
+  assert.match(await check({ "node-03": site(false, "down") }), /^runs OK/);
+});
+
+test("a silent gateway is critical only if another node hears it", async () => {
+  const active = { "node-02": site(true, "no-gateway") };
+  assert.match(await check(active), /^failed CRITICAL on node-02, the gateway 192.0.2.1 does not answer on eth1/);
+  assert.match(await check({ ...active, "node-01": site(false, "no-gateway") }), /^runs WARNING .* may not reach/);
+});
+
+test("a flushed address is critical", async () => {
+  assert.match(await check({ "node-02": site(false) }), /^failed CRITICAL node-02 does not have 192.0.2.25, although/);
+});
+
+test("a split in which both sides have the address is critical", async () => {
+  assert.equal(
+    await check({ "node-01": site(true) }, ["node-01"]),
+    `failed CRITICAL ${ip} is on node-01 and node-02 at once, because the cluster is split`,
+  );
+});
+
+test("a node that could not be tested is not OK", async () => {
+  assert.equal(
+    await check({ "node-01": { error: "no ip" } }),
+    "runs WARNING the network of node-01 could not be tested: no ip",
+  );
+});
