@@ -7,7 +7,7 @@ const config = new pulumi.Config();
 const smtp = new pacemaker.SmtpStack("smtp", {
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
-  healthCheck: { acceptsMail: true },
+  healthCheck: { acceptsMail: true, network: true },
   gracePeriod: "10s",
   autoDrain: true,
   nic: config.get("nic"),

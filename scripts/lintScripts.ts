@@ -27,7 +27,9 @@ const exempt = [
 ];
 
 /** On a node, the modules of these folders are loaded together with those of other folders. */
-const sharedModuleFolders = ["trial", "intake", "agent", "delivery"].map((name) => `provider/src/postfix/${name}`);
+const sharedModuleFolders = ["trial", "intake", "agent", "delivery", "network"].map(
+  (name) => `provider/src/postfix/${name}`,
+);
 
 /** Includes new files that git does not ignore. */
 function filesMatching(pattern: string): string[] {

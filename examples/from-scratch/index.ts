@@ -41,7 +41,7 @@ const smtp = new pacemaker.SmtpStack(
     connection,
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
-    healthCheck: { acceptsMail: true },
+    healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
     autoDrain: true,
     ...fast?.stack,

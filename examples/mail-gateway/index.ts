@@ -78,7 +78,7 @@ const smtp = new pacemaker.SmtpStack(
     ],
     postfix,
     listeningPorts: [25, 587],
-    healthCheck: { acceptsMail: true },
+    healthCheck: { acceptsMail: true, network: true },
     gracePeriod: "10s",
     autoDrain: true,
   },

@@ -24,6 +24,7 @@ const mail = new pacemaker.SmtpStack(
   {
     ip: config.require("ip"),
     cidrNetmask: config.requireNumber("cidrNetmask"),
+    healthCheck: { network: true },
     gracePeriod: "10s",
     autoDrain: true,
     spool: {

@@ -22,7 +22,7 @@ const smtp = new pacemaker.SmtpStack("smtp", {
   connection: cluster.connection,
   ip: config.require("ip"),
   cidrNetmask: config.requireNumber("cidrNetmask"),
-  healthCheck: { acceptsMail: true },
+  healthCheck: { acceptsMail: true, network: true },
   gracePeriod: "10s",
   autoDrain: true,
   spool: { replicate: config.require("disk") },

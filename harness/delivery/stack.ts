@@ -22,7 +22,7 @@ export interface DeliveryInputs {
 
 export const deliveryInputs = (standby: "cold" | "hot", main: object = {}): DeliveryInputs => ({
   standby,
-  healthCheck: { acceptsMail: true },
+  healthCheck: { acceptsMail: true, network: true },
   gracePeriod: "10s",
   autoDrain: true,
   postfix: { main: { ...relayingParameters, ...main } },

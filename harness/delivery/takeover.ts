@@ -2,6 +2,7 @@
 import type { TestContext } from "node:test";
 import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
 import type { Lab } from "../../lab";
+import { addServiceNetwork } from "../../lab/serviceNetwork";
 import { freshMachines, makeProject, oneSuite, onEveryNode, succeeded } from "../cluster";
 import { everywhere, waitForResults } from "../postfix/stack";
 import { deliveryInputs } from "./stack";
@@ -26,7 +27,7 @@ new pacemaker.SmtpStack(
 
 /** Returns three new machines that run the program with the example's values. They end with the test. */
 export async function deployFastTakeover(t: TestContext): Promise<Lab> {
-  const lab = await freshMachines(t, oneSuite("bookworm"), "installed", 3);
+  const lab = await addServiceNetwork(await freshMachines(t, oneSuite("bookworm"), "installed", 3));
   const project = await makeProject(t, lab, { program: takeoverProgram(true) });
   succeeded(await project.up());
   await waitForResults(lab, everywhere(lab, "passed"));

@@ -58,6 +58,6 @@ export async function rhel8Node(t: TestContext) {
 }
 
 /** The PYTHONPATH with the modules that a node has in the folder of a health check. */
-export const agentPath = ["healthCheck", "agent", "delivery", "intake", "trial"]
+export const agentPath = ["healthCheck", "agent", "delivery", "intake", "trial", "network"]
   .map((folder) => join(__dirname, "../../provider/src/postfix", folder))
   .join(":");

@@ -6,7 +6,7 @@ import {
   healthCheckDefaults,
   healthCheckPreference,
 } from "../model/healthCheck";
-import { healthCheckOperations, intakeCheckLevel } from "../model/healthCheckOperations";
+import { healthCheckOperations, testsAtLevel } from "../model/healthCheckOperations";
 import type { Lookup } from "../model/lookup";
 import { hotStandbyCloneId } from "../model/hotStandby";
 import { findAgentObjects } from "./agentObjects";
@@ -60,8 +60,8 @@ export function asHealthCheck(
   const { port = 0, timeout = 0, failures = 0 } = options;
   const [monitor] = [operations.monitor].flat();
   const interval = monitor?.interval ?? "";
-  const acceptsMail = monitor?.OCF_CHECK_LEVEL === intakeCheckLevel;
-  const settings = { acceptsMail, interval, timeout: `${timeout}s`, failures, port };
+  const tests = testsAtLevel(monitor?.OCF_CHECK_LEVEL ?? 0);
+  const settings = { ...tests, interval, timeout: `${timeout}s`, failures, port };
   if (!areValidSettings(settings)) return undefined;
   const { id: banId, rule, score } = healthCheckBanConstraint(check.id);
   const preference = healthCheckPreference(check.id);
@@ -77,7 +77,7 @@ export function asHealthCheck(
         timeout,
         failures,
       },
-      operations: healthCheckOperations({ interval, timeout, failures, acceptsMail }),
+      operations: healthCheckOperations({ interval, timeout, failures, ...tests }),
     },
     [hotStandbyCloneId(check.id)]: { resource: check.id },
     [banId]: { resource: address.id, rule, score },

@@ -6,7 +6,13 @@ import type { Cib, Primitive } from "./cib";
  */
 export const ocfProviderName = "pulumi-pacemaker";
 
-export const healthCheckDefaults = { interval: "5s", timeout: "3s", failures: 3, acceptsMail: false } as const;
+export const healthCheckDefaults = {
+  interval: "5s",
+  timeout: "3s",
+  failures: 3,
+  acceptsMail: false,
+  network: false,
+} as const;
 
 /**
  * The values of the transient node attribute in which a health check publishes its result. The attribute is named after

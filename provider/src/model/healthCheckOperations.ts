@@ -8,20 +8,24 @@ export interface HealthCheckTiming {
   readonly timeout: number;
   readonly failures: number;
   readonly acceptsMail?: boolean;
+  readonly network?: boolean;
 }
 
 /**
- * The `OCF_CHECK_LEVEL` of a monitor with `acceptsMail`. It is no parameter of the agent, because the preview would
- * compare that with the metadata of the agent that an earlier release has installed.
+ * The monitor's `OCF_CHECK_LEVEL` has `acceptsMail` in its tens, and `network` in its ones. They are no parameters of the
+ * agent, because the preview would compare those with the metadata of the agent that an earlier release has installed.
  */
-export const intakeCheckLevel = 10;
+export function testsAtLevel(level: number): { acceptsMail: boolean; network: boolean } {
+  return { acceptsMail: level >= 10, network: level % 10 > 0 };
+}
 
 /** Returns the operations of a health check primitive. */
 export function healthCheckOperations(timing: HealthCheckTiming): AgentOperations {
+  const level = (timing.acceptsMail ? 10 : 0) + (timing.network ? 1 : 0);
   return agentOperations({
     interval: timing.interval,
     timeout: monitorTimeout(timing),
-    ...(timing.acceptsMail && { OCF_CHECK_LEVEL: intakeCheckLevel }),
+    ...(level > 0 && { OCF_CHECK_LEVEL: level }),
   });
 }
 

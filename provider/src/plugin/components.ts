@@ -25,6 +25,7 @@ const healthCheckFields = fieldsOf<SmtpStackArgs["healthCheck"]>({
   failures: true,
   port: true,
   acceptsMail: true,
+  network: true,
 });
 
 /**

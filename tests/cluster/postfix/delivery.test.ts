@@ -1,11 +1,11 @@
-/** The README's program under load: nobody notices a planned move, a hang is noticed, and every message arrives. */
+/** The README's program under load: nobody notices a planned move, faults are noticed, and every message arrives. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { underLoad } from "../../../harness/delivery/load";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
 import { makeSticky } from "../../../harness/intake/stack";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
-import { makeProject, nothingChanged, oneSuite, succeeded } from "../../../harness/cluster";
+import { banner, makeProject, nothingChanged, oneSuite, succeeded } from "../../../harness/cluster";
 import { Operations } from "../../../harness/life/operations";
 import { checkLine } from "../../../harness/commands/command";
 import {
@@ -21,11 +21,13 @@ import {
   sh,
   waitForResults,
 } from "../../../harness/postfix/stack";
+import { pullCable } from "../../../harness/network/faults";
+import { addServiceNetwork, repairServiceNetwork } from "../../../lab/serviceNetwork";
 
 const suite = oneSuite("bookworm");
 
 test(`gracePeriod, autoDrain and healthCheck (${suite})`, async (t) => {
-  const lab = await freshLabForChecks(t, suite);
+  const lab = await addServiceNetwork(await freshLabForChecks(t, suite));
   await makeSticky(lab);
   const relay = await startRelay(lab);
   t.after(() => relay.stop());
@@ -54,6 +56,20 @@ test(`gracePeriod, autoDrain and healthCheck (${suite})`, async (t) => {
       [],
     );
     assert.match(await checkLine(lab), /^0 PACEMAKER OK/);
+  });
+
+  await t.test("the address leaves a node whose cable is pulled, and stays away when it is back", async () => {
+    const cut = await addressNode(lab);
+    await pullCable(lab, cut);
+    const next = await addressLeaves(lab, cut);
+    assert.match(await banner(lab, 60), new RegExp(next));
+    await waitForResults(lab, { [cut]: "banned", [next]: "passed" });
+    assert.match(
+      await checkLine(lab, "--connect"),
+      new RegExp(`^1 PACEMAKER WARNING - on ${cut}, eth1 has no carrier`),
+    );
+    await repairServiceNetwork(lab);
+    await waitForResults(lab, { [next]: "passed" });
   });
 
   await t.test("the address leaves a hung Postfix, whose node is banned, and clients are served again", async () => {

@@ -55,21 +55,28 @@ def nodes_of(elements: Iterable[ElementTree.Element]) -> Set[str]:
     return {node.get("name", "") for one in elements for node in one.findall("node")}
 
 
+def options_of(primitive: ElementTree.Element) -> Dict[str, str]:
+    return {pair.get("name", ""): pair.get("value", "") for pair in primitive.findall("instance_attributes/nvpair")}
+
+
 class Status:
     """The state of a service and of its check on all nodes."""
 
     def __init__(self, check: str, service: str) -> None:
-        root = read_status()
-        self.root = root
-        self.cib = ElementTree.fromstring(run(["cibadmin", "--query"]))
+        self.text = run(["cibadmin", "--query"])
+        self.cib = ElementTree.fromstring(self.text)
+        root = self.root = read_status()
         self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
         self.running = self.running_nodes(service)
         self.is_cloned = self.is_in_clone(service)
         # The nodes on which the check runs. A status that does not show it yet rules out no node.
         self.checked = nodes_of(instances(root, check)) or self.nodes
-        online = {node.get("name", "") for node in root.findall("nodes/node[@online='true']")}
-        results = {node: self.attributes(node).get(check) for node in online}
+        self.online = {node.get("name", "") for node in root.findall("nodes/node[@online='true']")}
+        results = {node: self.attributes(node).get(check) for node in self.online}
         self.results: Dict[str, str] = {node: result for node, result in results.items() if result}
+
+    def is_current(self) -> bool:
+        return run(["cibadmin", "--query"]) == self.text
 
     def running_nodes(self, resource: str) -> Set[str]:
         """The nodes where the resource is up, and where Pacemaker neither acts on it nor is told to leave it alone."""
@@ -92,6 +99,9 @@ class Status:
             if state.get("uname") == node
             for attribute in state.findall("transient_attributes/instance_attributes/nvpair")
         }
+
+    def fail_counts(self, resource: str, node: str) -> List[str]:
+        return [value for name, value in self.attributes(node).items() if name.startswith(f"fail-count-{resource}#")]
 
     def meta(self, resource: str, name: str) -> str:
         pair = self.cib.find(f".//primitive[@id='{resource}']/meta_attributes/nvpair[@name='{name}']")
@@ -129,8 +139,8 @@ def report_failure(service: str, node: str) -> None:
     run(["crm_resource", "--fail", "--resource", service, "--node", node])
 
 
-def clear_failure(resource: str, node: str) -> None:
-    run(["crm_resource", "--cleanup", "--resource", resource, "--node", node])
+def clear_failure(resource: str, node: str, *options: str) -> None:
+    run(["crm_resource", "--cleanup", "--resource", resource, "--node", node, *options])
 
 
 def would_serve(address: str, service: str, without: Iterable[str]) -> bool:

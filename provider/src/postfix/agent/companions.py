@@ -4,8 +4,9 @@ An smtpd exits if it cannot reach Dovecot, and the master then starts no other f
 early would therefore cause the outage that it looks for.
 """
 
+import ipaddress
 import time
-from typing import List, Set
+from typing import Dict, List, Set
 from xml.etree import ElementTree
 
 import cluster
@@ -28,6 +29,21 @@ def find(cib: ElementTree.Element, service: str) -> Set[str]:
         if constraint.get("rsc") in own and constraint.get("score") in ("INFINITY", "+INFINITY")
     }
     return {primitive for resource in own | colocated for primitive in contents.get(resource, ())} - {service}
+
+
+def addresses_of(cib: ElementTree.Element, service: str) -> Dict[str, str]:
+    """By the id of its resource, each address in the service's group, or in hot standby colocated with its clone."""
+    ids: Set[str] = set()
+    for parent in cib.findall(f"configuration/resources//primitive[@id='{service}']/.."):
+        if parent.tag == "group":
+            ids |= {one.get("id", "") for one in parent.findall("primitive")}
+        else:
+            followers = cib.findall(f".//rsc_colocation[@with-rsc='{parent.get('id')}'][@score='INFINITY']")
+            ids |= {one.get("rsc", "") for one in followers}
+    found = {
+        one.get("id", ""): cluster.options_of(one).get("ip") for one in cib.findall(".//primitive[@type='IPaddr2']")
+    }
+    return {resource: str(ipaddress.ip_address(ip)) for resource, ip in found.items() if resource in ids and ip}
 
 
 def mounts(status: cluster.Status, service: str) -> List[str]:

@@ -85,6 +85,7 @@ monitor)
   ;;
 stop)
   if ! run_modules && is_health_check; then
+    rm -f "$state/$resource.brief"
     attribute "$node" "$resource" --delete
     attribute "$node" "${resource}_findings" --delete
   fi

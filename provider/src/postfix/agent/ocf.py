@@ -38,3 +38,11 @@ def option(name: str) -> str:
 def state_folder() -> Path:
     """The folder for what an agent remembers. A reboot empties it."""
     return Path(os.environ.get("HA_RSCTMP", "/run/resource-agents"))
+
+
+def detach() -> None:
+    """Pacemaker goes on as soon as the agent has ended and its output is closed."""
+    os.setsid()
+    nothing = os.open(os.devnull, os.O_RDWR)
+    for descriptor in (0, 1, 2):
+        os.dup2(nothing, descriptor)

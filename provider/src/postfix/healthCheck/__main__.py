@@ -7,6 +7,8 @@ Its monitor never fails because of Postfix. It publishes the result as a transie
     failing    An attempt has failed, and the next attempts are under way.
     failed     All attempts have failed. This node is no candidate for a move.
     banned     The same, and a location rule keeps the address off this node.
+
+With the field "network", watcher.py also sets "banned", while another node has a better network.
 """
 
 import os
@@ -33,7 +35,9 @@ def stop(check: str) -> None:
     import cluster
     import ocf
     from memory import Memory
+    from watching import Watching
 
+    Watching(check).end()
     Memory(check, ocf.state_folder()).clear()
     for attribute in (check, f"{check}_findings"):
         cluster.publish(attribute, ocf.option("CRM_meta_on_node"), None)

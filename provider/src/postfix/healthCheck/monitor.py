@@ -11,19 +11,21 @@ import companions
 import comparison
 import recovery
 import unblock
+from attachment import is_cut_off, rank_of
+from bans import ban_file
+from brief import Brief, read_brief
 from memory import Memory
 from ocf import option
 from parts import Defect
 from probe import Problem, probe
 from visit import Request
+from watching import Watching
 
 # How much longer than usual another node may take to publish its next result.
 SLOW_NODE_SECONDS = 20
 POLL_SECONDS = 0.2
 # The pause between two thorough tests of a node that passes.
 THOROUGH_SECONDS = 30
-# The OCF_CHECK_LEVEL of the monitor with acceptsMail.
-INTAKE_LEVEL = "10"
 
 
 class HealthCheck:
@@ -36,14 +38,41 @@ class HealthCheck:
         self.status = cluster.Status(check, self.service)
         self.timeout = float(option("timeout"))
         self.attempts = range(1, int(option("failures")) + 1)
-        self.tests_intake = os.environ.get("OCF_CHECK_LEVEL") == INTAKE_LEVEL
+        # model/healthCheckOperations.ts sets the tens for acceptsMail, and the ones for network.
+        self.tests_intake, self.tests_network = map(bool, divmod(int(os.environ.get("OCF_CHECK_LEVEL") or 0), 10))
 
     def monitor(self, interval: float) -> None:
+        watching, error = Watching(self.check), ""
         try:
-            self.check_node(interval)
+            if self.tests_network:
+                error = watching.keep_up(self.brief(), interval)
+            else:
+                watching.end()
+        except OSError as failure:
+            error = repr(failure)
+        try:
+            if ban_file(self.check).exists():
+                self.retry_if_last()
+            else:
+                self.check_node(interval)
             self.publish_findings()
         finally:
             self.memory.save()
+        if error:
+            raise RuntimeError(f"the network is not watched: {error}")
+
+    def brief(self) -> Brief:
+        return read_brief(self.status, self.check, self.service, self.node)
+
+    def cut_off_nodes(self) -> Set[str]:
+        """The nodes that clients cannot reach, and whose network is worse than that of this node."""
+        reports = self.brief().reports() if self.tests_network else {}
+        own = rank_of(reports.get(self.node, {}))
+        return {node for node, report in reports.items() if is_cut_off(report) and rank_of(report) > own}
+
+    def is_failing_elsewhere(self) -> bool:
+        failed = {node for node, result in self.status.results.items() if result == "failed"}
+        return bool(self.status.running & (failed | self.cut_off_nodes()))
 
     def check_node(self, interval: float) -> None:
         started = time.monotonic()
@@ -172,7 +201,7 @@ class HealthCheck:
     def candidates(self) -> Set[str]:
         status = self.status
         untried = {node for node in status.checked if status.results.get(node) not in ("failed", "banned")}
-        return (status.passing() if status.is_cloned else untried) - {self.node}
+        return (status.passing() if status.is_cloned else untried) - {self.node} - self.cut_off_nodes()
 
     def has_better_node(self, sharing: Iterable[str] = ()) -> bool:
         candidates = self.candidates().difference(sharing)
@@ -221,7 +250,7 @@ class HealthCheck:
         if not crashed or any(self.status.on_node(one, self.node) for one in crashed):
             return
         unfit = {node for node, result in self.status.results.items() if result == "failed"}
-        if not cluster.would_serve(self.address, self.service, unfit):
+        if not cluster.would_serve(self.address, self.service, unfit | self.cut_off_nodes()):
             recovery.retry_now(crashed, self.node, self.memory)
 
     def is_cold_standby(self) -> bool:
@@ -265,7 +294,7 @@ class HealthCheck:
             # Postfix has failed here for another reason, and that result runs its course.
             return
         else:
-            is_needed = any(status.results.get(node) == "failed" for node in status.running)
+            is_needed = self.is_failing_elsewhere()
             has_rival = not is_needed and self.has_better_node(status.running | set(status.results))
             result = "banned" if has_rival else "suspected"
         memory.record_unfit()
@@ -285,8 +314,7 @@ class HealthCheck:
         has_expired = self.memory.has_ban_expired()
         if self.status.passing():
             self.memory.allow_return()
-        is_failing_elsewhere = any(self.status.results.get(node) == "failed" for node in self.status.running)
-        if has_expired or is_failing_elsewhere or not cluster.would_serve(self.address, self.service, []):
+        if has_expired or self.is_failing_elsewhere() or not cluster.would_serve(self.address, self.service, []):
             syslog.syslog(syslog.LOG_NOTICE, f"{self.service} may run on this node again")
             self.publish(None if self.memory.may_return() else "failed")
             if has_expired:
@@ -301,5 +329,5 @@ class HealthCheck:
 
     def publish(self, result: Optional[str]) -> None:
         # Each change of an attribute makes the scheduler run.
-        if result != self.result():
+        if result != self.result() and not ban_file(self.check).exists():
             cluster.publish(self.check, self.node, result)

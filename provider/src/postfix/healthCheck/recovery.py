@@ -39,9 +39,7 @@ def awaiting_retry(status: cluster.Status, service: str, node: str) -> Set[str]:
     """The service and its companions, if a crash keeps them off this node only until their failure-timeout ends."""
 
     def awaits_retry(resource: str) -> bool:
-        counts = [
-            value for name, value in status.attributes(node).items() if name.startswith(f"fail-count-{resource}#")
-        ]
+        counts = status.fail_counts(resource, node)
         threshold = status.meta(resource, "migration-threshold")
         # A start or a stop that fails counts as INFINITY.
         if not all(one.isdigit() for one in [threshold, *counts]) or not status.meta(resource, "failure-timeout"):

@@ -11,7 +11,8 @@ import cluster
 import ocf
 import pause
 import rules
-from stack import addresses_of, ports
+from companions import addresses_of
+from stack import ports
 
 
 def table_name(service: str) -> str:

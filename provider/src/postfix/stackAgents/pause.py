@@ -10,6 +10,7 @@ from typing import Set, Tuple
 import pauses
 import rules
 import sockets
+from ocf import detach
 from stack import Stack, ports
 
 POLL_SECONDS = 0.2
@@ -91,14 +92,6 @@ def begin(service: str, addresses: Set[str], end_of_grace: float) -> None:
             if pauses.owner_of(service) in (None, os.getpid()):
                 end(service)
         os._exit(0)
-
-
-def detach() -> None:
-    """Pacemaker goes on as soon as the agent has ended and its output is closed."""
-    os.setsid()
-    nothing = os.open(os.devnull, os.O_RDWR)
-    for descriptor in (0, 1, 2):
-        os.dup2(nothing, descriptor)
 
 
 def keep_up(service: str, addresses: Set[str], table: str, deadline: float) -> None:

@@ -1,8 +1,6 @@
 """Asks Pacemaker which addresses belong to a Postfix, and what is about to happen to them on this node."""
 
-import ipaddress
-from typing import Dict, List, Set
-from xml.etree import ElementTree
+from typing import List, Set
 
 import cluster
 import companions
@@ -15,23 +13,6 @@ def ports() -> List[int]:
     return [int(one) for one in ocf.option("ports").split(",")]
 
 
-def options_of(primitive: ElementTree.Element) -> Dict[str, str]:
-    return {pair.get("name", ""): pair.get("value", "") for pair in primitive.findall("instance_attributes/nvpair")}
-
-
-def addresses_of(cib: ElementTree.Element, service: str) -> Dict[str, str]:
-    """By the id of its resource, each address in the service's group, or in hot standby colocated with its clone."""
-    ids: Set[str] = set()
-    for parent in cib.findall(f"configuration/resources//primitive[@id='{service}']/.."):
-        if parent.tag == "group":
-            ids |= {one.get("id", "") for one in parent.findall("primitive")}
-        else:
-            followers = cib.findall(f".//rsc_colocation[@with-rsc='{parent.get('id')}'][@score='INFINITY']")
-            ids |= {one.get("rsc", "") for one in followers}
-    found = {one.get("id", ""): options_of(one).get("ip") for one in cib.findall(".//primitive[@type='IPaddr2']")}
-    return {resource: str(ipaddress.ip_address(ip)) for resource, ip in found.items() if resource in ids and ip}
-
-
 class Stack:
     """The state of the stack at one moment."""
 
@@ -39,7 +20,7 @@ class Stack:
         self.node = ocf.option("CRM_meta_on_node")
         self.service = ocf.option("service")
         self.status = cluster.Status("", self.service)
-        self.addresses = addresses_of(self.status.cib, self.service)
+        self.addresses = companions.addresses_of(self.status.cib, self.service)
 
     def has_fault(self) -> bool:
         """Whether a stop on this node is a recovery, which must not wait for anything."""
@@ -48,7 +29,7 @@ class Stack:
         verdicts = [
             status.attributes(node).get(one.get("id", ""))
             for one in status.cib.findall(HEALTH_CHECK)
-            if options_of(one).get("service") == self.service
+            if cluster.options_of(one).get("service") == self.service
         ]
         # Without quorum, another node may already have the address.
         lacks_quorum = status.root.find("summary/current_dc[@with_quorum='true']") is None

@@ -7,7 +7,7 @@ import {
   healthCheckDefaults,
   healthCheckPreference,
 } from "../../model/healthCheck";
-import { healthCheckOperations } from "../../model/healthCheckOperations";
+import { healthCheckOperations, type HealthCheckTiming } from "../../model/healthCheckOperations";
 import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
 import { ColocationConstraint } from "../colocationConstraint";
 import type { FloatingIp } from "../floatingIp";
@@ -40,6 +40,7 @@ const fieldRules: Readonly<Record<string, readonly [string, (value: unknown) => 
   failures: ["a whole number from 1 to 100", (value) => isInRange(value, 100)],
   port: ["a TCP port from 1 to 65535", (value) => isInRange(value, 65535)],
   acceptsMail: ["true or false", (value) => typeof value === "boolean"],
+  network: ["true or false", (value) => typeof value === "boolean"],
 };
 
 /**
@@ -94,7 +95,7 @@ function resolveSettings(
   name: string,
   args: HealthCheckArgs,
   { listeningPorts, args: { timeouts } }: StackContext,
-): pulumi.Output<{ interval: string; timeout: number; failures: number; port: number; acceptsMail: boolean }> {
+): pulumi.Output<HealthCheckTiming & { port: number }> {
   const inputs = pulumi.all([pulumi.output(args), listeningPorts, pulumi.output(timeouts)]);
   return inputs.apply(([healthCheck, ports, serviceTimeouts]) => {
     validateHealthCheck(name, healthCheck);
@@ -106,6 +107,7 @@ function resolveSettings(
       failures: healthCheck.failures ?? healthCheckDefaults.failures,
       port: healthCheck.port ?? defaultPort ?? smtpPort,
       acceptsMail: healthCheck.acceptsMail ?? healthCheckDefaults.acceptsMail,
+      network: healthCheck.network ?? healthCheckDefaults.network,
     };
   });
 }

@@ -31,7 +31,7 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
    * active.
    *
    * @example
-   * healthCheck: { acceptsMail: true }
+   * healthCheck: { acceptsMail: true, network: true }
    */
   healthCheck?: HealthCheckArgs | undefined;
   /**
@@ -180,11 +180,16 @@ export type SmtpStackMember =
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */
 export interface HealthCheckArgs {
   /**
-   * Whether a node is healthy only if it would accept a remote client's message. The check then reads what Postfix has
-   * told its clients, holds such a client's dialogue up to RCPT, and has a hung service of `requires` restarted. A
+   * Whether a node is healthy only if it would accept a remote client's message. The check then holds such a client's
+   * dialogue up to RCPT, and has a hung service of `requires` restarted. A
    * change that stops the stack from accepting mail fails. Default false: Postfix only has to greet and answer NOOP.
    */
   acceptsMail?: pulumi.Input<boolean | undefined>;
+  /**
+   * Whether the address leaves a node that has lost its link, a route or an address, or whose port passes no frames for
+   * `timeout`, if another node is better. Changing this restarts nothing. Default false.
+   */
+  network?: pulumi.Input<boolean | undefined>;
   /** The pause between two checks, in whole seconds. Default "5s". */
   interval?: pulumi.Input<string | undefined>;
   /** How long the check waits for each reply of Postfix, in whole seconds. Default "3s". */
