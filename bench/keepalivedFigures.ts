@@ -7,6 +7,8 @@ export const takeoverOutages = [
   "planned move",
   "Postfix killed",
   "Postfix hangs",
+  "pulled cable",
+  "dead port",
   "power cut",
   "power cut, active DC",
 ] as const;

@@ -7,7 +7,7 @@ import { faultKinds, type FaultKind } from "./chaos/faults";
 export const parts = ["chaos", "properties", "preview", "mail", "gateway", "corosync", "machines"] as const;
 export type Part = (typeof parts)[number];
 
-const mailHalves = ["intake", "delivery"] as const;
+const mailKinds = ["network", "delivery", "intake"] as const;
 
 export interface SoakOptions {
   readonly help: boolean;
@@ -16,7 +16,7 @@ export interface SoakOptions {
   readonly suites: readonly Suite[];
   readonly standbys: readonly Standby[];
   /** The kinds of round of "mail". */
-  readonly halves: readonly (typeof mailHalves)[number][];
+  readonly mailKinds: readonly (typeof mailKinds)[number][];
   readonly seed: number;
   readonly messages: number;
   readonly from: number;
@@ -42,7 +42,8 @@ preview      changes a random program at random, after an operator has changed t
 mail         composes configurations of Postfix and draws faults from them, cold and then hot. "explain --check" must agree with
              remote clients, the check may not move the address from a node that takes mail, and no message may be lost.
              Its delivery rounds draw planned moves, power cuts and faults of the delivery under ten clients. No client may
-             see an error in a planned move, and each accepted message must reach a relay
+             see an error in a planned move, and each accepted message must reach a relay. Its network rounds draw a link,
+             a port, a route or an address that fails. A client behind a router must be served whenever a node could do so
 gateway      submits mail to examples/mail-gateway, cold and then hot, through each kind of failover and a killed milter. No
              message may be lost or delivered unfiltered, and none may be unsigned unless the milter was killed
 corosync     changes the options, the nodes and the quorum device of a Cluster, in valid and invalid ways. After each "up" the
@@ -56,7 +57,7 @@ scenarios    runs the test files of soak/scenarios, which are too long or too he
   --from K       the first round: with --rounds 1, only that round is repeated (1)
   --suite NAME   bookworm or trixie (bookworm; preview, mail, gateway, machines: both)
   --standby KIND mail, gateway: only cold or only hot (both)
-  --only KIND    mail: only the intake or only the delivery rounds (both)
+  --only KIND    mail: only the network, delivery or intake rounds (all)
   --messages N   gateway: the minimum number of messages for each fault (200)
   --path PATH    properties: the path that fast-check printed for a failed case
   --fault NAME   chaos: only this fault; may be repeated (all: ${faultKinds.join(", ")})
@@ -98,8 +99,9 @@ export function parseArguments(words: readonly string[]): SoakOptions {
   const standby = standbys.find((name) => name === values.standby);
   if (values.standby !== undefined && !standby)
     throw new Error(`--standby takes cold or hot, not "${values.standby}".`);
-  const half = mailHalves.find((name) => name === values.only);
-  if (values.only !== undefined && !half) throw new Error(`--only takes intake or delivery, not "${values.only}".`);
+  const only = mailKinds.find((name) => name === values.only);
+  if (values.only !== undefined && !only)
+    throw new Error(`--only takes network, delivery or intake, not "${values.only}".`);
   const kinds = values.fault?.map((word) => {
     const kind = faultKinds.find((name) => name === word);
     if (!kind) throw new Error(`"${word}" is not one of ${faultKinds.join(", ")}.`);
@@ -114,7 +116,7 @@ export function parseArguments(words: readonly string[]): SoakOptions {
         ? suites
         : ["bookworm"],
     standbys: standby ? [standby] : standbys,
-    halves: half ? [half] : mailHalves,
+    mailKinds: only ? [only] : mailKinds,
     messages: parseInteger("--messages", values.messages),
     seed: values.seed === undefined ? Math.floor(Math.random() * 1_000_000) : parseInteger("--seed", values.seed, 0),
     from: parseInteger("--from", values.from ?? "1"),

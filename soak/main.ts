@@ -20,6 +20,7 @@ import { chaos } from "./chaos/run";
 import { corosyncRounds } from "./corosync/run";
 import { deliveryRounds } from "./mail/delivery/run";
 import { intakeRounds } from "./mail/intake/run";
+import { networkRounds } from "./mail/network/run";
 import { machineRounds } from "./machines/run";
 import { columns, mailThroughFailovers, row } from "./gateway/run";
 import { tally } from "./preview/verdict";
@@ -153,10 +154,12 @@ async function gatewayRuns(lab: Lab, options: SoakOptions): Promise<number> {
 
 const mailRows: string[][] = [];
 
-/** The delivery rounds come first, because the others leave the queue on a file system that a power cut empties. */
+/** The intake rounds come last, because they leave the queue on a file system that a power cut empties. */
 async function mailRounds(lab: Lab, options: SoakOptions): Promise<number> {
-  const code = options.halves.includes("delivery") ? await deliveryRounds(lab, options, say) : 0;
-  return (options.halves.includes("intake") ? await intakeRounds(lab, options, say) : 0) || code;
+  const rounds = { network: networkRounds, delivery: deliveryRounds, intake: intakeRounds };
+  let code = 0;
+  for (const kind of options.mailKinds) code = (await rounds[kind](lab, options, say)) || code;
+  return code;
 }
 
 const work = {

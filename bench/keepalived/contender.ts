@@ -2,8 +2,10 @@
 import { underLoad } from "../../harness/delivery/load";
 import { recipient } from "../../harness/delivery/stack";
 import { hungPostfix } from "../../harness/intake/conditions";
+import { killPort, pullCable } from "../../harness/network/faults";
 import { sh } from "../../harness/postfix/stack";
-import type { Lab } from "../../lab";
+import { cutNode, type Lab } from "../../lab";
+import { repairServiceNetwork } from "../../lab/serviceNetwork";
 import { cutPower, outageSeconds, restorePower } from "../faults";
 import { takeoverFigure, type ContenderName, type TakeoverMeasure } from "../keepalivedFigures";
 import type { Benchmark } from "../measure";
@@ -33,6 +35,8 @@ export interface Contender {
   awaitHeartbeat(phase: number): Promise<unknown>;
   /** Waits for the last reaction to the loss of a node. */
   awaitTakeover(lost: string): Promise<unknown>;
+  /** Waits until a node has noticed that its network is back. */
+  awaitNetwork(node: string): Promise<unknown>;
   /** Waits for a node that boots. */
   awaitBoot(node: string): Promise<unknown>;
 }
@@ -63,12 +67,24 @@ async function measureRound(lab: Lab, contender: Contender, phase: number): Prom
     await sh(lab, node, hungPostfix.undo);
     return seconds;
   };
+  const networkFault = async (cause: typeof pullCable): Promise<number> => {
+    const node = await contender.restore();
+    const seconds = await outageSeconds(lab, async () => {
+      await contender.awaitHeartbeat(phase);
+      await cause(lab, node);
+    });
+    await repairServiceNetwork(lab);
+    await contender.awaitNetwork(node);
+    return seconds;
+  };
   const powerCut = async (node: string): Promise<number> => {
     const seconds = await outageSeconds(lab, async () => {
       await contender.awaitHeartbeat(phase);
+      await Promise.all([pullCable(lab, node), cutNode(lab, node)]);
       await cutPower(lab, node);
       await contender.awaitTakeover(node);
     });
+    await repairServiceNetwork(lab);
     await restorePower(lab, node);
     await contender.awaitBoot(node);
     return seconds;
@@ -83,6 +99,8 @@ async function measureRound(lab: Lab, contender: Contender, phase: number): Prom
     "planned move": await onActiveNode((node) => outageSeconds(lab, () => move(node))),
     "Postfix killed": await postfixFault(killPostfix),
     "Postfix hangs": await postfixFault(hungPostfix.apply),
+    "pulled cable": await networkFault(pullCable),
+    "dead port": await networkFault(killPort),
   };
   for (const cut of contender.powerCuts) measured[cut.measure] = await cut.run(powerCut);
   return measured;

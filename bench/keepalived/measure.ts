@@ -2,6 +2,7 @@
 import { snapshotModules } from "../../harness/cluster/modules";
 import { startRelay } from "../../harness/mail/relay";
 import type { Lab, Log } from "../../lab";
+import { addServiceNetwork } from "../../lab/serviceNetwork";
 import type { BenchOptions } from "../arguments";
 import { onNewMachines } from "../formation";
 import { runInterleaved, type Figures } from "../measure";
@@ -26,11 +27,13 @@ export async function measureKeepalived(
       await relay.stop();
     }
   };
-  await onNewMachines(suite, async (lab) => {
+  await onNewMachines(suite, async (machines) => {
+    const lab = await addServiceNetwork(machines);
     const project = await BenchProject.make(lab, "", cleanUp, {}, snapshotModules());
     for (const isFast of [true, false]) await measure(lab, await ourContender(lab, project, isFast));
   });
-  await onNewMachines(suite, async (lab) => {
+  await onNewMachines(suite, async (machines) => {
+    const lab = await addServiceNetwork(machines);
     await installKeepalived(lab);
     await measure(lab, await keepalivedContender(lab, "keepalived", 1));
     await measure(lab, await keepalivedContender(lab, "fast keepalived", 0.1));

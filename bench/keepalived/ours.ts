@@ -4,6 +4,7 @@ import { fastTakeover } from "../../examples/from-scratch/fastTakeover";
 import { designatedController, eventually } from "../../harness/cluster";
 import { takeoverProgram } from "../../harness/delivery/takeover";
 import { awaitIdle, restore } from "../../harness/intake/stack";
+import { awaitNetworkFault } from "../../harness/network/stack";
 import { addressNode, otherNodes, sh } from "../../harness/postfix/stack";
 import { waitOnline, type Lab } from "../../lab";
 import { healthCheckDefaults } from "../../provider/src/model/healthCheck";
@@ -34,6 +35,7 @@ export async function ourContender(lab: Lab, project: BenchProject, isFast: bool
     // Corosync's token has no period to which a fault could be tied.
     awaitHeartbeat: () => Promise.resolve(),
     awaitTakeover: () => sleep(undisturbedMs),
+    awaitNetwork: (node) => awaitNetworkFault(lab, node, undefined),
     awaitBoot: () => waitOnline(lab),
   };
 }

@@ -4,7 +4,7 @@ import { installPackage } from "../../harness/cluster/packages";
 import { relayingParameters } from "../../harness/delivery/stack";
 import { sh } from "../../harness/postfix/stack";
 import type { Lab } from "../../lab";
-import { nodeInterface } from "../../lab/plan";
+import { serviceInterface } from "../../lab/serviceNetwork";
 import type { ContenderName } from "../keepalivedFigures";
 import type { Contender } from "./contender";
 
@@ -33,7 +33,7 @@ vrrp_script smtp {
 vrrp_instance smtp {
   state BACKUP
   nopreempt
-  interface ${nodeInterface}
+  interface ${serviceInterface}
   virtual_router_id 25
   priority ${priority}
   advert_int ${advertSeconds}
@@ -92,6 +92,8 @@ export async function keepalivedContender(lab: Lab, name: ContenderName, advertS
     awaitHeartbeat: (phase) => onNode(lab, others[0]!, "python3", "-c", afterAdvert, String(phase * advertSeconds)),
     // The takeover is the only reaction, and the client sees it.
     awaitTakeover: () => Promise.resolve(),
+    // The next restore starts keepalived anew.
+    awaitNetwork: () => Promise.resolve(),
     awaitBoot: (node) =>
       eventually(`Postfix on ${node}`, () => sh(lab, node, `systemctl is-active ${hotUnits[lab.suite]}`)),
   };
