@@ -9,6 +9,7 @@ import { selectObjects, findUnknownIds } from "../../provider/src/adopt/select";
 import { buildStatements } from "../../provider/src/adopt/statements";
 import { parseCib } from "../../provider/src/model/cib";
 import { desiredRequirementConstraints } from "../../provider/src/model/hotStandby";
+import { desiredNetworkConstraints } from "../../provider/src/model/networkMembers";
 import { drainInputs } from "../../provider/src/model/stackAgents";
 import { planPrimitive } from "../../provider/src/plan/primitive";
 import { declaredOperations } from "../../provider/src/resources/primitives/operationsSchema";
@@ -176,6 +177,41 @@ const cases: Record<
   "a stack for one of several Postfix instances": {
     resources: group(ip, service("systemd:postfix@mx")) + primitive("other", "systemd:postfix@-", { monitor: "30s" }),
     args: { unit: "postfix@mx" },
+  },
+  "a known network agent before the address": {
+    resources: group(primitive("lb", "ocf:heartbeat:azure-lb"), ip, service("systemd:postfix")),
+    args: { members: [{ id: "lb", place: "beforeAddress" }] },
+  },
+  "network members that autoDrain names": {
+    resources:
+      group(dummy("a"), ip, dummy("b"), dummy("c"), service("systemd:postfix")) +
+      `<clone id="smtp_drain-clone">${agent("drain", "10s", {}, "60s", { "network-members": "a b" })}</clone>`,
+    args: {
+      autoDrain: true,
+      members: [
+        { id: "a", place: "beforeAddress" },
+        { id: "b", place: "afterAddress" },
+        { id: "c", place: "before" },
+      ],
+    },
+  },
+  "a hot standby with network members": {
+    ...joined(hot, {
+      resources: dummy("b") + dummy("a"),
+      constraints: desiredNetworkConstraints({
+        members: ["a", "smtp_ip", "b", "smtp_service"],
+        networkMembers: ["a", "b"],
+      })
+        .map(({ name, id, attributes }) => renderXml({ name, attributes: { id, ...attributes }, children: [] }))
+        .join(""),
+    }),
+    args: {
+      standby: "hot",
+      members: [
+        { id: "a", place: "beforeAddress" },
+        { id: "b", place: "afterAddress" },
+      ],
+    },
   },
   "a hot standby": { ...hot, args: { standby: "hot" } },
   "only the services directly before Postfix are required": {

@@ -114,6 +114,42 @@ describe("a hot standby group", () => {
   });
 });
 
+describe("a network member in hot standby", () => {
+  const cloud = `<primitive id="n" class="ocf" provider="lab" type="cloud"/>`;
+  const wider = { ...hot, members: ["n", "ip", "s"], networkMembers: ["n"] };
+  const bound = (suffix: string) =>
+    cib(
+      ip() + cloud + clone(),
+      colocation() +
+        order() +
+        `<rsc_colocation id="colocation-n-ip-${suffix}" rsc="n" with-rsc="ip" score="INFINITY"/>` +
+        `<rsc_order id="order-n-ip-${suffix}" first="n" then="ip"/>`,
+    );
+
+  test("gets its own constraints, even if others have the same effect", () => {
+    assert.match(
+      plan(bound("other"), wider, hot).join("\n"),
+      /^.*"colocation-n-ip-network".*\n.*"order-n-ip-network".*$/,
+    );
+    assert.deepEqual(plan(bound("network"), wider, wider), []);
+  });
+
+  test("stops in the change that removes its constraints", () => {
+    for (const declared of [hot, cold]) {
+      const commands = plan(bound("network"), declared, wider).join("\n");
+      assert.match(commands, /--delete-all .*colocation-n-ip-network/);
+      assert.match(commands, /resource meta n target-role=Stopped/);
+    }
+  });
+
+  test("cannot be an address", () => {
+    assert.match(
+      refusal(cib(ip() + ip("n") + clone()), wider, hot),
+      /n is an address, so it cannot be a network member/,
+    );
+  });
+});
+
 describe("switching between cold and hot standby", () => {
   test("to hot removes the group and creates the clone in one change", () => {
     assert.deepEqual(plan(cib(group), hot, cold), [

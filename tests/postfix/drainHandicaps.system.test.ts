@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { ensurePython36 } from "../../harness/tools/python36";
 import { parseCib } from "../../provider/src/model/cib";
+import { networkAgents } from "../../provider/src/model/networkMembers";
 import { filelessAgents, findBoundAddresses } from "../../provider/src/postfix/drainHandicaps";
 import { findHandicaps } from "../../provider/src/postfix/drainTies";
 import { primitive } from "../adopt/primitives";
@@ -18,6 +19,11 @@ const colocation = (score: string) => `<rsc_colocation id="c" rsc="disk" with-rs
 const set = `<rsc_order id="o"><resource_set id="s"><resource_ref id="disk"/><resource_ref id="g"/></resource_set></rsc_order>`;
 const tags = `<tag id="t"><obj_ref id="disk"/><obj_ref id="mx"/></tag>`;
 const template = `<template id="t" class="ocf" provider="heartbeat" type="ZFS"/><primitive id="disk" template="t"/>`;
+const cloud = primitive("disk", "ocf:lab:cloud");
+const drain = primitive("mx_drain", "ocf:pulumi-pacemaker:mx_drain", {
+  options: { task: "drain", service: "mx" },
+  meta: { "network-members": "other disk" },
+});
 
 const cibOf = ({ members = "", others = disk, constraints = "", tags = "" }) =>
   `<cib><configuration><resources><group id="g">${primitive("mx", "systemd:postfix")}${members}</group>${others}</resources>
@@ -37,6 +43,10 @@ for (const [title, parts, isStorage] of [
     { others: disk + primitive("imap", "systemd:dovecot"), constraints: order("imap") + order("disk", "imap") },
     true,
   ],
+  ["an unknown agent", { members: cloud, others: "" }, true],
+  ["a network member with an unknown agent", { members: cloud, others: drain }, false],
+  ["a file system that is declared as a network member", { members: disk, others: drain }, true],
+  ["a known network agent", { members: primitive("disk", "ocf:heartbeat:openstack-virtual-ip"), others: "" }, false],
   ["an unrelated file system", { tags }, false],
   ["a file system that avoids Postfix", { constraints: colocation("-INFINITY") }, false],
   [
@@ -52,10 +62,11 @@ for (const [title, parts, isStorage] of [
       isStorage ? [{ kind: "storage", subject: "disk" }] : [],
     );
     const script =
-      "import sys, ties, xml.etree.ElementTree as t; print(*ties.storage_of(t.XML(sys.argv[1]), *sys.argv[2:]))";
+      "import sys, ties, xml.etree.ElementTree as t; cib = t.XML(sys.argv[1]); " +
+      "print(*ties.storage_of(cib, *sys.argv[2:5], ties.network_ids(cib, 'mx_drain', sys.argv[5])))";
     const output = execFileSync(
       await ensurePython36(console.log),
-      ["-Bc", script, cib, "mx", queue, filelessAgents.source],
+      ["-Bc", script, cib, "mx", queue, filelessAgents.source, networkAgents.source],
       {
         encoding: "utf8",
         env: { PYTHONPATH: join(__dirname, "../../provider/src/postfix/stackAgents") },

@@ -11,6 +11,7 @@ import {
   matchesStandbyConstraint,
   type StandbyConstraint,
 } from "../model/hotStandby";
+import { desiredNetworkConstraints, withNetworkMembers } from "../model/networkMembers";
 import { primitiveUtilization } from "../plan/primitive";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { postfixInstanceOfUnit } from "../postfix/instance";
@@ -18,7 +19,7 @@ import type { ConvertedObject } from "./declaration";
 import { fitDeclaration } from "./fit";
 import type { AgentActions } from "./operations";
 import { describeUndeclaredParts } from "./parts";
-import { asAddressOrService, withoutOperatorMeta } from "./resources";
+import { asAddressOrService, convertPrimitive, withoutOperatorMeta } from "./resources";
 import { toTypedValues } from "../model/typedValues";
 
 /** Objects of the CIB that a stack declares together, instead of one by one. */
@@ -71,8 +72,12 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
       declaredIds.add(id);
       return fitDeclaration(id, [withInputs(candidate, { group, standby, requiredBy: content })]);
     });
-    const constraints = [...bindings, ...desiredRequirementConstraints(requires, content)];
-    const members = [address.id, ...requires, content];
+    const moving = withNetworkMembers(cib, address.id);
+    const networkMembers = moving.filter((id) => id !== address.id);
+    const members = [...moving, ...requires, content];
+    const networkBindings = desiredNetworkConstraints({ members, requires, networkMembers });
+    if (!networkBindings.every(isInCib) || !moving.every((id) => cib.primitives.get(id)!.isAlone)) return [];
+    const constraints = [...bindings, ...networkBindings, ...desiredRequirementConstraints(requires, content)];
     const hotInputs = { meta: hotStandbyMeta, addresses: [addressCandidate.inputs.ip], standby };
     return [
       {
@@ -80,12 +85,13 @@ export function findHotStacks(cib: Cib, agentActions: AgentActions): MergedObjec
         anchor: clone,
         declarations: [
           fitDeclaration(address.id, [withInputs(addressCandidate, { group })]),
+          ...networkMembers.map((id) => convertPrimitive(cib, { ...cib.primitives.get(id)!, group }, agentActions)),
           ...required,
           fitDeclaration(content, [withInputs(serviceCandidate, { group, ...hotInputs })]),
           fitDeclaration(group, [
             {
               kind: "resourceGroup",
-              inputs: { members, requires, standby },
+              inputs: { members, requires, networkMembers, standby },
               left: describeUndeclaredParts(cloneResource),
             },
           ]),

@@ -53,7 +53,7 @@ function convertResourceElement(
 }
 
 /** Declares a primitive as a StonithDevice, FloatingIp or SystemdResource if possible, and as a Primitive otherwise. */
-function convertPrimitive(cib: Cib, primitive: Primitive, agentActions: AgentActions): ConvertedObject {
+export function convertPrimitive(cib: Cib, primitive: Primitive, agentActions: AgentActions): ConvertedObject {
   const { id, agent, group, meta } = primitive;
   if (agent === "ocf:pacemaker:remote" || "remote-node" in meta) return { id, why: "defines a Pacemaker Remote node" };
   const { declarable, left } = withoutOperatorMeta(primitive);

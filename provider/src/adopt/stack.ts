@@ -1,6 +1,8 @@
 /** Recognizes groups of a floating IP and Postfix that can be declared as an SmtpStack. */
 import { isDeepStrictEqual } from "node:util";
-import { indexBy, indexById } from "../model/lookup";
+import { indexBy, indexById, type Lookup } from "../model/lookup";
+import { networkAgents } from "../model/networkMembers";
+import { networkMembersIn, stackAgentId } from "../model/stackAgents";
 import { hotStandbyMeta } from "../postfix/hotStandby";
 import { defaultMonitorInterval } from "../resources/commonSchema";
 import type { Declaration, Inputs } from "./declaration";
@@ -39,14 +41,14 @@ export function createSmtpStackAdjuster(
 ): (declaration: Declaration) => Declaration {
   const hasSinglePostfix = declarations.filter(isPostfix).length === 1;
   const adjustedById = new Map(
-    findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents }) => {
+    findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents, network }) => {
       // If the cluster has several Postfix instances, each stack must name its unit.
       const usesDefaultUnit = hasSinglePostfix && ["postfix", "postfix@-"].includes(String(service.inputs.unit));
       const parts = [
         withInputs(service, usesDefaultUnit ? defaultServiceInputs : { followWrapper: false }),
         withInputs(group, { listeningPorts: agents.ports ?? defaultPorts, ...requiresInput(required) }),
       ] as const;
-      if (!toSmtpStackInputs(address, ...parts, required, check)) return [];
+      if (!toSmtpStackInputs(address, ...parts, required, check, network)) return [];
       const services = required.map((part) => withInputs(part, { requiredBy: service.id }));
       return [...parts, ...services].map((part) => [part.id, part] as const);
     }),
@@ -65,13 +67,32 @@ const withInputs = (declaration: Declaration, inputs: Inputs): Declaration => ({
 const requiresInput = (required: readonly Declaration[]): Inputs =>
   required.length > 0 ? { requires: required.map(({ id }) => id) } : {};
 
-/** Finds the groups whose first member is a floating IP and that contain a Postfix service, whatever their ids are. */
+/** Returns the network members around the address, or undefined if another kind of member starts before it. */
+function findNetworkMembers(
+  { inputs }: Declaration,
+  address: string,
+  service: string,
+  lookUpById: Lookup<Declaration>,
+): string[] | undefined {
+  const members = inputs.members as string[];
+  const [drain] = lookUpById([stackAgentId(service, "drain")]);
+  const declared = (inputs.networkMembers as string[] | undefined) ?? networkMembersIn(drain?.inputs.meta);
+  const isKnown = (id: string): boolean => lookUpById([id]).some((one) => networkAgents.test(String(one.inputs.agent)));
+  const position = members.indexOf(address);
+  const end = members.findIndex(
+    (id, index) => id !== address && !declared.includes(id) && (index > position || !isKnown(id)),
+  );
+  return end > position ? members.slice(0, end).filter((id) => id !== address) : undefined;
+}
+
+/** Finds the groups that begin with a floating IP and its network members, and contain a Postfix service. */
 function findStackCandidates(declarations: readonly Declaration[]): (Pick<
   AdoptedSmtpStack,
   "address" | "service" | "group" | "required"
 > & {
   readonly check: AdoptedHealthCheck | undefined;
   readonly agents: AdoptedAgents;
+  readonly network: readonly string[];
 })[] {
   const lookUpById = indexById(declarations);
   const checksByService = indexBy(declarations.filter(isHealthCheckDeclaration), (check) => [checkedServiceId(check)]);
@@ -80,25 +101,30 @@ function findStackCandidates(declarations: readonly Declaration[]): (Pick<
     const members = (group.inputs.members as string[]).map((member) =>
       lookUpById([member]).find(({ kind }) => ["floatingIp", "systemdResource"].includes(kind)),
     );
-    const [address] = members;
+    const address = members.find((member) => member?.kind === "floatingIp");
     const service = members.find((member) => member && isPostfix(member));
-    if (address?.kind !== "floatingIp" || !service) return [];
+    if (!address || !service) return [];
+    const network = findNetworkMembers(group, address.id, service.id, lookUpById);
+    if (!network) return [];
     const [checkPrimitive] = checksByService([service.id]);
     const isHot = group.inputs.standby === "hot";
     const check = checkPrimitive && asHealthCheck(checkPrimitive, address, isHot, lookUpById);
-    const required = trailingServices(members.slice(0, members.indexOf(service)));
+    const required = trailingServices(members.slice(network.length, members.indexOf(service)));
     const ownIds = [address, service, ...required].map(({ id }) => id);
     const furtherMembers = (group.inputs.members as string[]).filter((id) => !ownIds.includes(id));
-    const agents = asStackAgents({ address: address.id, service: service.id, isHot, furtherMembers }, lookUpById);
-    return [{ address, service, group, required, check, agents }];
+    const agents = asStackAgents(
+      { address: address.id, service: service.id, isHot, furtherMembers, network },
+      lookUpById,
+    );
+    return [{ address, service, group, required, check, agents, network }];
   });
 }
 
 /** Returns an SmtpStack for each group whose declarations are exactly what that component would create. */
 export function findSmtpStacks(declarations: readonly Declaration[]): AdoptedSmtpStack[] {
   const groupIds = new Set(declarations.filter(({ kind }) => kind === "resourceGroup").map(({ id }) => id));
-  return findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents }) => {
-    const inputs = toSmtpStackInputs(address, service, group, required, check);
+  return findStackCandidates(declarations).flatMap(({ address, service, group, required, check, agents, network }) => {
+    const inputs = toSmtpStackInputs(address, service, group, required, check, network);
     // An SmtpStack gives its `listeningPorts` to the agents too.
     if (!inputs || (agents.ports && !isDeepStrictEqual(agents.ports, group.inputs.listeningPorts))) return [];
     const baseName = group.id.replace(/(?<=.)-stack$/, "");
@@ -138,6 +164,7 @@ function toSmtpStackInputs(
   group: Declaration,
   required: readonly Declaration[],
   check: AdoptedHealthCheck | undefined,
+  network: readonly string[],
 ): Inputs | undefined {
   const { ip, cidrNetmask, nic, monitorInterval: addressInterval, ...otherAddressInputs } = address.inputs;
   const { unit, followWrapper, monitorInterval, timeouts, ...otherServiceInputs } = service.inputs;
@@ -165,10 +192,17 @@ function toSmtpStackInputs(
     }) &&
     listeningPorts !== undefined &&
     everyNode.every((id, index) => required[index]?.id === id) &&
-    isDeepStrictEqual(otherGroupInputs, requiresInput(required));
+    isDeepStrictEqual(otherGroupInputs, {
+      ...requiresInput(required),
+      ...(standby === "hot" && network.length > 0 && { networkMembers: network }),
+    });
   if (!isExpressible) return undefined;
   const extraMembers = [
-    ...members.slice(1, serviceIndex - required.length).map((id) => ({ id, place: "before" })),
+    ...network.map((id, index) => ({
+      id,
+      place: index < members.indexOf(address.id) ? "beforeAddress" : "afterAddress",
+    })),
+    ...members.slice(network.length + 1, serviceIndex - required.length).map((id) => ({ id, place: "before" })),
     ...members.slice(serviceIndex + 1),
   ];
   return Object.fromEntries(

@@ -3,6 +3,7 @@ import { hotStandbyCloneId } from "../model/hotStandby";
 import type { Lookup } from "../model/lookup";
 import {
   drainInputs,
+  drainMeta,
   graceConstraintIds,
   graceInputs,
   maxGraceSeconds,
@@ -29,13 +30,18 @@ export interface AgentsOwner {
   readonly isHot: boolean;
   /** The ids in the stack's input `members`. */
   readonly furtherMembers: readonly string[];
+  /** Those among them that start next to the address. */
+  readonly network: readonly string[];
 }
 
 /** An input is set only if all its objects are exactly what an SmtpStack would declare. */
 export function asStackAgents(owner: AgentsOwner, lookUpById: Lookup<Declaration>): AdoptedAgents {
   const { service, isHot } = owner;
   const findAll = (expected: Record<string, object>) => findAgentObjects(expected, lookUpById);
-  const drain = isHot ? undefined : findAll(cloned(stackAgentId(service, "drain"), drainInputs(service)));
+  const meta = drainMeta(owner.network);
+  const drain = isHot
+    ? undefined
+    : findAll(cloned(stackAgentId(service, "drain"), { ...drainInputs(service), ...(meta && { meta }) }));
   const [primitive] = lookUpById([stackAgentId(service, "grace")]);
   const options = (primitive?.inputs.options ?? {}) as { seconds?: number; ports?: string | number };
   const seconds = options.seconds ?? 0;

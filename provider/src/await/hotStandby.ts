@@ -1,5 +1,6 @@
 /** Waits for a service in hot standby, which runs as a clone on every node while its addresses run on one. */
 import { hotStandbyCloneId, findHotStandby, findRequiredServices } from "../model/hotStandby";
+import { addressOfNetworkMember, withNetworkMembers } from "../model/networkMembers";
 import { isTrue } from "../model/placement";
 import { isDisabled, hasStagedMark } from "../marks/staged";
 import type { Cib } from "../model/cib";
@@ -101,7 +102,7 @@ export async function waitForMember(
 ): Promise<StartedResources | undefined> {
   const { cib } = await observeRecent(session);
   const primitive = cib.primitives.get(id);
-  const standby = findHotStandby(cib, id);
+  const standby = findHotStandby(cib, addressOfNetworkMember(cib, id) ?? id);
   const service = cib.primitives.get(standby?.service ?? "");
   const clone = cib.clones.get(service?.parent?.id ?? "");
   // An address that is colocated with a promotable clone, or with a clone of a group, is not in hot standby.
@@ -110,9 +111,11 @@ export async function waitForMember(
     return waitForGroupMember(session, id, group);
   return waitForHotStandby(session, id, {
     service: standby.service,
-    // Staged addresses are started by another handler later, so they are not waited for.
+    // An address that is staged, or has a staged network member, is started by another handler later.
     addresses: standby.addresses
-      .filter((address) => !hasStagedMark(cib.primitives.get(address)!))
+      .map((address) => withNetworkMembers(cib, address))
+      .filter((ids) => !ids.some((one) => hasStagedMark(cib.primitives.get(one)!)))
+      .flat()
       // The first address determines the reported node, so this member comes first. The other addresses may run
       // elsewhere.
       .sort((left, right) => Number(right === id) - Number(left === id)),

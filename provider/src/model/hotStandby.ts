@@ -21,11 +21,13 @@ export function isInHotStandbyClone(cib: Cib, id: string): boolean {
 export interface StandbyMembers {
   readonly members: readonly string[];
   readonly requires?: readonly string[] | undefined;
+  /** See networkMembers.ts. */
+  readonly networkMembers?: readonly string[] | undefined;
 }
 
-/** Returns the members of a hot standby that run on one node: all but the service and what it requires. */
-export function hotStandbyAddresses({ members, requires = [] }: StandbyMembers): string[] {
-  return members.slice(0, -1).filter((id) => !requires.includes(id));
+/** Returns the addresses of a hot standby: all members but the service, what it requires, and the network members. */
+export function hotStandbyAddresses({ members, requires = [], networkMembers = [] }: StandbyMembers): string[] {
+  return members.slice(0, -1).filter((id) => !requires.includes(id) && !networkMembers.includes(id));
 }
 
 /** Returns the members of a cold standby that are in its group element: all but those that run on every node. */
@@ -41,6 +43,8 @@ export interface StandbyConstraint {
   readonly name: "rsc_colocation" | "rsc_order";
   readonly id: string;
   readonly attributes: Readonly<Record<string, string>>;
+  /** Whether a constraint with another id cannot take its place. */
+  readonly needsOwnId?: boolean;
 }
 
 /**
@@ -101,7 +105,7 @@ export function findRequiredServices(cib: Cib, service: string): string[] {
   return required.flatMap(withPredecessors);
 }
 
-function colocationConstraint(resource: string, other: string): StandbyConstraint {
+export function colocationConstraint(resource: string, other: string): StandbyConstraint {
   return {
     name: "rsc_colocation",
     id: `colocation-${resource}-${other}-INFINITY`,
@@ -109,7 +113,7 @@ function colocationConstraint(resource: string, other: string): StandbyConstrain
   };
 }
 
-function orderConstraint(resource: string, first: string): StandbyConstraint {
+export function orderConstraint(resource: string, first: string): StandbyConstraint {
   return {
     name: "rsc_order",
     id: `order-${first}-${resource}-mandatory`,
@@ -123,13 +127,14 @@ function orderConstraint(resource: string, first: string): StandbyConstraint {
   };
 }
 
-/** Whether an existing constraint has the same effect as the desired constraint, regardless of its id. */
+/** Whether an existing constraint has the same effect as the desired constraint, and its id if that is needed. */
 export function matchesStandbyConstraint(
-  { kind, attributes, isPlain }: Constraint,
-  { name, attributes: desired }: StandbyConstraint,
+  { id, kind, attributes, isPlain }: Constraint,
+  { id: desiredId, needsOwnId, name, attributes: desired }: StandbyConstraint,
 ): boolean {
   const isUnsetOr = (attribute: string, ...defaults: string[]): boolean =>
     [undefined, ...defaults].includes(attributes[attribute]?.toLowerCase());
+  if (needsOwnId && id !== desiredId) return false;
   if (!isPlain || kind !== (name === "rsc_order" ? "order" : "colocation")) return false;
   if (kind === "colocation")
     return (
@@ -152,7 +157,7 @@ export function matchesStandbyConstraint(
 }
 
 /** Returns the constraints that refer to any of the resources in an XML attribute. Resource sets are not searched. */
-function constraintsReferencing(cib: Cib, ids: readonly string[]): Constraint[] {
+export function constraintsReferencing(cib: Cib, ids: readonly string[]): Constraint[] {
   return cib.memo(indexConstraints, cib.constraints)(ids);
 }
 

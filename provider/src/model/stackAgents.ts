@@ -82,6 +82,18 @@ export function drainInputs(service: string): StackAgentInputs {
   return inputsOf(service, "drain", "10s", {});
 }
 
+/** This meta attribute of the task "drain" names the stack's network members. stackAgents/ties.py reads it too. */
+const networkAttribute = "network-members";
+
+export function drainMeta(networkMembers: readonly string[]): Values | undefined {
+  return networkMembers.length > 0 ? { [networkAttribute]: networkMembers.join(" ") } : undefined;
+}
+
+/** The reverse of `drainMeta`, for the meta attributes in a CIB or in a program. */
+export function networkMembersIn(meta: unknown): string[] {
+  return (meta as Values | undefined)?.[networkAttribute]?.toString().split(" ") ?? [];
+}
+
 /**
  * Returns the ids of the constraints of `gracePeriod`. They put the task "grace" with the address and after the stack's
  * members, and the task "noreset" before the address.

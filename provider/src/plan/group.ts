@@ -21,6 +21,8 @@ export interface DeclaredGroup {
   readonly requires?: readonly string[] | undefined;
   /** The required members that run on every node in cold standby (see everyNode.ts). */
   readonly everyNode?: readonly string[] | undefined;
+  /** The members of a hot standby that move with its first address (see model/networkMembers.ts). */
+  readonly networkMembers?: readonly string[] | undefined;
   /** The ids of the objects, such as constraints, that must exist before the members start. */
   readonly awaits?: readonly string[];
   /** The id of the clone that the program declares for this group, if any. */

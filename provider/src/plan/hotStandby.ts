@@ -18,7 +18,8 @@ import {
   type StandbyConstraint,
   type StandbyMembers,
 } from "../model/hotStandby";
-import { finishMoveCommands, isDisabled, hotToColdMeta } from "../marks/staged";
+import { desiredNetworkConstraints } from "../model/networkMembers";
+import { finishMoveCommands, holdStoppedCommands, isDisabled, hotToColdMeta } from "../marks/staged";
 import { ungroupCommands, removeFromTagsCommands } from "../model/removal";
 import { cloneOrBundleProblem } from "../model/unsupported";
 import { setAttributes, setMarks } from "../model/cibEdits";
@@ -38,7 +39,10 @@ import {
 } from "./requiredServices";
 
 /** The previous declaration of a group. It determines which members and meta attributes an update may remove. */
-export type PreviousGroup = Pick<DeclaredGroup, "members" | "meta" | "standby" | "requires" | "everyNode">;
+export type PreviousGroup = Pick<
+  DeclaredGroup,
+  "members" | "meta" | "standby" | "requires" | "everyNode" | "networkMembers"
+>;
 
 /**
  * Returns the commands that arrange the members as declared: as a group, or in hot standby. This includes switching
@@ -65,6 +69,7 @@ export function planGroupOrHotStandby(
   return [
     ...(hot ? releaseAddresses(cib, hot.addresses, hot.service) : []),
     ...uncloned.commands,
+    ...stopDepartingNetworkMembers(cib, declared, previous),
     ...planGroupWithClones(
       uncloned.cib,
       declared,
@@ -76,6 +81,17 @@ export function planGroupOrHotStandby(
       .filter((id) => declared.members.includes(id))
       .map((id) => setMarks(uncloned.cib, uncloned.cib.primitives.get(id)!, hotToColdMeta(declared.id))),
   ];
+}
+
+/** Without its constraints, a network member could start on another node, and draw the address's traffic there. */
+function stopDepartingNetworkMembers(
+  cib: Cib,
+  { id, members }: DeclaredGroup,
+  previous: PreviousGroup | undefined,
+): PcsCommand[] {
+  return (previous?.networkMembers ?? [])
+    .filter((member) => !members.includes(member))
+    .flatMap((member) => holdStoppedCommands(cib, member, id));
 }
 
 /** Returns the services that run on every node now, and whose clones the new declaration of their group deletes. */
@@ -95,7 +111,7 @@ export function findServicesToUnclone(
   return [...required, ...service].filter((id) => isInHotStandbyClone(cib, id));
 }
 
-/** Returns the constraints that the previous declaration of a group had for its required services. */
+/** Returns the constraints that the previous declaration of a group had for required services and network members. */
 function formerBindings(id: string, previous: PreviousGroup | undefined): StandbyConstraint[] {
   return previous?.standby === "hot"
     ? requirementBindings(previous)
@@ -117,9 +133,10 @@ export function hotStandbyParts(group: StandbyMembers, cib: Cib): HotStandbyPart
   return { service, addresses: hotStandbyAddresses(group), required: group.requires ?? [], clone };
 }
 
-/** Returns the constraints between the service of a hot standby and the services that it requires. */
-export function requirementBindings({ members, requires = [] }: StandbyMembers): StandbyConstraint[] {
-  return desiredRequirementConstraints(requires, members.at(-1) ?? "");
+/** Returns the constraints of a hot standby for what its service and its address require. */
+export function requirementBindings(group: StandbyMembers): StandbyConstraint[] {
+  const { members, requires = [] } = group;
+  return [...desiredRequirementConstraints(requires, members.at(-1) ?? ""), ...desiredNetworkConstraints(group)];
 }
 
 /** Returns the constraints in the CIB that make up a hot standby. */
@@ -152,7 +169,9 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
   const desiredMeta = cloneMeta(declared);
   const existingBindings = findStandbyConstraints(
     cib,
-    [...new Set([...addresses, ...(previousHot?.members ?? [])])],
+    [...new Set([...addresses, ...(previousHot?.members ?? [])])].filter(
+      (id) => !previousHot?.networkMembers?.includes(id),
+    ),
     hotStandbyCloneId(service),
   );
   const bindings = desiredStandbyConstraints(addresses, hotStandbyCloneId(service));
@@ -191,6 +210,7 @@ function planHotStandby(cib: Cib, declared: DeclaredGroup, previous: PreviousGro
     ...releaseJoined(cib, required),
     ...required.flatMap((id) => planRequiredClone(cib, id)),
     ...planBindings(cib, requirementBindings(declared), formerBindings(declared.id, previous)),
+    ...stopDepartingNetworkMembers(cib, declared, previous),
     ...releaseSurplusBans(cib, [service]),
     ...releaseAddresses(cib, addresses, service),
     ...finishMoveCommands(cib, declared.members),
@@ -263,7 +283,7 @@ function assertHotStandbyPossible(
   previous: PreviousGroup | undefined,
   group: Group | undefined,
 ): void {
-  const { id, members, meta } = declared;
+  const { id, members, meta, networkMembers = [] } = declared;
   const { service, addresses, required, clone } = hotStandbyParts(declared, cib);
   assertNotDisabled(declared, group);
   const undeclaredMembers = (group?.members ?? []).filter((member) => !members.includes(member));
@@ -280,7 +300,14 @@ function assertHotStandbyPossible(
       .map(
         (member) =>
           `${member} is ${agentOf(member)}: hot standby allows only addresses (FloatingIp) besides the service, ` +
-          `because any other member would have to run on every node too. Name it in "requires" if it can, leave it out of members, or set standby to "cold"`,
+          `because any other member would have to run on every node too. Name it in "requires" if it can, leave it out of members, or set standby to "cold". ` +
+          `If it brings traffic to the address, give it the place "beforeAddress" or "afterAddress" (in a ResourceGroup: networkMembers)`,
+      ),
+    ...networkMembers
+      .filter((member) => agentOf(member) === floatingIpAgent)
+      .map(
+        (member) =>
+          `${member} is an address, so it cannot be a network member: in an SmtpStack, give it the place "before"`,
       ),
     ...required
       .filter((member) => member === service || agentOf(member) === floatingIpAgent)
@@ -302,7 +329,8 @@ function assertHotStandbyPossible(
     ...[...required, service].flatMap((member) => findCloneProblems(cib, member)),
     ...members.flatMap((member) => {
       const primitive = cib.primitives.get(member);
-      const isInServiceClone = !addresses.includes(member) && primitive?.parent?.id === hotStandbyCloneId(member);
+      const isInServiceClone =
+        [...required, service].includes(member) && primitive?.parent?.id === hotStandbyCloneId(member);
       const problem = isInServiceClone ? undefined : cloneOrBundleProblem(primitive);
       return [
         ...(problem === undefined ? [] : [problem]),

@@ -2,6 +2,7 @@
 import { isIP } from "node:net";
 import type { Cib, Primitive } from "../model/cib";
 import { sameAddress } from "../model/network";
+import { isNetworkOnly } from "../model/networkMembers";
 import { expandReferences } from "./references";
 import { mountDirectoryOf } from "./spool/locate";
 import type { PostfixSetup } from "./sync";
@@ -24,13 +25,11 @@ const descriptions: Record<Handicap["kind"], (subject: string) => string> = {
 export const describeHandicaps = (handicaps: readonly Handicap[]): string =>
   handicaps.map(({ kind, subject }) => descriptions[kind](subject)).join("; ");
 
-/** The agents that are known to provide no files. Any other may be storage. A block device needs a file system. */
+/** These and `networkAgents` provide no files. Any other agent may be storage. A block device needs a file system. */
 export const filelessAgents = new RegExp(
   `^(${[
     "(stonith|ocf:pacemaker|ocf:pulumi-pacemaker):.*",
     "(systemd|service|lsb):(?!.*\\.(mount|automount|target)$).*",
-    "ocf:[^:]+:(IPaddr2?|IPv6addr|AliasIP|IPsrcaddr|Route|SendArp|iface-.*|ethmonitor|portblock)",
-    "ocf:[^:]+:(awsvip|awseip|aws-vpc-.*|azure-lb|gcp-vpc-.*|gcp-ilb)",
     "ocf:[^:]+:(drbd|LVM|LVM-activate|lvmlockd|iscsi|Raid1|mdraid|crypt)",
     "ocf:[^:]+:(postfix|MailTo|Dummy|Delay|apache|nginx)",
   ].join("|")})$`,
@@ -42,11 +41,14 @@ const routingAgents = /:(IPsrcaddr|Route|iface-.*|awseip)$/;
 export function handicapsAmong(
   tied: readonly Pick<Primitive, "id" | "agent" | "options">[],
   queueDirectory: string | undefined,
+  networkMembers: readonly string[],
 ): Handicap[] {
   return tied.flatMap((one): Handicap[] => {
     if (routingAgents.test(one.agent)) return [{ kind: "route", subject: one.id }];
     const isSpool = queueDirectory !== undefined && mountDirectoryOf(one) === queueDirectory;
-    return isSpool || filelessAgents.test(one.agent) ? [] : [{ kind: "storage", subject: one.id }];
+    return isSpool || isNetworkOnly(one, networkMembers) || filelessAgents.test(one.agent)
+      ? []
+      : [{ kind: "storage", subject: one.id }];
   });
 }
 

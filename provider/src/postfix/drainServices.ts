@@ -1,8 +1,9 @@
 /** Finds out from the CIB which services a drain has to run besides Postfix, and whether it may run at all. */
 import { PacemakerError } from "../common/errors";
-import { managedIpAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
 import { findRequiredServices } from "../model/hotStandby";
+import { isNetworkOnly } from "../model/networkMembers";
+import { networkMembersIn, stackAgentOf } from "../model/stackAgents";
 import { fullUnitName, shortUnitName } from "../model/unit";
 import { defaultPostfixInstance, postfixConfigFolder, postfixInstanceOfUnit, shortInstanceName } from "./instance";
 import { unitsByRole } from "./serverUnits";
@@ -78,9 +79,10 @@ export function findDrainServices(
   const spool = queueDirectory === undefined ? undefined : findSpool(cib, queueDirectory);
   // A group may also be bound to clones that are no services, such as a check of the network.
   const cloned = findRequiredServices(cib, postfix.id).filter((id) => !members || isService(cib.primitives.get(id)!));
+  const network = networkMembersIn(stackAgentOf(cib, postfix.id, "drain")?.meta);
   const earlier = [...cloned, ...(members?.slice(0, members.indexOf(postfix.id)) ?? [])]
     .flatMap((id) => cib.primitives.get(id) ?? [])
-    .filter((one) => managedIpAddress(one) === undefined && instanceOf(one) === undefined)
+    .filter((one) => !isNetworkOnly(one, network) && instanceOf(one) === undefined)
     .filter((one) => one !== spool || mountDirectoryOf(one) !== queueDirectory);
   const services = earlier
     .filter(isService)

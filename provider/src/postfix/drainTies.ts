@@ -1,5 +1,6 @@
 /** Finds in the CIB the resources that are tied to Postfix, and which a drain therefore lacks. */
 import type { Cib } from "../model/cib";
+import { networkMembersIn, stackAgentOf } from "../model/stackAgents";
 import { descendants, parseXml, type XmlElement } from "../model/xml";
 import { handicapsAmong, type Handicap } from "./drainHandicaps";
 
@@ -34,5 +35,5 @@ export function findTiedIds(cib: Cib, service: string, further: readonly (readon
 
 export function findHandicaps(cib: Cib, service: string, queueDirectory: string | undefined): Handicap[] {
   const tied = [...findTiedIds(cib, service)].sort().flatMap((id) => cib.primitives.get(id) ?? []);
-  return handicapsAmong(tied, queueDirectory);
+  return handicapsAmong(tied, queueDirectory, networkMembersIn(stackAgentOf(cib, service, "drain")?.meta));
 }

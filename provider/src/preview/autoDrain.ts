@@ -3,7 +3,8 @@ import type { CheckedResource } from "../lifecycle/checkedResources";
 import { describeResource } from "../manifest/manifest";
 import { floatingAddressesOf } from "../model/addresses";
 import type { Primitive } from "../model/cib";
-import { isStackAgent } from "../model/stackAgents";
+import { isNetworkOnly } from "../model/networkMembers";
+import { isStackAgent, networkMembersIn } from "../model/stackAgents";
 import { describeHandicaps, findBoundAddresses, handicapsAmong } from "../postfix/drainHandicaps";
 import { findTiedIds } from "../postfix/drainTies";
 import { postfixInstanceOfUnit } from "../postfix/instance";
@@ -42,8 +43,9 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
     const tied = [...findTiedIds(cib, service, declaredTies(program))]
       .sort()
       .flatMap((one) => resources.get(one) ?? []);
+    const network = program.flatMap(({ inputs }) => (inputs.resourceId === id ? networkMembersIn(inputs.meta) : []));
     const handicaps = [
-      ...handicapsAmong(tied, queue),
+      ...handicapsAmong(tied, queue, network),
       ...findBoundAddresses(
         settings,
         addresses.map(({ ip }) => ip),
@@ -51,10 +53,11 @@ export async function warnOfDrainLimits(session: ClusterSession, program: readon
     ];
     const blocker = membersBefore(program, service)
       .flatMap((one) => resources.get(one) ?? [])
-      .find((one) => !one.agent.endsWith(":IPaddr2") && mountDirectoryOf(one) !== queue);
+      .find((one) => !isNetworkOnly(one, network) && mountDirectoryOf(one) !== queue);
     if (!blocker && handicaps.length === 0) continue;
     const problem = blocker
-      ? `delivers nothing, because the mail may need ${blocker.id}, which starts before Postfix and is not in "requires"`
+      ? `delivers nothing, because the mail may need ${blocker.id}, which starts before Postfix and is not in "requires" ` +
+        `(an agent that only configures the network needs the place "beforeAddress" or "afterAddress")`
       : `may not deliver all mail: ${describeHandicaps(handicaps)}`;
     session.reporter.warnOnce(
       id,

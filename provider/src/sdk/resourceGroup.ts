@@ -23,6 +23,11 @@ export interface ResourceGroupArgs extends ResourceArgs, GateArgs, SurvivalArgs,
    */
   everyNode?: pulumi.Input<pulumi.Input<string>[] | undefined>;
   /**
+   * In hot standby: the members that make the network send traffic to the address, such as awsvip. They run with the
+   * first address, and start in the order of `members`. It has no effect in cold standby. Default: none.
+   */
+  networkMembers?: pulumi.Input<pulumi.Input<string>[] | undefined>;
+  /**
    * "cold": the cluster has a group, and all members run on one node. "hot": the last member, a service, runs on
    * every node as the clone `ID-clone`; the addresses before it are on a node where the service is healthy. The
    * service must have the same `standby`. The cluster has no group then, but a colocation and an order constraint for

@@ -80,9 +80,9 @@ def is_due(folder: str, ended: Path) -> bool:
 
 
 def unknown_member(status: cluster.Status, service: str, known: List[str]) -> Optional[str]:
-    """A member before Postfix that is neither an address nor known to the stack. The mail may need it."""
+    """A member before Postfix that is not among the known ones. The mail may need it."""
     members = status.cib.findall(f".//group/primitive[@id='{service}']/../primitive")
-    ids = [one.get("id", "") for one in members if one.get("type") != "IPaddr2"]
+    ids = [one.get("id", "") for one in members]
     return next((one for one in ids[: ids.index(service)] if one not in known), None) if members else None
 
 
@@ -91,7 +91,8 @@ def deliver(resource: str) -> None:
     service, declared = ocf.option("service"), settings()
     try:
         status = cluster.Status("", service)
-        unknown = unknown_member(status, service, declared["known"])
+        network = ties.network_ids(status.cib, resource, declared["network"])
+        unknown = unknown_member(status, service, [*declared["known"], *network])
         if unknown:
             syslog.syslog(
                 syslog.LOG_ERR, f'the mail is not delivered: it may need {unknown}, which is not in "requires"'
@@ -100,7 +101,7 @@ def deliver(resource: str) -> None:
         queue = instance.setting(config_folder(), "queue_directory")
         began = time.time()
         needed = [status.unit_of(one) for one in declared["services"]]
-        storage = " ".join(ties.storage_of(status.cib, service, queue, declared["fileless"]))
+        storage = " ".join(ties.storage_of(status.cib, service, queue, declared["fileless"], network))
         argv = ["sh", str(LIBRARY / "start.sh"), *filter(None, needed)]
         output = subprocess.run(argv, stdout=subprocess.PIPE, env=dict(os.environ, STORAGE=storage))
         outcome = (output.stdout.decode("utf-8", "replace").splitlines() or [""])[-1]

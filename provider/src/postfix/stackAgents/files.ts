@@ -1,5 +1,6 @@
 /** The files of the agents behind `gracePeriod` and `autoDrain`, as they are installed on the nodes. */
 import { readNodeScript } from "../../common/nodeScripts";
+import { networkAgents } from "../../model/networkMembers";
 import { stackAgentId } from "../../model/stackAgents";
 import { agentFiles, libraryFolderOf, type AgentFiles } from "../agent/files";
 import { deliveryModules } from "../delivery";
@@ -47,6 +48,7 @@ export function autoDrainFiles({ service, instance, services, known }: AutoDrain
     services,
     known,
     fileless: filelessAgents.source,
+    network: networkAgents.source,
   };
   return agentFiles([id], {
     modules: withMain("ties", "drain"),

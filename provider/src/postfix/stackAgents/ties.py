@@ -29,15 +29,30 @@ def tied_ids(cib: Element, service: str) -> Set[str]:
     return tied
 
 
-def storage_of(cib: Element, service: str, queue: str, fileless_agents: str) -> List[str]:
+def agent_of(cib: Element, primitive: Element) -> str:
+    templates = cib.findall("configuration/resources/template")
+    kind = next((one for one in templates if one.get("id") == primitive.get("template")), primitive)
+    return ":".join(filter(None, map(kind.get, ("class", "provider", "type"))))
+
+
+def network_ids(cib: Element, drain: str, network_agents: str) -> Set[str]:
+    """The resources that configure only the network, by the rule of `isNetworkOnly` in model/networkMembers.ts."""
+    pairs = cib.findall(f".//primitive[@id='{drain}']/meta_attributes/nvpair[@name='network-members']")
+    declared = {one for pair in pairs for one in pair.get("value", "").split()}
+    agents = {one.attrib["id"]: agent_of(cib, one) for one in cib.findall("configuration/resources//primitive")}
+    return {
+        one
+        for one, agent in agents.items()
+        if re.match(network_agents, agent) or (one in declared and not agent.endswith(":Filesystem"))
+    }
+
+
+def storage_of(cib: Element, service: str, queue: str, fileless_agents: str, network: Set[str]) -> List[str]:
     """A clone counts too: the cluster does not wait for a drain before it unmounts a file system."""
-    tied, found = tied_ids(cib, service), []
-    templates = {one.get("id"): one for one in cib.iter("template")}
+    tied, found = tied_ids(cib, service) - network, []
     for one in cib.findall("configuration/resources//primitive"):
-        kind = templates.get(one.get("template"), one)
-        agent = ":".join(filter(None, map(kind.get, ("class", "provider", "type"))))
         pairs = one.findall("instance_attributes/nvpair[@name='directory']")
         is_spool = [pair.get("value", "").rstrip("/") for pair in pairs] == [queue.rstrip("/")]
-        if one.get("id") in tied and not is_spool and not re.match(fileless_agents, agent):
+        if one.get("id") in tied and not is_spool and not re.match(fileless_agents, agent_of(cib, one)):
             found.append(one.attrib["id"])
     return sorted(found)

@@ -83,6 +83,7 @@ export async function applyGroup({
     );
     if (inputs.standby === "hot") await reclaimContainer(session, hotStandbyParts(inputs, cib).clone);
     session.journal.groups.recordComplete(resourceId, members);
+    if (previous?.networkMembers) await startMembersThatLeft(session, inputs, previous, previous.networkMembers, false);
     return { ...result, outputs: recordForeignMembers(session, inputs, previous) };
   }
   // Plan once and discard the result, so that a conflict throws before any member is stopped.

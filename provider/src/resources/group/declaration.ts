@@ -15,6 +15,7 @@ export function toDeclaredGroup(inputs: Inputs): DeclaredGroup {
     meta: asStrings(inputs.meta),
     ...(inputs.requires ? { requires: inputs.requires } : {}),
     ...(inputs.everyNode && inputs.standby !== "hot" ? { everyNode: inputs.everyNode } : {}),
+    ...(inputs.networkMembers && inputs.standby === "hot" ? { networkMembers: inputs.networkMembers } : {}),
     ...(inputs.standby === "hot" ? { standby: inputs.standby } : {}),
   };
 }

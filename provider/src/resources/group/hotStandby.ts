@@ -192,14 +192,14 @@ export async function finishHotToCold(session: ClusterSession, cib: Cib, members
     );
 }
 
-/** Waits until the service runs on every node that allows it, and the addresses have started. */
+/** Waits until the service runs on every node that allows it, and the other members have started. */
 export async function awaitGroupInHotStandby(
   session: ClusterSession,
   id: string,
   group: StandbyMembers,
 ): Promise<StartedResources | undefined> {
   const { service, addresses } = hotStandbyParts(group, (await observeRecent(session)).cib);
-  return waitForHotStandby(session, id, { service, addresses });
+  return waitForHotStandby(session, id, { service, addresses: [...addresses, ...(group.networkMembers ?? [])] });
 }
 
 /**

@@ -20,6 +20,7 @@ export const schema = inputsOf<ResourceGroupArgs>()({
     }),
   requires: z.array(id).optional(),
   everyNode: z.array(id).optional(),
+  networkMembers: z.array(id).optional(),
   standby,
   listeningPorts: z.array(port).optional(),
   strandedMail: strandedMail.optional(),
@@ -28,7 +29,13 @@ export const schema = inputsOf<ResourceGroupArgs>()({
   ...resourceSchema,
 })
   .superRefine(checkOwnId)
-  .superRefine(({ members, requires = [], everyNode = [] }, context) => {
+  .superRefine(({ members, requires = [], everyNode = [], networkMembers = [] }, context) => {
+    if (networkMembers.some((member) => !members.slice(0, -1).includes(member) || requires.includes(member)))
+      context.addIssue({
+        code: "custom",
+        path: ["networkMembers"],
+        message: `must list members of the group, and cannot name the last member or an entry of requires`,
+      });
     if (requires.join() !== members.filter((member) => requires.includes(member)).join())
       context.addIssue({
         code: "custom",

@@ -1,7 +1,7 @@
 /** Validates the `autoDrain` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { packageAgent } from "../../model/healthCheck";
-import { drainInputs } from "../../model/stackAgents";
+import { drainInputs, drainMeta } from "../../model/stackAgents";
 import { chooseDrainServices, type DrainChoice } from "../../postfix/drainServices";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import { autoDrainFiles } from "../../postfix/stackAgents/files";
@@ -9,6 +9,7 @@ import { deriveFromReferences } from "../reference";
 import { declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
+import { networkMemberIds } from "./members";
 import type { StackContext } from "./stackContext";
 import type { RequiredServiceArgs, SmtpStackArgs } from "./stackArgs";
 
@@ -50,7 +51,7 @@ export function declareAutoDrain(
   required: readonly RequiredServiceArgs[],
   requiredIds: readonly pulumi.Input<string>[],
 ): pulumi.Resource[] {
-  const { unit = "postfix" } = args;
+  const { unit = "postfix", members } = args;
   const drain = identifyTask(owner, ids.service, "drain");
   const installed = deriveFromReferences(
     { service: ids.service, spool: ids.spool, unitName: unit, serviceIds: [...requiredIds] },
@@ -66,8 +67,14 @@ export function declareAutoDrain(
     },
   );
   const { options, operations } = pulumi.output(ids.service).apply(drainInputs);
+  const meta = members && deriveFromReferences({ members }, (given) => drainMeta(networkMemberIds(given.members)));
   const files = declareAgentFiles(owner, [drain], installed);
   return [
-    declareClonedAgent(owner, drain, { agent: deriveFromId(drain.id, packageAgent), options, operations }, files),
+    declareClonedAgent(
+      owner,
+      drain,
+      { agent: deriveFromId(drain.id, packageAgent), options, operations, ...(meta && { meta }) },
+      files,
+    ),
   ];
 }

@@ -74,12 +74,13 @@ export interface SmtpStackArgs extends GateArgs, SurvivalArgs {
   spool?: SpoolArgs | undefined;
   /**
    * Further members of the group, such as a second address: their `resourceId` outputs. Create them with
-   * `group` set to the id of the group, `NAME-stack`. They start after Postfix, in this order. A member with
-   * `place: "before"` starts between the address and Postfix. `listeningPorts` are checked at every address of the
-   * group. Default: none.
+   * `group` set to the id of the group, `NAME-stack`. They start in this order, after Postfix unless they have another
+   * `place`. `listeningPorts` are checked at every address of the group. Default: none.
    *
    * @example
    * members: [{ id: second.resourceId, place: "before" }, exporter.resourceId]
+   * @example
+   * members: [{ id: awsvip.resourceId, place: "beforeAddress" }]
    */
   members?: pulumi.Input<pulumi.Input<SmtpStackMember>[] | undefined>;
   /**
@@ -173,8 +174,12 @@ export type SmtpStackMember =
   | {
       /** The id of the member. */
       id: pulumi.Input<string>;
-      /** Whether it starts before or after Postfix. Default "after". */
-      place?: pulumi.Input<"before" | "after" | undefined>;
+      /**
+       * "before": it starts between the address and Postfix. "after": it starts after Postfix. "beforeAddress" and
+       * "afterAddress" are for an agent that only configures the network, such as awsvip or azure-lb: it starts next to
+       * the address and moves with it, in hot standby too, and `autoDrain` works without it. Default "after".
+       */
+      place?: pulumi.Input<"beforeAddress" | "afterAddress" | "before" | "after" | undefined>;
     };
 
 /** How the cluster checks that Postfix answers. `{}` takes the defaults. */

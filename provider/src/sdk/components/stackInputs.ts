@@ -2,10 +2,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hotStandbyMeta } from "../../postfix/hotStandby";
 import type { FloatingIp, FloatingIpArgs } from "../floatingIp";
+import { deriveFromReferences } from "../reference";
 import type { ResourceGroupArgs } from "../resourceGroup";
 import type { SystemdResource, SystemdResourceArgs } from "../systemdResource";
 import { addressTimeouts, longerTimeouts } from "./longerTimeouts";
-import { orderMembers } from "./members";
+import { networkMemberIds, orderMembers } from "./members";
 import type { DeclaredSpool } from "./spool";
 import { withFallback, type StackContext } from "./stackContext";
 import type { SmtpStackArgs } from "./stackArgs";
@@ -99,6 +100,7 @@ export function groupInputs(
     ),
     ...(required.ids.length > 0 && { requires: required.ids }),
     ...(required.everyNode.length > 0 && { everyNode: required.everyNode }),
+    ...networkInputs(args),
     standby: args.standby,
     listeningPorts,
     adopt: args.adopt,
@@ -107,6 +109,16 @@ export function groupInputs(
     maxDisruption: args.maxDisruption,
     survives: args.survives,
     strandedMail: args.strandedMail,
+  };
+}
+
+function networkInputs({ members, standby }: SmtpStackArgs): Pick<ResourceGroupArgs, "networkMembers"> {
+  if (members === undefined || standby === undefined || standby === "cold") return {};
+  return {
+    networkMembers: deriveFromReferences({ members, standby }, (given) => {
+      const ids = networkMemberIds(given.members);
+      return given.standby === "hot" && ids.length > 0 ? ids : undefined;
+    }),
   };
 }
 
