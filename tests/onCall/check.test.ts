@@ -26,6 +26,12 @@ test("a stack that takes mail is OK with a standby, and a warning without one", 
   assert.equal(await check({ weaknesses: [..."abcde"] }), "1 PACEMAKER WARNING - a; b; c; and 2 more\n");
 });
 
+test("the address or the service of a stack stands for its whole group", () => {
+  const inspection = nightOn("bookworm");
+  for (const id of ["mail_ip", "mail_service"])
+    assert.deepEqual(requestedPrimitives(inspection, [id]), requestedPrimitives(inspection, ["mail"]));
+});
+
 test("clients that wait or are turned away are a warning, and a mere remark is none", async () => {
   assert.equal(
     await check({ intake: { outcome: "busy", port: 25, limit: 2 } }),

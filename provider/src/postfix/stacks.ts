@@ -1,7 +1,8 @@
 /** Finds the Postfix services in a CIB that run together with a floating IP address. */
 import { managedIpAddress } from "../model/addresses";
 import type { Cib, Primitive } from "../model/cib";
-import { findHotStandby } from "../model/hotStandby";
+import { findHotStandby, findRequiredServices } from "../model/hotStandby";
+import { withNetworkMembers } from "../model/networkMembers";
 import { infinityScore, parseScore } from "../model/score";
 import { postfixInstanceOfUnit, defaultPostfixInstance } from "./instance";
 
@@ -26,6 +27,17 @@ export function findPostfixStacks(cib: Cib): PostfixStack[] {
       .filter((primitive) => managedIpAddress(primitive) !== undefined);
     return addresses.length > 0 ? [{ service, instance, addresses }] : [];
   });
+}
+
+/** Returns the ids of all members of each stack whose service or address is among the given primitives. */
+export function findStackMembers(cib: Cib, ids: readonly string[]): string[] {
+  return findPostfixStacks(cib)
+    .filter(({ service, addresses }) => [service, ...addresses].some(({ id }) => ids.includes(id)))
+    .flatMap(({ service, addresses }) => [
+      ...findRequiredServices(cib, service.id),
+      ...(cib.groups.get(service.group ?? "")?.members ?? [service.id]),
+      ...addresses.flatMap(({ id }) => withNetworkMembers(cib, id)),
+    ]);
 }
 
 /**

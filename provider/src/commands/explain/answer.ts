@@ -41,6 +41,7 @@ import {
   type HealthVerdict,
 } from "../../diagnosis/smtp";
 import { diagnoseUnguardedNodes } from "../../diagnosis/unguardedNodes";
+import { findStackMembers } from "../../postfix/stacks";
 import { formatTimestamp } from "../format/time";
 
 /** The state of one resource, and the causes of that state. */
@@ -110,9 +111,22 @@ function resolveRequestedIds({ evidence: { placement } }: ClusterInspection, req
     : [...placement.objects.values()].filter(({ parent }) => parent === undefined).map(({ id }) => id);
 }
 
-/** Returns the primitives in the requested resources, or in all resources if none is requested. */
+/**
+ * Returns the primitives in the requested resources, or in all resources if none is requested. The service or an
+ * address of a Postfix stack stands for all its members.
+ */
 export function requestedPrimitives(inspection: ClusterInspection, requested: readonly string[]): Set<string> {
-  return new Set(resolveRequestedIds(inspection, requested).flatMap((id) => runnablePartsOf(inspection.evidence, id)));
+  const named = resolveRequestedIds(inspection, requested).flatMap((id) => runnablePartsOf(inspection.evidence, id));
+  return new Set([...named, ...findStackMembers(inspection.cib, named)]);
+}
+
+/** Returns the requested resources, and the faulty members of their stacks that a "runs" would otherwise hide. */
+function idsToAnswer(inspection: ClusterInspection, requested: readonly string[]): string[] {
+  const ids = resolveRequestedIds(inspection, requested);
+  const named = new Set(ids.flatMap((id) => runnablePartsOf(inspection.evidence, id)));
+  const runs = (id: string): boolean => isRunningCorrectly(inspection, id);
+  const members = new Set(findStackMembers(inspection.cib, [...named].filter(runs)));
+  return [...ids, ...[...members].filter((id) => !named.has(id) && !runs(id))];
 }
 
 /**
@@ -129,9 +143,7 @@ export function explainResources(
   nodeRemarks: readonly Diagnostic[] = [],
   standbys: readonly SmtpProbe[] = [],
 ): Explanation {
-  const answers = resolveRequestedIds(inspection, requested).map((id) =>
-    explainResource(inspection, id, requested.length > 0),
-  );
+  const answers = idsToAnswer(inspection, requested).map((id) => explainResource(inspection, id, requested.length > 0));
   const primitives = requestedPrimitives(inspection, requested);
   const healthChecks = readHealthVerdicts(inspection).filter(({ check, service }) =>
     [check, service, inspection.cib.primitives.get(check)?.options.address ?? ""].some((id) => primitives.has(id)),
