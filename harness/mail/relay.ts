@@ -21,11 +21,16 @@ export interface Relay {
   stop(): Promise<void>;
 }
 
+export interface SinkRelay extends Relay {
+  /** Returns the address from which a message has come, if it has arrived. */
+  sourceOf(messageId: string): string | undefined;
+}
+
 /** Starts Postfix's smtp-sink at the client's address, which writes each message into a file. */
-export async function startRelay(lab: Lab): Promise<Relay> {
+export async function startRelay(lab: Lab, address: string = clientAddress): Promise<SinkRelay> {
   const folder = mkdtempSync(join(tmpdir(), "soak-relay-"));
   chmodSync(folder, 0o777);
-  const sink = `/usr/sbin/smtp-sink -u nobody -d /mnt/message. ${clientAddress}:${relayPort} 100`;
+  const sink = `/usr/sbin/smtp-sink -u nobody -d /mnt/message. ${address}:${relayPort} 100`;
   const [program = "", ...args] = inNamespace(lab.namespace, [
     "unshare",
     "--mount",
@@ -38,12 +43,17 @@ export async function startRelay(lab: Lab): Promise<Relay> {
   ]);
   const child = spawn(program, args, { stdio: ["ignore", "ignore", "inherit"] });
   const closed = once(child, "close");
-  const relay: Relay = {
+  const relay: SinkRelay = {
     arrived: () =>
       readdirSync(folder).flatMap(
         (name) =>
           /^Message-ID: (\S+)$[^]*^A test message\.$/m.exec(readFileSync(join(folder, name), "utf8"))?.[1] ?? [],
       ),
+    sourceOf: (messageId) =>
+      readdirSync(folder)
+        .map((name) => readFileSync(join(folder, name), "utf8"))
+        .find((text) => text.includes(messageId))
+        ?.match(/^X-Client-Addr: (\S+)/m)?.[1],
     freeze: (isFrozen) => void child.kill(isFrozen ? "SIGSTOP" : "SIGCONT"),
     async stop() {
       child.kill("SIGKILL");
