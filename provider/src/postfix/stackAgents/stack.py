@@ -26,6 +26,9 @@ class Stack:
         """Whether a stop on this node is a recovery, which must not wait for anything."""
         status, node = self.status, self.node
         parts = {self.service, *self.addresses, *companions.find(status.cib, self.service)}
+        # In hot standby, the members next to the address have these constraints of model/networkMembers.ts.
+        ties = [one.attrib for one in status.cib.iter("rsc_colocation") if one.get("id", "").endswith("-network")]
+        parts |= {one["rsc"] for one in ties if one.get("with-rsc") in self.addresses}
         verdicts = [
             status.attributes(node).get(one.get("id", ""))
             for one in status.cib.findall(HEALTH_CHECK)
