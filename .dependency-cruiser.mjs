@@ -4,6 +4,7 @@
 /** From the bottom up. Each layer may import only those before it, so that the folders cannot form a circle. */
 const layers = [
   "common/",
+  "python/",
   "ssh/",
   "pcs/",
   "model/",

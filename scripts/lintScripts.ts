@@ -26,10 +26,26 @@ const exempt = [
   "provider/src/ssh/session.py",
 ];
 
-/** On a node, the modules of these folders are loaded together with those of other folders. */
-const sharedModuleFolders = ["trial", "intake", "agent", "delivery", "network"].map(
-  (name) => `provider/src/postfix/${name}`,
-);
+const pythonRoot = "provider/src/python";
+
+/** The layers of the Python package, from the bottom up. Each may import only those of the rows before its own. */
+const layers = [
+  ["base"],
+  ["postfix", "pacemaker", "network"],
+  ["trial", "intake", "delivery"],
+  ["check", "tasks"],
+  ["agent"],
+];
+
+/** Returns the options with which ruff refuses the imports that a layer may not make. */
+function layerRule(layer: string, row: number): string[] {
+  const banned = layers
+    .slice(row)
+    .flat()
+    .filter((other) => other !== layer);
+  const table = banned.map((other) => `"pulumi_pacemaker.${other}" = { msg = "It is not below ${layer}." }`).join(", ");
+  return ["--select=TID251", `--config=lint.flake8-tidy-imports.banned-api = { ${table} }`];
+}
 
 /** Includes new files that git does not ignore. */
 function filesMatching(pattern: string): string[] {
@@ -43,7 +59,7 @@ function filesMatching(pattern: string): string[] {
 
 async function main(): Promise<void> {
   const bin = await ensureConda(linters, console.log);
-  const env = { ...process.env, MYPYPATH: sharedModuleFolders.join(":") };
+  const env = { ...process.env, MYPYPATH: pythonRoot };
   const run = (tool: string, options: string[], files: string[]): void => {
     if (files.length === 0) return;
     const { status, error } = spawnSync(join(bin, tool), [...options, ...files], { cwd: REPO, stdio: "inherit", env });
@@ -53,12 +69,23 @@ async function main(): Promise<void> {
   const python = filesMatching("*.py");
   run("ruff", ["check"], python);
   run("ruff", ["format", "--check"], python);
-  // The files of a folder import each other by their plain names, which are not unique in the repository.
-  for (const folder of new Set(python.map((file) => dirname(file))))
+  const layerOf = (file: string): string | undefined => /\/pulumi_pacemaker\/([a-z]\w*)/.exec(file)?.[1];
+  for (const layer of new Set(python.flatMap((file) => layerOf(file) ?? []))) {
+    const row = layers.findIndex((names) => names.includes(layer));
+    if (row < 0) throw new Error(`Give pulumi_pacemaker.${layer} a place among the layers of scripts/lintScripts.ts.`);
+    run(
+      "ruff",
+      ["check", "--quiet", ...layerRule(layer, row)],
+      python.filter((file) => layerOf(file) === layer),
+    );
+  }
+  // Outside of the package, the names of the files are not unique.
+  const groupOf = (file: string): string => (file.startsWith(pythonRoot) ? pythonRoot : dirname(file));
+  for (const group of new Set(python.map(groupOf)))
     run(
       "mypy",
       ["--strict", "--follow-imports=silent", "--cache-dir=node_modules/.cache/mypy"],
-      python.filter((file) => dirname(file) === folder),
+      python.filter((file) => groupOf(file) === group),
     );
   run("shellcheck", [], filesMatching("*.sh"));
 }

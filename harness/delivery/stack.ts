@@ -1,6 +1,8 @@
 /** The stack that the delivery rounds, their test and their bench deploy: the README's, with a relay. */
 import { relayHost } from "../mail/relay";
 
+export const readmeInputs = { healthCheck: { acceptsMail: true, network: true }, gracePeriod: "10s", autoDrain: true };
+
 export const recipient = "someone@dest.test";
 
 /** Postfix's own retry times are shortened, so that deferred mail arrives within a round. */
@@ -22,8 +24,6 @@ export interface DeliveryInputs {
 
 export const deliveryInputs = (standby: "cold" | "hot", main: object = {}): DeliveryInputs => ({
   standby,
-  healthCheck: { acceptsMail: true, network: true },
-  gracePeriod: "10s",
-  autoDrain: true,
+  ...readmeInputs,
   postfix: { main: { ...relayingParameters, ...main } },
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import test, { describe } from "node:test";
 import { findBrokenServices, parseUnitRuns, type ServiceSample } from "../../provider/src/model/nodeServices";
 import { parseStatus } from "../../provider/src/model/status";
-import { healthCheckAgentFiles } from "../../provider/src/postfix/healthCheck/agentFiles";
+import { agentFiles } from "../../provider/src/postfix/agent/files";
 import { spoolNodeFiles } from "../../provider/src/postfix/spool/nodeFiles";
 import { resourceTypes } from "../../provider/src/resources/registry";
 import { startRun } from "../support/deployment";
@@ -100,7 +100,7 @@ test("the node with the address is last, unless the service runs only on another
 test("a first deployment and the package's own files cause neither a wait nor a remark", async () => {
   for (const [resources, given] of [
     ["", {}],
-    [hot, healthCheckAgentFiles("smtp_check")],
+    [hot, { files: agentFiles({ check: "smtp_check", service: "smtp_service" }) }],
     [hot, spoolNodeFiles("smtp_spool", "-", "/var/spool/postfix", ["postgrey"])],
   ] as const) {
     const { isUnproven, steps } = await deploy(resources, { ...given, ...systemctl("reload") });

@@ -62,14 +62,14 @@ for (const [title, parts, isStorage] of [
       isStorage ? [{ kind: "storage", subject: "disk" }] : [],
     );
     const script =
-      "import sys, ties, xml.etree.ElementTree as t; cib = t.XML(sys.argv[1]); " +
+      "from pulumi_pacemaker.pacemaker import ties; import sys, xml.etree.ElementTree as t; cib = t.XML(sys.argv[1]); " +
       "print(*ties.storage_of(cib, *sys.argv[2:5], ties.network_ids(cib, 'mx_drain', sys.argv[5])))";
     const output = execFileSync(
       await ensurePython36(console.log),
       ["-Bc", script, cib, "mx", queue, filelessAgents.source, networkAgents.source],
       {
         encoding: "utf8",
-        env: { PYTHONPATH: join(__dirname, "../../provider/src/postfix/stackAgents") },
+        env: { PYTHONPATH: join(__dirname, "../../provider/src/python") },
       },
     );
     assert.equal(output.trim(), isStorage ? "disk" : "");

@@ -10,10 +10,11 @@ import { PacemakerError } from "../../provider/src/common/errors";
 import {
   countDrained,
   endDrainScript,
-  startAutomaticDrainScript,
+  automaticDrainPreamble,
   startDrainScript,
   parseDrainOutput,
 } from "../../provider/src/postfix/drain";
+import { shellLibrary } from "../../provider/src/python/program";
 import { parseQueueDenial, describeQueue, parseQueue, countQueueCommand } from "../../provider/src/postfix/queues";
 import { parseCib } from "../../provider/src/model/cib";
 import { findDrainServices } from "../../provider/src/postfix/drainServices";
@@ -283,7 +284,13 @@ describe("the configuration of a drain", () => {
       ...tools,
     });
   const byHand = startDrainScript("-", 60);
-  const automatic = (storage = "") => `STORAGE=${storage}\n${startAutomaticDrainScript("-", "supervisor.service")}`;
+  const automatic = (storage = "") =>
+    [
+      `STORAGE=${storage} SUPERVISOR=supervisor.service`,
+      automaticDrainPreamble("-"),
+      ...["instance.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary),
+      'startAutomatically "$@"\n',
+    ].join("\n");
   const keepsMail = /-e soft_bounce=yes\n-P out\/unix\/soft_bounce=yes\n-P qmgr\/unix\/maximal_queue_lifetime=100d /;
 
   test("sends from the address that Postfix would send from, of each family", (t) => {

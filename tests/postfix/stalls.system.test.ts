@@ -267,8 +267,8 @@ test("transports that master.cf lacks", needsPython36, async (t) => {
   );
   const patterns = node.write("patterns", "/^a b$/ slow:\n/(.*)/ $1:\n/c/ DUNNO\n");
   const script = `import json, sys
-from configuration import Configuration, Service
-from transports import missing_transports
+from pulumi_pacemaker.postfix.configuration import Configuration, Service
+from pulumi_pacemaker.trial.transports import missing_transports
 main, own = json.loads(sys.argv[1])
 services = [Service(name, "unix", [], name, "", main) for name in ("smtp", "lmtp", "error")]
 services.append(Service("25", "inet", [], "smtpd", "", {**main, **own}))
@@ -295,10 +295,11 @@ print(json.dumps(sorted(missing_transports(Configuration(main, services, {"trans
 /** Prints the result of a script that has a `survey()` of a running Postfix, and can `put` a message into its queue. */
 async function withSurvey(t: test.TestContext, script: string): Promise<string> {
   const { root, python } = await rhel8Node(t);
-  const start = `import os, stalls
+  const start = `import os
+from pulumi_pacemaker.delivery import stalls
 from pathlib import Path
 from unittest.mock import Mock, patch
-from configuration import Configuration
+from pulumi_pacemaker.postfix.configuration import Configuration
 def put(path, text=""):
     Path(path).parent.mkdir(exist_ok=True)
     Path(path).write_text(text)
@@ -328,7 +329,7 @@ test(
   "a filter is tested for a restart if it takes no message for a minute, whatever the log says",
   needsPython36,
   async (t) => {
-    const script = `import unblock
+    const script = `from pulumi_pacemaker.check import unblock
 for name in ("A1", "A2"):
     put("deferred/" + name)
     put("defer/" + name, "recipient=a\\nstatus=4.4.2\\nreason=conversation with ${filter} timed out\\n")

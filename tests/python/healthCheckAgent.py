@@ -12,9 +12,11 @@ from pathlib import Path
 from typing import Any, Dict, List
 from unittest.mock import patch
 
-Problem = importlib.import_module("probe").Problem
-Defect = importlib.import_module("parts").Defect
-comparison = importlib.import_module("comparison")
+from pulumi_pacemaker.base.cache import Cache
+
+Problem = importlib.import_module("pulumi_pacemaker.check.probe").Problem
+Defect = importlib.import_module("pulumi_pacemaker.intake.parts").Defect
+comparison = importlib.import_module("pulumi_pacemaker.check.comparison")
 
 DATABASE = Defect("table", "pgsql:/users.cf", "down", True, "down")
 HEADER_CHECKS = Defect("table", "regexp:/header_checks", "missing", True, "missing")
@@ -97,23 +99,23 @@ class World:
 
 def main(folder: Path) -> None:
     world = World()
-    patch("cluster.run", world.run).start()
-    patch("cluster.would_serve", lambda *_: world.facts["othersCanServe"]).start()
-    patch("probe.probe", world.probe).start()
-    patch("comparison.findings_of", lambda *_: findings(world.facts["cause"])).start()
+    patch("pulumi_pacemaker.pacemaker.cluster.run", world.run).start()
+    patch("pulumi_pacemaker.pacemaker.cluster.would_serve", lambda *_: world.facts["othersCanServe"]).start()
+    patch("pulumi_pacemaker.check.probe.probe", world.probe).start()
+    patch("pulumi_pacemaker.check.comparison.findings_of", lambda *_: findings(world.facts["cause"])).start()
     patch("time.sleep", world.sleep).start()
     patch("time.monotonic", lambda: world.now).start()
     patch("time.time", lambda: world.facts["timeOfDay"]).start()
     patch("syslog.syslog").start()
     options = dict(CRM_meta_on_node="a", service="mx", address="ip", ip="::1", port="25", timeout="1", failures="2")
     os.environ.update({"OCF_RESKEY_" + name: value for name, value in options.items()})
-    agent = importlib.import_module("monitor")
+    agent = importlib.import_module("pulumi_pacemaker.check.monitor")
     for step in json.load(sys.stdin):
         world.facts.update(step)
         world.events.clear()
         world.sleep(60 * step.get("minutes", 0))
         os.environ["OCF_CHECK_LEVEL"] = "10" if world.facts["acceptsMail"] else "0"
-        agent.HealthCheck(world.facts["check"], folder).monitor(1)
+        agent.HealthCheck(world.facts["check"], folder, Cache()).monitor(1)
         print(" ".join(world.events))
 
 

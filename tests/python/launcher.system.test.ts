@@ -3,36 +3,33 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { healthCheckAgentFiles } from "../../provider/src/postfix/healthCheck/agentFiles";
-import { graceFiles } from "../../provider/src/postfix/stackAgents/files";
+import { eventually } from "../../harness/cluster/wait";
+import { agentFiles, packagePath, withSource } from "../../provider/src/postfix/agent/files";
 import { needsPython36, rhel8Node } from "./node";
 
-/** `source` is a module that runs a statement in the place of the agent's work. */
+const ids = { check: "smtp_check", service: "smtp_service" };
+const library = packagePath(ids);
+const installed = Object.entries(agentFiles(ids)).map(([path, file]) => withSource({ path, ...file }));
 const agents = {
-  smtp_check: {
-    installed: healthCheckAgentFiles("smtp_check"),
-    options: [],
-    module: "monitor.py",
-    source: (statement: string) => `class HealthCheck:\n  def __init__(*_): pass\n  def monitor(*_): ${statement}\n`,
-  },
-  smtp_grace: {
-    installed: graceFiles("smtp_service"),
-    options: ["OCF_RESKEY_task=grace"],
-    module: "grace.py",
-    source: (statement: string) => `def monitor(_): ${statement}\nstart = stop = monitor\n`,
-  },
+  smtp_check: { options: [], module: "check/monitor.py" },
+  smtp_grace: { options: ["OCF_RESKEY_task=grace"], module: "tasks/grace.py" },
 };
 
 async function install(t: TestContext, id: keyof typeof agents) {
+  t.after(() => call("stop", 1000));
   const node = await rhel8Node(t);
   const { root, write, stub } = node;
-  const { installed, options, module, source } = agents[id];
-  const library = `usr/lib/ocf/lib/pulumi-pacemaker/${id}`;
+  const { options, module } = agents[id];
   const local = (text: string) =>
     text.replaceAll("/usr/sbin:/usr/bin:/sbin:/bin", node.path).replace(/\/usr\/lib(\/ocf|exec)/g, `${root}$&`);
-  const setWork = (statement: string) => write(`${library}/${module}`, source(statement));
+  const edit = (change: (text: string) => string) => write(library, change(readFileSync(join(root, library), "utf8")));
+  /** Runs a statement in the place of the agent's work. */
+  const setWork = (statement: string) => {
+    const source = JSON.stringify(`def monitor(*_): ${statement}\nstart = stop = monitor\n`);
+    edit((text) => text.replace(new RegExp(`(?<=/${module}": ).*`), `${source},`));
+  };
   const repair = () => {
-    for (const [path, { content }] of Object.entries(installed.files)) write(path, local(content));
+    for (const { path, content } of installed) write(path, local(content));
     write("sbin/pcs", `#!${node.python}\n`);
     setWork("pass");
   };
@@ -57,16 +54,18 @@ async function install(t: TestContext, id: keyof typeof agents) {
   };
   const attributes = () =>
     Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), "utf8")]));
-  return { ...node, library, setWork, repair, call, attributes };
+  const resident = () => readFileSync(join(root, `state/${id}.resident`), "utf8").split(" ")[0]!;
+  return { ...node, edit, resident, setWork, repair, call, attributes };
 }
 
 type Agent = Awaited<ReturnType<typeof install>>;
 
 const faults: [title: string, published: string, cause: (agent: Agent) => unknown][] = [
   ["Python is missing", "no-python", ({ stub }) => stub("pcs", "")],
-  ["a module is missing", "error", ({ root, library }) => rmSync(join(root, library, "ocf.py"))],
-  ["the main module is damaged", "error", ({ write, library }) => write(`${library}/__main__.py`, "def (")],
-  ["all modules are missing", "error", ({ root, library }) => rmSync(join(root, library), { recursive: true })],
+  ["a module is missing", "error", ({ edit }) => edit((text) => text.replace(/.*\/ocf.py": .*/, ""))],
+  ["the package is cut off", "error", ({ edit }) => edit((text) => text.slice(0, 100_000))],
+  ["the package is empty", "error", ({ edit }) => edit(() => "")],
+  ["the package is missing", "error", ({ root }) => rmSync(join(root, library))],
   ["each monitor raises an exception", "error", ({ setWork }) => setWork("raise KeyError()")],
   ["each monitor hangs", "timeout", ({ setWork }) => setWork("__import__('time').sleep(100)")],
 ];
@@ -113,7 +112,9 @@ test("the status is read from a copy of the CIB if crm_mon does not connect", ne
   const { root, stub, setWork, call } = await install(t, "smtp_grace");
   stub("cibadmin", `echo '<cib><nodes><node name="a"/></nodes></cib>'`);
   stub("crm_mon", `[ -n "$CIB_file" ] || exit 102; cat "$CIB_file"`);
-  setWork(`print(*__import__("cluster").Status("", "mx").nodes, file=open("${root}/nodes", "w"), flush=True)`);
+  setWork(
+    `from pulumi_pacemaker.pacemaker import cluster; print(*cluster.Status("", "mx").nodes, file=open("${root}/nodes", "w"), flush=True)`,
+  );
   await call("monitor");
   assert.equal(readFileSync(join(root, "nodes"), "utf8"), "a\n");
 });
@@ -123,4 +124,52 @@ test("the modules stay in the process group that Pacemaker kills to cancel a mon
   setWork(`import os; print(os.getpgrp() == os.getpgid(${process.pid}), file=open("${root}/same", "w"), flush=True)`);
   await call("monitor");
   assert.equal(readFileSync(join(root, "same"), "utf8"), "True\n");
+});
+
+const hasEnded = (pid: string) => eventually(`the end of ${pid}`, () => !existsSync(`/proc/${pid}/exe`) || undefined);
+
+/** Each monitor notes its process, and fails while the file "fails" exists. */
+async function withResident(t: TestContext) {
+  const agent = await install(t, "smtp_check");
+  const { root } = agent;
+  agent.setWork(
+    `import os; assert not os.path.exists("${root}/fails"); print(os.getpid(), file=open("${root}/pid", "w"), flush=True)`,
+  );
+  await agent.call("monitor");
+  return { ...agent, pid: agent.resident() };
+}
+
+test("a resident process runs the later monitors, and ends with the agent", needsPython36, async (t) => {
+  const { root, call, pid, write } = await withResident(t);
+  await call("monitor");
+  await eventually("its monitor", () => readFileSync(join(root, "pid"), "utf8") === `${pid}\n` || undefined);
+  write("state/smtp_check.other.started", "");
+  await call("stop");
+  await hasEnded(pid);
+  assert.deepEqual(readdirSync(join(root, "state")), ["smtp_check.other.started"]);
+});
+
+for (const [title, cause] of [
+  ["fails", ({ write }: Agent) => write("fails", "")],
+  ["finds another package", ({ setWork }: Agent) => setWork("raise KeyError()")],
+] as const)
+  test(`a resident process that ${title} ends, and the next monitor reports the fault`, needsPython36, async (t) => {
+    const agent = await withResident(t);
+    cause(agent);
+    await agent.call("monitor");
+    await hasEnded(agent.pid);
+    await agent.call("monitor");
+    assert.deepEqual(agent.attributes(), { smtp_check_broken: "error" });
+  });
+
+test("a resident process is replaced if it is overdue, or if the operation changes", needsPython36, async (t) => {
+  const { root, call, pid, resident, write } = await withResident(t);
+  const file = "state/smtp_check.resident";
+  write(file, readFileSync(join(root, file), "utf8").replace(/^(\d+ \d+) \d+/, "$1 0"));
+  await call("monitor");
+  await hasEnded(pid);
+  const second = resident();
+  await call("monitor", 90_000);
+  await hasEnded(second);
+  assert.notEqual(resident(), second);
 });

@@ -10,20 +10,24 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
-probe, plans, clients = map(importlib.import_module, ("probe", "plan", "clients"))
+from pulumi_pacemaker.base.cache import Cache
+
+probe = importlib.import_module("pulumi_pacemaker.check.probe")
+plans = importlib.import_module("pulumi_pacemaker.intake.plan")
+clients = importlib.import_module("pulumi_pacemaker.intake.clients")
 
 
-def plan_for(request: Any, _: str) -> Any:
+def plan_for(request: Any, *_: object) -> Any:
     plan = plans.plan_of_port(request.port)._replace(folder="/etc/postfix")
     plan.configuration.settings.update(maillog_file=sys.argv[1], syslog_name="postfix", myhostname="mail")
     return plan
 
 
-patch("probe.plan_for", plan_for).start()
+patch("pulumi_pacemaker.check.probe.plan_for", plan_for).start()
 requests = [probe.Request("127.0.0.1", int(port), "running", [], [], 30, 30) for port in sys.argv[2:]]
 for log in json.loads(sys.stdin.buffer.read().decode()):
     Path(sys.argv[1]).write_bytes(log.encode())
     plan = plan_for(requests[0], "")
     seen = clients.Clients(clients.read_recent_log(plan.configuration), plan.services[0], plan.configuration)
-    problems = [probe.probe(request, "", []) for request in requests]
+    problems = [probe.probe(request, "", [], Cache()) for request in requests]
     print(json.dumps({"problems": problems, "faults": len(seen.faults), "hasAccepted": seen.accepted is not None}))

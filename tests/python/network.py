@@ -8,7 +8,10 @@ from types import SimpleNamespace
 from typing import Any, Dict, Iterable, List, Set
 from unittest.mock import patch
 
-kernel, attachment, sensor, bans = map(importlib.import_module, ("kernel", "attachment", "sensor", "bans"))
+kernel = importlib.import_module("pulumi_pacemaker.network.kernel")
+attachment = importlib.import_module("pulumi_pacemaker.network.attachment")
+sensor = importlib.import_module("pulumi_pacemaker.network.sensor")
+bans = importlib.import_module("pulumi_pacemaker.check.bans")
 Attachment, Route = attachment.Attachment, kernel.Route
 
 ADDRESS, GATEWAY, OWN, PEER, CLIENT = (f"198.51.100.{host}" for host in (25, 1, 11, 12, 99))
@@ -23,10 +26,12 @@ class SensorTest(unittest.TestCase):
         self.alive: Set[str] = {GATEWAY, PEER, CLIENT}
         self.asked: Set[str] = set()
         self.addCleanup(patch.stopall)
-        patch("frames.Port.ask", lambda _, hosts, floating: setattr(self, "asked", set(hosts))).start()
-        patch("frames.Port.answers", lambda _: self.asked & self.alive).start()
-        patch("kernel.neighbours", lambda _: []).start()
-        patch("kernel.read_tables").start()
+        patch(
+            "pulumi_pacemaker.network.frames.Port.ask", lambda _, hosts, floating: setattr(self, "asked", set(hosts))
+        ).start()
+        patch("pulumi_pacemaker.network.frames.Port.answers", lambda _: self.asked & self.alive).start()
+        patch("pulumi_pacemaker.network.kernel.neighbours", lambda _: []).start()
+        patch("pulumi_pacemaker.network.kernel.read_tables").start()
         self.sensor = sensor.Sensor(3, 10)
 
     def fault(self, routes: List[Any], peer: Any, rounds: int = 12, nic: str = "", **link: Any) -> Any:
@@ -96,8 +101,11 @@ class BansTest(unittest.TestCase):
         )
         self.now, self.can_serve = 1000.0, True
         self.results: Dict[str, str] = {}
-        patch("cluster.publish", lambda _, node, result: self.results.update({node: result or ""})).start()
-        patch("cluster.would_serve", lambda *_: self.can_serve).start()
+        patch(
+            "pulumi_pacemaker.pacemaker.cluster.publish",
+            lambda _, node, result: self.results.update({node: result or ""}),
+        ).start()
+        patch("pulumi_pacemaker.pacemaker.cluster.would_serve", lambda *_: self.can_serve).start()
         patch("time.monotonic", lambda: self.now).start()
         patch("syslog.syslog").start()
         self.bans = bans.Bans("check", 1)

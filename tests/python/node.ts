@@ -57,7 +57,5 @@ export async function rhel8Node(t: TestContext) {
   return { root, path, python, write, stub, host, exec, commands };
 }
 
-/** The PYTHONPATH with the modules that a node has in the folder of a health check. */
-export const agentPath = ["healthCheck", "agent", "delivery", "intake", "trial", "network"]
-  .map((folder) => join(__dirname, "../../provider/src/postfix", folder))
-  .join(":");
+/** The PYTHONPATH with our package. */
+export const agentPath = join(__dirname, "../../provider/src/python");

@@ -46,8 +46,8 @@ for (const [title, serve, expected, sent] of cases)
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
     const timeout = /within|timed out/.test(expected) ? 1 : 30;
-    const script = `import probe
-problem = probe.probe(probe.Request("127.0.0.1", ${port}, "running", [], [], ${timeout}, ${timeout}, needs_mail=False), "", [])
+    const script = `from pulumi_pacemaker.check import probe
+problem = probe.probe(probe.Request("127.0.0.1", ${port}, "running", [], [], ${timeout}, ${timeout}, needs_mail=False), "", [], probe.Cache())
 print(problem and problem.text)`;
     const { stdout } = await promisify(execFile)(await ensurePython36(console.log), ["-B", "-c", script], {
       env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", PYTHONPATH: agentPath },

@@ -10,13 +10,15 @@ from pathlib import Path
 from typing import Any, Dict, List
 from unittest.mock import patch
 
+from pulumi_pacemaker.base.cache import Cache
+
 
 def planned_stops(facts: Dict[str, Any]) -> List[str]:
     def run(argv: List[str]) -> bytes:
         return str(facts[argv[0]]).encode()
 
-    patch("cluster.run", run).start()
-    stack = importlib.import_module("stack").Stack()
+    patch("pulumi_pacemaker.pacemaker.cluster.run", run).start()
+    stack = importlib.import_module("pulumi_pacemaker.tasks.stack").Stack()
     return [] if stack.has_fault() else sorted(stack.stopping())
 
 
@@ -30,8 +32,8 @@ def is_due(facts: Dict[str, Any], folder: Path) -> bool:
     if "endedAgo" in facts:
         write(folder / "ended", -facts["endedAgo"])
     settings = {"queue_directory": str(folder), "queue_run_delay": "5m"}
-    patch("instance.setting", lambda _, name: settings[name]).start()
-    return bool(importlib.import_module("drain").is_due("", folder / "ended"))
+    patch("pulumi_pacemaker.postfix.instance.setting", lambda _, name, cache: settings[name]).start()
+    return bool(importlib.import_module("pulumi_pacemaker.tasks.drain").is_due("", folder / "ended", Cache()))
 
 
 os.environ.update(OCF_RESKEY_CRM_meta_on_node="a", OCF_RESKEY_service="mx")

@@ -8,13 +8,12 @@ import { primitive } from "../adopt/primitives";
 import { agentPath, needsPython36 } from "./node";
 
 async function decide(facts: object): Promise<unknown> {
-  const PYTHONPATH = `${join(__dirname, "../../provider/src/postfix/stackAgents")}:${agentPath}`;
   const argv = ["-B", join(__dirname, "stackAgents.py")];
   return JSON.parse(
     execFileSync(await ensurePython36(console.log), argv, {
       input: JSON.stringify(facts),
       encoding: "utf8",
-      env: { PYTHONPATH },
+      env: { PYTHONPATH: agentPath },
     }),
   );
 }
@@ -24,7 +23,8 @@ const postfix = primitive("mx", "systemd:postfix");
 const check = primitive("check", "ocf:pulumi-pacemaker:check", { options: { service: "mx" } });
 const cold = `<resources><group id="g">${address}${primitive("milter", "systemd:opendkim")}${postfix}</group>${check}</resources>`;
 const hot = `<resources>${address}<clone id="c">${postfix}</clone></resources>
-  <constraints><rsc_colocation rsc="ip" with-rsc="c" score="INFINITY"/></constraints>`;
+  <constraints><rsc_colocation rsc="ip" with-rsc="c" score="INFINITY"/>
+  <rsc_colocation id="colocation-vip-ip-network" rsc="vip" with-rsc="ip" score="INFINITY"/></constraints>`;
 const stop = (id: string, node = "a") => `<rsc_action resource="${id}" op="stop" node="${node}"/>`;
 
 function cluster({
@@ -34,7 +34,7 @@ function cluster({
   verdict = "passed",
   quorum = true,
 }) {
-  const resources = ["ip", "milter", "mx"].map(
+  const resources = ["ip", "milter", "mx", "vip"].map(
     (id) => `<resource id="${id}" role="Started" managed="true" failed="${id === failed}"><node name="a"/></resource>`,
   );
   return {
@@ -53,6 +53,7 @@ for (const [title, facts, expected] of [
   ["a change from hot to cold standby", { actions: stop("grace") + stop("mx", "b") }, []],
   ["a crash", { failed: "mx" }, []],
   ["a failed milter", { failed: "milter" }, []],
+  ["a failed network member in hot standby", { configuration: hot, failed: "vip" }, []],
   ["a ban by the health check", { verdict: "banned" }, []],
   ["a loss of quorum", { quorum: false }, []],
 ] as const)

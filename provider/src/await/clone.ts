@@ -1,7 +1,8 @@
 /** Waits for the instances of a clone to start, and reports where they run. */
 import { PacemakerError } from "../common/errors";
-import { clonedPrimitives } from "../model/cib";
-import { isDisabled } from "../marks/staged";
+import { clonedPrimitives, type Cib } from "../model/cib";
+import { hasStagedMark, isDisabled } from "../marks/staged";
+import { isPackageAgent } from "../model/healthCheck";
 import { hasOperationInProgress, type ClusterStatus } from "../model/status";
 import { observeRecent, type ClusterReader } from "../cluster/cibReader";
 import { cleanUpResource } from "../cluster/cleanUp";
@@ -43,6 +44,16 @@ export function findCloneInstances({ resources }: ClusterStatus, primitiveIds: r
 }
 
 /**
+ * Whether the primitive is one of our agents, and its Postfix has yet to be started. Such an agent starts while the run
+ * goes on, and its start cannot fail.
+ */
+export function isEarlyAgent({ primitives }: Cib, id: string): boolean {
+  const primitive = primitives.get(id);
+  const service = primitives.get(primitive?.options.service ?? "");
+  return primitive !== undefined && isPackageAgent(primitive) && (service === undefined || hasStagedMark(service));
+}
+
+/**
  * Waits until the cluster has started all the instances of a clone that it can. Only warns if the clone is stopped on
  * purpose, for example because an operator has disabled it.
  *
@@ -73,6 +84,7 @@ export async function waitForClone(
     );
     return findCloneInstances(status, primitiveIds);
   }
+  if (isEarlyAgent(cib, clone?.content ?? "")) return findCloneInstances(status, primitiveIds);
   const explain = async (current: ClusterStatus) =>
     diagnoseNotStarted(current, cib, primitiveIds, await collectEvidence(session));
   const started = await waitAfterEarlyProbes(session, {

@@ -3,7 +3,7 @@ import { adoptCib, mapDeclarations, allDeclarations, filterDeclarations, type Ad
 import { adoptCluster } from "../adopt/cluster";
 import { programHeader, type HeaderOptions } from "../adopt/header";
 import type { Declaration } from "../adopt/declaration";
-import { isHealthCheckDeclaration } from "../adopt/healthCheck";
+import { checkedServiceId, isHealthCheckDeclaration } from "../adopt/healthCheck";
 import { printProgram } from "../adopt/program";
 import { existsInCluster, selectObjects, findUnknownIds } from "../adopt/select";
 import { findSmtpStacks } from "../adopt/stack";
@@ -153,8 +153,9 @@ async function withCrashReports(
 async function describeAgentChanges(session: ClusterSession, result: AdoptedProgram): Promise<string[]> {
   const checks = findSmtpStacks(allDeclarations(result)).flatMap(({ parts }) => parts.filter(isHealthCheckDeclaration));
   const messages = await Promise.all(
-    checks.map(async ({ id }) => {
-      const nodes = await findNodesWithOutdatedAgent(session, id);
+    checks.map(async (check) => {
+      const { id } = check;
+      const nodes = await findNodesWithOutdatedAgent(session, { check: id, service: checkedServiceId(check) });
       return nodes.length === 0
         ? []
         : [

@@ -12,6 +12,8 @@ export interface FileDeletion {
   readonly folders: readonly string[];
   /** Commands that run on each node where a file was deleted. */
   readonly activate: readonly (readonly string[])[];
+  /** Whether a later run deletes the files of the nodes that are not reached now. */
+  readonly isRepeated?: boolean;
 }
 
 /**
@@ -39,6 +41,7 @@ export async function deleteFilesOnAllNodes(
         target.host.address,
       );
   }
+  if (deletion.isRepeated) return;
   if (down.length > 0 && deletion.paths.length > 0)
     session.reporter.warn(
       resource,

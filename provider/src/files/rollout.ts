@@ -50,6 +50,8 @@ export interface Rollout {
   /** Commands that must succeed on every node before any file is replaced. */
   readonly checks: readonly (readonly string[])[];
   readonly trial?: Trial | undefined;
+  /** Whether nothing in the cluster uses the files yet, so that all nodes get them at once. */
+  readonly isUnused?: (nodes: readonly NodeRollout[]) => boolean;
   /** If it is set, the resources of this cluster must keep running after each activation. A rollback recovers them. */
   readonly watchedCluster?: ClusterReader | undefined;
   /** Commands that run on the staged copy, and whose output is passed to `accept` and `activation`. */
@@ -120,46 +122,48 @@ export async function rollOut(
   }
   const completed = findCompletedNodes(nodes, upToDate, lostDuringCleanup);
   const updated: UpdatedNode[] = [];
-  for (const node of nodes) {
-    try {
-      const activation = rollout.activation(node, reports.get(node) ?? []);
-      const wasInterrupted = hasBackups(node) && !completed.includes(node);
-      const watched = watchedCluster && (await beginWatch(node));
-      const updatedNode: UpdatedNode = { node, activation, watched, byCluster: wasInterrupted };
-      const assertServiceNotWorse =
-        trial && activation.isServing ? await recordServiceBaseline(resource, trial, node) : undefined;
-      updated.push(updatedNode);
-      const failed = await commitFiles(node.at.target, node.at.node, {
-        files: node.files,
-        seen: inspectedDigests(node),
-        paths: node.paths,
-        activate: activation.argv,
-        ended: completed.includes(node) ? node.all : [],
-      });
-      if (failed.length > 0)
-        throw new PacemakerError(
-          "cluster",
-          [
-            `${resource}: the new files could not be activated on ${node.at.node}:`,
-            formatFailedCommands(failed),
-            ...(watched ? await describeBrokenServices(watched) : []),
-          ].join("\n"),
-          node.at.target.host.address,
-        );
-      if (activation.byCluster) {
-        updatedNode.byCluster = true;
-        await activation.byCluster();
-      }
-      await assertServiceNotWorse?.();
-      if (watched) await assertServicesKeepRunning(watchedCluster, watched);
-    } catch (error) {
-      const remaining = nodes.slice(updated.length);
+  const update = async (node: NodeRollout): Promise<void> => {
+    const activation = rollout.activation(node, reports.get(node) ?? []);
+    const wasInterrupted = hasBackups(node) && !completed.includes(node);
+    const watched = watchedCluster && (await beginWatch(node));
+    const updatedNode: UpdatedNode = { node, activation, watched, byCluster: wasInterrupted };
+    const assertServiceNotWorse =
+      trial && activation.isServing ? await recordServiceBaseline(resource, trial, node) : undefined;
+    updated.push(updatedNode);
+    const failed = await commitFiles(node.at.target, node.at.node, {
+      files: node.files,
+      seen: inspectedDigests(node),
+      paths: node.paths,
+      activate: activation.argv,
+      ended: completed.includes(node) ? node.all : [],
+    });
+    if (failed.length > 0)
+      throw new PacemakerError(
+        "cluster",
+        [
+          `${resource}: the new files could not be activated on ${node.at.node}:`,
+          formatFailedCommands(failed),
+          ...(watched ? await describeBrokenServices(watched) : []),
+        ].join("\n"),
+        node.at.target.host.address,
+      );
+    if (activation.byCluster) {
+      updatedNode.byCluster = true;
+      await activation.byCluster();
+    }
+    await assertServiceNotWorse?.();
+    if (watched) await assertServicesKeepRunning(watchedCluster, watched);
+  };
+  for (const wave of rollout.isUnused?.(nodes) ? [nodes] : nodes.map((node) => [node])) {
+    const failure = (await Promise.allSettled(wave.map(update))).find((outcome) => outcome.status === "rejected");
+    if (failure) {
+      const remaining = nodes.filter((node) => !updated.some((one) => one.node === node));
       await unstage(remaining);
       const notCompleted = remaining.filter((remainingNode) => !completed.includes(remainingNode));
       throw await rollBack(
         rollout,
         [...updated, ...findInterruptedNodes(rollout, notCompleted, reports)],
-        asPacemakerError(error),
+        asPacemakerError(failure.reason),
       );
     }
   }

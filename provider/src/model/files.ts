@@ -5,6 +5,8 @@ import { createHash } from "node:crypto";
 export interface DesiredFile {
   readonly path: string;
   readonly content: string;
+  /** The SHA-256 that the file should have. Default: that of `content`. */
+  readonly digest?: string;
   readonly owner: string;
   readonly group: string;
   /** The file mode in octal digits, such as "0644". */
@@ -103,7 +105,7 @@ export function padFileMode(mode: string): string {
  */
 export function fileDifferences(desired: DesiredFile, observed: ObservedFile | undefined): string[] {
   if (observed?.sha256 === undefined) return ["is not there"];
-  const digest = contentDigest(desired.content);
+  const digest = desired.digest ?? contentDigest(desired.content);
   return [
     ...(observed.sha256 === digest
       ? []

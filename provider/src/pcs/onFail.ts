@@ -1,8 +1,8 @@
 /** Asks a node which `on-fail` Pacemaker would apply to a failure that `crm_resource --fail` reports. */
-import { readNodeScript } from "../common/nodeScripts";
+import { shellLibrary } from "../python/program";
 
 /** Returns the definition of the shell function `on_fail_of_report`. onFail.sh explains it and its questions. */
-export const onFailShellFunction = (): string => readNodeScript(__dirname, "onFail.sh");
+export const onFailShellFunction = (): string => shellLibrary("onFail.sh");
 
 /** Returns the command that answers the question with "yes" or "no". */
 export function onFailCommand(resource: string, question: "differs" | "fences"): string[] {

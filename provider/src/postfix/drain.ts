@@ -1,9 +1,9 @@
 /** The shell scripts of a drain, which delivers the mail queue of a stopped Postfix, and the parser of their output. */
-import { readNodeScript } from "../common/nodeScripts";
+import { shellLibrary } from "../python/program";
 import { quoteArgv } from "../common/quote";
 import { scaleLimit, type TimeoutScale } from "../common/timeoutFactor";
 import { handicapKinds, type Handicap } from "./drainHandicaps";
-import { drainUnit, instanceShellFunctions, postfixServiceNames } from "./instance";
+import { drainUnit, postfixServiceNames } from "./instance";
 
 /** How long the copy of a service may take to start, and then to listen. */
 export const serviceStartSeconds = 60;
@@ -11,8 +11,10 @@ export const serviceStartSeconds = 60;
 /** After this time, an automatic drain ends even if it is still delivering. The next one goes on. */
 const automaticDrainSeconds = 3600;
 
-/** Returns the script that runs a step of drain.sh. */
-function scriptOf(instance: string, step: string, own: Record<string, string | number | boolean>): string {
+type Variables = Record<string, string | number | boolean>;
+
+/** Returns the shell's settings and the variables that drain.sh needs. */
+function preambleOf(instance: string, own: Variables): string {
   const variables = {
     INSTANCE: instance,
     POSTFIX_NAMES: postfixServiceNames(instance).join(" "),
@@ -24,10 +26,13 @@ function scriptOf(instance: string, step: string, own: Record<string, string | n
   return [
     "set -eu; umask 022; export PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C",
     ...Object.entries(variables).map(([name, value]) => `${name}=${quoteArgv([String(value)])}`),
-    instanceShellFunctions,
-    ...["drainUnits.sh", "drainConfig.sh", "drain.sh"].map((name) => readNodeScript(__dirname, name)),
-    `${step}\n`,
   ].join("\n");
+}
+
+/** Returns the script that runs a step of drain.sh. */
+function scriptOf(instance: string, step: string, own: Variables): string {
+  const library = ["instance.sh", "drainUnits.sh", "drainConfig.sh", "drain.sh"].map(shellLibrary);
+  return [preambleOf(instance, own), ...library, `${step}\n`].join("\n");
 }
 
 export interface DrainPlan {
@@ -63,18 +68,9 @@ export function startDrainScript(
   });
 }
 
-/**
- * Like `startDrainScript`, for the drain that the cluster starts, which never returns mail. The script's arguments are
- * the units that Postfix needs, and its environment must have STORAGE.
- *
- * @param supervisor the unit that runs the script, and with which the drain ends
- */
-export function startAutomaticDrainScript(instance: string, supervisor: string): string {
-  return scriptOf(instance, 'startAutomatically "$@"', {
-    LIMIT_SECONDS: automaticDrainSeconds,
-    START_SECONDS: serviceStartSeconds,
-    SUPERVISOR: supervisor,
-  });
+/** Returns the beginning of the script with which tasks/drain.py starts a drain. */
+export function automaticDrainPreamble(instance: string): string {
+  return preambleOf(instance, { LIMIT_SECONDS: automaticDrainSeconds, START_SECONDS: serviceStartSeconds });
 }
 
 /** Where the drain's part of Postfix's log begins. */

@@ -1,6 +1,7 @@
 /**
  * Names and locates the Postfix instances of a node: the default instance, and any others created with postmulti(1).
  */
+import { shellLibrary } from "../python/program";
 
 /** Debian's name for the default instance, whose configuration is in /etc/postfix. */
 export const defaultPostfixInstance = "-";
@@ -70,33 +71,8 @@ export function drainUnit(instance: string): string {
  */
 export const emptyMynetworksOption = "-omynetworks=";
 
-/**
- * Shell functions that locate an instance. They avoid postmulti(1), which fails if main.cf names an address that is
- * currently on another node.
- *
- * - `configOf NAME` prints the configuration directory. It is read from the instance's unit (Debian 13), or found by
- *   name among the default instance's multi_instance_directories (Debian 12).
- * - `queueOf NAME` prints the queue directory.
- * - `masterIn QUEUE` prints the pid of the master process that uses the queue. It verifies the process, because after a
- *   reboot a stale pid file may name another instance's master.
- */
-export const instanceShellFunctions = `configOf() {
-  if [ "$1" = - ]; then postconf ${emptyMynetworksOption} -h config_directory || postconf -dh config_directory; return; fi
-  folder=$(systemctl show --property=Environment --value "postfix@$1.service" 2>/dev/null | tr ' ' '\\n' | sed -n 's/^MAIL_CONFIG=//p')
-  if [ -n "$folder" ] && [ -e "$folder/main.cf" ]; then echo "$folder"; return; fi
-  for folder in $(postconf ${emptyMynetworksOption} -h multi_instance_directories | tr , ' '); do
-    for name in "$(postconf -c "$folder" ${emptyMynetworksOption} -h multi_instance_name)" "\${folder##*/}"; do
-      case "$name" in "$1"|"postfix-$1") echo "$folder"; return;; esac
-    done
-  done
-  echo "There is no instance $1 of Postfix here: \\"postmulti -l\\" lists the existing instances." >&2
-  return 1
-}
-queueOf() { postconf -c "$(configOf "$1")" ${emptyMynetworksOption} -hx queue_directory; }
-masterIn() {
-  read -r pid 2>/dev/null <"$1/pid/master.pid" && grep -qx master "/proc/$pid/comm" 2>/dev/null &&
-    [ "/proc/$pid/cwd" -ef "$1" ] && echo "$pid"
-}`;
+/** The shell functions `configOf`, `queueOf` and `masterIn`. */
+export const instanceShellFunctions = shellLibrary("instance.sh");
 
 /**
  * Returns the command that prints the systemd service that an instance is running in. The command prints nothing if the

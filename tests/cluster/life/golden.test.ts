@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import type { Lab } from "../../../lab";
+import { startNode, stopNode, waitMissed, waitOnline, type Lab } from "../../../lab";
 import { effectiveConfiguration } from "../everyType/snapshot";
 import {
   banner,
@@ -25,6 +25,7 @@ import {
 } from "../../../harness/cluster";
 import { all } from "../../../harness/cluster/xml";
 import { ours } from "../../../harness/commands/command";
+import { underLoad } from "../../../harness/delivery/load";
 import { everywhere, freshLabForChecks, sh, waitForResults } from "../../../harness/postfix/stack";
 import { goldens, resourcesOf, stateFor } from "./golden";
 import { newCredentials, type Credentials } from "./golden/credentials";
@@ -100,7 +101,9 @@ async function assertScriptsAreReplaced(
   const operations = await Operations.watch(lab);
   const { steps } = succeeded(await project.up(["--refresh"]));
   assert.deepEqual([...new Set(steps.filter((step) => !/^(same|refresh) /.test(step)))].sort(), [
+    "create smtp-smtp_agents",
     "create smtp-smtp_check-preferred",
+    "delete smtp-smtp_check_agent",
     "update smtp-smtp_check",
     ...updates,
   ]);
@@ -117,15 +120,53 @@ async function upgradeRequires(t: TestContext, recording: Recording) {
   await restoreCluster(t, lab, recording);
   const project = await importStack(t, lab, recording);
   const results = recording.program.includes(`standby: "hot"`) ? everywhere(lab, "passed") : { "node-01": "passed" };
-  const updates = ["smtp-smtp_check_agent", "smtp_dovecot", "smtp_opendkim", "smtp_service"].map(
-    (name) => `update ${name}`,
-  );
+  const updates = ["smtp_dovecot", "smtp_opendkim", "smtp_service"].map((name) => `update ${name}`);
 
   await t.test("the agent and the scripts of the crash reports are replaced, and nothing restarts", () =>
     assertScriptsAreReplaced(project, recording, updates, results),
   );
   await t.test("after that, preview, up and refresh change nothing", () => assertNothingChanges(project, recording));
   await t.test("destroy removes everything", () => assertDestroysEverything(project, recording));
+}
+
+/** Runs an upgrade of the agents while clients send mail, and asserts that only the new files are left. */
+async function assertUnnoticed(lab: Lab, upgrade: () => Promise<void>) {
+  const stack = () => sh(lab, "node-01", "pgrep -x master; journalctl -b | grep -c 'stop operation for smtp_ip' || :");
+  const before = await stack();
+  const { errors } = await underLoad(lab, { recipient: "root@localhost" }, upgrade);
+  assert.deepEqual(errors, []);
+  assert.equal(await stack(), before);
+  assert.equal(await whereAre(lab, ["smtp_ip", "smtp_service"]), "node-01");
+  assert.deepEqual(
+    await onEveryNode(
+      lab,
+      "cd /usr/lib/ocf; ls -A lib/pulumi-pacemaker; grep -l smtp_agents.py resource.d/pulumi-pacemaker/* | wc -l",
+    ),
+    everywhere(lab, "smtp_agents.grace.sh\nsmtp_agents.py\n4\n"),
+  );
+}
+
+async function upgradeAgentsWithNodeOff(t: TestContext, recording: Recording) {
+  const lab = await freshLabForChecks(t, recording.cluster.suite);
+  await restoreCluster(t, lab, recording);
+  const project = await importStack(t, lab, recording);
+  await stopNode(lab, "node-03");
+  await waitMissed(lab, "node-03");
+  await assertUnnoticed(lab, async () => {
+    assert.doesNotMatch(succeeded(await project.up()).output, /manually/);
+    await startNode(lab, "node-03");
+    await waitOnline(lab);
+    assert.ok(succeeded(await project.up()).steps.includes("update smtp-smtp_agents"));
+  });
+
+  await t.test("the state has no source code, and a refresh finds a changed and a missing file", async () => {
+    assert.doesNotMatch(await project.exportText(true), /import subprocess/);
+    await sh(lab, "node-02", "echo >>/usr/lib/ocf/lib/pulumi-pacemaker/smtp_agents.py");
+    await sh(lab, "node-03", "rm /usr/lib/ocf/lib/pulumi-pacemaker/smtp_agents.py");
+    const { output } = succeeded(await project.refresh());
+    assert.match(output, /on node-02: \S+smtp_agents\.py has other content/);
+    assert.match(output, /on node-03: \S+smtp_agents\.py is not there/);
+  });
 }
 
 /** For a stack with a health check, a grace period and the automatic drain. */
@@ -145,9 +186,7 @@ async function upgradeAgents(t: TestContext, recording: Recording) {
   await t.test("a plain up replaces the agents, and neither restarts nor moves Postfix or the address", async () => {
     const before = await activity(lab, recording);
     const operations = await Operations.watch(lab);
-    const { steps } = succeeded(await project.up());
-    for (const task of ["check", "grace", "drain"])
-      assert.ok(steps.includes(`update smtp-smtp_${task}_agent`), steps.join());
+    await assertUnnoticed(lab, async () => void succeeded(await project.up()));
     await sh(lab, "node-01", "crm_resource --wait; attrd_updater --name smtp_check --delete");
     await waitForResults(lab, { "node-01": "passed" });
     assert.deepEqual(await operations.words(), []);
@@ -211,7 +250,7 @@ async function upgradeFormedCluster(t: TestContext, recording: Recording) {
   });
 
   await t.test("the agent and the script of the crash report are replaced, and nothing restarts", async () => {
-    const updates = ["update smtp-smtp_check_agent", "update smtp_service"];
+    const updates = ["update smtp_service"];
     await assertScriptsAreReplaced(project, recording, updates, { "node-01": "passed" });
   });
 
@@ -264,4 +303,7 @@ for (const recording of recordings.map(readRecording)) {
       if (recording.program.includes("requires:")) return upgradeRequires(t, recording);
       return upgrade(t, recording, configurationBefore);
     });
+  for (const suite of recording.program.includes("autoDrain:") ? onlyOn(cluster.suite) : [])
+    test(`an upgrade from ${name} reaches a node that was off (${suite})`, (t) =>
+      upgradeAgentsWithNodeOff(t, recording));
 }

@@ -72,13 +72,13 @@ test(`broken agents (${suite})`, async (t) => {
 
   await t.test("a damaged launcher and a damaged module are a warning until they are repaired", async () => {
     const operations = await Operations.watch(lab);
-    const main = "/usr/lib/ocf/lib/pulumi-pacemaker/smtp_drain/__main__.py";
-    await onFirst(`sed -i '2i exit 1' ${launcher}; sed -i '1i def (' ${main}`);
+    const main = "/usr/lib/ocf/lib/pulumi-pacemaker/smtp_agents.py";
+    await onFirst(`sed -i '2i exit 1' ${launcher}; sed -i '/tasks.drain.py":/s/: "/: "def (/' ${main}`);
     await publishes("smtp_drain_broken", "error");
     await reports(
       /^1 (?=.*smtp_check does not work on node-01 \(its monitor fails).*smtp_drain does not work on node-01 \(it ends with/,
     );
-    await onFirst(`sed -i 2d ${launcher}; sed -i 1d ${main}`);
+    await onFirst(`sed -i 2d ${launcher}; sed -i 's/: "def (/: "/' ${main}`);
     await publishes("smtp_drain_broken", "none");
     await reports(/^0 PACEMAKER OK/);
     assert.deepEqual(await operations.words(), []);

@@ -11,7 +11,7 @@ import { startSendingPostfix } from "../../../harness/delivery/sendingPostfix";
 import { deliveryInputs, recipient } from "../../../harness/delivery/stack";
 import { awaitIdle, makeSticky, restore } from "../../../harness/intake/stack";
 import { missingAfter, startRelay } from "../../../harness/mail/relay";
-import { libraryFolderOf } from "../../../provider/src/postfix/agent/files";
+import { packagePath } from "../../../provider/src/postfix/agent/files";
 import { addClientIp6 } from "../examples/client";
 import { installFirewall } from "../formation/firewallPackages";
 import {
@@ -185,7 +185,12 @@ test(`gracePeriod (${suite})`, async (t) => {
   });
 
   await t.test("only a segment of exactly RSET ends a session, and none does if nft refuses the rule", async () => {
-    const python = ["python3", "-Bc", readFileSync(join(__dirname, "reuse.py"), "utf8"), libraryFolderOf("smtp_grace")];
+    const python = [
+      "python3",
+      "-Bc",
+      readFileSync(join(__dirname, "reuse.py"), "utf8"),
+      packagePath({ check: "smtp_check", service: "smtp_service" }),
+    ];
     const fates = async (...args: string[]) =>
       (await onNode(lab, "node-01", "unshare", "--net", ...python, ...args)).trim().split("\n");
     for (const address of [lab.floatingAddress, ip6])

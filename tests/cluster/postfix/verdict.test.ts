@@ -22,7 +22,7 @@ import { Traffic } from "../../../harness/intake/traffic";
 import { bringUp, hotUnits, oneSuite } from "../../../harness/cluster";
 import { installPackage } from "../../../harness/cluster/packages";
 import { hangPostfix, sh, tls } from "../../../harness/postfix/stack";
-import { healthCheckAgentFiles } from "../../../provider/src/postfix/healthCheck/agentFiles";
+import { programOf } from "../../../provider/src/python/program";
 
 const suite = oneSuite("trixie");
 const dead = "inet:127.0.0.1:1";
@@ -46,8 +46,7 @@ describe(`the intake test and real clients (${suite})`, () => {
       await addClientAddresses(lab);
       await installSmallServers(lab);
       await shell("mkdir -p /run/base; cp -p /etc/postfix/ma*.cf /etc/hosts /run/base");
-      for (const [path, { content }] of Object.entries(healthCheckAgentFiles("check").files))
-        await execOnNode(lab, "node-01", ["sh", "-c", 'mkdir -p "${0%/*}"; cat >"$0"', path], { stdin: content });
+      await execOnNode(lab, "node-01", ["sh", "-c", "cat >/run/agents.py"], { stdin: programOf("agent") });
     },
     { timeout: 12 * 60_000 },
   );
@@ -90,10 +89,11 @@ describe(`the intake test and real clients (${suite})`, () => {
   /** What the health check finds: nothing, or a problem, and whether a node with the given findings shares it. */
   async function check(others = ""): Promise<{ problem: string | null; isShared: boolean; findings: string }> {
     const stdin = `import json, sys
-sys.path.insert(0, "/usr/lib/ocf/lib/pulumi-pacemaker/check")
-import comparison, probe
+exec(open("/run/agents.py").read(), {"__name__": "loader"})
+from pulumi_pacemaker.check import comparison
+from pulumi_pacemaker.check import probe
 asked = probe.Request("${lab.nodes[0]!.address}", 25, "running", [], [], 3, 3), "${hotUnits[suite]}"
-found, findings = probe.probe(*asked, []), comparison.findings_of(*asked)
+found, findings = probe.probe(*asked, [], probe.Cache()), comparison.findings_of(*asked)
 is_shared = bool(found) and comparison.shares("${others}" or findings, comparison.marks_of(found.shareable, *asked))
 print(json.dumps(dict(problem=found and found.text, isShared=is_shared, findings=findings)))`;
     const { stdout, stderr } = await execOnNode(lab, "node-01", ["python3", "-I", "-"], { stdin });

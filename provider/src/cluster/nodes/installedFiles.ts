@@ -1,6 +1,5 @@
 /** Inspects the files that `healthCheck` and `reportCrashes` install on the nodes. This needs no privileges. */
-import { createHash } from "node:crypto";
-import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
+import { agentFiles, launcherPath, packagePath, withSource, type AgentIds } from "../../postfix/agent/files";
 import type { ClusterNode } from "./clusterNode";
 import type { NodeClient } from "./nodeSet";
 import { onEachNode } from "./onEach";
@@ -9,12 +8,10 @@ import { onEachNode } from "./onEach";
  * Returns the nodes where a file of the health check agent is missing or differs from this version's. Unreachable nodes
  * are omitted.
  */
-export async function findNodesWithOutdatedAgent(session: NodeClient, check: string): Promise<string[]> {
-  const stdin = Object.entries(healthCheckAgentFiles(check).files)
-    .map(([path, { content }]) => {
-      const hash = createHash("sha256").update(content).digest("hex");
-      return `${hash}  ${path}\n`;
-    })
+export async function findNodesWithOutdatedAgent(session: NodeClient, ids: AgentIds): Promise<string[]> {
+  const files = agentFiles(ids);
+  const stdin = [packagePath(ids), launcherPath(ids.check)]
+    .map((path) => `${withSource({ path, ...files[path]! }).digest}  ${path}\n`)
     .join("");
   return onEachNode(session, async ({ host, node }) => {
     const argv = ["/usr/bin/sha256sum", "--check", "--status"];

@@ -99,7 +99,13 @@ export async function installCrashReport(plan: CrashReportPlan): Promise<readonl
   // Every node checks for itself whether it needs the reload, because Postfix may have moved since the plan was made.
   const argv = [daemonReload, ...(instance === undefined ? [] : [trackPostfixMasterCommand(unit, instance)])];
   return rollOut(
-    { resource, folders: [dropInFolder(unit)], checks: [], activation: () => ({ argv }) },
+    {
+      resource,
+      folders: [dropInFolder(unit)],
+      checks: [],
+      activation: () => ({ argv }),
+      isUnused: () => !isRegistered,
+    },
     outdatedNodes.map(({ at, files }) => ({
       at,
       files: crashReportFiles(resource, unit),

@@ -1,57 +1,95 @@
 /** The files of this package's OCF agents, as they are installed on the nodes. */
 import { readNodeScript } from "../../common/nodeScripts";
 import { findPython } from "../../common/python";
+import { quoteArgv } from "../../common/quote";
+import { contentDigest, type DesiredFile } from "../../model/files";
 import { ocfProviderName } from "../../model/healthCheck";
-import { instanceShellFunctions } from "../instance";
-import { readModules, type PythonModule } from "../trial/modules";
+import { stackAgentId } from "../../model/stackAgents";
+import { programOf } from "../../python/program";
 
 const agentFolder = `/usr/lib/ocf/resource.d/${ocfProviderName}`;
-const libraryRoot = `/usr/lib/ocf/lib/${ocfProviderName}`;
+const libraryFolder = `/usr/lib/ocf/lib/${ocfProviderName}`;
+export const agentFolders = [agentFolder, libraryFolder];
 
-/** Returns the folder of the modules of the agent with this id. */
-export const libraryFolderOf = (id: string): string => `${libraryRoot}/${id}`;
+/** The ids from which those of all agents of a stack follow. */
+export type AgentIds = Readonly<Record<"check" | "service", string>>;
 
-export const agentModule = (name: string): PythonModule => readModules(__dirname, [name])[0]!;
-
-export interface AgentFiles {
-  readonly folders: string[];
-  readonly files: Record<string, { content: string; mode: string }>;
+/** Each stack has its own files, so that stacks can be upgraded and destroyed independently. This returns their id. */
+export function agentFilesId({ check, service }: AgentIds): string {
+  const prefix = service.replace(/(?<=.)_service$/, "");
+  return `${prefix}${check === `${prefix}_check` ? "" : `-${check}`}_agents`;
 }
 
-export interface AgentSources {
-  /** The modules besides those of this folder. One of them is `__main__`. */
-  readonly modules: readonly PythonModule[];
-  /** Further files for the folder of the modules, by name. */
-  readonly others?: Readonly<Record<string, string>>;
+/** The Python package is one file, so one rename replaces it. */
+export const packagePath = (ids: AgentIds): string => `${libraryFolder}/${agentFilesId(ids)}.py`;
+export const graceCheckPath = (ids: AgentIds): string => `${libraryFolder}/${agentFilesId(ids)}.grace.sh`;
+export const launcherPath = (id: string): string => `${agentFolder}/${id}`;
+export const isLauncher = (path: string): boolean => path.startsWith(`${agentFolder}/`);
+
+/** Returns the package that the text of a launcher names. A launcher of release 0.3.0 or earlier names none. */
+export const packageOfLauncher = (text = ""): string | undefined => /^package=(.*)$/m.exec(text)?.[1];
+
+/** Returns the folder in which those releases kept the modules of a launcher. */
+export const formerLibraryOf = (launcher: string): string => launcher.replace(agentFolder, libraryFolder);
+
+const sources = {
+  package: (): string => programOf("agent"),
+  graceCheck: (): string => readNodeScript(__dirname, "graceCheck.sh"),
+  launcher: (): string =>
+    `find_python() { ${findPython}; }\n${readNodeScript(__dirname, "metadata.sh")}${readNodeScript(__dirname, "launcher.sh")}`,
+};
+
+/** In the state, the name of a source and the digest of the whole file stand for our code. */
+function reference(source: keyof typeof sources, head = ""): string {
+  return `${head}<pulumi-pacemaker ${source} ${contentDigest(head + sources[source]())}>`;
+}
+
+/** Resolves a `reference`. The digest is kept, because a refresh may read the state of another release. */
+export function withSource<File extends Pick<DesiredFile, "path" | "content">>(file: File): File & { digest?: string } {
+  const isOurs = agentFolders.some((folder) => file.path.startsWith(`${folder}/`));
+  const [, head, source, digest] =
+    (isOurs && /^(.*)<pulumi-pacemaker (package|graceCheck|launcher) (\w{64})>$/s.exec(file.content)) || [];
+  return digest === undefined ? file : { ...file, content: head + sources[source as keyof typeof sources](), digest };
+}
+
+/** What tasks/drain.py needs to know of its stack. */
+export interface DrainSettings {
+  readonly instance: string;
+  /** The unit of a drain, and the beginning of the script that starts it. */
+  readonly drain: string;
+  readonly preamble: string;
+  /** The ids of the resources of whose units a drain runs a copy, in start order. */
+  readonly services: readonly string[];
+  /** The ids of all resources that the stack itself starts before Postfix. */
+  readonly known: readonly string[];
+  /** The patterns of the agents that provide no files, and of those that configure only the network. */
+  readonly fileless: string;
+  readonly network: string;
 }
 
 /**
- * Returns the directories and files of the agents of the resources with these ids, which share one library. Each stack
- * has its own copy, so that stacks can be upgraded and destroyed independently.
+ * Returns the input `files` for the agents of a stack. It always has all four launchers, because Pulumi updates the files
+ * before it stops an agent that has left the program.
  */
-export function agentFiles(ids: readonly [string, ...string[]], { modules, others }: AgentSources): AgentFiles {
-  const libraryFolder = libraryFolderOf(ids[0]);
-  const launcher = [
-    "#!/bin/sh",
-    "# The agent is named after its resource. -B keeps Python from writing byte code into the folder.",
-    `library="${libraryFolder}"`,
-    `find_python() { ${findPython}; }`,
-    readNodeScript(__dirname, "launcher.sh"),
-  ].join("\n");
-  const allModules = [...["ocf", "cluster", "companions", "instance"].map(agentModule), ...modules];
-  const library = {
-    ...Object.fromEntries(allModules.map(([name, content]) => [`${name}.py`, content])),
-    "instance.sh": `${instanceShellFunctions}\n`,
-    ...others,
-  };
+export function agentFiles(
+  ids: AgentIds,
+  { hasGrace = false, drain }: { hasGrace?: boolean; drain?: DrainSettings | undefined } = {},
+): Record<string, { content: string; mode: string }> {
+  const launchers = (["check", "grace", "noreset", "drain"] as const).map((task) => {
+    const settings = task === "drain" && drain ? `export DRAIN_SETTINGS=${quoteArgv([JSON.stringify(drain)])}\n` : "";
+    const content = reference(
+      "launcher",
+      `#!/bin/sh\npackage=${quoteArgv([packagePath(ids)])}\ntask=${task}\n${settings}`,
+    );
+    return [
+      launcherPath(task === "check" ? ids.check : stackAgentId(ids.service, task)),
+      { content, mode: "0755" },
+    ] as const;
+  });
   return {
-    folders: [agentFolder, libraryRoot, libraryFolder],
-    files: {
-      ...Object.fromEntries(
-        Object.entries(library).map(([name, content]) => [`${libraryFolder}/${name}`, { content, mode: "0644" }]),
-      ),
-      ...Object.fromEntries(ids.map((id) => [`${agentFolder}/${id}`, { content: launcher, mode: "0755" }])),
-    },
+    [packagePath(ids)]: { content: reference("package"), mode: "0644" },
+    ...(hasGrace && { [graceCheckPath(ids)]: { content: reference("graceCheck"), mode: "0644" } }),
+    ...Object.fromEntries(launchers),
   };
 }
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The OCF agent that Pacemaker calls. files.ts puts the variable "library" and the function "find_python" before it.
+# The OCF agent that Pacemaker calls. files.ts defines "package", "task", "find_python" and "metadata" before it.
 
 # A failed operation could move Postfix or get the node fenced. This script therefore answers Pacemaker itself, and
 # publishes a failure of the Python modules in the node attribute RESOURCE_broken. Each monitor tries them again.
@@ -8,18 +8,38 @@ action=${1-}
 node=${OCF_RESKEY_CRM_meta_on_node-}
 state=${HA_RSCTMP:-/run/resource-agents}
 started=$state/$resource.started
+fresh=$state/$resource.fresh
 # This file exists while the attribute is known to be absent, so that a monitor which works need not ask.
 working=$state/$resource.working
 
 # The state folder is in memory, and so takes temporary files while the disk is full or read-only.
-export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR="$state" AGENT_ERROR_CODE=1
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin TMPDIR="$state"
 
-# Runs the modules, and kills them while there is still time to answer Pacemaker.
+# A resident process serves only the operation that has started it. Python is killed while there is time to answer.
+seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
+export AGENT_SECONDS=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
+export AGENT_OPERATION="${OCF_RESKEY_CRM_meta_interval-}/$seconds/${OCF_CHECK_LEVEL-}/${DRAIN_SETTINGS-}"
+
 run_modules() {
-  seconds=$((${OCF_RESKEY_CRM_meta_timeout:-60000} / 1000))
-  seconds=$((seconds > 30 ? seconds - 15 : (seconds + 1) / 2))
   # Pacemaker cancels a monitor by killing its process group, which timeout would leave without --foreground.
-  LC_ALL=C.UTF-8 timeout --foreground -s KILL "$seconds" "$(find_python)" -I -B "${library:?}" "$resource" "$action"
+  [ -s "${package:?}" ] &&
+    LC_ALL=C.UTF-8 timeout --foreground -s KILL "$AGENT_SECONDS" "$(find_python)" -IS "$package" "$resource" "$action"
+}
+
+# Takes the ending of a file that `register` of background.py has written, and sets a variable for each of its fields.
+is_alive() {
+  { read -r pid birth deadline operation <"$state/$resource.$1" && read -r fields <"/proc/$pid/stat"; } 2>/dev/null || return
+  # shellcheck disable=SC2086
+  set -- ${fields##*)}
+  [ "$1" != Z ] && [ "${20}" = "$birth" ]
+}
+
+end_process() { ! is_alive "$1" || kill -s KILL -- "-$pid"; }
+
+# Has the resident process run the monitor. This starts no program.
+signal_resident() {
+  [ -e "$working" ] && is_alive resident && [ "$operation" = "$AGENT_OPERATION" ] &&
+    IFS=. read -r now _ </proc/uptime && [ "$now" -le "$deadline" ] && kill -s URG "$pid"
 }
 
 # Takes a node, the name of an attribute, and options of crm_attribute.
@@ -29,7 +49,7 @@ attribute() (
   timeout 10 crm_attribute --quiet --lifetime reboot --node "$owner" --name "$name" "$@" 2>/dev/null
 )
 
-is_health_check() { [ -z "${OCF_RESKEY_task-}" ]; }
+is_health_check() { [ "${task:?}" = check ]; }
 
 # Whether the scheduler has a node for the address and Postfix on which the check has not failed.
 is_served() (
@@ -66,8 +86,8 @@ mark_started() { [ -e "$started" ] || { mkdir -p "$state" && true >"$started"; }
 case $action in
 start)
   mark_started
-  # The first monitor follows at once, and reports a fault.
-  is_health_check || run_modules
+  # The first monitor follows at once, and a move may wait for it. For a task that has started, it has nothing to do.
+  is_health_check || { { [ "$task" = drain ] || run_modules; } && true >"$fresh"; }
   ;;
 monitor)
   if [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ]; then
@@ -75,6 +95,9 @@ monitor)
     exit 0
   fi
   mark_started
+  [ -e "$fresh" ] && rm "$fresh" && exit 0
+  signal_resident && exit 0
+  end_process resident
   if run_modules; then
     [ -e "$working" ] || { attribute "$node" "${resource}_broken" --delete && true >"$working"; }
   else
@@ -84,15 +107,25 @@ monitor)
   fi
   ;;
 stop)
-  if ! run_modules && is_health_check; then
-    rm -f "$state/$resource.brief"
-    attribute "$node" "$resource" --delete
-    attribute "$node" "${resource}_findings" --delete
+  end_process resident
+  end_process watcher
+  if is_health_check; then
+    for ending in '' _findings _network; do attribute "$node" "$resource$ending" --delete; done
+  else
+    run_modules
   fi
   [ -e "$working" ] || attribute "$node" "${resource}_broken" --delete
-  rm -f "$started" "$working"
+  for file in "$state/$resource".*; do
+    # An id may have a dot, so the pattern also finds the files of other resources.
+    name=${file%.draft}
+    [ "${name%.*}" != "$state/$resource" ] || set -- "$@" "$file"
+  done
+  shift
+  rm -f "$@"
   ;;
 validate-all) ;;
-*) exec env LC_ALL=C.UTF-8 "$(find_python)" -I -B "$library" "$resource" "$@" ;;
+meta-data) metadata ;;
+deliver) exec env LC_ALL=C.UTF-8 "$(find_python)" -IS "$package" "$resource" "$action" ;;
+*) exit 3 ;;
 esac
 exit 0

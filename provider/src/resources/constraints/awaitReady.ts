@@ -1,6 +1,6 @@
 /** Waits for the starts and moves that a change of a constraint causes. */
 import { collectEvidence } from "../../diagnosis/collectEvidence";
-import { waitForClone } from "../../await/clone";
+import { isEarlyAgent, waitForClone } from "../../await/clone";
 import { diagnoseNotStarted } from "../../diagnosis/explain";
 import { startTimeoutSeconds, waitForStart } from "../../await/start";
 import type { ClusterStatus } from "../../model/status";
@@ -23,7 +23,7 @@ export async function awaitConstraintReady(
   const { cib } = await observeRecent(session);
   const starting = session.journal.startBlockers
     .releasedBy(inputs.resourceId)
-    .filter((id) => isExpectedToStart(cib, id));
+    .filter((id) => isExpectedToStart(cib, id) && !isEarlyAgent(cib, id));
   const clones = new Set(starting.flatMap((id) => cib.primitives.get(id)?.parent?.id ?? []));
   for (const cloneId of clones) await waitForClone(session, cloneId);
   const uncloned = starting.filter((id) => !cib.primitives.get(id)?.parent);
@@ -84,7 +84,7 @@ export async function waitUntilSettled(
     .flatMap((id) => resolvePrimitives(placement, id))
     .filter((id) => {
       const primitive = cib.primitives.get(id);
-      return primitive === undefined || !hasStagedMark(primitive);
+      return primitive === undefined || !(hasStagedMark(primitive) || isEarlyAgent(cib, id));
     });
   if (resources.length === 0) return;
   const statusAfter = await waitFor(session, {

@@ -37,6 +37,8 @@ export interface DeclaredFiles extends Rollout {
    * @throws PacemakerError if the declaration cannot be applied to that node.
    */
   readonly wanted: (node: FilesNode) => DesiredFiles;
+  /** Runs when every reachable node has the files. It gets the nodes as they were before. */
+  readonly afterRollout?: (nodes: readonly FilesNode[]) => Promise<void>;
 }
 
 /**
@@ -152,6 +154,7 @@ async function rollOutFiles(
   const { open: outdated, done: upToDate } = buildNodeRollouts(declared, rolloutPlan);
   const previouslyLost = previous ? findNodesLostBeforeCleanup(rolloutPlan.nodes, previous) : [];
   const lost = await rollOut(declared, outdated, upToDate, previouslyLost);
+  await declared.afterRollout?.(rolloutPlan.nodes);
   warnOfPendingNodes(declared.session, declared.resource, rolloutPlan.down);
   warnOfUnlistedNodes(declared, rolloutPlan.unlisted);
   const pendingNodes = [...rolloutPlan.down, ...lost];

@@ -4,7 +4,8 @@ import type { TrialFinding, Trial } from "../../files/trial";
 import type { Warn } from "../../common/reporter";
 import type { TimeoutScale } from "../../common/timeoutFactor";
 import type { ServerExpectation } from "../../postfix/trial/expectation";
-import { trialCommand } from "../../postfix/trial/modules";
+import { pythonCommand } from "../../common/python";
+import { programOf } from "../../python/program";
 
 /** The wording for each external server that Postfix may depend on, keyed by the `subject` of the finding. */
 const serverDescriptions: Readonly<Record<string, string>> = {
@@ -67,13 +68,13 @@ export function postfixTrial({ folder, paths, pathsOfOthers, expectation, warn, 
     lines.some((line) => pathsOfOthers.some((path) => line.includes(path)));
   return {
     staged: (node, isPreflight) => [
-      ...trialCommand(scale, "sandbox", "throwaway", "dependencies", "verdict", "transports", "staged"),
+      ...pythonCommand("-c", programOf("trial.staged", scale)),
       JSON.stringify(expectation(node, isPreflight)),
       folder,
       `{${folder}}`,
       ...paths,
     ],
-    live: [...trialCommand(scale, "live"), folder],
+    live: pythonCommand("-c", programOf("trial.live", scale), folder),
     refusing: ["fails", "worse", "new-server", "new-transport"],
     inPreview(finding) {
       // Any resource of the program, also one of another provider, may start the server before the rollout.

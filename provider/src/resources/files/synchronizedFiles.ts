@@ -7,7 +7,8 @@ import { filesLifecycle, limitRolloutDisruption, removeFiles, type DeclaredFiles
 import { id, connection, flag } from "../../lifecycle/schema";
 import { checkPlaceholders, command, fileMap, folderList, withPaddedModes } from "./schema";
 import type { ClusterSession } from "../../session/clusterSession";
-import { reprobedIds } from "../../postfix/agent/files";
+import { isLauncher, packageOfLauncher, reprobedIds, withSource } from "../../postfix/agent/files";
+import { findInheritedLaunchers, removeFormerLibraries, reprobesOn } from "./agentFiles";
 import { isPackageFile } from "../../model/files";
 
 const schema = inputsOf<SynchronizedFilesArgs>()({
@@ -36,13 +37,24 @@ export const synchronizedFiles = define<SynchronizedFilesOutputs>()({
   normalize: (inputs) => ({ ...inputs, files: withPaddedModes(inputs.files) }),
   ...lifecycle,
   outsideCib: { ...lifecycle.outsideCib!, installedAgents: ({ activate }) => reprobedIds(activate) },
+  async preflight(request) {
+    // The rollout of the agents follows at once, makes the same checks, and ends before Postfix is touched.
+    const isRolledOutNext =
+      request.session.pulumi.engine?.isUpdating() && reprobedIds(request.inputs.activate).length > 0;
+    if (!isRolledOutNext) await lifecycle.preflight?.(request);
+  },
   async apply({ session, inputs, previous }) {
     const applied = await lifecycle.apply({ session, inputs, previous });
     if (previous && inputs.removeOnDelete) await removeUndeclaredFiles(session, inputs, previous, inputs);
     return applied;
   },
   async delete({ session, state }) {
-    if (state.removeOnDelete) await removeUndeclaredFiles(session, state, state, { files: {} });
+    if (!state.removeOnDelete) return;
+    const inherited = await findInheritedLaunchers(session, state.resourceId, state.files);
+    // The successor of the files of an earlier release has removed their modules too.
+    if (inherited.some((path) => packageOfLauncher(state.files[path]!.content) === undefined)) return;
+    const files = Object.fromEntries(inherited.map((path) => [path, state.files[path]!]));
+    await removeUndeclaredFiles(session, state, state, { files });
   },
 });
 
@@ -56,7 +68,11 @@ async function removeUndeclaredFiles(
   const paths = Object.keys(before.files).filter((path) => !(path in after.files));
   const folders = (before.folders ?? []).filter((path) => !after.folders?.includes(path));
   if (paths.length + folders.length === 0) return;
-  await removeFiles(session, resourceId, { paths, folders, activate: activate ? [activate] : [] });
+  await removeFiles(session, resourceId, {
+    paths,
+    folders,
+    activate: activate && reprobedIds(activate).length === 0 ? [activate] : [],
+  });
 }
 
 /** Whether the command, or a shell script in it, asks for a restart. `try-reload-or-restart` prefers a reload. */
@@ -68,7 +84,8 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
   const { check, activate, service, resourceId, folders } = inputs;
   const files = Object.entries(inputs.files)
     .sort(([left], [right]) => (left < right ? -1 : 1))
-    .map(([path, file]) => ({ path, ...file }));
+    .map(([path, file]) => withSource({ path, ...file }));
+  const agents = reprobedIds(activate);
   // The activation of the package's own files touches no running service.
   const isFromUser = !files.every(({ path }) => isPackageFile(path));
   return {
@@ -87,7 +104,13 @@ function declareFiles(session: ClusterSession, inputs: Inputs): DeclaredFiles {
     checks: check ? [check] : [],
     isUnproven: isFromUser && !check && !restartsService(activate),
     watchedCluster: isFromUser && activate ? session : undefined,
-    activation: () => ({ argv: activate ? [activate] : [] }),
+    activation: (node) => ({ argv: agents.length > 0 ? reprobesOn(node, agents) : activate ? [activate] : [] }),
+    isUnused: (nodes) => agents.length > 0 && !nodes[0]?.at.resources.some((one) => agents.includes(one.id)),
+    async afterRollout(nodes) {
+      const launchers = files.map(({ path }) => path).filter(isLauncher);
+      if (nodes.some(({ inspection }) => launchers.some((path) => inspection.files[path]?.sha256)))
+        await removeFormerLibraries(session, resourceId, launchers);
+    },
     permit: limitRolloutDisruption(resourceId, inputs.maxDisruption, service),
   };
 }

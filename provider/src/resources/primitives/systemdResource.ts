@@ -183,6 +183,8 @@ export const systemdResource = define<SystemdResourceOutputs & CrashReportState>
         : undefined;
     if (!baseline || !runsOtherUnit(agent, wanted)) planPrimitive(cibWithoutReplaced, wanted, baseline);
     await checkUnitTakeover({ ...observation, cib: cibWithoutReplaced }, inputs, units);
+    // The create makes this check before it changes anything.
+    if (isCreatedNext && !previous) return;
     const crashReport = await checkCrashReport(
       session,
       inputs,

@@ -2,7 +2,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hotStandbyCloneId } from "../../model/hotStandby";
 import { stackAgentId, type StackAgentTask } from "../../model/stackAgents";
-import { reprobeCommand, type AgentFiles } from "../../postfix/agent/files";
+import {
+  agentFiles,
+  agentFilesId,
+  agentFolders,
+  graceCheckPath,
+  reprobeCommand,
+  type DrainSettings,
+} from "../../postfix/agent/files";
 import { Clone } from "../clone";
 import type { ConnectionArgs } from "../connection";
 import type { FloatingIp } from "../floatingIp";
@@ -19,21 +26,49 @@ export interface AgentOwner {
   readonly parent: pulumi.Resource;
   readonly connection: pulumi.Input<ConnectionArgs>;
   readonly adopt: pulumi.Input<"update" | undefined>;
-  /** The resources before which nothing may be installed. */
-  readonly after: pulumi.Resource[] | undefined;
+  readonly files: SynchronizedFiles;
 }
 
-export function agentOwner({ name, parent, connection, args }: StackContext, after: AgentOwner["after"]): AgentOwner {
-  return { name, parent, connection, adopt: args.adopt, after };
+/**
+ * Declares the files of all agents of the stack. Returns undefined if it has no agent.
+ *
+ * @param options those of the files, with the resources before which nothing may be installed
+ */
+export function declareAgentFiles(
+  { name, parent, connection, args, ids: { check, service } }: StackContext,
+  drain: pulumi.Input<DrainSettings> | undefined,
+  options: pulumi.CustomResourceOptions,
+): AgentOwner | undefined {
+  const hasGrace = args.gracePeriod !== undefined;
+  const tasks = [...(hasGrace ? (["grace", "noreset"] as const) : []), ...(drain ? (["drain"] as const) : [])];
+  const agents = [
+    ...(args.healthCheck ? [check] : []),
+    ...tasks.map((task) => deriveFromId(service, (id) => stackAgentId(id, task))),
+  ];
+  if (agents.length === 0) return undefined;
+  const ids = pulumi.output({ check, service });
+  const id = typeof check === "string" && typeof service === "string" ? agentFilesId({ check, service }) : undefined;
+  const inputs = {
+    connection,
+    resourceId: id ?? ids.apply(agentFilesId),
+    // As one secret, the files take one line of a diff. Otherwise each takes six, and its content is hidden anyway.
+    files: deriveFromReferences({ check, service, drain }, (given) =>
+      pulumi.secret(agentFiles(given, { hasGrace, drain: given.drain })),
+    ),
+    folders: agentFolders,
+    ...(hasGrace && { check: ids.apply((given) => ["/bin/sh", `{${graceCheckPath(given)}}`]) }),
+    activate: pulumi.all(agents).apply(reprobeCommand),
+    removeOnDelete: true,
+  };
+  const files = new SynchronizedFiles(`${name}-${id ?? "agents"}`, inputs, options);
+  return { name, parent, connection, adopt: args.adopt, files };
 }
 
-/** The resources of an input such as `healthCheck`. Pulumi deletes them only if the stack's group allows the destroy. */
-export interface StackAgents {
-  /** Postfix must depend on these, so that a node which cannot run them is refused before Postfix is taken over. */
-  readonly beforeService: pulumi.Resource[];
-  /** Declares the constraints. The group must depend on them, so that they exist for as long as it does. */
-  readonly bindTo: (floatingIp: FloatingIp, service: SystemdResource) => pulumi.Resource[];
-}
+/**
+ * Declares the constraints of an input such as `healthCheck`. The group must depend on the result, so that Pulumi deletes
+ * the agents only if the group allows the destroy.
+ */
+export type BindAgents = (floatingIp: FloatingIp, service: SystemdResource) => pulumi.Resource[];
 
 /** Returns the id of the one of the two that Pacemaker starts last, and stops first. */
 export function lastToStart(
@@ -70,50 +105,20 @@ export function identifyTask(owner: AgentOwner, serviceId: pulumi.Input<string>,
   );
 }
 
-/** Declares the files of the agents, which are named after the first one. */
-export function declareAgentFiles(
-  { connection, parent, after }: AgentOwner,
-  agents: readonly [AgentIdentity, ...AgentIdentity[]],
-  installed: AgentFiles | pulumi.Output<AgentFiles>,
-  check?: pulumi.Input<string[]>,
-): SynchronizedFiles {
-  const ids = agents.map(({ id }) => id);
-  return new SynchronizedFiles(
-    `${agents[0].name}_agent`,
-    {
-      connection,
-      resourceId: deriveFromId(agents[0].id, (id) => `${id}_agent`),
-      // As one secret, the files take one line of a diff. Otherwise each takes six, and its content is hidden anyway.
-      files: deriveFromReferences({ installed }, (given) => pulumi.secret(given.installed.files)),
-      folders: deriveFromReferences({ installed }, (given) => given.installed.folders),
-      ...(check && { check }),
-      activate: pulumi.all(ids).apply(reprobeCommand),
-      removeOnDelete: true,
-    },
-    { parent, ...(after && { dependsOn: after }) },
-  );
-}
-
 export type AgentInputs = Pick<PrimitiveArgs, "agent" | "options" | "operations" | "meta">;
 
 export function declareAgent(
-  { connection, adopt, parent }: AgentOwner,
+  { connection, adopt, parent, files }: AgentOwner,
   { id, name }: AgentIdentity,
   inputs: AgentInputs,
-  files: SynchronizedFiles,
 ): Primitive {
   return new Primitive<string>(name, { connection, adopt, resourceId: id, ...inputs }, { parent, dependsOn: [files] });
 }
 
 /** Declares an agent's primitive, and the clone that runs it on every node. */
-export function declareClonedAgent(
-  owner: AgentOwner,
-  agent: AgentIdentity,
-  inputs: AgentInputs,
-  files: SynchronizedFiles,
-): Clone {
+export function declareClonedAgent(owner: AgentOwner, agent: AgentIdentity, inputs: AgentInputs): Clone {
   const { connection, adopt, parent } = owner;
-  const resource = declareAgent(owner, agent, inputs, files);
+  const resource = declareAgent(owner, agent, inputs);
   const resourceId = deriveFromId(agent.id, hotStandbyCloneId);
   return new Clone(`${agent.name}-clone`, { connection, adopt, resourceId, resource }, { parent });
 }

@@ -1,12 +1,15 @@
 /** Validates the `autoDrain` input of an SmtpStack, and declares the resources that implement it. */
 import * as pulumi from "@pulumi/pulumi";
 import { packageAgent } from "../../model/healthCheck";
+import { networkAgents } from "../../model/networkMembers";
 import { drainInputs, drainMeta } from "../../model/stackAgents";
 import { chooseDrainServices, type DrainChoice } from "../../postfix/drainServices";
-import { postfixInstanceOfUnit } from "../../postfix/instance";
-import { autoDrainFiles } from "../../postfix/stackAgents/files";
+import { drainUnit, postfixInstanceOfUnit } from "../../postfix/instance";
+import type { DrainSettings } from "../../postfix/agent/files";
+import { automaticDrainPreamble } from "../../postfix/drain";
+import { filelessAgents } from "../../postfix/drainHandicaps";
 import { deriveFromReferences } from "../reference";
-import { declareAgentFiles, declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
+import { declareClonedAgent, identifyTask, type AgentOwner } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 import { networkMemberIds } from "./members";
@@ -41,40 +44,47 @@ export function validateAutoDrain(name: string, args: SmtpStackArgs, required: r
     );
 }
 
-/**
- * @param requiredIds the id of each entry of `required`
- * @returns The resources that the Postfix service must depend on, so that they stay if a destroy is refused.
- */
-export function declareAutoDrain(
-  owner: AgentOwner,
-  { args, ids }: StackContext,
+/** @param requiredIds the id of each entry of `required` */
+export function drainSettings(
+  { name, args, ids }: StackContext,
   required: readonly RequiredServiceArgs[],
   requiredIds: readonly pulumi.Input<string>[],
-): pulumi.Resource[] {
-  const { unit = "postfix", members } = args;
-  const drain = identifyTask(owner, ids.service, "drain");
-  const installed = deriveFromReferences(
-    { service: ids.service, spool: ids.spool, unitName: unit, serviceIds: [...requiredIds] },
-    ({ service, spool, unitName, serviceIds }) => {
+): pulumi.Output<DrainSettings> {
+  const { unit = "postfix" } = args;
+  return deriveFromReferences(
+    { spool: ids.spool, unitName: unit, serviceIds: [...requiredIds] },
+    ({ spool, unitName, serviceIds }) => {
       const instance = postfixInstanceOfUnit(unitName);
       if (instance === undefined)
         throw refusal(
-          owner.name,
+          name,
           `needs a unit of Postfix, such as "postfix" or "postfix@mx", but unit is ${JSON.stringify(unitName)}`,
         );
       const services = chooseAmong(required).copied.map(({ index }) => serviceIds[index]!);
-      return autoDrainFiles({ service, instance, services, known: [spool, ...serviceIds] });
+      return {
+        instance,
+        services,
+        known: [spool, ...serviceIds],
+        drain: `${drainUnit(instance)}.service`,
+        preamble: automaticDrainPreamble(instance),
+        fileless: filelessAgents.source,
+        network: networkAgents.source,
+      };
     },
   );
+}
+
+/** Returns the resources that the group must depend on, so that they stay if a destroy is refused. */
+export function declareAutoDrain(owner: AgentOwner, { ids, args: { members } }: StackContext): pulumi.Resource[] {
+  const drain = identifyTask(owner, ids.service, "drain");
   const { options, operations } = pulumi.output(ids.service).apply(drainInputs);
   const meta = members && deriveFromReferences({ members }, (given) => drainMeta(networkMemberIds(given.members)));
-  const files = declareAgentFiles(owner, [drain], installed);
   return [
-    declareClonedAgent(
-      owner,
-      drain,
-      { agent: deriveFromId(drain.id, packageAgent), options, operations, ...(meta && { meta }) },
-      files,
-    ),
+    declareClonedAgent(owner, drain, {
+      agent: deriveFromId(drain.id, packageAgent),
+      options,
+      operations,
+      ...(meta && { meta }),
+    }),
   ];
 }

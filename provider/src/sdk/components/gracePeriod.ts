@@ -3,18 +3,16 @@ import * as pulumi from "@pulumi/pulumi";
 import { isPcsDuration, parseDuration } from "../../model/duration";
 import { packageAgent } from "../../model/healthCheck";
 import { graceConstraintIds, graceInputs, maxGraceSeconds, noresetInputs, noresetOrder } from "../../model/stackAgents";
-import { graceCheckCommand, graceFiles } from "../../postfix/stackAgents/files";
 import { ColocationConstraint } from "../colocationConstraint";
 import { OrderConstraint } from "../orderConstraint";
 import { deriveFromReferences } from "../reference";
 import {
   declareAgent,
-  declareAgentFiles,
   declareClonedAgent,
   identifyTask,
   lastToStart,
   type AgentOwner,
-  type StackAgents,
+  type BindAgents,
 } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
@@ -59,18 +57,12 @@ function warnOfLongPeriod({ name, parent }: AgentOwner, seconds: number): void {
  * Declares the tasks "grace" and "noreset". Neither is a member of the group. The address has only an optional order
  * after "noreset", and nothing depends on "grace", so adding or removing them restarts nothing.
  */
-export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPorts }: StackContext): StackAgents {
+export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPorts }: StackContext): BindAgents {
   const { gracePeriod, standby, members } = args;
   const serviceId = ids.service;
   const { name, connection, adopt, parent } = owner;
   const grace = identifyTask(owner, serviceId, "grace");
   const noreset = identifyTask(owner, serviceId, "noreset");
-  const files = declareAgentFiles(
-    owner,
-    [grace, noreset],
-    deriveFromId(serviceId, graceFiles),
-    deriveFromId(serviceId, graceCheckCommand),
-  );
   const settings = pulumi.all([gracePeriod, listeningPorts]).apply(([period, resolved]) => {
     if (resolved.length === 0)
       throw withoutStackTrace(new pulumi.RunError(`${name}: gracePeriod needs at least one port in listeningPorts.`));
@@ -87,14 +79,14 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
       meta: inputs.meta,
     };
   };
-  const clone = declareClonedAgent(owner, noreset, inputsOf(noreset.id, noresetInputs), files);
-  const resource = declareAgent(owner, grace, inputsOf(grace.id, graceInputs), files);
+  const clone = declareClonedAgent(owner, noreset, inputsOf(noreset.id, noresetInputs));
+  const resource = declareAgent(owner, grace, inputsOf(grace.id, graceInputs));
   const common = (kind: keyof ReturnType<typeof graceConstraintIds>) => ({
     connection,
     adopt,
     resourceId: deriveFromId(serviceId, (id) => graceConstraintIds(id)[kind]),
   });
-  const bindTo: StackAgents["bindTo"] = (floatingIp, service) => {
+  return (floatingIp, service) => {
     const first = lastToStart(standby, floatingIp, service);
     const constraints = [
       new ColocationConstraint(
@@ -121,5 +113,4 @@ export function declareGracePeriod(owner: AgentOwner, { args, ids, listeningPort
       new OrderConstraint(`${grace.name}-members`, { ...common("members"), sets, kind: "Optional" }, { parent }),
     ];
   };
-  return { beforeService: [clone], bindTo };
 }

@@ -8,18 +8,10 @@ import {
   healthCheckPreference,
 } from "../../model/healthCheck";
 import { healthCheckOperations, type HealthCheckTiming } from "../../model/healthCheckOperations";
-import { healthCheckAgentFiles } from "../../postfix/healthCheck/agentFiles";
 import { ColocationConstraint } from "../colocationConstraint";
 import type { FloatingIp } from "../floatingIp";
 import { LocationConstraint } from "../locationConstraint";
-import {
-  declareAgentFiles,
-  declareClonedAgent,
-  identifyAgent,
-  lastToStart,
-  type AgentOwner,
-  type StackAgents,
-} from "./agentResources";
+import { declareClonedAgent, identifyAgent, lastToStart, type AgentOwner, type BindAgents } from "./agentResources";
 import { deriveFromId } from "./deriveFromId";
 import { withoutStackTrace } from "./errorWithoutStack";
 import { smtpPort, type StackContext } from "./stackContext";
@@ -113,7 +105,7 @@ function resolveSettings(
 }
 
 /**
- * Declares the agent's files, the check's primitive and clone, the location rule that keeps the address off a node that
+ * Declares the check's primitive and clone, the location rule that keeps the address off a node that
  * the check has banned, and the preference for nodes that can run the check.
  */
 export function declareHealthCheck(
@@ -121,20 +113,19 @@ export function declareHealthCheck(
   stack: StackContext,
   args: HealthCheckArgs,
   floatingIp: FloatingIp,
-): StackAgents {
+): BindAgents {
   const { name, connection, adopt, parent } = owner;
   const { ids } = stack;
   const { ip, standby, spool } = stack.args;
   const settings = resolveSettings(name, args, stack);
   const check = identifyAgent(owner, ids.check, "check");
-  const files = declareAgentFiles(owner, [check], deriveFromId(ids.check, healthCheckAgentFiles));
   const { port, timeout, failures } = settings;
   const inputs = {
     agent: deriveFromId(ids.check, packageAgent),
     options: { service: ids.service, address: ids.ip, ip, port, timeout, failures },
     operations: settings.apply(healthCheckOperations),
   };
-  const clone = declareClonedAgent(owner, check, inputs, files);
+  const clone = declareClonedAgent(owner, check, inputs);
   const ban = new LocationConstraint(
     `${check.name}-banned`,
     {
@@ -148,7 +139,8 @@ export function declareHealthCheck(
     { parent },
   );
   const preference = (id: string) => healthCheckPreference(id, spool?.replicate !== undefined);
-  const bindTo: StackAgents["bindTo"] = (address, service) => [
+  return (address, service) => [
+    ban,
     new ColocationConstraint(
       `${check.name}-preferred`,
       {
@@ -162,5 +154,4 @@ export function declareHealthCheck(
       { parent },
     ),
   ];
-  return { beforeService: [clone, ban], bindTo };
 }

@@ -7,8 +7,8 @@ import { FloatingIp } from "../floatingIp";
 import type { PostfixConfiguration } from "../postfixConfiguration";
 import { ResourceGroup } from "../resourceGroup";
 import { SystemdResource } from "../systemdResource";
-import { agentOwner } from "./agentResources";
-import { declareAutoDrain, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
+import { declareAgentFiles } from "./agentResources";
+import { declareAutoDrain, drainSettings, validateAutoDrain, wantsAutoDrain } from "./autoDrain";
 import { declareConfiguration } from "./configuration";
 import { declareGracePeriod, validateGracePeriod } from "./gracePeriod";
 import { declareHealthCheck, validateHealthCheck } from "./healthCheck";
@@ -70,15 +70,17 @@ export class SmtpStack extends pulumi.ComponentResource {
     // 2. The service, after everything that must exist when Postfix starts.
     const required = declareRequiredServices(stack, requires, spool ? [address, spool.files] : [address]);
     const configuration = args.postfix && declareConfiguration(stack, args.postfix, required, afterSpool);
-    const owner = agentOwner(stack, spool?.checked);
-    const grace = args.gracePeriod === undefined ? undefined : declareGracePeriod(owner, stack);
-    const check = args.healthCheck && declareHealthCheck(owner, stack, args.healthCheck, address);
-    const drain = wantsAutoDrain(args) ? declareAutoDrain(owner, stack, requires, required.ids) : undefined;
-    const needs = [spool?.files, required.services, configuration, check?.beforeService, grace?.beforeService, drain];
+    const draining = wantsAutoDrain(args) ? drainSettings(stack, requires, required.ids) : undefined;
+    const owner = declareAgentFiles(stack, draining, afterSpool);
+    const grace = owner && args.gracePeriod !== undefined ? declareGracePeriod(owner, stack) : undefined;
+    const check = owner && args.healthCheck && declareHealthCheck(owner, stack, args.healthCheck, address);
+    const drain = owner && draining && declareAutoDrain(owner, stack);
+    // A node that cannot run the agents refuses their files, before Postfix is taken over.
+    const needs = [spool?.files, required.services, configuration, owner?.files];
     const service = new SystemdResource(`${name}_service`, serviceInputs(stack), childOptions(this, needs));
 
-    // 3. The group, which starts the two in that order. The constraints exist for as long as it does.
-    const constraints = [spool?.constraints, check?.bindTo(address, service), grace?.bindTo(address, service)];
+    // 3. The group, which starts the two in that order. The agents and constraints exist for as long as it does.
+    const constraints = [spool?.constraints, check?.(address, service), grace?.(address, service), drain];
     const members = { spool, address, required, service };
     const group = new ResourceGroup(`${name}-stack`, groupInputs(stack, members), childOptions(this, constraints));
     endParts();

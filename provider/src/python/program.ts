@@ -1,0 +1,49 @@
+/** Packs modules of the Python package into the text of one program. */
+import { existsSync } from "node:fs";
+import { join, posix } from "node:path";
+import { readNodeScript } from "../common/nodeScripts";
+import { timeoutAdvice, type TimeoutScale } from "../common/timeoutFactor";
+
+const packageName = "pulumi_pacemaker";
+
+/** Returns a file of the package's folder `shell`, which the provider runs too. */
+export const shellLibrary = (name: string): string => readNodeScript(join(__dirname, packageName, "shell"), name);
+
+/** Returns the files that a module imports, or passes to `shell_library`. Some of the imported names are no files. */
+function referencesOf(path: string, source: string): string[] {
+  const imports = [...source.matchAll(/^ *from (pulumi_pacemaker\S*) import (\([^)]*|.*)/gm)];
+  const modules = imports.flatMap(([, from, names]) => [
+    from!,
+    ...names!.match(/\w+/g)!.map((one) => `${from}.${one}`),
+  ]);
+  return [
+    `${posix.dirname(path)}/__init__.py`,
+    ...modules.map((name) => `${name.replaceAll(".", "/")}.py`),
+    ...[...source.matchAll(/"(\w+\.sh)"/g)].map(([, name]) => `${packageName}/shell/${name}`),
+  ];
+}
+
+/**
+ * Returns the program that calls `main` of a module, such as "intake.monitoring".
+ *
+ * @param scale Undefined for a program that is installed on a node, where no connection sets the time limits.
+ * @param args Arguments to write into the program, for the sake of sudoers.
+ */
+export function programOf(entry: string, scale?: TimeoutScale, args?: readonly string[]): string {
+  const files: Record<string, string> = {};
+  const paths = new Set([`${packageName}/__init__.py`, `${packageName}/${entry.replaceAll(".", "/")}.py`]);
+  for (const path of paths) {
+    // With a file system that ignores case, the name of a class could pass for that of a module.
+    if (/[A-Z]\w*\.py$/.test(path) || !existsSync(join(__dirname, path))) continue;
+    files[path] = readNodeScript(__dirname, path);
+    for (const reference of referencesOf(path, files[path])) paths.add(reference);
+    if (scale && path.endsWith("/limits.py"))
+      files[path] += `FACTOR = ${scale.timeoutFactor ?? 1}\nADVICE = ${JSON.stringify(timeoutAdvice)}\n`;
+  }
+  // JSON that has only strings is a Python literal too.
+  return [
+    readNodeScript(__dirname, "loader.py"),
+    ...(args ? [`sys.argv[1:] = ${JSON.stringify(args)}`] : []),
+    `run("${packageName}.${entry}", ${JSON.stringify(files, undefined, 1)})\n`,
+  ].join("\n");
+}

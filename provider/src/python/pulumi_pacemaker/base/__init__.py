@@ -1,0 +1,1 @@
+"""Time limits, processes and sockets."""

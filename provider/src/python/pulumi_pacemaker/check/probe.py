@@ -1,0 +1,79 @@
+"""Runs the intake test for the health check, and reduces its result to what the agent decides by."""
+
+import subprocess
+import syslog
+import time
+from typing import List, NamedTuple, Optional
+
+from pulumi_pacemaker.base.bounded import HUNG
+from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.intake.intake import Examination
+from pulumi_pacemaker.intake.parts import Defect
+from pulumi_pacemaker.intake.plan import Plan, is_below, make_plan, plan_of_port
+from pulumi_pacemaker.intake.visit import Request, Result
+from pulumi_pacemaker.postfix.instance import folder_of
+from pulumi_pacemaker.postfix.needs import port_of
+
+SYMPTOMS = {
+    "suspended": "a signal has stopped the master process",
+    "silent": "no greeting within {seconds:g} s",
+    "closed": "the connection was closed without a greeting",
+    "unreachable": "no connection ({error})",
+}
+
+
+class Problem(NamedTuple):
+    text: str
+    # Whether a restart of Postfix may help.
+    is_postfix_at_fault: bool = True
+    # The systemd services that listen and do not reply.
+    hung_units: List[str] = []
+    # Whether the cause would move with Postfix, so that no other node is better.
+    moves_along: bool = False
+    # The causes that another node may have too: servers, tables, and errors in the configuration.
+    shareable: List[Defect] = []
+    # Whether the queue cannot take a message, which no start of Postfix changes.
+    is_in_queue: bool = False
+
+
+def plan_for(request: Request, unit: str, cache: Cache) -> Optional[Plan]:
+    """Returns None if the configuration of this unit's Postfix is unknown, or has no service at the address."""
+    try:
+        folder = folder_of(unit, cache)
+        if folder is None:
+            return None
+        plan = make_plan(request, folder, cache)
+    except (subprocess.SubprocessError, OSError) as error:
+        syslog.syslog(syslog.LOG_WARNING, f"the configuration of {unit} cannot be read: {error}")
+        return None
+    return plan if plan.services else None
+
+
+def problem_of(result: Result, request: Request, unit: str) -> Optional[Problem]:
+    defects: List[Defect] = [one for one in result.get("defects", []) if one.refuses]
+    symptoms = [SYMPTOMS[result["outcome"]].format(**result)] if result["outcome"] in SYMPTOMS else []
+    if not defects and not symptoms:
+        return None
+    queue = [one for one in defects if one.part == "queue"]
+    # A server whose socket is in a frozen queue is not to blame.
+    units = [] if queue else [one.unit for one in defects if one.unit and one.problem in (HUNG, "closed")]
+    return Problem(
+        "; ".join([*(one.text for one in defects), *symptoms]),
+        bool(symptoms) or unit in units or any(one.problem in ("dialogue", "configuration") for one in defects),
+        units if request.needs_mail else [],
+        any(one.problem == "full" and is_below(one.name, request.mounts) for one in queue),
+        [] if queue else [one for one in defects if one.problem != "dialogue"],
+        bool(queue),
+    )
+
+
+def probe(request: Request, unit: str, visits: List[float], cache: Cache) -> Optional[Problem]:
+    began = time.monotonic()
+    plan = plan_for(request, unit, cache)
+    if plan and not request.needs_mail:
+        plan = plan._replace(services=[one for one in plan.services if port_of(one) == request.port][:1])
+    if not plan or not plan.services:
+        if request.role == "stopped":
+            return None
+        plan, request = plan_of_port(request.port), request._replace(needs_mail=False)
+    return problem_of(Examination(request, plan, began, visits).result(), request, unit)

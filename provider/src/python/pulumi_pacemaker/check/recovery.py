@@ -1,0 +1,55 @@
+"""Has Pacemaker restart a resource on this node. The check never stops or starts one itself."""
+
+import syslog
+from typing import List, Set
+
+from pulumi_pacemaker.check.memory import Memory
+from pulumi_pacemaker.pacemaker import cluster, companions
+
+
+def request(resource: str, node: str) -> None:
+    """Reports the resource as failed, unless Pacemaker would respond in a way that nobody has asked for."""
+    refusal = f"{resource} is not reported as failed: the on-fail of the operation asyncmon"
+    if cluster.on_fail_of_report(resource, "fences"):
+        syslog.syslog(syslog.LOG_ERR, f"{refusal} may fence this node")
+    elif cluster.on_fail_of_report(resource, "differs"):
+        syslog.syslog(syslog.LOG_ERR, f"{refusal} may differ from that of the monitor")
+    else:
+        syslog.syslog(syslog.LOG_ERR, f"reporting {resource} as failed on this node")
+        cluster.report_failure(resource, node)
+
+
+def running_units(status: cluster.Status, service: str, node: str, units: List[str]) -> List[str]:
+    """The companions of the service that run one of the units on this node, under Pacemaker's control."""
+    return [
+        resource
+        for resource in sorted(companions.find(status.cib, service))
+        if status.unit_of(resource) in units and node in status.running_nodes(resource)
+    ]
+
+
+def restart_hung(resources: List[str], node: str, memory: Memory) -> None:
+    if resources and memory.may_try("restarts"):
+        for resource in resources:
+            request(resource, node)
+
+
+def awaiting_retry(status: cluster.Status, service: str, node: str) -> Set[str]:
+    """The service and its companions, if a crash keeps them off this node only until their failure-timeout ends."""
+
+    def awaits_retry(resource: str) -> bool:
+        counts = status.fail_counts(resource, node)
+        threshold = status.meta(resource, "migration-threshold")
+        # A start or a stop that fails counts as INFINITY.
+        if not all(one.isdigit() for one in [threshold, *counts]) or not status.meta(resource, "failure-timeout"):
+            return False
+        return 0 < int(threshold) <= sum(map(int, counts)) < cluster.INFINITY
+
+    return set(filter(awaits_retry, companions.find(status.cib, service) | {service}))
+
+
+def retry_now(resources: Set[str], node: str, memory: Memory) -> None:
+    if resources and memory.may_try("retries"):
+        for resource in sorted(resources):
+            syslog.syslog(syslog.LOG_NOTICE, f"clearing the failure of {resource}: no other node can serve")
+            cluster.clear_failure(resource, node)

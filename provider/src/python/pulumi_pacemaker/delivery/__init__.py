@@ -1,0 +1,1 @@
+"""Tests whether mail leaves this node."""

@@ -1,0 +1,96 @@
+"""Tells a next hop that a whole class of mail must pass, such as a filter or a relay, from a destination's server."""
+
+import functools
+import ipaddress
+import os
+import re
+from typing import List, NamedTuple, Optional, Tuple
+
+from pulumi_pacemaker.postfix.configuration import Configuration, items
+from pulumi_pacemaker.postfix.needs import addresses_of
+
+# The parameters that send a whole class of mail to one transport.
+TRANSPORTS = re.compile(r"content_filter|(default|relay|virtual|local|mailbox|fallback)_transport")
+RELAYS = {"relayhost", "default_transport"}
+ROUTING_TABLES = ("transport_maps", "sender_dependent_relayhost_maps", "sender_dependent_default_transport_maps")
+
+
+class Hop(NamedTuple):
+    """A server as Postfix names it in its log: NAME[ADDRESS]:PORT. The address may be the path of a socket."""
+
+    name: str
+    address: str = ""
+    # Postfix leaves it out in most reasons.
+    port: int = 0
+
+    def is_socket_file(self) -> bool:
+        return "/" in self.address
+
+    def is_local(self) -> bool:
+        try:
+            return ipaddress.ip_address(self.address).is_loopback
+        except ValueError:
+            return self.is_socket_file()
+
+    def is_same(self, other: "Hop") -> bool:
+        has_same_host = self.address == other.address if self.address and other.address else self.name == other.name
+        return has_same_host and (self.port == other.port or 0 in (self.port, other.port))
+
+
+def hop_in(text: str) -> Optional[Hop]:
+    """The first server that a reason or a field of Postfix's log names."""
+    server = re.search(r"([^\s=\[]+)\[([^\s\]]+)\](?::(\d+))?", text)
+    if server:
+        return Hop(server.group(1).lower(), server.group(2), int(server.group(3) or 0))
+    unresolved = re.search(r"Name service error for name=(\S+)|unable to look up host ([^\s:]+)", text)
+    return Hop((unresolved.group(1) or unresolved.group(2)).lower()) if unresolved else None
+
+
+def parse_next_hop(text: str) -> Hop:
+    if text.startswith("unix:"):
+        return Hop("", os.path.normpath(text[len("unix:") :]))
+    host, port = re.findall(r"^(?:inet:)?\[?(?:(?i:ipv6):)?(.*?)\]?(?::([\w-]+))?$", text)[0]
+    return Hop(host.lower(), "", int(port) if port.isdigit() else 0)
+
+
+class Routes:
+    """The next hops that main.cf and master.cf name. Those in tables are destinations."""
+
+    def __init__(self, configuration: Configuration) -> None:
+        everywhere = [configuration.settings, *(service.settings for service in configuration.services)]
+        values = {(name, value) for one in everywhere for name, value in one.items() if TRANSPORTS.fullmatch(name)}
+        relay = configuration.settings.get("relayhost", "")
+        # Each entry is a parameter, the service of master.cf that it names, and a next hop.
+        self.entries: List[Tuple[str, str, Hop]] = [
+            (name, value.partition(":")[0], parse_next_hop(one))
+            for name, value in sorted(values | {("relayhost", ":" + relay)})
+            for one in items(value.partition(":")[2])
+        ]
+        self.resolve = functools.lru_cache(None)(addresses_of)
+        # The name of a relay may stand for MX records, whose hosts have other names.
+        self.is_all_relayed = bool(relay) and not any(map(configuration.settings.get, ROUTING_TABLES))
+
+    def names(self, entry: Hop, hop: Hop) -> bool:
+        if entry.is_socket_file() or hop.is_socket_file():
+            return entry.address == hop.address
+        has_port = entry.port == hop.port or 0 in (entry.port, hop.port)
+        return has_port and (entry.name == hop.name or hop.address in self.resolve(entry.name))
+
+    def parameters_of(self, hop: Hop) -> List[str]:
+        return [parameter for parameter, _, entry in self.entries if self.names(entry, hop)]
+
+    def with_port(self, hop: Hop) -> Hop:
+        """Takes a missing port from the configuration, if that names only one for the host."""
+        ports = {entry.port for _, _, entry in self.entries if self.names(entry, hop)}
+        return hop._replace(port=ports.pop()) if hop.port == 0 and len(ports) == 1 else hop
+
+    def is_shared(self, hop: Hop) -> bool:
+        return hop.is_local() or self.is_all_relayed or bool(self.parameters_of(hop))
+
+    def is_relay(self, hop: Hop) -> bool:
+        """Whether it is the server for all mail that has no other route, and so for the notices to senders."""
+        parameters = self.parameters_of(hop)
+        return bool(RELAYS.intersection(parameters)) if parameters else self.is_all_relayed and not hop.is_local()
+
+    def socket_file_of(self, transport: str) -> Optional[Hop]:
+        return next((hop for _, name, hop in self.entries if name == transport and hop.is_socket_file()), None)

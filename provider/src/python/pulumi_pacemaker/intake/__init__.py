@@ -1,0 +1,1 @@
+"""Tests whether this node takes mail."""

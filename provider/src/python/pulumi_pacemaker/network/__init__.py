@@ -1,0 +1,1 @@
+"""Tests whether clients can reach this node."""

@@ -1,0 +1,124 @@
+"""Tests the network of this node in rounds, for the health check and for monitoring.
+
+Silence is counted in rounds and not in seconds, so a process that gets no processor time finds no fault.
+"""
+
+from collections import defaultdict
+from typing import DefaultDict, Dict, List, Set
+
+from pulumi_pacemaker.network import kernel
+from pulumi_pacemaker.network.attachment import RANKS, Attachment, Report, Scope, compare, describe
+from pulumi_pacemaker.network.frames import Port
+
+MOST_WITNESSES = 4
+
+
+class Hearing:
+    """Remembers who answers on one interface."""
+
+    def __init__(self, link: kernel.Link) -> None:
+        self.port = Port(link)
+        self.asked: Set[str] = set()
+        self.answering: Set[str] = set()
+        # The rounds in a row without any answer, and those without an answer of each host.
+        self.silence = 0
+        self.misses: Dict[str, int] = {}
+        self.has_heard = False
+        self.heard_gateways: Set[str] = set()
+        self.witnesses: List[str] = []
+
+    def next_round(self, gateways: Set[str], peers: List[Attachment], floating: List[str]) -> None:
+        link = self.port.link
+        self.answering = self.port.answers()
+        self.silence = 0 if self.answering or not self.asked else self.silence + 1
+        self.misses = {one: 0 if one in self.answering else self.misses.get(one, 0) + 1 for one in self.asked}
+        self.has_heard |= bool(self.answering)
+        self.heard_gateways = (self.heard_gateways | self.answering) & gateways
+        nodes = {one.own for one in peers if one.own and RANKS.get(one.fault, 0) < RANKS["down"]}
+        known = gateways | nodes | {one for peer in peers for one in peer.gateways}
+        if self.answering & known or not known:
+            self.witnesses = []
+        elif self.silence % 10 == 1:
+            unsuited = {*known, *floating}
+            self.witnesses = sorted(
+                [one for one in kernel.neighbours(link.name) if one not in unsuited][:MOST_WITNESSES]
+            )
+        witnesses = {*self.witnesses, *(one for peer in peers for one in peer.witnesses)}
+        if self.answering & gateways or not known:
+            # Without a host that must answer, silence proves nothing.
+            self.asked = gateways
+        elif self.answering & known:
+            self.asked = gateways | {min(self.answering & known)}
+        else:
+            self.asked = (known | witnesses).difference(link.addresses)
+        self.port.ask(self.asked, floating)
+
+
+class Sensor:
+    def __init__(self, silent_rounds: int, gateway_rounds: int) -> None:
+        self.silent_rounds = silent_rounds
+        self.gateway_rounds = gateway_rounds
+        self.tables = kernel.read_tables()
+        self.scope = Scope({}, [], [])
+        self.peers: List[Report] = []
+        self.attachments: Report = {}
+        self.once_had: DefaultDict[str, Set[str]] = defaultdict(set)
+        self.hearings: Dict[str, Hearing] = {}
+
+    def peers_at(self, address: str) -> List[Attachment]:
+        return [one[address] for one in self.peers if address in one]
+
+    def update(self, scope: Scope, peers: List[Report]) -> None:
+        """Derives all that needs no frames. It is called when the tables or the arguments have changed."""
+        earlier, self.attachments = self.attachments, {}
+        self.scope, self.peers = scope, peers
+        for address, nic in scope.nics.items():
+            others = self.peers_at(address)
+            guesses = [one.interface for one in (earlier.get(address, Attachment()), *others)]
+            own = describe(self.tables, scope, address, guesses)
+            if not own.fault:
+                own = compare(self.tables, own, others, self.once_had[address], bool(nic))
+            self.attachments[address] = own
+        hearings, self.hearings = self.hearings, {}
+        for link in filter(None, (self.tables.links.get(one.interface) for one in self.attachments.values())):
+            if link.mac:
+                kept = hearings.get(link.name)
+                self.hearings[link.name] = kept if kept and kept.port.link.number == link.number else Hearing(link)
+                self.hearings[link.name].port.link = link
+
+    def next_round(self) -> None:
+        for name, hearing in self.hearings.items():
+            here = {address: one for address, one in self.attachments.items() if one.interface == name}
+            gateways = {gateway for one in here.values() for gateway in one.gateways}
+            hearing.next_round(
+                gateways, [one for address in here for one in self.peers_at(address)], self.scope.floating
+            )
+            if any(RANKS[one.fault] == RANKS["down"] for one in here.values()):
+                # A switch may take half a minute to forward frames on a link that has come back.
+                hearing.has_heard = False
+
+    def report(self) -> Report:
+        return {address: self.with_frames(one) for address, one in self.attachments.items()}
+
+    def with_frames(self, own: Attachment) -> Attachment:
+        hearing = self.hearings.get(own.interface)
+        if hearing is None or RANKS[own.fault] > RANKS["silent"]:
+            return own
+        faults = [own.fault]
+        if hearing.silence >= self.silent_rounds:
+            faults.append("silent")
+        if own.gateways and all(hearing.misses.get(one, 0) >= self.gateway_rounds for one in own.gateways):
+            faults.append("no-gateway")
+        # A single lost frame is not worth a new report.
+        witnesses = hearing.witnesses if hearing.silence != 1 else []
+        return own._replace(fault=max(faults, key=RANKS.__getitem__), witnesses=witnesses)
+
+    def is_conclusive(self) -> bool:
+        """Whether the report has a fault, or else the hosts that should answer have done so."""
+        return any(one.fault for one in self.report().values()) or all(map(self.is_proven, self.attachments.values()))
+
+    def is_proven(self, own: Attachment) -> bool:
+        hearing = self.hearings.get(own.interface)
+        if hearing is None or not (hearing.asked or own.gateways):
+            return True
+        return hearing.has_heard and (not own.gateways or not hearing.heard_gateways.isdisjoint(own.gateways))

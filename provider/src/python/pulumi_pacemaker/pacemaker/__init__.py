@@ -1,0 +1,1 @@
+"""Pacemaker's commands, and the OCF interface."""

@@ -1,0 +1,167 @@
+"""What the health check asks of Pacemaker and tells it, by Pacemaker's own commands."""
+
+import contextlib
+import os
+import subprocess
+import tempfile
+from typing import Dict, Iterable, Iterator, List, Optional, Set
+from xml.etree import ElementTree
+
+from pulumi_pacemaker.base.cache import Cache
+from pulumi_pacemaker.base.library import shell_library
+
+COMMAND_TIMEOUT_SECONDS = 15
+INFINITY = 1000000
+
+
+def run(argv: List[str]) -> bytes:
+    return subprocess.check_output(argv, timeout=COMMAND_TIMEOUT_SECONDS)
+
+
+@contextlib.contextmanager
+def file_with(content: bytes) -> Iterator[str]:
+    """The path of a temporary file. launcher.sh sets TMPDIR to a folder in memory."""
+    with tempfile.NamedTemporaryFile() as file:
+        file.write(content)
+        file.flush()
+        yield file.name
+
+
+def simulate(*source: str) -> ElementTree.Element:
+    """Without --save-output, crm_simulate writes a shadow file to /var/lib/pacemaker, whose disk may be full."""
+    with file_with(b"") as output:
+        argv = ["crm_simulate", *source, "--simulate", "--save-output", output, "--output-as=xml"]
+        return ElementTree.fromstring(run(argv))
+
+
+def read_cib() -> ElementTree.Element:
+    return ElementTree.fromstring(run(["cibadmin", "--query"]))
+
+
+def read_status() -> ElementTree.Element:
+    argv = ["crm_mon", "--output-as=xml", "--exclude=fencing,operations,bans"]
+    try:
+        return ElementTree.fromstring(run(argv))
+    except subprocess.CalledProcessError:
+        # The crm_mon of Pacemaker 2.1.3 and 2.1.4 does not connect while its node shuts down, but it reads a file.
+        with file_with(run(["cibadmin", "--query"])) as copy:
+            return ElementTree.fromstring(run(["env", f"CIB_file={copy}", *argv]))
+
+
+def elements_of(status: ElementTree.Element, resource: str) -> List[ElementTree.Element]:
+    """The elements of a resource. The id of a clone instance may end in a colon and a number."""
+    return [one for one in status.iter("resource") if one.get("id", "").partition(":")[0] == resource]
+
+
+def instances(status: ElementTree.Element, resource: str) -> List[ElementTree.Element]:
+    """The elements of a resource that is started."""
+    return [one for one in elements_of(status, resource) if one.get("role") == "Started"]
+
+
+def nodes_of(elements: Iterable[ElementTree.Element]) -> Set[str]:
+    return {node.get("name", "") for one in elements for node in one.findall("node")}
+
+
+def options_of(primitive: ElementTree.Element) -> Dict[str, str]:
+    return {pair.get("name", ""): pair.get("value", "") for pair in primitive.findall("instance_attributes/nvpair")}
+
+
+class Status:
+    """The state of a service and of its check on all nodes."""
+
+    def __init__(self, check: str, service: str) -> None:
+        self.cib = read_cib()
+        root = self.root = read_status()
+        self.nodes = {node.get("name", "") for node in root.findall("nodes/node")}
+        self.running = self.running_nodes(service)
+        self.is_cloned = self.is_in_clone(service)
+        # The nodes on which the check runs. A status that does not show it yet rules out no node.
+        self.checked = nodes_of(instances(root, check)) or self.nodes
+        self.online = {node.get("name", "") for node in root.findall("nodes/node[@online='true']")}
+        results = {node: self.attributes(node).get(check) for node in self.online}
+        self.results: Dict[str, str] = {node: result for node, result in results.items() if result}
+
+    def running_nodes(self, resource: str) -> Set[str]:
+        """The nodes where the resource is up, and where Pacemaker neither acts on it nor is told to leave it alone."""
+        return nodes_of(
+            one
+            for one in instances(self.root, resource)
+            if one.get("managed") == "true"
+            and one.get("failed") == "false"
+            and one.get("pending") not in ("Starting", "Stopping")
+        )
+
+    def is_in_clone(self, resource: str) -> bool:
+        return any(one.get("id") == resource for one in self.cib.findall(".//clone//primitive"))
+
+    def attributes(self, node: str) -> Dict[str, str]:
+        # crm_mon hides the attributes whose names begin like one of Pacemaker's own, such as "standby".
+        return {
+            attribute.get("name", ""): attribute.get("value", "")
+            for state in self.cib.findall("status/node_state")
+            if state.get("uname") == node
+            for attribute in state.findall("transient_attributes/instance_attributes/nvpair")
+        }
+
+    def fail_counts(self, resource: str, node: str) -> List[str]:
+        return [value for name, value in self.attributes(node).items() if name.startswith(f"fail-count-{resource}#")]
+
+    def meta(self, resource: str, name: str) -> str:
+        pair = self.cib.find(f".//primitive[@id='{resource}']/meta_attributes/nvpair[@name='{name}']")
+        return "" if pair is None else pair.get("value", "")
+
+    def unit_of(self, resource: str) -> str:
+        """The full name of the systemd service that the resource runs, or an empty text."""
+        primitive = self.cib.find(f".//primitive[@id='{resource}'][@class='systemd']")
+        name = "" if primitive is None else primitive.get("type", "")
+        return name if name == "" or name.endswith(".service") else f"{name}.service"
+
+    def on_node(self, resource: str, node: str) -> List[ElementTree.Element]:
+        return [one for one in elements_of(self.root, resource) if node in nodes_of([one])]
+
+    def passing(self) -> Set[str]:
+        return {node for node in self.running if self.results.get(node) == "passed"}
+
+
+def current_status(cache: Cache, check: str, service: str) -> Status:
+    """The root element of the CIB counts each change, also of the status."""
+    return cache.get("status", run(["cibadmin", "--query", "--no-children"]), lambda: Status(check, service))
+
+
+def publish(check: str, node: str, result: Optional[str]) -> None:
+    """Sets the check's transient attribute on a node, or deletes it."""
+    # The id of a remote node is its name. Pacemaker 3.0 does not write the attributes of such a node to the CIB until
+    # crm_attribute has told it that the node is remote.
+    is_remote = os.environ.get("OCF_RESKEY_CRM_meta_on_node_uuid") == node
+    tool = ["crm_attribute", "--lifetime", "reboot"] if is_remote else ["attrd_updater"]
+    run(tool + ["--name", check, "--node", node] + (["--update", result] if result else ["--delete"]))
+
+
+def on_fail_of_report(service: str, question: str) -> bool:
+    script = shell_library("onFail.sh") + 'on_fail_of_report "$@"'
+    return run(["sh", "-c", script, "onFail", service, question]).strip() == b"yes"
+
+
+def report_failure(service: str, node: str) -> None:
+    run(["crm_resource", "--fail", "--resource", service, "--node", node])
+
+
+def clear_failure(resource: str, node: str, *options: str) -> None:
+    run(["crm_resource", "--cleanup", "--resource", resource, "--node", node, *options])
+
+
+def would_serve(address: str, service: str, without: Iterable[str]) -> bool:
+    """Whether the scheduler would run the address with the service if the address were banned from these nodes.
+
+    A node in standby would also give up its connections to remote nodes, which could then not serve.
+    """
+    cib = read_cib()
+    for constraints in cib.findall("configuration/constraints"):
+        for number, node in enumerate(without):
+            ban = {"id": f"hypothetical-ban-{number}", "rsc": address, "node": node, "score": "-INFINITY"}
+            ElementTree.SubElement(constraints, "rsc_location", ban)
+    with file_with(ElementTree.tostring(cib)) as copy:
+        result = simulate("--xml-file", copy)
+    # If the scheduler has nothing to do, crm_simulate may print the current status only.
+    outcome = (result.findall("cluster_status") + result.findall("revised_cluster_status"))[-1]
+    return bool(nodes_of(instances(outcome, address)) & nodes_of(instances(outcome, service)))

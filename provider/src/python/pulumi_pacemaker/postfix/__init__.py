@@ -1,0 +1,1 @@
+"""Postfix's configuration, queue, log and protocol."""

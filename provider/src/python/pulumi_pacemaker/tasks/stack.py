@@ -1,0 +1,70 @@
+"""Asks Pacemaker which addresses belong to a Postfix, and what is about to happen to them on this node."""
+
+from typing import List, Set
+
+from pulumi_pacemaker.base.cache import Cache, stamp_of
+from pulumi_pacemaker.pacemaker import cluster, companions, ocf
+
+HEALTH_CHECK = ".//primitive[@provider='pulumi-pacemaker']"
+
+
+def ports() -> List[int]:
+    return [int(one) for one in ocf.option("ports").split(",")]
+
+
+def declared_addresses(cache: Cache) -> List[str]:
+    """Pacemaker writes the file after each change of the configuration. A remote node has none, and always asks."""
+    cib = cache.get("cib", stamp_of("/var/lib/pacemaker/cib/cib.xml") or object(), cluster.read_cib)
+    return list(companions.addresses_of(cib, ocf.option("service")).values())
+
+
+class Stack:
+    """The state of the stack at one moment."""
+
+    def __init__(self) -> None:
+        self.node = ocf.option("CRM_meta_on_node")
+        self.service = ocf.option("service")
+        self.status = cluster.Status("", self.service)
+        self.addresses = companions.addresses_of(self.status.cib, self.service)
+
+    def has_fault(self) -> bool:
+        """Whether a stop on this node is a recovery, which must not wait for anything."""
+        status, node = self.status, self.node
+        parts = {self.service, *self.addresses, *companions.find(status.cib, self.service)}
+        # In hot standby, the members next to the address have these constraints of model/networkMembers.ts.
+        ties = [one.attrib for one in status.cib.iter("rsc_colocation") if one.get("id", "").endswith("-network")]
+        parts |= {one["rsc"] for one in ties if one.get("with-rsc") in self.addresses}
+        verdicts = [
+            status.attributes(node).get(one.get("id", ""))
+            for one in status.cib.findall(HEALTH_CHECK)
+            if cluster.options_of(one).get("service") == self.service
+        ]
+        # Without quorum, another node may already have the address.
+        lacks_quorum = status.root.find("summary/current_dc[@with_quorum='true']") is None
+        ignores_quorum = status.root.find("summary/cluster_options[@no-quorum-policy='ignore']") is not None
+        return (
+            (lacks_quorum and not ignores_quorum)
+            or any(one.get("failed") == "true" for part in parts for one in status.on_node(part, node))
+            or any(verdict in ("failing", "failed", "banned") for verdict in verdicts)
+        )
+
+    def stopping(self) -> Set[str]:
+        """Those of Postfix and its addresses that the scheduler will stop on this node, or that are stopping."""
+        plan = cluster.simulate("--live-check")
+        # The summary of the actions also calls it a restart if Postfix stops on the other nodes only.
+        planned = {
+            one.get("resource", "").partition(":")[0]
+            for one in plan.findall("transition/rsc_action[@op='stop']")
+            if one.get("node") == self.node
+        }
+        under_way = {
+            one.get("id", "").partition(":")[0]
+            for one in plan.findall("cluster_status//resource")
+            if "Stopping" in (one.get("role"), one.get("pending")) and self.node in cluster.nodes_of([one])
+        }
+        return (planned | under_way) & {self.service, *self.addresses}
+
+    def is_leaving_as_planned(self) -> bool:
+        """Whether the stop is still to come or under way, or has ended. The daemons of a stopped master may linger."""
+        has_stopped = not self.status.on_node(self.service, self.node)
+        return not self.has_fault() and (has_stopped or bool(self.stopping()))

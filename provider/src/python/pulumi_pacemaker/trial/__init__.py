@@ -1,0 +1,1 @@
+"""Tries a configuration before and after it is installed."""
