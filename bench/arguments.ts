@@ -11,6 +11,7 @@ export const parts = [
   "moves",
   "keepalived",
   "smtp",
+  "cost",
   "scale",
   "clusters",
   "formation",
@@ -58,6 +59,7 @@ results.svg and the tables of docs/measurements.md.
                      moves            a planned move, a kill, a hang and a power cut, without and with gracePeriod (slow)
                      keepalived       the same faults in hot standby, with default and fast values, beside keepalived (slow)
                      smtp             up and destroy of an SmtpStack, beside pcs and Ansible
+                     cost             processor time, up and state of the README's program, beside only an address
                      scale            many addresses (slow)
                      clusters         many clusters in one program (slow)
                      formation        from machines without a cluster to a greeting, beside pcs; a power cut (slow)

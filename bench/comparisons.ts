@@ -2,10 +2,12 @@
 import { parseArgs } from "node:util";
 import { labReset, type Lab } from "../lab";
 import { smtpStack } from "../harness/cluster/stack";
+import type { Standby } from "../harness/postfix/standby";
 import { LabStack } from "./failover";
 import { measureOutage, prepareForIntake } from "./intake";
 import { intakeFaults, intakeFigure, intakeStandbys } from "./intakeFigures";
 import { shown, type Benchmark, type Figures } from "./measure";
+import { measurePlainFault, plainFaults } from "./moves";
 import { BenchProject } from "./project";
 import { program } from "./scale";
 
@@ -50,33 +52,39 @@ async function prepareSpeed(lab: Lab, modules: Modules, cleanUp: (() => void)[])
  * For each kind of standby, the commit creates a stack and the working tree upgrades it, which takes less time than a
  * second create. The commit never gets a state that the working tree has written.
  */
-async function prepareIntake(lab: Lab, modules: Modules, cleanUp: (() => void)[]): Promise<Benchmark[]> {
-  await prepareForIntake(lab);
-  const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp, {}, modules.before));
-  return intakeStandbys.flatMap((standby) =>
-    versions.flatMap((version): Benchmark[] => [
-      {
-        name: figureOf(`the change to ${standby} standby`, version),
-        async run() {
-          if (version === "before" && stack.isDeployed) await stack.destroy();
-          stack.useModules(modules[version]);
-          return {};
+function outageComparison<Fault extends string>(
+  faults: readonly Fault[],
+  nameOf: (standby: Standby, fault: Fault) => string,
+  measure: (lab: Lab, stack: LabStack, standby: Standby, fault: Fault) => Promise<number>,
+  prepareLab?: (lab: Lab) => Promise<void>,
+): Comparison {
+  const prepare: Comparison["prepare"] = async (lab, modules, cleanUp) => {
+    await prepareLab?.(lab);
+    const stack = new LabStack(lab, await BenchProject.make(lab, "", cleanUp, {}, modules.before));
+    return intakeStandbys.flatMap((standby) =>
+      versions.flatMap((version): Benchmark[] => [
+        {
+          name: figureOf(`the change to ${standby} standby`, version),
+          async run() {
+            if (version === "before" && stack.isDeployed) await stack.destroy();
+            stack.useModules(modules[version]);
+            return {};
+          },
         },
-      },
-      ...intakeFaults.map((fault) => {
-        const name = figureOf(intakeFigure(standby, fault), version);
-        return { name, run: async () => ({ [name]: await measureOutage(lab, stack, standby, fault) }) };
-      }),
-    ]),
-  );
+        ...faults.map((fault) => {
+          const name = figureOf(nameOf(standby, fault), version);
+          return { name, run: async () => ({ [name]: await measure(lab, stack, standby, fault) }) };
+        }),
+      ]),
+    );
+  };
+  return { names: intakeStandbys.flatMap((standby) => faults.map((fault) => nameOf(standby, fault))), prepare };
 }
 
 export const comparisons = {
   speed: { names: jobs.map(({ name }) => name), prepare: prepareSpeed },
-  intake: {
-    names: intakeStandbys.flatMap((standby) => intakeFaults.map((fault) => intakeFigure(standby, fault))),
-    prepare: prepareIntake,
-  },
+  intake: outageComparison(intakeFaults, intakeFigure, measureOutage, prepareForIntake),
+  moves: outageComparison(Object.keys(plainFaults), (standby, fault) => `${standby}, ${fault}`, measurePlainFault),
 } satisfies Record<string, Comparison>;
 
 export interface CompareOptions {
@@ -90,6 +98,7 @@ export const compareUsage = `Usage: npm run bench:compare -- COMMIT [ROUNDS] [--
 Measures COMMIT and the working tree in turns on one lab, in 5 rounds by default.
 
   --only speed    an up of an SmtpStack, and a preview of 300 addresses (default)
+  --only moves    the outages of a planned move, a kill and a hang, cold and hot (slow)
   --only intake   the six outages of the part "intake" of npm run bench (slow)`;
 
 /** Returns undefined if the arguments are not valid. */

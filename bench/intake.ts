@@ -28,7 +28,11 @@ const conditions: Readonly<Record<IntakeFault, Condition>> = {
 };
 
 /** Each fault comes right after a check, so that all wait equally long for the next one. */
-export const awaitEndOfCheck = `timeout 60 sh -c 'until pidwait -f "[s]mtp_check monitor"; do sleep 0.05; done'`;
+export const awaitEndOfCheck = `timeout 60 bash -c '
+  saved=/run/resource-agents/smtp_check.memory
+  # Release 0.3.0 has no such file, but a process for each monitor.
+  if [ -e $saved ]; then : >/run/awaited; until [ $saved -nt /run/awaited ]; do sleep 0.02; done
+  else until pidwait -f "[s]mtp_check monitor"; do sleep 0.05; done; fi'`;
 
 /** Returns what could not be measured, and why. */
 export async function measureIntake({ lab, rounds, figures, cleanUp, say }: IntakeRun): Promise<string[]> {

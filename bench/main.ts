@@ -5,6 +5,7 @@ import { labDown, labDownAtOnce, labNames, labObstacles, labUp, obstaclesMessage
 import { parseArguments, usage, type BenchOptions, type Part } from "./arguments";
 import { endRunning } from "../harness/cluster/pulumi";
 import { measureClusters } from "./clusters";
+import { costBenchmarks } from "./cost";
 import { measureOutages, shortTimeoutsBenchmark } from "./failover";
 import { formationBenchmarks } from "./formation";
 import { measureIntake } from "./intake";
@@ -49,6 +50,8 @@ const isShared = (part: Part): part is SharedPart => !separateParts.some((separa
 const work: Record<SharedPart, (bench: Bench) => Promise<string[]>> = {
   smtp: async ({ options, lab, figures, cleanUp }) =>
     runInterleaved(await smtpBenchmarks(lab, cleanUp, say), options.rounds, figures, say),
+  cost: async ({ options, lab, figures, cleanUp }) =>
+    runInterleaved(await costBenchmarks(lab, cleanUp), options.rounds, figures, say),
   placement: async ({ options, lab, figures, cleanUp }) =>
     runInterleaved(await placementBenchmarks(lab, cleanUp), options.rounds, figures, say),
   scale: async ({ options, lab, figures, cleanUp }) => {

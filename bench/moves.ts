@@ -2,7 +2,7 @@
 import { waitOnline, type Lab } from "../lab";
 import type { Standby } from "../harness/postfix/standby";
 import { underLoad } from "../harness/delivery/load";
-import { deliveryInputs, recipient } from "../harness/delivery/stack";
+import { deliveryInputs, readmeInputs, recipient } from "../harness/delivery/stack";
 import { hungPostfix } from "../harness/intake/conditions";
 import { makeSticky, restore } from "../harness/intake/stack";
 import { startRelay } from "../harness/mail/relay";
@@ -41,6 +41,25 @@ export async function measureMoves({ lab, rounds, figures, cleanUp, say }: Intak
     await relay.stop();
   }
   return failures;
+}
+
+/** The shell commands of the faults that `bench:compare` causes on the active node. */
+export const plainFaults: Readonly<Record<string, string>> = {
+  "planned move": 'crm_attribute --node "$(uname -n)" --name standby --update on; crm_resource --wait',
+  kill: "pkill -KILL -x master",
+  hang: hungPostfix.apply,
+};
+
+/** Returns the outage without load, for the inputs of the README's program that release 0.3.0 knows. */
+export function measurePlainFault(lab: Lab, stack: LabStack, standby: Standby, fault: string): Promise<number> {
+  return stack.with({ ...readmeInputs, standby, healthCheck: { acceptsMail: true } }, async () => {
+    await makeSticky(lab);
+    await restore(lab, standby);
+    const node = await addressNode(lab);
+    const seconds = await outageSeconds(lab, () => sh(lab, node, `${awaitEndOfCheck}; ${plainFaults[fault]}`));
+    await sh(lab, node, hungPostfix.undo);
+    return seconds;
+  });
 }
 
 async function measureAll(lab: Lab, standby: Standby, isGraceful: boolean): Promise<Measured> {

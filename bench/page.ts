@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { format, resolveConfig } from "prettier";
 import { suites, type Suite } from "../lab";
 import { parts, type Part } from "./arguments";
+import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { formationFigures } from "./formationFigures";
 import { intakeFaults, intakeFigure } from "./intakeFigures";
 import { describeMachine } from "../harness/figures/machine";
@@ -10,7 +11,7 @@ import { shown, type Figures } from "./measure";
 import { keepalivedHead, keepalivedRows } from "./keepalived/table";
 import { moveFigure, moveMeasures } from "./movesFigures";
 import { columns, outageRows, shortTimeoutsFigure, tokenFigure } from "./outages";
-import { ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
+import { costRatios, ratios, replicationRatios, sizeRatios, type Derived } from "./ratios";
 import { deadNodes, replicationFigure } from "./replicationFigures";
 import { requiresFigures } from "./requiresFigures";
 import { largeSize, sizeCommands, sizeFigure, smallSize } from "./size/measure";
@@ -57,6 +58,7 @@ function tablesOf(all: FiguresBySuite): Record<string, string> {
     keepalived: measuredTable(keepalivedHead, keepalivedRows(figures)),
     replication: replicationTable(figures),
     smtp: smtpTables(figures),
+    cost: costTable(figures),
     formation: formationTables(all),
     scale: scaleTables(figures),
     clusters: clustersTable(figures),
@@ -148,6 +150,15 @@ function smtpTables(figures: Figures): string {
     ),
     ratiosTable(figures, [rawPatch, byHand, byHandToEnd, script, ansible, ansibleToEnd]),
   ].join("\n\n");
+}
+
+function costTable(figures: Figures): string {
+  const rows = costMeasures.map((measure, index): Row => [
+    measure,
+    ...costPrograms.map((program) => costFigure(program, measure)),
+    ...costRatios[index]!,
+  ]);
+  return mediansTable(figures, ["cost", ...costPrograms, "ratio", "ratio, fast"], rows);
 }
 
 function formationTables(all: FiguresBySuite): string {

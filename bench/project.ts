@@ -53,6 +53,11 @@ export class BenchProject {
     cpSync(join(this.root, "state-empty"), state, { recursive: true });
   }
 
+  /** The size of `pulumi stack export`. */
+  async stateBytes(): Promise<number> {
+    return Buffer.byteLength(await this.project.exportText());
+  }
+
   async run(verb: "preview" | "up" | "refresh" | "destroy", timeoutSeconds = 900): Promise<Run> {
     const { result, notes } = await Notes.during(join(this.root, "notes"), (env) => {
       Object.assign(this.project.env, env);

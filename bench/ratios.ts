@@ -1,4 +1,5 @@
 /** The ratios between figures. Both sides of a ratio were measured in the same run. */
+import { costFigure, costMeasures, costPrograms } from "./costFigures";
 import { formationFigures } from "./formationFigures";
 import { intakeFigure } from "./intakeFigures";
 import { takeoverFigure, takeoverOutages } from "./keepalivedFigures";
@@ -107,6 +108,19 @@ export const sizeRatios: readonly Derived[] = sizeCommands.map((command) =>
   ),
 );
 
+/** For each of `costMeasures`, the later ones of `costPrograms` over the first. */
+export const costRatios: readonly (readonly Derived[])[] = costMeasures.map((measure) =>
+  costPrograms
+    .slice(1)
+    .map((program) =>
+      ratio(
+        `${measure}: ${program} over ${costPrograms[0]}`,
+        costFigure(program, measure),
+        costFigure(costPrograms[0], measure),
+      ),
+    ),
+);
+
 /** Every ratio, for results.json and for the printed report. */
 export const comparisons: readonly Derived[] = [
   ...Object.values(ratios),
@@ -115,4 +129,5 @@ export const comparisons: readonly Derived[] = [
   ...keepalivedRatios,
   ...replicationRatios,
   ...sizeRatios,
+  ...costRatios.flat(),
 ];
