@@ -6,7 +6,7 @@ import { ensurePython36 } from "../../harness/tools/python36";
 import { agentPath, needsPython36 } from "./node";
 
 async function python(script: string, env: Record<string, string> = {}): Promise<string> {
-  const argv = ["-B", "-c", `import cluster\n${script}`];
+  const argv = ["-B", "-c", `from pulumi_pacemaker.pacemaker import cluster\n${script}`];
   const options = { encoding: "utf8", env: { PYTHONPATH: agentPath, ...env } } as const;
   return execFileSync(await ensurePython36(console.log), argv, options).trim();
 }

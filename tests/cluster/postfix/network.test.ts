@@ -120,7 +120,7 @@ test(`a service network (${suite})`, async (t) => {
 
   const moving: [string, (node: string) => Promise<unknown>][] = [
     ["a dead port", (node) => killPort(lab, node)],
-    ["a lost IPv6 route", (node) => ipOn(lab, node, "route delete ::/0")],
+    ["a lost route to its IPv6 subnet", (node) => ipOn(lab, node, "route delete 2001:db8:1::/64")],
     ["an interface that is down", (node) => ipOn(lab, node, "link set eth1 down")],
   ];
   for (const [name, cause] of moving)

@@ -39,9 +39,18 @@ class Repairs:
     def is_held(self, address: str) -> bool:
         return bool(holder_of(self.sensor.tables, address))
 
+    def is_findable(self, address: str) -> bool:
+        """Whether IPaddr2 finds the interface. If not, its start fails, and its stop leaves the address."""
+        return bool(self.sensor.attachments[address].subnet or self.sensor.scope.nics[address])
+
     def can_start(self, address: str) -> bool:
-        own = self.sensor.attachments[address]
-        return RANKS[own.fault] < RANKS["down"] and bool(own.subnet or self.sensor.scope.nics[address])
+        return RANKS[self.sensor.attachments[address].fault] < RANKS["down"] and self.is_findable(address)
+
+    def give_way(self, brief: Brief) -> None:
+        """The next node could not start an IPv6 address that this one still answers for."""
+        for address, resource in brief.ids.items():
+            if self.is_held(address) and not self.is_findable(address):
+                self.carry_out("remove", address, resource)
 
     def may_be_needed(self, brief: Brief) -> bool:
         is_misplaced = any(self.is_held(one) != (one in brief.placed) for one in brief.ids)
@@ -77,10 +86,10 @@ class Repairs:
             syslog.syslog(syslog.LOG_ERR, f"{address} has vanished from this node")
             recovery.request(resource, self.node)
         elif repair == "remove":
-            # Without a route, the stop of IPaddr2 succeeds and leaves the address.
-            syslog.syslog(syslog.LOG_WARNING, f"removing {address}: Pacemaker runs {resource} on another node")
+            syslog.syslog(syslog.LOG_WARNING, f"removing {address}: {resource} belongs on another node")
             link = self.sensor.tables.links[holder_of(self.sensor.tables, address)]
             kernel.delete_address(link, address)
+            self.sensor.tables = kernel.read_tables()
         else:
             syslog.syslog(syslog.LOG_NOTICE, f"clearing the failure of {resource}: its network is back")
             # Without --force, the failures of the whole group would be cleared.

@@ -6,7 +6,7 @@ import select
 import subprocess
 import syslog
 import time
-from typing import Callable, Dict, Optional
+from typing import Callable, Dict, Optional, Set, Tuple
 
 from pulumi_pacemaker.base.cache import Cache
 from pulumi_pacemaker.check.bans import Bans
@@ -26,6 +26,10 @@ LOOK_SECONDS = 1
 BURST_SECONDS = 0.1
 
 
+def changes_of(reports: Dict[str, Report]) -> Set[Tuple[str, int]]:
+    return {(node, one.changes) for node, report in reports.items() for one in report.values() if one.changes}
+
+
 class Watcher:
     def __init__(self, check: str, interval: float, brief: Brief) -> None:
         self.check = check
@@ -40,6 +44,8 @@ class Watcher:
         self.report: Report = {}
         self.others: Dict[str, Report] = {}
         self.published = ""
+        self.troubles: object = []
+        self.change_count = 0
         self.next_round = self.next_look = 0.0
         self.brief = brief
         self.compare()
@@ -67,7 +73,11 @@ class Watcher:
             self.compare()
 
     def compare(self) -> None:
+        earlier = changes_of(self.others)
         self.others = {node: one for node, one in self.brief.reports().items() if node != self.node}
+        # A fault of another node can make a start fail on this one.
+        if changes_of(self.others) - earlier:
+            self.repairs.note_fault()
         self.sensor.update(self.brief.scope, list(self.others.values()))
 
     def wait(self) -> None:
@@ -87,9 +97,11 @@ class Watcher:
         earlier = self.report
         if self.sensor.is_conclusive():
             self.report = self.sensor.report()
-        self.publish(earlier)
-        if rank_of(self.report) or not all(map(self.repairs.can_start, self.brief.ids)):
+        troubles = [*rank_of(self.report), *(one for one in self.brief.ids if not self.repairs.can_start(one))]
+        if troubles != self.troubles:
+            self.troubles, self.change_count = troubles, self.change_count + 1
             self.repairs.note_fault()
+        self.publish(earlier)
         if rank_of(self.report) != rank_of(earlier):
             self.look(now)
         elif not (rank_of(self.report) or self.bans.is_banning or self.repairs.may_be_needed(self.brief)):
@@ -108,7 +120,8 @@ class Watcher:
                 syslog.syslog(
                     syslog.LOG_WARNING, f"the network of {address} on {one.interface or 'this node'}: {state}"
                 )
-        text = json.dumps(fields_of(self.report), separators=(",", ":"))
+        counted = {address: one._replace(changes=self.change_count) for address, one in self.report.items()}
+        text = json.dumps(fields_of(counted), separators=(",", ":"))
         if self.report and text != self.published:
             cluster.publish(attribute_of(self.check), self.node, text)
             self.published = text
@@ -125,6 +138,8 @@ class Watcher:
         is_managed = all(one.get("managed") == "true" for one in parts if cluster.nodes_of([one]) <= {self.node})
         if self.report and is_managed and self.node in status.running_nodes(self.check):
             self.bans.review(status, self.report, self.others, now)
+            if self.bans.is_banning:
+                self.repairs.give_way(self.brief)
             self.repairs.review(status, self.brief)
             if self.bans.due is not None and self.bans.due > now:
                 self.next_look = min(self.next_look, self.bans.due)

@@ -40,6 +40,8 @@ class Attachment(NamedTuple):
     lost: List[str] = []
     # Other hosts to ask while neither a gateway nor a node answers.
     witnesses: List[str] = []
+    # How often a fault has begun or ended, so that the others also learn of a short one.
+    changes: int = 0
 
 
 # A node's attachments, by floating address.
