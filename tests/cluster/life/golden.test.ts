@@ -84,7 +84,8 @@ async function assertNothingChanges(project: Project, recording: Recording) {
 
 async function assertDestroysEverything(project: Project, recording: Recording) {
   const { steps } = succeeded(await project.destroy());
-  const names = resourcesOf(recording).map(({ urn }) => nameOf(urn));
+  // The upgrade has merged the files of the agents.
+  const names = resourcesOf(recording).map(({ urn }) => nameOf(urn).replace(/_[a-z]+_agent$/, "_agents"));
   for (const name of names) assert.ok(steps.includes(`delete ${name}`), `${name} was not deleted`);
   assert.deepEqual(await project.resources(), []);
 }
