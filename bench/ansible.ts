@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { inNamespace, type Lab } from "../lab";
 import { capture } from "../lab/command";
 import { cacheRoot } from "../lab/paths";
-import { units } from "./smtp";
+import { hotUnits } from "../harness/cluster/hot";
 
 /** From PyPI; it holds ansible-core and the collection. */
 const wanted = "ansible==12.3.0";
@@ -28,7 +28,7 @@ const playbook = (lab: Lab) => `
         resource_argument: {argument_action: group, argument_option: [smtp-stack]}
     - community.general.${module}:
         name: smtp_service
-        resource_type: {resource_standard: systemd, resource_name: "${units[lab.suite]}"}
+        resource_type: {resource_standard: systemd, resource_name: "${hotUnits[lab.suite]}"}
         resource_option: []
         resource_operation: [{operation_action: monitor, operation_option: ["interval=30s"]}]
         resource_argument: {argument_action: group, argument_option: [smtp-stack]}

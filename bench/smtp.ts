@@ -6,8 +6,8 @@ import { ansible } from "./ansible";
 import type { Benchmark } from "./measure";
 import { BenchProject } from "./project";
 import { onAll, ssh, sshUntil } from "./ssh";
+import { hotUnits } from "../harness/cluster/hot";
 
-export const units = { bookworm: "postfix@-", trixie: "postfix" } as const;
 
 /** Starts Postfix and its address on one node, as Pacemaker's own XML has it. */
 const patch = (lab: Lab) =>
@@ -16,7 +16,7 @@ const patch = (lab: Lab) =>
   `<instance_attributes id="smtp_ip-options"><nvpair id="smtp_ip-ip" name="ip" value="${lab.floatingAddress}"/>` +
   `<nvpair id="smtp_ip-cidr_netmask" name="cidr_netmask" value="${lab.cidrNetmask}"/></instance_attributes>` +
   `<operations><op id="smtp_ip-monitor" name="monitor" interval="30s"/></operations></primitive>` +
-  `<primitive id="smtp_service" class="systemd" type="${units[lab.suite]}">` +
+  `<primitive id="smtp_service" class="systemd" type="${hotUnits[lab.suite]}">` +
   `<operations><op id="smtp_service-monitor" name="monitor" interval="30s"/></operations></primitive></group>`;
 
 /**
@@ -33,7 +33,7 @@ export async function byHand(lab: Lab): Promise<void> {
     node,
     `pcs resource create smtp_ip ocf:heartbeat:IPaddr2 ip=${lab.floatingAddress} cidr_netmask=${lab.cidrNetmask} ${monitor}`,
   );
-  await ssh(lab, node, `pcs resource create smtp_service systemd:${units[lab.suite]} ${monitor}`);
+  await ssh(lab, node, `pcs resource create smtp_service systemd:${hotUnits[lab.suite]} ${monitor}`);
   await ssh(lab, node, "pcs resource group add smtp-stack smtp_ip smtp_service");
   await sshUntil(lab, node, "pcs status resources", (text) => (text.match(/Started/g) ?? []).length === 2);
   await onAll(lab, "ip -4 address show; ss -lntp");
@@ -42,7 +42,7 @@ export async function byHand(lab: Lab): Promise<void> {
 /** As somebody would who knows pcs well: all nodes at once, one file, one push. */
 async function byScript(lab: Lab): Promise<void> {
   const node = lab.nodes[0]!.name;
-  await onAll(lab, `systemctl disable --now postfix; systemctl stop ${units[lab.suite]}`);
+  await onAll(lab, `systemctl disable --now postfix; systemctl stop ${hotUnits[lab.suite]}`);
   const monitor = "op monitor interval=30s";
   await ssh(
     lab,
@@ -52,7 +52,7 @@ async function byScript(lab: Lab): Promise<void> {
 pcs cluster cib "$f"
 cp "$f" "$f.old"
 pcs -f "$f" resource create smtp_ip ocf:heartbeat:IPaddr2 ip=${lab.floatingAddress} cidr_netmask=${lab.cidrNetmask} ${monitor}
-pcs -f "$f" resource create smtp_service systemd:${units[lab.suite]} ${monitor}
+pcs -f "$f" resource create smtp_service systemd:${hotUnits[lab.suite]} ${monitor}
 pcs -f "$f" resource group add smtp-stack smtp_ip smtp_service
 pcs cluster cib-push "$f" diff-against="$f.old"
 rm "$f" "$f.old"
@@ -129,7 +129,7 @@ export async function smtpBenchmarks(
       name: "raw patch",
       async run() {
         // The limit: nothing is left to do but the patch. The real unit stops after its wrapper, unless it is named.
-        await onAll(lab, `systemctl disable --quiet --now postfix; systemctl stop ${units[lab.suite]}`);
+        await onAll(lab, `systemctl disable --quiet --now postfix; systemctl stop ${hotUnits[lab.suite]}`);
         return timed(lab, "raw patch", async () => {
           await ssh(lab, lab.nodes[0]!.name, "cibadmin --create --scope resources --xml-pipe", patch(lab));
         });

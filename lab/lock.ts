@@ -28,7 +28,7 @@ export async function withLock<T>(
 ): Promise<T> {
   const dir = join(stateRoot(), `.lock-${name}`);
   // This file is CommonJS, so it cannot import an ES module statically.
-  const { acquireLock } = await import("../scripts/start/lock.mjs");
+  const { acquireLock } = await import("./processLock.mjs");
   const onWait = (pid: string): void => log?.(`... process ${pid} holds ${dir}`);
   const release = await acquireLock(dir, { onWait, timeoutMs, signal });
   held.add(release);

@@ -24,7 +24,8 @@ import { networkRounds } from "./mail/network/run";
 import { machineRounds } from "./machines/run";
 import { columns, mailThroughFailovers, row } from "./gateway/run";
 import { tally } from "./preview/verdict";
-import { hasPassed, previews, type PreviewReport } from "./preview/run";
+import { hasPassed, type PreviewReport } from "./preview/report";
+import { previews } from "./preview/run";
 import { properties } from "./properties/run";
 import { runScenarios } from "./runScenarios";
 

@@ -30,7 +30,7 @@ export async function ensurePulumi(log: Log): Promise<PulumiCli> {
   }
   if (first === "cache") return { bin: kept!, version: OWN_VERSION, source: first };
   const lock = `${cacheDir()}.lock`;
-  const { withLock } = await import("../../scripts/start/lock.mjs");
+  const { withLock } = await import("../../lab/processLock.mjs");
   return withLock(
     lock,
     (pid) => log(`waiting for process ${pid}, which brings the CLI`),

@@ -31,7 +31,7 @@ export async function ensureLanguages(log: Log): Promise<Languages> {
   const folder = join(cacheRoot(), "languages", `${OWN_VERSION}-${hash}`);
   const found = { yaml: join(folder, "yaml"), generators: join(folder, "generators") };
   if (existsSync(folder)) return found;
-  const { withLock } = await import("../../scripts/start/lock.mjs");
+  const { withLock } = await import("../../lab/processLock.mjs");
   await withLock(
     `${folder}.lock`,
     (pid) => log(`waiting for process ${pid}, which builds language hosts`),

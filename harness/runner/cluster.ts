@@ -33,7 +33,7 @@ export async function withLanes(log: Log, work: () => Promise<void>): Promise<st
     for (const lab of ourLabs())
       await labDown(lab).catch((error: Error) => log(`The lab ${lab} could not be taken down: ${error.message}`));
   };
-  const { withLock } = await import("../../scripts/start/lock.mjs");
+  const { withLock } = await import("../../lab/processLock.mjs");
   return withLock(
     `/run/lock/pulumi-pacemaker-tests${runLane}`,
     (pid) =>

@@ -30,7 +30,7 @@ export async function ensureConda(environment: CondaEnvironment, log: (line: str
   if (!existsSync(markerOf(environment))) {
     const obstacle = condaObstacle(environment);
     if (obstacle !== undefined) throw new Error(obstacle);
-    const { withLock } = await import("../../scripts/start/lock.mjs");
+    const { withLock } = await import("../../lab/processLock.mjs");
     await withLock(
       `${folder}.lock`,
       (pid) => log(`waiting for process ${pid}, which installs ${environment.name}`),

@@ -5,7 +5,7 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { hasOutput, isBuilt, isInstalled, markBuilt } from "./fresh.mjs";
 import { isLinked, linkPackage } from "./link.mjs";
-import { withLock } from "./lock.mjs";
+import { withLock } from "../../lab/processLock.mjs";
 import { runTypeScript, step } from "./run.mjs";
 
 const repo = resolve(dirname(fileURLToPath(import.meta.url)), "../..");

@@ -11,7 +11,7 @@ import type { ConstraintRound } from "./constraintPlan";
 import { settled } from "./manualChanges";
 import { predictedByInstance, happenedByInstance } from "./instances";
 import { judge } from "./verdict";
-import type { PreviewReport } from "./run";
+import type { PreviewReport } from "./report";
 import { preview, warningsIn } from "./project";
 
 export async function runConstraintRound(lab: Lab, project: Project, round: ConstraintRound): Promise<PreviewReport> {

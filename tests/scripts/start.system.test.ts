@@ -86,7 +86,7 @@ suite("the lock", () => {
   const work = (lock: string, log: string): Promise<void> =>
     new Promise((done, fail) => {
       const script = `
-        import { withLock } from ${JSON.stringify(join(SCRIPTS, "start/lock.mjs"))};
+        import { withLock } from ${JSON.stringify(join(SCRIPTS, "../lab/processLock.mjs"))};
         import { appendFileSync } from "node:fs";
         await withLock(${JSON.stringify(lock)}, () => {}, async () => {
           appendFileSync(${JSON.stringify(log)}, "in ");
@@ -108,7 +108,7 @@ suite("the lock", () => {
   });
 
   test("is free again after a failure", async () => {
-    const { withLock } = await import("../../scripts/start/lock.mjs");
+    const { withLock } = await import("../../lab/processLock.mjs");
     const lock = join(dir, "failing.lock");
     const fails = (): never => {
       throw new Error("no");
