@@ -157,7 +157,7 @@ onLab(oneSuite("trixie"), "files on every node", (lab) => {
     texts.set("preview", preview.output);
     assert.match(
       preview.output,
-      /expected: lab: this change will replace \/etc\/lab\/one\.conf, \/etc\/lab\/two\.conf on node-01; then/,
+      /expected: lab: this change will install \/etc\/lab\/one\.conf, \/etc\/lab\/two\.conf on node-01, node-0/,
     );
 
     const content = (one: string, activated: string) =>

@@ -98,7 +98,7 @@ test(`the health check of a cold standby (${suite})`, async (t) => {
 
     project.writeProgram(stack({ healthCheck: fastestCheck }));
     const { output } = succeeded(await project.preview());
-    assert.match(output, /smtp_agents: this change will replace \d+ files of this package on /);
+    assert.match(output, /smtp_agents: this change will install \d+ files of this package on /);
     // Only Debian 12 needs a reload before systemd knows the master.
     assert.equal(output.includes(`will reload ${unit}.service on ${first},`), suite === "bookworm", output);
     assert.deepEqual(await installedFiles(lab), everywhere(lab, ""));

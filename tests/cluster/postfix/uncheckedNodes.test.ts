@@ -113,7 +113,7 @@ test(`nodes without the health check (${suite})`, async (t) => {
 
     const [before, removedBefore] = [await masters(lab), await historyRemovals(lab)];
     project.useConnection(allHosts);
-    assert.match(succeeded(await project.preview()).output, /will replace \d+ files of this package on node-03\./);
+    assert.match(succeeded(await project.preview()).output, /will install \d+ files of this package on node-03\./);
     succeeded(await project.up(["--refresh"]));
     assert.match((await installedFiles(lab))[remote]!, /pulumi-pacemaker\/smtp_check\n.*smtp_service\.conf/s);
     // If the check's history is deleted again while the check starts on the remote node, Pacemaker records a failed

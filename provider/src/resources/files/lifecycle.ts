@@ -15,6 +15,7 @@ import type { Applied, ResourceType } from "../../lifecycle/resourceType";
 import { filesTraits } from "../../manifest/traits";
 import type { ClusterStatus } from "../../model/status";
 import { isPackageFile } from "../../model/files";
+import { groupEntries } from "../../common/groups";
 
 /** The files that a resource declares, and how to check and activate them. */
 export interface DeclaredFiles extends Rollout {
@@ -88,7 +89,7 @@ function hasUnfinishedWork({ pendingNodes, drift }: FilesOutputs) {
 
 /**
  * Runs the checks on the new files on every reachable node, without replacing anything. For a new resource, it also
- * reports which files will be replaced.
+ * reports which files will be written.
  *
  * @throws PacemakerError if a check fails on a node.
  */
@@ -99,7 +100,7 @@ async function preflightFiles(session: ClusterSession, declared: DeclaredFiles, 
   if (isNew && !session.pulumi.previewWasShown()) reportPlannedChanges(declared, rolloutPlan);
 }
 
-/** Reports which files a change will replace. It never throws. */
+/** Reports which files a change will write. It never throws. */
 async function previewFiles(declared: DeclaredFiles): Promise<void> {
   try {
     reportPlannedChanges(declared, await planRollout(declared));
@@ -255,21 +256,24 @@ function formatPaths(paths: readonly string[]): string {
   return [...paths.filter((path) => !isPackageFile(path)), `${count} files of this package`].join(", ");
 }
 
+function describeWork({ inspection }: FilesNode, { paths }: FilesPlan): string {
+  const verbFor = (path: string): string => (inspection.files[path]?.sha256 === undefined ? "install" : "replace");
+  const pathsByVerb = groupEntries(paths.map((path) => [verbFor(path), path]));
+  const phrases = [...pathsByVerb].map(([verb, files]) => `${verb} ${formatPaths(files)}`);
+  return phrases.join(" and ") || "only notify the service that reads the files";
+}
+
 function reportPlannedChanges(
   { session, resource, isUnproven }: DeclaredFiles,
   { nodePlans, down, status }: RolloutPlan,
 ): void {
-  const parts = nodePlans
+  const nodesByWork = groupEntries(nodePlans
     .filter(({ plan }) => !isFilesPlanEmpty(plan))
-    .map(({ target, plan }) => {
-      const active = target.isActive ? ", the active node" : "";
-      return `${formatPaths(plan.paths) || "no file (but will notify the service that reads the files)"} on ${target.node}${active}`;
-    });
+    .map(({ target, plan }) => [describeWork(target, plan), target.node + (target.isActive ? " (active, last)" : "")]));
+  const parts = [...nodesByWork].map(([work, nodes]) => `${work} on ${nodes.join(", ")}`);
   session.reporter.preview(
     resource,
-    parts.length === 0
-      ? "this change will not replace any file."
-      : `this change will replace ${parts.join("; then ")}.`,
+    `this change will ${parts.join("; ") || "not replace any file"}.`,
   );
   const hasServices = [...(status?.resources.values() ?? [])].some(
     ({ active, agent }) => active && !agent.startsWith("stonith:"),
