@@ -1,7 +1,7 @@
 import { newCluster } from "./fakeSsh";
 import assert from "node:assert/strict";
 import test, { afterEach, beforeEach, mock } from "node:test";
-import { floatingIp, resourceGroup } from "../support/provider";
+import { floatingIp, primitive, resourceGroup } from "../support/provider";
 
 /** What was written to the person during the test. */
 let messages: string[];
@@ -57,7 +57,17 @@ test("a failover does not change the answer of diff, so a saved plan stays valid
   await floatingIp.update("web_ip", member, wanted);
   const { changes } = await resourceGroup.diff("web", web, inputs.web);
   assert.equal(changes, false);
-  assert.equal(messages.at(-1), 'warning: web: its output activeNode is out of date. "pulumi refresh" updates it.');
+});
+
+test("a failover gives one note, and none about an agent of the package", async () => {
+  const { inputs, member, web, lone } = await failedOver();
+  await floatingIp.update("web_ip", member, { ...inputs.web_ip, monitorInterval: "20s" });
+  messages = [];
+  const agent = { connection: inputs.web.connection, resourceId: "smtp_grace", agent: "ocf:pulumi-pacemaker:smtp_grace" };
+  await primitive.diff("smtp_grace", { ...agent, activeNode: "node-01" }, agent);
+  await resourceGroup.diff("web", web, inputs.web);
+  await floatingIp.diff("lone", lone, inputs.lone);
+  assert.deepEqual(messages, ['web: its output activeNode is out of date. "pulumi refresh" updates all outputs.']);
 });
 
 test("an update of the state alone stores the node that the run has seen, and does not touch the cluster", async () => {

@@ -76,6 +76,11 @@ export class Reporter {
     if (this.isFirst("warning", resource, text)) this.warn(resource, text);
   };
 
+  /** Reports a fact that is not a problem. */
+  note(resource: string, text: string): void {
+    this.send(false, resource, `${resource}: ${text}`);
+  }
+
   /** Reports what a change will do to the cluster, before it is made. */
   preview(resource: string, text: string): void {
     this.send(false, resource, `expected: ${resource}: ${text}`);

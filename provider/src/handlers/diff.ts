@@ -21,6 +21,7 @@ import { needsConnectionTrial, tryConnection } from "./changedConnection";
 import { findPreflightError } from "../preflight/preflight";
 import { asPacemakerError } from "../cluster/nodes/nodeSet";
 import { assertLogin } from "../cluster/nodes/access";
+import { needsPackageFile } from "../lifecycle/providedFiles";
 
 /** A change of one of these inputs makes it a different object in the CIB. */
 const identityInputs: readonly string[] = ["resourceId", "agent"];
@@ -83,7 +84,7 @@ export async function diff(
     (known !== undefined && needsReconcile(known, type, inputs)) ||
     (session !== undefined && !isRefresh(session) && hasFormerStackName(session, olds)) ||
     hasKeptChanged(olds, news);
-  if (!changes) warnOfOutdatedState(context, previous, inputs);
+  if (!changes) reportOutdatedState(context, previous, inputs);
   if (known && type.blocksStart) trackUnchanged(known, type, inputs, changes ? undefined : previous);
   // Ids are unique in a CIB, so the old object must be deleted before the new one can be created.
   return { changes, replaces, deleteBeforeReplace: true };
@@ -142,12 +143,14 @@ function isRefresh(session: ClusterSession): boolean {
   return session.pulumi.engine !== undefined && !session.deployment.isCheckedSession(session);
 }
 
-/** Warns about a state that is out of date in ways that must not count as a change. */
-function warnOfOutdatedState({ deployment, type }: HandlerContext, previous: Inputs, inputs: Inputs): void {
+/** Reports a state that is out of date in ways that must not count as a change. */
+function reportOutdatedState({ deployment, type }: HandlerContext, previous: Inputs, inputs: Inputs): void {
   const session = deployment.session(previous.connection);
   // A stale activeNode is not a change: a failover after `preview --save-plan` would make Pulumi reject the plan.
-  if (hasStaleActiveNode(session, type, previous) && !isRefresh(deployment.session(inputs.connection)))
-    session.reporter.warn(previous.resourceId, `its output activeNode is out of date. "pulumi refresh" updates it.`);
+  // A program cannot read the outputs of the package's own agents.
+  const isStale = !needsPackageFile({ type, inputs }) && hasStaleActiveNode(session, type, previous);
+  if (isStale && !isRefresh(deployment.session(inputs.connection)) && session.reporter.isFirst("stale activeNode"))
+    session.reporter.note(previous.resourceId, `its output activeNode is out of date. "pulumi refresh" updates all outputs.`);
   if (!session.pulumi.previewWasShown() && !session.pulumi.isForCliPreview())
     warnOfUnrecordedKept(session.reporter, previous, inputs);
 }
