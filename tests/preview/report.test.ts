@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
-import type { Operation, OperationResult } from "../../provider/src/preview/operation";
+import type { DryRunResult, Operation, OperationResult } from "../../provider/src/preview/operation";
 import type { ShadowCluster } from "../../provider/src/preview/shadow/cluster";
 import { estimateTextWidth } from "../../provider/src/commands/format/svg";
 import type { ShadowState } from "../../provider/src/preview/shadow/state";
@@ -12,6 +12,7 @@ import { buildPreviewReport } from "../../provider/src/commands/preview/report";
 import { formatPreviewTable } from "../../provider/src/commands/preview/table";
 import { shadowEffects } from "../../provider/src/preview/dryRun";
 import { resourceTypes } from "../../provider/src/resources/registry";
+import { findHealthyHelpers } from "../../provider/src/commands/preview/helpers";
 
 const moment = (places: Record<string, string[]>): ShadowState => ({
   text: "<cib/>",
@@ -270,5 +271,37 @@ In total: 1 move, 1 restart; systemd stops late.service on one, two; 1 refused.
       assert.doesNotMatch(text(report), /resources survive|loss of/);
     }
     assert.equal(report.losses, undefined);
+  });
+});
+
+suite("the helpers of the package", () => {
+  const declared = (kind: string, id: string, inputs = {}, outcome: OperationResult["outcome"] = "created"): OperationResult => ({
+    outcome,
+    operation: { ...result(id, outcome).operation, type: resourceTypes.get(kind)!, inputs: { resourceId: id, ...inputs } },
+  });
+  const files = (id: string, inputs: object): OperationResult => declared("synchronizedFiles", id, inputs, "not looked at");
+  const results = [
+    files("agents", { files: "[secret]", folders: ["/usr/lib/ocf/lib/pulumi-pacemaker"] }),
+    files("spool", { files: { "/etc/pulumi-pacemaker/spool": {} } }),
+    files("mine", { files: { "/etc/mine": {} } }),
+    declared("primitive", "smtp_noreset", { agent: "ocf:pulumi-pacemaker:smtp_noreset", options: { service: "smtp_service" } }),
+    declared("clone", "smtp_noreset-clone"),
+    declared("orderConstraint", "order-smtp_noreset"),
+    declared("resourceGroup", "smtp"),
+    declared("floatingIp", "ip"),
+  ];
+  const textOf = (change: Partial<DryRunResult>, format = formatPreviewTable): string => {
+    const run = { shadow, results, stopped: new Map(), ...change };
+    return format(buildPreviewReport(["a"], run, []), findHealthyHelpers(run));
+  };
+
+  test("share one line after the user's resources", () => {
+    assert.deepEqual(textOf({}).split("\n").slice(1, 5), ["  + ip    created", "  + smtp  created", "  ? mine  not simulated", "    helpers of this package: 5 created"]);
+    assert.match(textOf({}, formatPreviewMarkdown), /`mine`.*\n\| helpers of this package \| \| 5 created/);
+  });
+
+  test("have their own line if they are refused or would not run", () => {
+    assert.match(textOf({ stopped: new Map([["smtp_noreset", ["banned"]]]) }), /\+ smtp_noreset +created/);
+    assert.match(textOf({ results: [{ ...results[0]!, outcome: "refused" }] }), /! agents +refused/);
   });
 });

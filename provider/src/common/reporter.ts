@@ -119,10 +119,10 @@ export class Reporter {
 }
 
 /** Indents a tool's output, to set it apart from the message that quotes it. */
-export function indent(text: string): string {
+export function indent(text: string, columns = 4): string {
   return text
     .trimEnd()
     .split("\n")
-    .map((line) => `    ${line}`)
+    .map((line) => " ".repeat(columns) + line)
     .join("\n");
 }

@@ -20,6 +20,7 @@ import { UsageError } from "../usage";
 import { cliPreviewVariable } from "../../pulumi/host";
 import { maxDeclaredNodeLosses, simulateSurvival } from "../../preview/stoppedResources";
 import { belongsToOtherCluster } from "../../preview/otherClusters";
+import { findHealthyHelpers } from "./helpers";
 
 interface PreviewOptions extends StackChoice {
   /**
@@ -133,8 +134,8 @@ async function runPreview(cli: Cli, connection: Connection, options: PreviewOpti
     options.format === "json"
       ? `${JSON.stringify({ ...report, maxDisruption: options.maxDisruption, beyond: excessiveEffects }, undefined, 2)}\n`
       : options.format === "markdown"
-        ? formatPreviewMarkdown(report)
-        : formatPreviewTable(report),
+        ? formatPreviewMarkdown(report, findHealthyHelpers(simulation))
+        : formatPreviewTable(report, findHealthyHelpers(simulation)),
   );
   if (options.svg !== undefined) writeText(options.svg, formatPreviewSvg(report));
   warnAboutOtherClusters(simulation.results, output);

@@ -2,22 +2,25 @@
 import { indent } from "../../common/reporter";
 import {
   formatOutcome,
-  harmfulLosses,
-  notableResults,
+  arrangeResults,
+  listSections,
   summarizeReport,
   survivalMessage,
   describeEffectsOn,
   type DryRunReport,
 } from "./report";
 
-export function formatPreviewMarkdown(report: DryRunReport): string {
-  const { hosts, effects, pending, units, stopped } = report;
-  const rows = notableResults(report).map((result) => {
+export function formatPreviewMarkdown(report: DryRunReport, helperUrns?: ReadonlySet<string>): string {
+  const { hosts, pending } = report;
+  const { listed, helpers } = arrangeResults(report, helperUrns);
+  const rows = listed.map((result) => {
     const { resourceId, kind, outcome, why } = result;
     const details = [...describeEffectsOn(report, result), ...(why ? [why] : [])];
     return `| \`${resourceId}\` | ${kind} | ${formatOutcome(outcome)} | ${escapeInline(details.join("; "))} |`;
   });
-  const undeclaredEffects = effects.filter(({ declared, isUnit }) => !declared && !isUnit);
+  if (helpers !== "") rows.push(`| helpers of this package | | ${helpers} | |`);
+  const code = (text: string): string => `\`${text}\``;
+  const sections = listSections(report, code, ([id, reasons]) => `${code(id)}: ${reasons.join("; ")}`);
   const survives = survivalMessage(report);
   return [
     `### What the cluster will do: ${summarizeReport(report)}`,
@@ -27,16 +30,7 @@ export function formatPreviewMarkdown(report: DryRunReport): string {
     ...(rows.length > 0
       ? ["| resource | kind | change | effect |", "|---|---|---|---|", ...rows, ""]
       : ["No resource of this cluster changes.", ""]),
-    ...formatList(
-      "Also affected, but not in this program:",
-      undeclaredEffects.map(({ resource, words }) => `\`${resource}\` ${words}`),
-    ),
-    ...formatList(
-      "On the nodes:",
-      units.map((unit) => `\`${unit}\``),
-    ),
-    ...formatList("Declared resources that would not run afterwards:", formatStopReasons(stopped)),
-    ...harmfulLosses(report).flatMap((loss) => formatList(loss.title, formatStopReasons(loss.stopped))),
+...sections.flatMap(([title, items]) => [title, "", ...items.map((item) => `- ${escapeInline(item)}`), ""]),
     ...(survives === undefined ? [] : [survives, ""]),
     ...(pending === undefined ? [] : [`Regardless of this program, the cluster is about to ${pending}.`, ""]),
   ].join("\n");
@@ -52,13 +46,7 @@ export function formatFailureMarkdown(errors: readonly string[]): string {
   ].join("\n");
 }
 
-function formatStopReasons(stopped: DryRunReport["stopped"]): string[] {
-  return Object.entries(stopped).map(([id, reasons]) => `\`${id}\`: ${reasons.join("; ")}`);
-}
 
-function formatList(title: string, items: readonly string[]): string[] {
-  return items.length > 0 ? [title, "", ...items.map((item) => `- ${escapeInline(item)}`), ""] : [];
-}
 
 /** Escapes text for a table cell or a list item, so that it cannot start an HTML tag, a new cell or a new line. */
 function escapeInline(text: string): string {

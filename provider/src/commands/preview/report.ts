@@ -7,6 +7,7 @@ import { formatSkippedCommands } from "../../preview/shadow/systemd";
 import { describeTransitionDiff } from "../../preview/transitionDiff";
 import { belongsToOtherCluster } from "../../preview/otherClusters";
 import type { SurvivalResult } from "../../preview/stoppedResources";
+import { groupEntries } from "../../common/groups";
 
 /** The outcome of the dry run for one Pulumi resource. */
 export interface ResourceResult {
@@ -114,15 +115,58 @@ export function formatOutcome(outcome: Outcome): string {
 }
 
 /** Returns the descriptions of the effects on one resource. */
-export function describeEffectsOn({ effects }: DryRunReport, result: ResourceResult): string[] {
-  return result.isElsewhere
-    ? []
-    : effects.filter(({ resource }) => resource === result.resourceId).map(({ words }) => words);
+export function describeEffectsOn(report: DryRunReport, result: ResourceResult): string[] {
+  return effectsOn(report, result).map(({ words }) => words);
 }
 
-/** Returns the results worth listing: all except unchanged resources that nothing happens to. */
-export const notableResults = (report: DryRunReport): ResourceResult[] =>
-  report.results.filter((result) => result.outcome !== "unchanged" || describeEffectsOn(report, result).length > 0);
+const effectsOn = ({ effects }: DryRunReport, { isElsewhere, resourceId }: ResourceResult): DryRunReport["effects"] =>
+  isElsewhere ? [] : effects.filter(({ resource }) => resource === resourceId);
+
+const leadingKinds = ["floatingIp", "systemdResource", "resourceGroup"];
+
+/**
+ * Arranges the results for a text. Unchanged resources that nothing happens to are only counted. Addresses, services and
+ * groups come first, and one phrase stands for the helpers.
+ *
+ * @param helperUrns the result of `findHealthyHelpers`
+ */
+export function arrangeResults(report: DryRunReport, helperUrns?: ReadonlySet<string>): { listed: ResourceResult[]; helpers: string; unchangedCount: number } {
+  const notable = report.results.filter((one) => one.outcome !== "unchanged" || effectsOn(report, one).length > 0);
+  const isFolded = (one: ResourceResult): boolean =>
+    helperUrns?.has(one.urn) === true && effectsOn(report, one).every(({ what }) => what !== "is blocked");
+  const rank = ({ kind }: ResourceResult): number => [...leadingKinds, kind].indexOf(kind);
+  return {
+    listed: notable.filter((one) => !isFolded(one)).sort((one, other) => rank(one) - rank(other)),
+    helpers: summarizeHelpers(report, notable.filter(isFolded)),
+    unchangedCount: report.results.length - notable.length,
+  };
+}
+
+/** Returns a phrase such as "14 created, 4 starts", which is empty without results. */
+function summarizeHelpers(report: DryRunReport, results: readonly ResourceResult[]): string {
+  // Files are never simulated, so Pulumi's step says what becomes of them.
+  const wordFor = ({ outcome, verb }: ResourceResult): string =>
+    outcome !== "not looked at" ? formatOutcome(outcome) : verb === "create" ? "created" : "changed";
+  const byWord = groupEntries(results.map((result) => [wordFor(result), result]));
+  const effects = new Set(results.flatMap((result) => effectsOn(report, result)));
+  return [...[...byWord].map(([word, { length }]) => `${length} ${word}`), ...formatEffectCounts([...effects])].join(", ");
+}
+
+/** Returns the titles and the items of the lists that follow the results. `code` marks up an id or a command. */
+export function listSections(
+  report: DryRunReport,
+  code: (text: string) => string,
+  formatStopped: (entry: [id: string, reasons: readonly string[]]) => string,
+): (readonly [title: string, items: string[]])[] {
+  const undeclared = report.effects.filter(({ declared, isUnit }) => !declared && !isUnit);
+  const sections = [
+    ["Also affected, but not in this program:", undeclared.map(({ resource, words }) => `${code(resource)} ${words}`)],
+    ["On the nodes:", report.units.map(code)],
+    ["Declared resources that would not run afterwards:", Object.entries(report.stopped).map(formatStopped)],
+    ...harmfulLosses(report).map(({ title, stopped }) => [title, Object.entries(stopped).map(formatStopped)] as const),
+  ] as const;
+  return sections.filter(([, items]) => items.length > 0);
+}
 
 /** Returns the assumption under which a resource would be created as previewed, if there is one. */
 const creationAssumption = (operation: Operation, outcome: Outcome): string | undefined =>
@@ -168,11 +212,7 @@ function nodesByResource({
 export function summarizeReport({ effects, results }: DryRunReport): string {
   const counts = formatEffectCounts(effects.filter(({ isUnit }) => !isUnit));
   // Units that stop on the same nodes are reported together.
-  const unitsByNodes = new Map<string, string[]>();
-  for (const { resource, from } of effects.filter(({ isUnit }) => isUnit)) {
-    const nodes = from.join(", ");
-    unitsByNodes.set(nodes, [...(unitsByNodes.get(nodes) ?? []), resource]);
-  }
+  const unitsByNodes = groupEntries(effects.filter(({ isUnit }) => isUnit).map(({ resource, from }) => [from.join(", "), resource]));
   const refused = results.filter(({ outcome }) => outcome === "refused").length;
   return [
     counts.length > 0 ? counts.join(", ") : "nothing stops, moves or starts",

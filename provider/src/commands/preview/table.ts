@@ -1,13 +1,14 @@
 /** Formats the preview report as plain text for a terminal. */
 import {
   formatOutcome,
-  harmfulLosses,
-  notableResults,
+  arrangeResults,
+  listSections,
   summarizeReport,
   survivalMessage,
   describeEffectsOn,
   type DryRunReport,
 } from "./report";
+import { indent } from "../../common/reporter";
 
 const outcomeSymbols: Readonly<Record<string, string>> = {
   created: "+",
@@ -20,31 +21,23 @@ const outcomeSymbols: Readonly<Record<string, string>> = {
   "not looked at": "?",
 };
 
-export function formatPreviewTable(report: DryRunReport): string {
-  const { hosts, results, effects, pending, units, stopped } = report;
-  const shown = notableResults(report);
-  const idWidth = Math.max(0, ...shown.map(({ resourceId }) => resourceId.length));
-  const lines = shown.map((result) => {
+export function formatPreviewTable(report: DryRunReport, helperUrns?: ReadonlySet<string>): string {
+  const { hosts, pending } = report;
+  const { listed, helpers, unchangedCount } = arrangeResults(report, helperUrns);
+  const idWidth = Math.max(0, ...listed.map(({ resourceId }) => resourceId.length));
+  const lines = listed.map((result) => {
     const { resourceId, outcome, why } = result;
     const description = [formatOutcome(outcome), ...describeEffectsOn(report, result)].join("; ");
-    return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why)}`}`;
+    return `  ${outcomeSymbols[outcome] ?? " "} ${resourceId.padEnd(idWidth)}  ${description}${why === undefined ? "" : `\n${indent(why, 6)}`}`;
   });
-  const undeclaredEffects = effects
-    .filter(({ declared, isUnit }) => !declared && !isUnit)
-    .map(({ resource, words }) => `    ${resource} ${words}`);
-  const unchangedCount = results.length - shown.length;
+  const sections = listSections(report, String, ([id, reasons]) => [id, ...reasons].join("\n      "));
   const survives = survivalMessage(report);
   return [
     `Cluster of ${hosts.join(", ")}:`,
     ...lines,
+...(helpers === "" ? [] : [`    helpers of this package: ${helpers}`]),
     ...(unchangedCount > 0 ? [`    ${unchangedCount} unchanged`] : []),
-    ...formatSection("Also affected, but not in this program:", undeclaredEffects),
-    ...formatSection(
-      "On the nodes:",
-      units.map((unit) => `    ${unit}`),
-    ),
-    ...formatSection("Declared resources that would not run afterwards:", formatStopReasons(stopped)),
-    ...harmfulLosses(report).flatMap((loss) => formatSection(loss.title, formatStopReasons(loss.stopped))),
+...sections.flatMap(([title, items]) => [title, ...items.map((item) => `    ${item}`)]),
     ...(survives === undefined ? [] : [survives]),
     ...(pending === undefined ? [] : [`Regardless of this program, the cluster is about to ${pending}.`]),
     `In total: ${summarizeReport(report)}.`,
@@ -52,20 +45,5 @@ export function formatPreviewTable(report: DryRunReport): string {
   ].join("\n");
 }
 
-function formatStopReasons(stopped: DryRunReport["stopped"]): string[] {
-  return Object.entries(stopped).map(
-    ([id, reasons]) => `    ${id}\n${reasons.map((line) => `      ${line}`).join("\n")}`,
-  );
-}
 
-function formatSection(title: string, lines: readonly string[]): string[] {
-  return lines.length > 0 ? [title, ...lines] : [];
-}
 
-function indent(text: string): string {
-  return text
-    .trimEnd()
-    .split("\n")
-    .map((line) => `      ${line}`)
-    .join("\n");
-}

@@ -8,6 +8,8 @@ import type { ResourceRow, StatusReport } from "./status";
 import { formatTimestamp } from "../format/time";
 import { describeReplicas } from "../../diagnosis/replicas";
 import { formatSummary } from "../../diagnosis/diagnostic";
+import { packageAgent } from "../../model/healthCheck";
+import { hotStandbyCloneId } from "../../model/hotStandby";
 
 /** The number of recent failovers that are shown. */
 const maxFailoversShown = 5;
@@ -16,6 +18,8 @@ const maxFailoversShown = 5;
 export function formatStatusReport(report: StatusReport, connectionWords = ""): string {
   const { nodes, resources, remarks, queues, spool, replicas, drift } = report;
   const ready = nodes.filter(({ idle }) => idle.length === 0).map(({ name }) => name);
+  const { rows, helpers } = foldHelpers(report, ready);
+  const failovers = report.failovers.filter(({ id }) => !helpers.includes(id));
   return [
     ...formatHeading(report),
     "",
@@ -28,9 +32,10 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
     ),
     "",
     ...(resources.length > 0
-      ? formatRows(resources.map((row) => resourceCells(row, ready)))
+      ? formatRows(rows.map((row) => resourceCells(row, ready)))
       : ["  The cluster has no resources."]),
-    ...formatSection("Last failovers", formatFailovers(report)),
+...(helpers.length > 0 ? wrapText(helpers.join(", "), "   helpers running: ") : []),
+    ...formatSection("Last failovers", formatFailovers({ ...report, failovers })),
     ...formatSection(
       "Notes",
       remarks.map((remark) => truncateLine(`  - ${formatSummary(remark)}`)),
@@ -46,6 +51,20 @@ export function formatStatusReport(report: StatusReport, connectionWords = ""): 
   ]
     .map((line) => `${line}\n`)
     .join("");
+}
+
+/** Returns the ids of the package's agents that are healthy, and all other rows. Those of the agents come last. */
+function foldHelpers({ resources, remarks }: StatusReport, ready: readonly string[]): { rows: ResourceRow[]; helpers: string[] } {
+  const agents = resources.filter(({ id, agent }) => agent === packageAgent(id));
+  const withClone = ({ id }: ResourceRow): ResourceRow[] => resources.filter((row) => [id, hotStandbyCloneId(id)].includes(row.id));
+  const isHealthy = ({ id, kind, state, nodes }: ResourceRow): boolean =>
+    state === "runs" &&
+    (kind !== "clone" || ready.every((node) => nodes.includes(node))) &&
+    !remarks.some(({ subject }) => subject === id);
+  const healthy = agents.filter((agent) => withClone(agent).every(isHealthy));
+  const agentRows = agents.flatMap(withClone);
+  const troubled = agents.filter((agent) => !healthy.includes(agent)).flatMap(withClone);
+  return { rows: [...resources.filter((row) => !agentRows.includes(row)), ...troubled], helpers: healthy.map(({ id }) => id) };
 }
 
 /** Formats the summary of the cluster, with the time aligned to the right. */
