@@ -10,6 +10,7 @@ import { child, children } from "../model/xml";
 import type { PostfixSettings } from "../postfix/hotStandby";
 import type { PerNodeValues, PostfixSetup } from "../postfix/sync";
 import type { Listener } from "./servers/listeners";
+import type { ServerUse } from "./servers/uses";
 
 /** The input of the lint rules: a snapshot of the cluster, and the data collected from its nodes. */
 export interface LintEvidence {
@@ -69,6 +70,7 @@ export interface PostfixSnapshot {
   readonly setup: PostfixSetup;
   /** The sockets of the node's services, to which Postfix may connect. */
   readonly listeners?: readonly Listener[];
+  readonly uses?: readonly ServerUse[];
 }
 
 /** A problem that a lint rule reports. The property names are part of the JSON output of `lint`. */

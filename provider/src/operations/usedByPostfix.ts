@@ -2,9 +2,8 @@
 import { nodesRunningService } from "../await/hotStandby";
 import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
-import { inspectPostfix } from "../lint/collect/collect";
+import { inspectPostfix, findServerUses } from "../lint/collect/collect";
 import { findUsesServedBy } from "../lint/servers/owners";
-import { findServerUses } from "../lint/servers/uses";
 import { findSystemdUnitName } from "../remotePostfix/strandedMail";
 import { findPostfixStacks } from "../postfix/stacks";
 import type { ClusterSession } from "../session/clusterSession";
@@ -29,9 +28,10 @@ export async function assertNotUsedByPostfix(
     if (node === undefined || !staying.includes(service.id)) continue;
     const snapshot = await inspectPostfix(session, node, instance);
     if (!snapshot) continue;
+const allUses = await findServerUses(session, node, snapshot.setup);
     for (const id of leaving) {
       const unit = findSystemdUnitName(cib, id);
-      const uses = unit ? findUsesServedBy(findServerUses(snapshot.setup), unit, snapshot.listeners ?? []) : [];
+      const uses = unit ? findUsesServedBy(allUses, unit, snapshot.listeners ?? []) : [];
       if (uses.length > 0)
         throw new PacemakerError(
           "conflict",

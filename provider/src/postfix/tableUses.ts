@@ -55,7 +55,7 @@ function parseOptions(fields: string): [string, string][] {
  * Replaces `$name`, `${name}` and `$(name)` with their values. A variable that is unknown or refers to itself is left
  * unchanged.
  */
-function expandVariables(text: string, values: ReadonlyMap<string, string>, expanding: readonly string[]): string {
+export function expandVariables(text: string, values: ReadonlyMap<string, string>, expanding: readonly string[]): string {
   return text.replace(/\$(?:\w+|\{\w+\}|\(\w+\))/g, (variable) => {
     const name = variable.replace(/\W/g, "");
     const value = values.get(name);

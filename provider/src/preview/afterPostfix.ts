@@ -4,7 +4,7 @@
  */
 import { sessionIfKnown } from "../lifecycle/context";
 import { holdsUnknown } from "../lifecycle/schema";
-import { inspectPostfix } from "../lint/collect/collect";
+import { inspectPostfix, findServerUses } from "../lint/collect/collect";
 import type { PostfixSnapshot } from "../lint/evidence";
 import { afterPostfixRule, findFollowedPostfixes, findLateServers } from "../lint/rules/afterPostfix";
 import type { GroupMember } from "../lint/servers/owners";
@@ -50,7 +50,8 @@ export async function reportMembersAfterPostfix(deployment: Deployment, checked:
         (current, configuration) => withDeclared(current, configuration, node),
         snapshot?.setup ?? { main: {}, master: {} },
       );
-      for (const problem of findLateServers(members, id, settings, snapshot?.listeners))
+      const uses = node === "" ? [] : await findServerUses(session, node, settings).catch(() => []);
+for (const problem of findLateServers(members, id, uses, snapshot?.listeners))
         if (session.reporter.isFirst("finding", afterPostfixRule, problem.object))
           session.reporter.finding({ name: afterPostfixRule, ...problem });
     }

@@ -27,6 +27,7 @@ import {
   type InspectionTargets,
 } from "./probe";
 import { quoteOutput } from "../../common/toolOutput";
+import { serverUsesProgram, type PostfixTexts, type ServerUse } from "../servers/uses";
 
 /** A node that could not be inspected, with the error that prevented it. */
 export interface UninspectedNode {
@@ -59,7 +60,10 @@ export async function collectLintEvidence(
       try {
         const nodeStatus = status.nodes.find(({ name }) => name === node);
         if (!nodeStatus?.online) throw new PacemakerError("connect", `${node} is offline.`);
-        nodes.set(node, await inspectNode(session, node, targets));
+        const snapshot = await inspectNode(session, node, targets);
+const postfix = new Map<string, PostfixSnapshot>();
+for (const [instance, one] of snapshot.postfix) postfix.set(instance, { ...one, uses: await findServerUses(session, node, one.setup) });
+nodes.set(node, { ...snapshot, postfix });
       } catch (error) {
         unseen.push({ node, error: asPacemakerError(error) });
       }
@@ -107,7 +111,17 @@ export async function inspectPostfix(
 }
 
 /** Runs the inspection script on a node, and returns the state of its systemd units, addresses and files. */
-async function inspectNode(session: NodeClient, node: string, targets: InspectionTargets) {
+function inspectNode(session: NodeClient, node: string, targets: InspectionTargets): Promise<NodeSnapshot> {
+  const script = buildInspectionScript(targets, session.connection);
+  return runScript(session, node, script, (text) => parseNodeSnapshot(targets, JSON.parse(text) as JobResults));
+}
+
+/** Returns the servers that the settings name, except those that Postfix spawns itself. The node only runs the search. */
+export function findServerUses(session: NodeClient, node: string, settings: PostfixTexts): Promise<ServerUse[]> {
+  return runScript(session, node, serverUsesProgram(settings), (text) => JSON.parse(text) as ServerUse[]);
+}
+
+async function runScript<Result>(session: NodeClient, node: string, stdin: string, parse: (text: string) => Result): Promise<Result> {
   const clusterNode = await findNodeByName(session, node);
   if (!clusterNode)
     throw new PacemakerError(
@@ -116,7 +130,7 @@ async function inspectNode(session: NodeClient, node: string, targets: Inspectio
     );
   const { code, stdout, stderr } = await clusterNode.host.exec(pythonCommand("-"), {
     reads: true,
-    stdin: buildInspectionScript(targets, clusterNode.host),
+    stdin,
     timeoutSeconds: inspectionTimeoutSeconds,
   });
   if (code !== 0)
@@ -125,7 +139,5 @@ async function inspectNode(session: NodeClient, node: string, targets: Inspectio
       `${node} could not be queried for its units, addresses and files, exit code ${code}:\n${quoteOutput(clusterNode.host, stderr)}`,
       clusterNode.host.address,
     );
-  return parseToolOutput(clusterNode, "the inspection script", stdout, (text) =>
-    parseNodeSnapshot(targets, JSON.parse(text) as JobResults),
-  );
+  return parseToolOutput(clusterNode, "the inspection script", stdout, parse);
 }

@@ -4,11 +4,10 @@ import { listUnitManagers } from "../../model/managers";
 import { shortUnitName } from "../../model/unit";
 import { postfixInstanceOfUnit } from "../../postfix/instance";
 import type { ServerRole } from "../../postfix/serverUnits";
-import type { PostfixSetup } from "../../postfix/sync";
 import type { LintProblem, LintRule } from "../evidence";
 import type { Listener } from "../servers/listeners";
 import { findServingMembers, type GroupMember } from "../servers/owners";
-import { findServerUses } from "../servers/uses";
+import type { ServerUse } from "../servers/uses";
 
 export const afterPostfixRule = "after-postfix";
 
@@ -25,7 +24,7 @@ export const afterPostfixRules = {
         // Prefer the active node, because the members listen only there.
         const names = [...(status.resources.get(id)?.nodes ?? []), ...[...nodes.keys()].sort()];
         const [snapshot] = names.flatMap((name) => nodes.get(name)?.postfix.get(instance) ?? []);
-        return snapshot ? findLateServers(members, id, snapshot.setup, snapshot.listeners) : [];
+        return snapshot ? findLateServers(members, id, snapshot.uses ?? [], snapshot.listeners) : [];
       });
     });
   },
@@ -56,10 +55,10 @@ const consequences: Readonly<Record<ServerRole, string>> = {
 export function findLateServers(
   members: readonly GroupMember[],
   service: string,
-  configuration: Pick<PostfixSetup, "main" | "master">,
+  uses: readonly ServerUse[],
   listeners: readonly Listener[] = [],
 ): LintProblem[] {
-  const owners = [...findServingMembers(findServerUses(configuration), members, listeners)];
+  const owners = [...findServingMembers(uses, members, listeners)];
   return members.slice(members.findIndex(({ id }) => id === service) + 1).flatMap((member) => {
     const [use] = owners.find(([, owner]) => owner === member) ?? [];
     if (!use) return [];

@@ -73,9 +73,13 @@ def sasl_servers(service: Service) -> Iterator[Server]:
 
 
 def restrictions(service: Service) -> List[str]:
+    return [service.settings.get(name, "") for name in restriction_names(service)]
+
+
+def restriction_names(service: Service) -> List[str]:
     classes = items(service.settings.get("smtpd_restriction_classes", ""))
     stages = "client helo sender relay recipient data end_of_data etrn".split()
-    return [service.settings.get(name, "") for name in [f"smtpd_{stage}_restrictions" for stage in stages] + classes]
+    return [f"smtpd_{stage}_restrictions" for stage in stages] + classes
 
 
 def policy_servers(service: Service) -> Iterator[Server]:

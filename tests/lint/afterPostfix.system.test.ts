@@ -1,8 +1,10 @@
 /** Checks which members behind Postfix count as servers that it uses. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import test from "node:test";
 import { findLateServers } from "../../provider/src/lint/rules/afterPostfix";
 import { parseListeners } from "../../provider/src/lint/servers/listeners";
+import { serverUsesProgram, type ServerUse } from "../../provider/src/lint/servers/uses";
 
 type Values = Record<string, string>;
 
@@ -24,6 +26,8 @@ const cases: Record<string, Case> = {
     "postfix opendkim!",
     { ...milter("$unset { ${dkim}, default_action=accept }"), dkim: "inet:127.0.0.1:8891" },
   ],
+"a milter that no_milters turns off": ["postfix opendkim", { ...milter("inet:localhost:8891"), receive_override_options: "no_milters" }],
+"a milter in a condition": ["postfix opendkim!", milter("${signs?inet:localhost:8891}")],
   "a milter that Postfix does not use": ["postfix opendkim", { dkim: "inet:127.0.0.1:8891" }],
   "a port that an earlier member accounts for": ["opendkim postfix rspamd", milter("inet:127.0.0.1:12301")],
   "one more port than the earlier members account for": [
@@ -45,8 +49,8 @@ const cases: Record<string, Case> = {
     { "/var/spool/postfix/a/b": "signer" },
   ],
   "any service whose name the socket has": ["postfix signer! nginx", milter("unix:/run/signer/milter.sock")],
-  "a content filter": ["postfix amavis!", { content_filter: "scan:[127.0.0.1]:10024" }],
-  "a content filter that is a command": ["postfix amavis", { content_filter: "scan:dummy" }],
+  "a content filter": ["postfix amavis!", { content_filter: "scan:[127.0.0.1]:10024" }, { "scan/unix": "- - n - 2 smtp" }],
+  "a content filter that is a command": ["postfix amavis", { content_filter: "scan:dummy" }, { "scan/unix": "- n n - 2 pipe" }],
   "a proxy filter": ["postfix spampd!", {}, { "smtp/inet": "n - y - - smtpd -o smtpd_proxy_filter=127.0.0.1:10025" }],
   "SASL on one port": [
     "postfix saslauthd dovecot!",
@@ -67,6 +71,16 @@ const cases: Record<string, Case> = {
   ],
 };
 
+function usesOf(main: Values, master: Values): ServerUse[] {
+  const input = serverUsesProgram({ main, master });
+  return JSON.parse(execFileSync("python3", ["-I", "-"], { input, encoding: "utf8" })) as ServerUse[];
+}
+
+test("names each setting once, with its service if master.cf sets it", () => {
+  const master = { "smtp/inet": "smtp inet n - y - - smtpd", "587/inet": "587 inet n - y - - smtpd -o smtpd_milters=inet:localhost:1" };
+  assert.deepEqual(usesOf({ ...milter("inet:localhost:2"), ...policy("inet:localhost:3") }, master).map(({ setting }) => setting), ["smtpd_milters", "smtpd_recipient_restrictions", "smtpd_milters of 587/inet"]);
+});
+
 for (const [what, [units, main, master = {}, sockets = {}]] of Object.entries(cases))
   test(what, () => {
     const members = units.split(" ").map((id) => ({ id, unit: id.replace("!", "") }));
@@ -74,7 +88,7 @@ for (const [what, [units, main, master = {}, sockets = {}]] of Object.entries(ca
     const problems = findLateServers(
       [{ id: "ip", ip: "192.0.2.25" }, ...members],
       "postfix",
-      { main, master },
+usesOf(main, master),
       listeners,
     );
     assert.deepEqual(
