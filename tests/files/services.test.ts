@@ -57,7 +57,7 @@ describe("a service after the activation", () => {
 const hot = resource("ip", "ocf:heartbeat:IPaddr2", "one") + policy("one") + policy("two");
 
 /** Previews and creates SynchronizedFiles on two simulated nodes. Returns the messages, and the steps of the rollout. */
-async function deploy(resources: string, given: object = {}, { isSystemdLost = false } = {}) {
+async function deploy(resources: string, given: object = {}, { isSystemdLost = false, present = {} } = {}) {
   const messages: string[] = [];
   const steps: string[] = [];
   const answer = (node: string, stdin: unknown): object => {
@@ -67,7 +67,7 @@ async function deploy(resources: string, given: object = {}, { isSystemdLost = f
     const reports = (request.reports ?? []).map(() => ({ code: Number(isLost), words: "ActiveState=active" }));
     if (reports.length > 0) steps.push(`sample ${node}`);
     if (["commit", "revert"].includes(request.do)) steps.push(`${request.do} ${node}`);
-    return { node, hostName: node, status: statusXml(resources), files: {}, problems: [], failed: [], reports };
+    return { node, hostName: node, status: statusXml(resources), files: node === "two" ? present : {}, problems: [], failed: [], reports };
   };
   const connection = { hosts: ["one", "two"] };
   const session = startRun(
@@ -85,7 +85,7 @@ async function deploy(resources: string, given: object = {}, { isSystemdLost = f
   const type = resourceTypes.get("synchronizedFiles")!;
   await type.preflight(request);
   const error = await type.apply(request).then(() => "", String);
-  return { isUnproven: messages.some((text) => text.includes("cannot be proven")), steps, error };
+  return { isUnproven: messages.some((text) => text.includes("cannot be proven")), steps, error, messages };
 }
 
 const systemctl = (verb: string) => ({ activate: ["/usr/bin/systemctl", verb, "postgrey"] });
@@ -121,4 +121,11 @@ test("the preview calls files unproven unless they have a check or cause a resta
   assert.equal(await isUnproven(systemctl("try-restart")), false);
   assert.equal(await isUnproven({ activate: ["/bin/sh", "-c", "true && systemctl try-restart postgrey"] }), false);
   assert.equal(await isUnproven({ check: ["/bin/true"] }), false);
+});
+
+test("the preview installs a missing file, replaces another, and names nodes with the same work together", async () => {
+  const path = "/etc/default/postgrey";
+  const textWith = async (present: object): Promise<string | undefined> => (await deploy(hot, {}, { present })).messages[0];
+  assert.equal(await textWith({}), `expected: files: this change will install ${path} on two, one (active, last).`);
+  assert.equal(await textWith({ [path]: { sha256: "0" } }), `expected: files: this change will replace ${path} on two; install ${path} on one (active, last).`);
 });
