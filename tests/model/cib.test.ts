@@ -1,14 +1,6 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import {
-  sectionsRelevantToDiff,
-  type Cib,
-  compareVersions,
-  formatVersion,
-  mayBeReferenced,
-  parseCib,
-  parseCibHeader,
-} from "../../provider/src/model/cib";
+import { sectionsRelevantToDiff, compareVersions, mayBeReferenced, parseCib, parseCibHeader, type Cib } from "../../provider/src/model/cib";
 import { isDisabled, hasStagedMark } from "../../provider/src/marks/staged";
 import { cibWith, fixture, suites } from "./fixtures";
 
@@ -229,13 +221,12 @@ test("XML that is not a complete CIB is refused", () => {
   assert.throws(() => parseCib(fixture("trixie", "cib-smtp.xml").slice(0, -8)), Error);
 });
 
-test("CIB versions are compared numerically by field, and formatted with dots", () => {
+test("CIB versions are compared numerically by field", () => {
   const version = (adminEpoch: number, epoch: number, numUpdates: number) => ({ adminEpoch, epoch, numUpdates });
   assert.ok(compareVersions(version(0, 9, 9), version(0, 10, 0)) < 0);
   assert.ok(compareVersions(version(1, 0, 0), version(0, 99, 99)) > 0);
   assert.ok(compareVersions(version(0, 1, 2), version(0, 1, 10)) < 0);
   assert.equal(compareVersions(version(0, 1, 2), version(0, 1, 2)), 0);
-  assert.equal(formatVersion(version(0, 12, 3)), "0.12.3");
 });
 
 test("sectionsRelevantToDiff includes a section that the diff creates", () => {

@@ -1,10 +1,11 @@
 import test, { describe } from "node:test";
 import assert from "node:assert/strict";
-import { describeTransitionDiff, formatWordList } from "../../provider/src/preview/transitionDiff";
+import { describeTransitionDiff } from "../../provider/src/preview/transitionDiff";
 import { findPostfixMoves } from "../../provider/src/remotePostfix/moveWarnings";
 import { parseCib } from "../../provider/src/model/cib";
 import { parseSimulatedActions } from "../../provider/src/model/simulatedActions";
 import { cibWith } from "../model/fixtures";
+import { joinWithAnd } from "../../provider/src/diagnosis/causes/evidence";
 
 const simulated = (...actions: string[]) =>
   parseSimulatedActions(
@@ -47,11 +48,11 @@ describe("the description of the actions that a change causes", () => {
   });
 });
 
-test("formatWordList joins words with commas and a final 'and'", () => {
-  assert.equal(formatWordList([]), "");
-  assert.equal(formatWordList(["a"]), "a");
-  assert.equal(formatWordList(["a", "b"]), "a and b");
-  assert.equal(formatWordList(["a", "b", "c"]), "a, b and c");
+test("joinWithAnd joins words with commas and a final 'and'", () => {
+  assert.equal(joinWithAnd([]), "");
+  assert.equal(joinWithAnd(["a"]), "a");
+  assert.equal(joinWithAnd(["a", "b"]), "a and b");
+  assert.equal(joinWithAnd(["a", "b", "c"]), "a, b and c");
 });
 
 describe("the moves of Postfix", () => {

@@ -3,10 +3,9 @@
  * with a failover or with the hardware, so a program that declared them would write stale values back.
  */
 import type { Cib, Primitive } from "../model/cib";
-import { parseBoolean } from "../model/values";
+import { parseBoolean, type Values } from "../model/values";
 import { omit } from "./spelling";
 
-type Values = Readonly<Record<string, string>>;
 
 /** Name patterns of the node attributes and cluster properties that agents maintain. */
 const agentValuePatterns: readonly RegExp[] = [

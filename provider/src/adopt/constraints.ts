@@ -1,7 +1,7 @@
 /** Converts the constraints in a CIB to declarations. */
 import type { Cib, Constraint } from "../model/cib";
 import { asTemporaryConstraint } from "../model/constraints";
-import { parseBoolean } from "../model/values";
+import { parseBoolean, type Values } from "../model/values";
 import { formatRule } from "../model/ruleText";
 import { child, children } from "../model/xml";
 import {
@@ -16,7 +16,6 @@ import { isDeclaration, type ConvertedObject, type Inputs } from "./declaration"
 import { fitDeclaration } from "./fit";
 import { toTypedValue } from "../model/typedValues";
 
-type Values = Readonly<Record<string, string>>;
 
 export function constraintDeclarations(cib: Cib): ConvertedObject[] {
   return cib.constraints.map(convertConstraint);

@@ -7,8 +7,8 @@ import type { Clone, Group, ConfiguredOperation, Primitive } from "../model/cib"
 import { parseSettingSet } from "../model/settings";
 import { children, type XmlElement } from "../model/xml";
 import { formatRedactedPairs } from "../model/secrets";
+import type { Values } from "../model/values";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The fields of an attribute set that are needed to describe it. */
 interface SetSummary {

@@ -21,7 +21,7 @@ export interface Cli {
 
 type Options = NonNullable<ParseArgsConfig["options"]>;
 
-type OptionValues<CommandOptions extends Options> = ReturnType<
+export type OptionValues<CommandOptions extends Options> = ReturnType<
   typeof parseArgs<{ options: CommandOptions; allowPositionals: true }>
 >["values"];
 

@@ -15,7 +15,7 @@ import { buildSshConfigConnection } from "./sshConfig/connection";
 import { sshConfigFile, sshConfigOption } from "./sshConfig/option";
 import { resolveHost, sshArguments } from "./sshConfig/resolve";
 import { UsageError } from "./usage";
-import type { Cli } from "./command";
+import type { Cli, OptionValues } from "./command";
 
 /** The connection options that most commands share, in the format of `parseArgs`. */
 export const connectionOptions = {
@@ -48,18 +48,7 @@ export const connectionHelp = `  --host HOST          the ssh address of a node;
   --cwd FOLDER         the folder that contains Pulumi.yaml (default: this folder)
 `;
 
-export interface ConnectionValues {
-  readonly host?: string[];
-  readonly port?: string;
-  readonly user?: string;
-  readonly identity?: string;
-  readonly "known-hosts"?: string;
-  readonly "timeout-factor"?: string;
-  readonly "ssh-config"?: string;
-  readonly connection?: string;
-  readonly stack?: string;
-  readonly cwd?: string;
-}
+export type ConnectionValues = Readonly<OptionValues<typeof connectionOptions>>;
 
 /** Returns the given connection options with a leading space, so that a recommended command reaches the same cluster. */
 export function formatConnectionOptions(values: ConnectionValues): string {

@@ -2,7 +2,7 @@
  * `pulumi-pacemaker queues`: shows the mail queue of each node, and drains the queue of a node where Postfix is
  * stopped.
  */
-import { drainQueue, type DrainResult } from "../remotePostfix/drain";
+import { drainQueue, type DrainResult, type DrainOptions } from "../remotePostfix/drain";
 import { readQueues, type Queues } from "../remotePostfix/queues";
 import { observeShared } from "../cluster/cibReader";
 import { withTimeoutFallback } from "../common/deferred";
@@ -140,11 +140,8 @@ export function formatQueueTable(
   return formatTable([...header, "OLDEST"], rows) + (notes.length > 0 ? `\n${notes.join("")}` : "");
 }
 
-interface DrainArguments extends QueuesOptions {
+interface DrainArguments extends QueuesOptions, Pick<DrainOptions, "seconds" | "releasesHold" | "runsAllServices"> {
   readonly node: string;
-  readonly seconds: number;
-  readonly releasesHold: boolean;
-  readonly runsAllServices: boolean;
 }
 
 /** Delivers the mail that is queued on a node. Returns exit code 1 if any mail remains. */

@@ -17,7 +17,7 @@ const writeMarks = (parts: readonly Part[], stack: string): PcsCommand[] =>
   parts.length === 0 ? [] : [writeClusterMarks(Object.fromEntries(parts.map(({ mark }) => [mark, stack])))];
 
 /** An ACL may let a user create resources, and forbid the marks. They must then not take the change down with them. */
-const hasAcls = (cib: Cib): boolean =>
+export const hasAcls = (cib: Cib): boolean =>
   parseBoolean(unconditionalValues(propertySets(cib))["enable-acl"] ?? "") === true;
 
 /**

@@ -135,3 +135,7 @@ export function objectKey({ name, hasCibId }: Pick<ResourceType, "name" | "hasCi
 export function referenceNames(type: ResourceType, inputs: Inputs): string[] {
   return [inputs.resourceId, ...(type.claims?.(inputs) ?? [])];
 }
+
+/** The members that the lifecycle of every family of types provides. */
+export type FamilyMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
+

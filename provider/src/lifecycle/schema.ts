@@ -252,7 +252,7 @@ export const port = z
   });
 
 const namePattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
-const controlCharacter = /\p{Cc}/u;
+export const controlCharacter = /\p{Cc}/u;
 
 /**
  * Returns a schema for instance or meta attributes. `reserved` maps each name that cannot be set here to the reason.

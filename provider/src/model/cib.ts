@@ -272,7 +272,7 @@ function collectResources(
   }
 }
 
-function agentOf(primitive: XmlElement): string {
+export function agentOf(primitive: XmlElement): string {
   const { class: standard, provider, type } = primitive.attributes;
   return [standard, provider, type].filter(Boolean).join(":");
 }
@@ -379,10 +379,6 @@ export function compareVersions(a: CibVersion, b: CibVersion): number {
   return a.adminEpoch - b.adminEpoch || a.epoch - b.epoch || a.numUpdates - b.numUpdates;
 }
 
-/** Formats a CIB version as crm_verify and cibadmin do, for example "0.12.3". */
-export function formatVersion(version: CibVersion): string {
-  return `${version.adminEpoch}.${version.epoch}.${version.numUpdates}`;
-}
 
 /**
  * Returns the members of the group `content`, or `content` itself if it is a primitive. These are the primitives that a

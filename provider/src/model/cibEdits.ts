@@ -5,8 +5,8 @@
 import { clearAttributes, modifyResourceSet, setMeta, setOptions, type PcsCommand } from "../pcs/commands";
 import type { AttributeSet, AttributeSetName } from "./attributes";
 import { elementNameOf, type Cib, type Clone, type Group, type Primitive } from "./cib";
+import type { Values } from "./values";
 
-type Values = Readonly<Record<string, string>>;
 
 /**
  * Returns the commands that set a resource's options or meta attributes. An empty value removes the attribute. Simple

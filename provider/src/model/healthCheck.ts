@@ -14,11 +14,6 @@ export const healthCheckDefaults = {
   network: false,
 } as const;
 
-/**
- * The values of the transient node attribute in which a health check publishes its result. The attribute is named after
- * the check's id.
- */
-export type HealthCheckResult = "passed" | "suspected" | "failing" | "failed" | "banned";
 
 /** Returns the transient node attribute that one of our agents sets for as long as it does not work itself. */
 export const brokenAttributeOf = (id: string): string => `${id}_broken`;

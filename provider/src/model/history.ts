@@ -1,6 +1,6 @@
 /** Reads the operation history of resources from the status section of the CIB. */
-import { withoutInstanceNumber } from "./simulatedStatus";
 import { child, children, parseXml, type XmlElement } from "./xml";
+import { withoutInstanceNumber } from "./status";
 
 /**
  * An entry of a node's operation history. For each resource, a node keeps the last start or stop, the monitors, and the

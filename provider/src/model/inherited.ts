@@ -2,6 +2,7 @@
 import { sortSetsByPrecedence, type Placement, type PlacedObject } from "./placement";
 import { evaluateRule } from "./rule";
 import { child, children, type XmlElement } from "./xml";
+import { agentOf } from "./cib";
 
 /** The effective value of a resource's meta attribute, and the place in the CIB that defines it. */
 export interface ResolvedMeta {
@@ -81,10 +82,6 @@ function metaSetsOf({ byId }: Placement, element: XmlElement): XmlElement[] {
   });
 }
 
-function agentOf({ attributes }: XmlElement): string {
-  const { class: standard, provider, type } = attributes;
-  return [standard, provider, type].filter(Boolean).join(":");
-}
 
 /**
  * Returns the command with which an operator can remove a meta attribute from the place that defines it. The command

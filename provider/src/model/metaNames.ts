@@ -3,6 +3,7 @@
  * accepted, because Pacemaker stores and ignores them.
  */
 import { expectedOptionValue, type AgentParameter } from "./metadata";
+import type { Values } from "./values";
 
 /** Maps an attribute name to its type, or to the list of its allowed values. */
 type AttributeTypes = Readonly<Record<string, string | readonly string[]>>;
@@ -32,7 +33,6 @@ const operationAttributeTypes: AttributeTypes = {
   "record-pending": "boolean",
 };
 
-type Values = Readonly<Record<string, string>>;
 type Validator = (values: Values) => [name: string, message: string][];
 
 const createValidator =

@@ -9,9 +9,9 @@ export interface NodeAddress {
 }
 
 /** One network interface in the output of `ip -json address show`. */
-interface IpLink {
+export interface IpLink {
   ifname?: string;
-  addr_info?: { local?: string; prefixlen?: number }[];
+  addr_info?: { local?: string; prefixlen?: number; scope?: string; dynamic?: boolean }[];
 }
 
 /** The command that lists the IP addresses of a node as JSON. */

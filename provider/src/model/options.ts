@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import { parseDuration, sameDuration } from "./duration";
 import { sameAddress } from "./network";
-import { parseBoolean, sameValue } from "./values";
+import { parseBoolean, sameValue, type Values } from "./values";
 
 /** Whether Pacemaker interprets the option itself, or the option is the address or netmask of an IPaddr2 resource. */
 function hasKnownMeaning(agent: string, name: string): boolean {
@@ -50,4 +50,3 @@ export function respelledOptions({ agent, options }: { agent: string; options: V
     .map(([name]) => name);
 }
 
-type Values = Readonly<Record<string, string>>;

@@ -2,8 +2,8 @@
  * Handles the cluster properties that Pacemaker 3.0.2 renamed. That version accepts both names, and the new name takes
  * precedence.
  */
+import type { Values } from "./values";
 
-type Values = Readonly<Record<string, string>>;
 
 const renamedProperties: readonly (readonly [old: string, current: string])[] = [
   ["stonith-enabled", "fencing-enabled"],

@@ -1,7 +1,7 @@
 /** Decides which addresses a machine needs for itself, so that they cannot become floating addresses. */
 import { isIP } from "node:net";
 import type { FloatingAddress } from "./addresses";
-import { addressKey, isLinkLocal, networkKey, type NodeAddress } from "./network";
+import { addressKey, isLinkLocal, networkKey, type NodeAddress, type IpLink } from "./network";
 
 /** An address that a machine needs. Before it is resolved, `address` may be a host name. */
 export interface ReservedAddress {
@@ -31,11 +31,6 @@ export interface NodeNetwork {
   readonly corosyncConf: string | undefined;
 }
 
-/** One network interface in the output of `ip -json address show`. */
-interface IpLink {
-  readonly ifname?: string;
-  readonly addr_info?: readonly { local?: string; prefixlen?: number; scope?: string; dynamic?: boolean }[];
-}
 
 /**
  * Parses the output of preflight/network.sh.

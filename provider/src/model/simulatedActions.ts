@@ -1,6 +1,5 @@
 /** Parses the actions of a transition from the XML output of crm_simulate. */
-import { withoutInstanceNumber } from "./simulatedStatus";
-import { parseResourceStatuses, type ResourceStatus } from "./status";
+import { parseResourceStatuses, withoutInstanceNumber, type ResourceStatus } from "./status";
 import { child, children, parseXml, type XmlElement } from "./xml";
 
 /** An action that the scheduler would perform on a resource. */

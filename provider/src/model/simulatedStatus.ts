@@ -1,7 +1,7 @@
 /** Parses node states, resource instances and allocation scores from the XML output of crm_simulate. */
 import { child, children, descendants, parseXml, type XmlElement } from "./xml";
 import { parseScore } from "./score";
-import { nodeElementsIn } from "./status";
+import { nodeElementsIn, withoutInstanceNumber, type NodeStatus } from "./status";
 
 /** The state of one instance of a resource, as reported by crm_simulate. */
 export interface SimulatedInstance {
@@ -15,14 +15,9 @@ export interface SimulatedInstance {
 }
 
 /** The state of a node that determines whether resources can start on it. */
-export interface SimulatedNode {
-  readonly name: string;
-  readonly online: boolean;
-  readonly pending: boolean;
-  readonly standby: boolean;
+export interface SimulatedNode extends Omit<NodeStatus, "isStandbyOnFail" | "isRemote"> {
   /** Whether the node is in standby because an operation with on-fail=standby failed. */
   readonly standbyOnFail: boolean;
-  readonly maintenance: boolean;
   readonly unclean: boolean;
   readonly shutdown: boolean;
 }
@@ -115,10 +110,6 @@ function parseInstances(resources: XmlElement | undefined): Map<string, readonly
   return instances;
 }
 
-/** Removes the instance number from the id of a clone instance: "ID:0" becomes "ID". */
-export function withoutInstanceNumber(id: string): string {
-  return id.replace(/:\d+$/, "");
-}
 
 /**
  * Returns the instances of each resource as they would be after the transition, from the output of `crm_simulate

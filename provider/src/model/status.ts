@@ -193,7 +193,7 @@ export function parseResourceStatuses(element: XmlElement | undefined): Map<stri
  * Removes the instance number that the instances of a unique clone have ("ID:0"). No id in the configuration contains a
  * colon.
  */
-function withoutInstanceNumber(id: string): string {
+export function withoutInstanceNumber(id: string): string {
   return id.replace(/:\d+$/, "");
 }
 

@@ -10,7 +10,7 @@ export interface OutsideStart extends StartLink {
   readonly disable?: string;
 }
 
-const isService = (name: string): boolean => name.endsWith(".service");
+export const isService = (name: string): boolean => name.endsWith(".service");
 const isTarget = (name: string): boolean => name.endsWith(".target");
 
 const isDependency = (setting: StartSetting): boolean => ["Wants", "Requires", "BindsTo"].includes(setting);

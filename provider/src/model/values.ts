@@ -148,3 +148,5 @@ export function sameValue(name: string, actual: string | undefined, declared: st
     equalWhenParsedBy((text) => text.replace(separators, " ").replace(/=/g, ":").trim().split(" ").sort().join(" "))
   );
 }
+
+export type Values = Readonly<Record<string, string>>;

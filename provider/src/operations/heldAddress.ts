@@ -7,11 +7,10 @@ import type { Observation } from "../cluster/observation";
 import { PacemakerError } from "../common/errors";
 import type { Primitive } from "../model/cib";
 import { isFalse, isTrue } from "../model/placement";
-import { sameValue } from "../model/values";
+import { sameValue, type Values } from "../model/values";
 import type { DeclaredPrimitive } from "../plan/primitive";
 import { findOperatorHold, findMaintenanceHold } from "../diagnosis/explain";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The IPaddr2 options that identify an address. */
 const addressOptions = ["ip", "cidr_netmask", "nic"];

@@ -2,14 +2,13 @@
 import { containsSecret } from "../model/secrets";
 import type { Cib } from "../model/cib";
 import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
-import { sameText, sameValue } from "../model/values";
+import { sameText, sameValue, type Values } from "../model/values";
 import { unusedId as freeId } from "../model/cibEdits";
 import { child, children, type XmlElement } from "../model/xml";
 import { deleteByXPath, writeAlert, type PcsCommand, type AlertElement, type AlertAttributeSet } from "../pcs/commands";
 import { diffAttributes } from "./primitive";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The settings that an alert and its recipients have in common. */
 interface AlertSettings {

@@ -12,6 +12,7 @@ import { bootstrapPropertySetId, propertySets, unconditionalValues, type Setting
 import { isDurationAttribute, sameValue } from "../model/values";
 import { deleteByXPath, modifySectionSet, setProperties, type PcsCommand } from "../pcs/commands";
 import { planOwnedValues, type DeclaredValues, type OwnedValues, type ValueChanges } from "./values";
+import { unusedId } from "../model/cibEdits";
 
 export interface PropertiesPlan extends ValueChanges {
   readonly commands: readonly PcsCommand[];
@@ -145,14 +146,9 @@ function writeAsXml(cib: Cib, set: SettingSet, changes: readonly Change[]): PcsC
     .map(([name]) => deleteByXPath(`//cluster_property_set[@id="${set.id}"]/nvpair[@name="${name}"]`));
   const pairs = changes
     .filter(([, value]) => value !== "")
-    .map(([name, value]) => ({ id: set.ids[name] ?? freeId(cib, `${set.id}-${name}`), name, value }));
+    .map(([name, value]) => ({ id: set.ids[name] ?? unusedId(cib, `${set.id}-${name}`), name, value }));
   return pairs.length > 0
     ? [...removals, modifySectionSet("crm_config", "cluster_property_set", set.id, pairs)]
     : removals;
 }
 
-function freeId(cib: Cib, preferredId: string): string {
-  let id = preferredId;
-  for (let count = 1; cib.ids.has(id); count += 1) id = `${preferredId}-${count}`;
-  return id;
-}

@@ -11,13 +11,12 @@ import { parseRule, sameRule, withRuleIds } from "../model/ruleLanguage";
 import { formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
 import { releaseWaitersCommands } from "../marks/waiting";
-import { parseBoolean, normalizeRole } from "../model/values";
+import { parseBoolean, normalizeRole, type Values } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { child, children, descendants, renderXml, type XmlElement } from "../model/xml";
 import { addConstraint, deleteByXPath, replaceConstraint, type PcsCommand } from "../pcs/commands";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
-type Values = Readonly<Record<string, string>>;
 
 /** A constraint as a program declares it. */
 export interface DeclaredConstraint {

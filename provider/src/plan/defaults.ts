@@ -3,7 +3,7 @@ import type { Cib } from "../model/cib";
 import { sameRuleText, formatRule } from "../model/ruleText";
 import { parseScore } from "../model/score";
 import { configurationOf, parseSettingSet, type SettingSet } from "../model/settings";
-import { sameValue } from "../model/values";
+import { sameValue, type Values } from "../model/values";
 import { child, children } from "../model/xml";
 import {
   createDefaults,
@@ -16,7 +16,6 @@ import {
 import { diffAttributes } from "./primitive";
 import { assertNoDifferences, assertIdUnused } from "./refusals";
 
-type Values = Readonly<Record<string, string>>;
 
 /** A set of defaults as a program declares it. */
 export interface DeclaredDefaults {

@@ -2,9 +2,8 @@
 import { PacemakerError } from "../common/errors";
 import type { ConfiguredOperation, Primitive } from "../model/cib";
 import { parseDuration } from "../model/duration";
-import { normalizeRole } from "../model/values";
+import { normalizeRole, type Values } from "../model/values";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The roles that a monitor can have, as current versions of Pacemaker spell them. */
 const monitorRoles = ["Started", "Stopped", "Promoted", "Unpromoted"];

@@ -14,23 +14,17 @@ import {
   withSecrets,
   type PcsCommand,
 } from "../pcs/commands";
-import { planOwnedValues, noOwnedValues, type OwnedValues } from "./values";
+import { planOwnedValues, noOwnedValues, type OwnedValues, type DeclaredValues } from "./values";
+import type { Values } from "../model/values";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The settings that a program declares for a node. */
-export interface DeclaredNodeSettings {
-  /** The name of the Pulumi resource, for error messages. */
-  readonly what: string;
+export interface DeclaredNodeSettings extends Pick<DeclaredValues, "what" | "adopts" | "isSecret"> {
   readonly node: string;
   readonly attributes: Values;
   readonly utilization: Values;
   /** Whether the node is in standby and in maintenance. A mode that is omitted here is not managed. */
   readonly modes: Readonly<Partial<Record<NodeMode, boolean>>>;
-  /** Whether a value that an operator or another tool has set may be overwritten (`adopt: "update"`). */
-  readonly adopts: boolean;
-  /** Returns whether the value of this attribute is a secret, which messages must not show. */
-  readonly isSecret?: (name: string) => boolean;
 }
 
 export const nodeModes = ["standby", "maintenance"] as const;

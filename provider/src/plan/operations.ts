@@ -2,7 +2,7 @@
 import { PacemakerError } from "../common/errors";
 import type { Cib, ConfiguredOperation, Primitive } from "../model/cib";
 import { sameDuration } from "../model/duration";
-import { sameValue } from "../model/values";
+import { sameValue, type Values } from "../model/values";
 import { unusedId, roleNameTranslator } from "../model/cibEdits";
 import { renderXml, type XmlElement } from "../model/xml";
 import {
@@ -26,7 +26,6 @@ import {
   withDefaultIntervals,
 } from "./monitors";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The attributes of an operation as a program passes them, before they are converted to strings. */
 type InputValues = Readonly<Record<string, string | number | boolean>>;

@@ -3,9 +3,8 @@
  * attributes. Declared values are set, and the original value is restored when a name is no longer declared.
  */
 import { PacemakerError } from "../common/errors";
-import { sameValue } from "../model/values";
+import { sameValue, type Values } from "../model/values";
 
-type Values = Readonly<Record<string, string>>;
 
 /** The name/value pairs that a Pulumi resource manages, as recorded in its state. */
 export interface OwnedValues {

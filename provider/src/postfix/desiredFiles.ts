@@ -4,9 +4,9 @@ import type { ObservedFiles, DesiredFile } from "../model/files";
 import { findIneffectiveParameters, type EffectiveSettings } from "./effective";
 import { editMainCf } from "./mainCf";
 import { editMasterCf } from "./masterCf";
-import { builtTableExtensions, findTableTypes } from "./maps";
+import { builtTableExtensions, findTableTypes, type TableNode } from "./maps";
 import { normalizePem, textForPostfix } from "./declaredText";
-import { visitTextFiles, formatOfTableType } from "./textFormats";
+import { visitTextFiles, formatOfTableType, typesByFormat } from "./textFormats";
 import { expandMainCf, findTableUses, type TableUse } from "./tableUses";
 import { findRedirects, supportedTypes } from "./tableRedirects";
 import { planTable } from "./desiredTable";
@@ -38,16 +38,11 @@ export interface DeclaredPostfix {
 }
 
 /** The facts about a node that its Postfix configuration depends on. */
-export interface PostfixNode {
-  readonly name: string;
-  /** The table types that the node's Postfix supports. */
-  readonly types: readonly string[];
+export interface PostfixNode extends TableNode {
   /** The built-in `default_database_type` of the node's Postfix, which applies unless main.cf sets one. */
   readonly defaultType: string;
   /** The output of `postconf -d` on the node: its directories, and `redirectParameters` if its Postfix has them. */
   readonly defaults?: Readonly<Record<string, string>>;
-  /** The output lines of `compareTablesCommand`: the built tables that no longer match their source. */
-  readonly altered: readonly string[];
   /** The files as they are on the node now, by path. */
   readonly seen: ObservedFiles;
   /** The settings that postconf reports for the node's current files. */
@@ -229,24 +224,7 @@ function isBuiltSniTable(uses: readonly TableUse[], path: string): boolean {
  * all.
  */
 function isKnownTableType(type: string): boolean {
-  return [
-    "btree",
-    "cdb",
-    "cidr",
-    "dbm",
-    "hash",
-    "ldap",
-    "lmdb",
-    "memcache",
-    "mysql",
-    "nis",
-    "pcre",
-    "pgsql",
-    "regexp",
-    "sdbm",
-    "sqlite",
-    "texthash",
-  ].includes(type);
+  return type === "nis" || typesByFormat.some(([, types]) => types.includes(type));
 }
 
 /** Returns a desired file with new content that keeps the owner, group and mode of the existing file. */

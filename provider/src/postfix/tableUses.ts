@@ -1,7 +1,7 @@
 /** Finds the lookup tables and other files that main.cf and master.cf refer to. */
 import { posix } from "node:path";
 import { parseMainCf } from "./mainCf";
-import { parseMasterCf } from "./masterCf";
+import { parseMasterCf, parseServiceOverrides } from "./masterCf";
 
 /** A reference to a file in main.cf or master.cf. */
 export interface TableUse {
@@ -19,7 +19,7 @@ export interface TableUse {
 export function findTableUses(main: string, master: string, defaults: Readonly<Record<string, string>>): TableUse[] {
   const values = new Map([...Object.entries(defaults), ...parseMainCf(main)]);
   // The options of a service also apply to the variables in its other options, and in main.cf.
-  const services = [...parseMasterCf(master).values()].map(parseOptions).filter((options) => options.length > 0);
+  const services = [...parseMasterCf(master).values()].map(parseServiceOverrides).filter((options) => options.size > 0);
   return [[], ...services].flatMap((options) => findUses(new Map([...values, ...options])));
 }
 
@@ -42,14 +42,6 @@ export function expandMainCf(main: string, defaults: Readonly<Record<string, str
 
 const typeAndPathPattern = /(?<=^|[\s,{!?:])(?:([a-z][a-z0-9]*):)?(\/[^\s,{}]+)/g;
 
-/** Returns the name and value of each `-o name=value` and `-o { name = value }` option of a service. */
-function parseOptions(fields: string): [string, string][] {
-  const optionPattern = /(?:^|\s)-o\s*(?:\{\s*([^\s=]+)\s*=(.*?)\}(?=\s+-|\s*$)|([^\s=]+)=(\S*))/g;
-  return [...fields.matchAll(optionPattern)].map(([, longName, longValue, name = "", value = ""]) => [
-    longName ?? name,
-    longValue ?? value,
-  ]);
-}
 
 /**
  * Replaces `$name`, `${name}` and `$(name)` with their values. A variable that is unknown or refers to itself is left

@@ -6,12 +6,13 @@
 import { splitStatusSection, resourceHistoryPattern } from "../model/resourceHistory";
 import { resourceAndAncestors, parsePlacement, primitivesIn, type Placement } from "../model/placement";
 import { infinityScore, parseScore } from "../model/score";
-import { parseSimulatedStatus, withoutInstanceNumber, type SimulatedStatus } from "../model/simulatedStatus";
+import { parseSimulatedStatus, type SimulatedStatus } from "../model/simulatedStatus";
 import { withNodeFailover, parseToolOutput } from "../cluster/nodes/nodeSet";
 import type { Effect } from "./effects";
 import type { ShadowCluster } from "./shadow/cluster";
 import { withAwaitedPromotions } from "./shadow/promotion";
 import { simulate } from "../cluster/simulate";
+import { withoutInstanceNumber } from "../model/status";
 
 /**
  * Annotates each effect whose target node is uncertain, because other nodes have the same score or because it waits for

@@ -4,7 +4,7 @@ import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { findOperatorHold } from "../diagnosis/explain";
 import { warnOfPostfixMoves } from "../remotePostfix/moveWarnings";
 import type { Operation, OperationResult, DryRunResult } from "./operation";
-import { describeChange, effectsToTransitionDiff, formatWordList } from "./transitionDiff";
+import { describeChange, effectsToTransitionDiff } from "./transitionDiff";
 import { formatEffectCounts, formatEffect, type Effect } from "./effects";
 import type { ShadowCluster } from "./shadow/cluster";
 import { formatSkippedCommands } from "./shadow/systemd";
@@ -12,6 +12,7 @@ import { parseCib, type Cib } from "../model/cib";
 import { hasWork } from "./dryRun";
 import { describeResource } from "../manifest/manifest";
 import { simulateSurvival } from "./stoppedResources";
+import { joinWithAnd } from "../diagnosis/causes/evidence";
 
 /**
  * Whether the operation changes the CIB. Resources that manage files do not count, because they report their own
@@ -226,7 +227,7 @@ function reportSummary(
     .filter((resourceOutcome) => changesCluster(resourceOutcome.operation) && !wasSimulated(resourceOutcome))
     .map(({ id }) => id);
   // During a preview, Pulumi does not tell a provider which resources it will delete.
-  const omitted = formatWordList([
+  const omitted = joinWithAnd([
     "deletions",
     ...(unsimulatedIds.length > maxNamedInSummary ? [`${unsimulatedIds.length} changes`] : unsimulatedIds),
   ]);

@@ -1,6 +1,7 @@
 /** Compares the scheduler's actions without and with a change, and describes the difference. */
 import type { SimulatedAction, TransitionDiff } from "../model/simulatedActions";
 import { parseRestartDurations, type Effect } from "./effects";
+import { joinWithAnd } from "../diagnosis/causes/evidence";
 
 /**
  * Describes the actions that a change causes, for example "restart smtp_ip and smtp_service on node-01". Returns
@@ -15,9 +16,9 @@ export function describeTransitionDiff(diff: TransitionDiff): string | undefined
   }
   const parts = [...resources].map(([key, names]) => {
     const [verb, place] = key.split("\n");
-    return `${verb} ${formatWordList(names)}${place}`;
+    return `${verb} ${joinWithAnd(names)}${place}`;
   });
-  return parts.length > 0 ? formatWordList(parts) : undefined;
+  return parts.length > 0 ? joinWithAnd(parts) : undefined;
 }
 
 /**
@@ -101,8 +102,3 @@ function formatAction({ action, node, source, target, blocked }: SimulatedAction
   return [verb, `${source ? ` from ${source}` : ""} to ${target}`];
 }
 
-/** Joins words as an English list: "a", "a and b", "a, b and c". */
-export function formatWordList(words: readonly string[]): string {
-  const last = words.at(-1) ?? "";
-  return words.length > 1 ? `${words.slice(0, -1).join(", ")} and ${last}` : last;
-}

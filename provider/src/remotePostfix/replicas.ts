@@ -1,14 +1,14 @@
 /** Reads from the nodes how far the replicas of a spool on DRBD are. */
 import type { NodeClient } from "../cluster/nodes/nodeSet";
 import { queryNodes } from "../cluster/nodes/onEach";
-import type { Cib, Primitive } from "../model/cib";
+import type { Primitive } from "../model/cib";
 import { parseGeneration } from "../model/drbd/generation";
 import { drbdAgent, isDrbdDevice } from "../model/drbd/names";
 import { findSoleWriter, judgeReplicas, type Standing } from "../model/drbd/standing";
 import { parseReplicaState, type ReplicaState } from "../model/drbd/state";
-import type { ClusterStatus } from "../model/status";
 import { locateSpool } from "../postfix/spool/locate";
 import type { Queues } from "./queues";
+import type { ClusterView } from "./intake";
 
 /** The property names are part of the JSON output of `status`. */
 export interface JudgedReplica extends ReplicaState {
@@ -26,10 +26,6 @@ export interface Replication {
   readonly failedStarts: Readonly<Record<string, string>>;
 }
 
-interface ClusterView {
-  readonly cib: Cib;
-  readonly status: ClusterStatus;
-}
 
 /** Prints the state of a device, which may be given by one of its links. Any user can run it. */
 const script = `PATH=$PATH:/usr/sbin:/sbin; device=$(readlink -f "$1"); minor=\${device#/dev/drbd}

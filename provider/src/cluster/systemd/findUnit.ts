@@ -15,6 +15,7 @@ import { assertNoSecondManager, warnOfLikelyManagers } from "./managers";
 import { findOnlineNodes } from "../nodes/online";
 import { warnOfOutsideStarts } from "./outsideStarts";
 import { warnOfPartOfUnits } from "./stoppedWith";
+import { isService } from "../../model/unitStarters";
 
 /** A declared systemd unit, as it was resolved on the cluster's nodes. */
 export interface UnitOnNodes {
@@ -174,7 +175,6 @@ function assertUnitUsable(resource: string, declared: string, nodeUnits: readonl
     );
 }
 
-const isService = (name: string): boolean => name.endsWith(".service");
 
 const isWrapperOf = (wrapper: Unit, { name }: Unit): boolean => wrappedInstances(wrapper).includes(name);
 

@@ -12,7 +12,7 @@ import type { ClusterNode } from "../nodes/clusterNode";
 import { readInstallSection, type NodeStarters } from "./companions";
 import { inspectUnit } from "./inspect";
 
-interface UnitStart {
+export interface UnitStart {
   readonly start: OutsideStart;
   /** The full name of the unit that is started: the service, or its wrapper. */
   readonly unit: string;

@@ -179,11 +179,10 @@ export function configuredIdOf({ objects }: Placement, id: string): string {
 export function activeNodesOf(evidence: Evidence, id: string, role?: string): string[] {
   const { placement, simulated } = evidence;
   const resource = placement.objects.get(id);
-  const isPromoted = (roleName: string) => /^(promoted|master)$/i.test(roleName);
   const nodesByPart = runnablePartsOf(evidence, id).map((primitive) =>
     (simulated.instances.get(primitive) ?? [])
       .filter((instance) =>
-        role !== undefined && isPromoted(role) ? isPromoted(instance.role) : instance.role !== "Stopped",
+        isPromoted(role) ? isPromoted(instance.role) : instance.role !== "Stopped",
       )
       .flatMap(({ nodes }) => nodes)
       .flatMap((node) => hostNodesOf(evidence, node)),
@@ -231,3 +230,8 @@ export function pcsCommandFor({ objects }: Pick<Placement, "objects">, id: strin
 export function joinWithAnd(names: readonly string[]): string {
   return names.length < 2 ? (names[0] ?? "") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
+
+export function isPromoted(role: string | undefined): boolean {
+  return /^(promoted|master)$/i.test(role ?? "");
+}
+

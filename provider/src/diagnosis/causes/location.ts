@@ -7,7 +7,7 @@ import { infinityScore, formatScore, parseScore } from "../../model/score";
 import { isFalse, type Placement } from "../../model/placement";
 import { child, children, type XmlElement } from "../../model/xml";
 import { findConstraintsOn, isCliConstraint, type IndexedConstraint } from "./constraintIndex";
-import { joinWithAnd, referencedSubjects, type ConfigurationEvidence, type Evidence, type NodeCause } from "./evidence";
+import { joinWithAnd, referencedSubjects, isPromoted, type ConfigurationEvidence, type Evidence, type NodeCause } from "./evidence";
 import { commandRemedy, operatorRemedy, subjectIs, type Diagnostic, type Remedy } from "../diagnostic";
 
 /** Returns the nodes that location constraints exclude for the subjects, including by patterns, sets and rules. */
@@ -153,9 +153,6 @@ function affectedSubjects(
   ];
 }
 
-function isPromoted(role: string | undefined): boolean {
-  return /^(promoted|master)$/i.test(role ?? "");
-}
 
 /** Whether an `rsc-pattern` matches a resource. Pacemaker matches only top-level resources, not their children. */
 function matchesPattern({ objects }: Placement, pattern: string, id: string): boolean {

@@ -17,6 +17,7 @@ import { pythonCommand } from "../../common/python";
 import { readNodeScript } from "../../common/nodeScripts";
 import { scaleLimit, type TimeoutScale } from "../../common/timeoutFactor";
 import { parseListeners, showListenersCommand } from "../servers/listeners";
+import type { ExecResult } from "../../ssh/exec";
 
 /** How long each command of batch.py may take. */
 const jobTimeoutSeconds = 20;
@@ -27,15 +28,9 @@ interface Job {
   readonly stdin?: string;
 }
 
-/** The exit code and output of one command that batch.py ran. */
-export interface JobResult {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
 
 /** The results of the commands that batch.py ran, by job name. */
-export type JobResults = Readonly<Record<string, JobResult | undefined>>;
+export type JobResults = Readonly<Record<string, ExecResult | undefined>>;
 
 /** The units, addresses, resource agents and Postfix instances to inspect on every node. */
 export interface InspectionTargets {
@@ -246,7 +241,7 @@ function parsePacemakerVersion(text: string | undefined): [string, string][] {
  */
 function parseAgentHashes(
   agents: InspectionTargets["agents"],
-  result: JobResult | undefined,
+  result: ExecResult | undefined,
 ): [string, string | undefined][] {
   const { stdout = "", stderr = "" } = result ?? {};
   const hashes = new Map(
@@ -267,7 +262,7 @@ function parseAgentHashes(
  * not exist. File paths are ignored, because they differ on nodes where /lib is not a symlink to /usr/lib. Files in
  * /run are ignored, because Pacemaker creates a drop-in there while it runs the unit.
  */
-function hashUnitFiles(unit: string, result: JobResult | undefined): [string, string | undefined][] {
+function hashUnitFiles(unit: string, result: ExecResult | undefined): [string, string | undefined][] {
   if (result?.code === 0) {
     const files = result.stdout
       .split(/^(?=# \/)/m)

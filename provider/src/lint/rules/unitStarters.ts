@@ -1,23 +1,13 @@
 /** The lint rule that finds cluster-managed systemd units that systemd can start because of another unit. */
 import { listUnitManagers } from "../../model/managers";
 import { fullUnitName, wrappedInstances, type Unit } from "../../model/unit";
-import {
-  describeStartLink,
-  linksAfterDisable,
-  findOutsideStart,
-  startLinkRemedy,
-  type OutsideStart,
-} from "../../model/unitStarters";
+import { describeStartLink, linksAfterDisable, findOutsideStart, startLinkRemedy } from "../../model/unitStarters";
 import type { LintProblem, LintRule } from "../evidence";
+import type { UnitStart } from "../../cluster/systemd/outsideStarts";
 
 /** The systemd units of one node, by primary name and by alias. */
 type Units = ReadonlyMap<string, Unit>;
 
-interface UnitStart {
-  readonly start: OutsideStart;
-  /** The full name of the unit that is started: the resource's own unit, or the wrapper of that unit. */
-  readonly unit: string;
-}
 
 export const unitStarterRules = {
   "started-by-unit": ({ cib, nodes }) => {

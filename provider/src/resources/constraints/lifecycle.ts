@@ -3,7 +3,7 @@ import type { Constraint } from "../../model/cib";
 import { constraintResourceIds } from "../../plan/constraint";
 import { declaredConstraint } from "./inputs";
 import { isOwnershipOutdated, computeOwnership, type Ownership } from "./ownership";
-import type { ResourceType } from "../../lifecycle/resourceType";
+import type { ResourceType, FamilyMembers } from "../../lifecycle/resourceType";
 import { constraintTraits } from "../../manifest/traits";
 import { applyConstraint, preflightConstraint, previewConstraintUpdate } from "./apply";
 import { awaitConstraintReady } from "./awaitReady";
@@ -11,20 +11,7 @@ import { deleteConstraint } from "./delete";
 import { refreshConstraint } from "./read";
 import type { ConstraintInputs } from "./schema";
 
-type SharedMembers =
-  | "preflight"
-  | "apply"
-  | "previewChange"
-  | "awaitReady"
-  | "placedResources"
-  | "blocksStart"
-  | "read"
-  | "delete"
-  | "record"
-  | "isRecordOutdated"
-  | "importedOutputs"
-  | "normalize"
-  | "traits";
+type SharedMembers = FamilyMembers | "blocksStart" | "read" | "record" | "isRecordOutdated" | "importedOutputs" | "normalize";
 
 /** Returns the handlers for a constraint type. */
 export function constraintLifecycle<Inputs extends ConstraintInputs>(

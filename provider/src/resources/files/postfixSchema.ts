@@ -6,9 +6,8 @@ import { z } from "zod";
 import { normalizePem } from "../../postfix/declaredText";
 import { postfixFilePaths, resolvePostfixPath } from "../../postfix/desiredFiles";
 import { account, content, file, mode, namedFiles } from "./schema";
-import { text } from "../../lifecycle/schema";
+import { text, controlCharacter } from "../../lifecycle/schema";
 
-const controlCharacter = /[\p{Cc}]/u;
 
 const expectedMainValue = `a string, a number, true or false, a list of strings, null, or { perNode: { NODE: value } }`;
 

@@ -2,8 +2,8 @@
 import type { Properties } from "../../manifest/inputs";
 import type { Primitive } from "../../model/cib";
 import { toTypedValues } from "../../model/typedValues";
+import type { Values } from "../../model/values";
 
-type Values = Readonly<Record<string, string>>;
 
 /**
  * Returns the imported inputs that FloatingIp and SystemdResource have in common. `monitorInterval` is a placeholder,

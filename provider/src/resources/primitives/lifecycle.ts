@@ -32,7 +32,7 @@ import { keepsSpellings, recordExactOptions, type OptionsState } from "./optionS
 import { isReplacedInSameGroup, replacedId, previousIfSameObject, withoutReplaced } from "../../lifecycle/replacements";
 import { restoreHotStandbyCommands } from "../group/hotStandby";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { Applied, ChangeRequest, Request, ResourceType } from "../../lifecycle/resourceType";
+import type { Applied, ChangeRequest, Request, ResourceType, FamilyMembers } from "../../lifecycle/resourceType";
 import { ownClone, withClone } from "../../manifest/queries";
 import { withStartBlockers } from "../../operations/marks/startBlockers";
 import { primitiveTraits } from "../../manifest/traits";
@@ -74,12 +74,11 @@ interface SharedOutputs {
   exactOptions?: true;
 }
 
-type SharedMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
 
 /** Returns every required handler except `read` for a resource type that manages one primitive. */
 export function primitiveLifecycle<Inputs extends PrimitiveInputs>(
   hooks: PrimitiveHooks<Inputs>,
-): Pick<ResourceType<Inputs, SharedOutputs>, SharedMembers> {
+): Pick<ResourceType<Inputs, SharedOutputs>, FamilyMembers> {
   return {
     traits: primitiveTraits,
     preflight: (request) => preflightPrimitive(hooks, request),

@@ -2,8 +2,6 @@
 import { z } from "zod";
 import { observeShared } from "../../cluster/cibReader";
 import { PacemakerError } from "../../common/errors";
-import { propertySets, unconditionalValues } from "../../model/settings";
-import { parseBoolean } from "../../model/values";
 import type { Cib } from "../../model/cib";
 import type { AclPermission } from "../../pcs/commands";
 import {
@@ -20,6 +18,7 @@ import { adopt, connection, id, text, wrong } from "../../lifecycle/schema";
 import { previousIfSameObject } from "../../lifecycle/replacements";
 import { settingsLifecycle, withKeptWarning } from "./lifecycle";
 import { dependencyTimeoutSeconds, waitForDependencies } from "../../operations/dependencies";
+import { hasAcls } from "../../lifecycle/ownerMarks";
 
 const expectedAccess = `"read", "write" or "deny"`;
 const isUserName = (value: string): boolean => /^[^\s\p{Cc}"'<>&]+$/u.test(value);
@@ -81,8 +80,6 @@ const toDeclared = (inputs: Inputs): DeclaredAclRole => ({
   groups: inputs.groups ?? [],
 });
 
-const areAclsEnabled = (cib: Cib): boolean =>
-  parseBoolean(unconditionalValues(propertySets(cib))["enable-acl"] ?? "false") === true;
 
 /** Returns warnings if the role has no effect, or if it may lock out the user that the provider logs in as. */
 function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
@@ -95,7 +92,7 @@ function findRoleWarnings(cib: Cib, inputs: Inputs): string[] {
     permissions.some(({ access, xpath }) => access === "write" && xpath === "/cib");
   const consequence = `if that user cannot write to /cib, the next run will fail.`;
   return [
-    ...(areAclsEnabled(cib) ? [] : [`has no effect until the cluster property enable-acl is true.`]),
+    ...(hasAcls(cib) ? [] : [`has no effect until the cluster property enable-acl is true.`]),
     ...(exemptUsers.length > 0
       ? [`does not restrict ${exemptUsers.join(" and ")}: Pacemaker always gives them full access.`]
       : []),

@@ -11,7 +11,7 @@ import { validateOnCopy, transact } from "../../cluster/transaction/transact";
 import type { Cib } from "../../model/cib";
 import type { PcsCommand } from "../../pcs/commands";
 import type { ClusterSession } from "../../session/clusterSession";
-import type { ResourceType } from "../../lifecycle/resourceType";
+import type { ResourceType, FamilyMembers } from "../../lifecycle/resourceType";
 import { settingsTraits } from "../../manifest/traits";
 
 /** The pcs commands for a change of settings, and the outputs to store afterwards. */
@@ -92,7 +92,6 @@ interface SettingsDefinition<Inputs, Outputs> {
   readonly verify?: (session: ClusterSession, inputs: Inputs) => Promise<void>;
 }
 
-type SharedMembers = "preflight" | "apply" | "previewChange" | "awaitReady" | "placedResources" | "delete" | "traits";
 
 /** Returns the handlers for a settings type. */
 export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
@@ -103,7 +102,7 @@ export function settingsLifecycle<Inputs extends CommonInputs, Outputs>({
   waitForDependencies,
   finalizeOutputs: finalizeOutputs = (_session, _inputs, outputs) => outputs,
   verify,
-}: SettingsDefinition<Inputs, Outputs>): Pick<ResourceType<Inputs, Outputs>, SharedMembers> {
+}: SettingsDefinition<Inputs, Outputs>): Pick<ResourceType<Inputs, Outputs>, FamilyMembers> {
   return {
     traits: settingsTraits,
 

@@ -2,8 +2,8 @@
 import { ownerOf } from "../../marks/owner";
 import type { Cib } from "../../model/cib";
 import type { ClusterSession } from "../../session/clusterSession";
+import type { Values } from "../../model/values";
 
-type Values = Readonly<Record<string, string>>;
 
 /**
  * Leaves out the settings that have an owner mark. A stack has created them, so the value that a resource finds is not
