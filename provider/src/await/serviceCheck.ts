@@ -2,7 +2,7 @@
 import type { ClusterReader } from "../cluster/cibReader";
 import type { NetworkState } from "../cluster/nodeCache";
 import type { ClusterNode } from "../cluster/nodes/clusterNode";
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, errorMessage } from "../common/errors";
 import { listensOn, parseAddresses, sameAddress, type NodeAddress } from "../model/network";
 import { findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
 import { poll } from "../common/poll";
@@ -143,7 +143,7 @@ function readNetworkStateCached(
   const reading = readNetworkState(session, node, resource).catch((error: unknown) => {
     session.reporter.warn(
       resource,
-      `could not check whether it responds on ${node}: ${error instanceof Error ? error.message : String(error)}`,
+      `could not check whether it responds on ${node}: ${errorMessage(error)}`,
     );
     return undefined;
   });

@@ -1,5 +1,5 @@
 /** Prints the error that has ended a command, in the form that the command line asks for. */
-import { PacemakerError } from "../common/errors";
+import { PacemakerError, errorMessage } from "../common/errors";
 import type { Output } from "./command";
 import { checkResult, formatCheckResult } from "./explain/check";
 import { UsageError } from "./usage";
@@ -19,7 +19,7 @@ export interface FailureForm {
  * @throws the error itself if it is a fault of this package, so that its stack is printed.
  */
 export function reportFailure(error: unknown, { json, check }: FailureForm, { out, err }: Output): number {
-  const errors = [error instanceof Error ? error.message : String(error)];
+  const errors = [errorMessage(error)];
   const result = check ? checkResult("UNKNOWN", errors) : undefined;
   if (json) out(`${JSON.stringify({ check: result, errors }, undefined, 2)}\n`);
   else if (result) out(formatCheckResult(result));

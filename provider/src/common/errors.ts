@@ -55,3 +55,5 @@ export class PacemakerError extends Error {
     this.isOfMissing = isOfMissing;
   }
 }
+
+export const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));

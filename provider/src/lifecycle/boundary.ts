@@ -1,5 +1,5 @@
 /** Converts properties and errors between Pulumi's conventions and ours. */
-import { PacemakerError, type ErrorKind } from "../common/errors";
+import { PacemakerError, errorMessage, type ErrorKind } from "../common/errors";
 import type { Properties } from "../manifest/inputs";
 import type { CheckFailure } from "./schema";
 
@@ -44,7 +44,7 @@ function withKind(kind: ErrorKind, message: string): string {
 /** Returns the error's message with its kind in front. Only the text reaches the user, or a program that runs Pulumi. */
 export function messageOf(error: unknown): string {
   if (error instanceof PacemakerError) return withKind(error.kind, error.message);
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }
 
 /** The fields of an error that direct callers of the handlers, such as tests, can rely on. */

@@ -108,6 +108,12 @@ export function text(expected: string, isValid: (value: string) => boolean) {
     .refine(isValid, { error: (issue) => wrong(issue.input, expected) });
 }
 
+/** Like `text`, for a number. */
+export function numeric(expected: string, isValid: (value: number) => boolean): z.ZodNumber {
+  const error = ({ input }: { input?: unknown }): string => wrong(input, expected);
+  return z.number({ error }).refine(isValid, { error });
+}
+
 /** Returns the end of an error message that shows the invalid value and describes a valid one. */
 export function wrong(value: unknown, expected: string): string {
   return value === undefined
@@ -144,11 +150,7 @@ export const ip = text(
 
 const expectedPrefix = `a whole number of bits: 1 to 32 for IPv4, 1 to 128 for IPv6, such as 24`;
 
-export const prefix = z
-  .number({ error: (issue) => wrong(issue.input, expectedPrefix) })
-  .refine((value) => Number.isInteger(value) && value >= 1 && value <= 128, {
-    error: (issue) => wrong(issue.input, expectedPrefix),
-  });
+export const prefix = numeric(expectedPrefix, (value) => Number.isInteger(value) && value >= 1 && value <= 128);
 
 /** Rejects a prefix length above 32 for an IPv4 address. */
 export function checkPrefix(inputs: { ip?: unknown; cidrNetmask?: unknown }, context: z.RefinementCtx): void {
@@ -218,9 +220,7 @@ export const maxDisruption = z.enum(disruptions, { error: (issue) => wrong(issue
 
 const expectedSurvives = `the number of nodes that may fail at the same time, 1 or 2`;
 
-export const survives = z
-  .number({ error: (issue) => wrong(issue.input, expectedSurvives) })
-  .refine((value) => value === 1 || value === 2, { error: (issue) => wrong(issue.input, expectedSurvives) });
+export const survives = numeric(expectedSurvives, (value) => value === 1 || value === 2);
 
 export const unit = text(
   `the name of a systemd service, with or without ".service", such as "postfix" or "postfix@-"`,
@@ -245,13 +245,8 @@ export function withoutColdStandby(inputs: Record<string, unknown>): Record<stri
   return mode === undefined || mode === "cold" ? others : inputs;
 }
 
-export const port = z
-  .number({ error: (issue) => wrong(issue.input, expectedPort) })
-  .refine((value) => Number.isInteger(value) && value >= 1 && value <= 65535, {
-    error: (issue) => wrong(issue.input, expectedPort),
-  });
+export const port = numeric(expectedPort, (value) => Number.isInteger(value) && value >= 1 && value <= 65535);
 
-const namePattern = /^[A-Za-z_][A-Za-z0-9_.-]*$/;
 export const controlCharacter = /\p{Cc}/u;
 
 /**
@@ -283,7 +278,7 @@ function findAttributeProblem(
   reserved: Readonly<Record<string, string>>,
 ): string | undefined {
   if (name in reserved) return `cannot be set here: ${reserved[name]}`;
-  if (!namePattern.test(name))
+  if (!idPattern.test(name))
     return `is not a valid attribute name: it must be a letter or "_", then letters, digits, "_", "." or "-"`;
   if (value === "") return `is empty, which pcs takes as "remove it": leave the name out instead`;
   if (typeof value === "string" && controlCharacter.test(value))

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readNodeScript } from "../common/nodeScripts";
 import { findConfigFolderCommand } from "./instance";
 import { findDifferingParameters, type MainChanges } from "./mainCf";
+import { groupEntries } from "../common/groups";
 
 /** The Postfix version, settings and referenced files of one node, as setup.py prints them. */
 export interface PostfixSetup {
@@ -70,12 +71,8 @@ export function describeSetupDifferences(
       // Compare the raw values before masking host names: a node may be called "mail", which occurs in many values.
       const isSame = new Set(nodes.map((node) => valuesOf(setups.get(node)!)[key])).size < 2;
       if (isSame) return [];
-      const nodesByValue = new Map<string | undefined, string[]>();
-      for (const node of nodes) {
-        const setup = setups.get(node)!;
-        const value = maskHostNames(valuesOf(setup)[key], setup.names);
-        nodesByValue.set(value, [...(nodesByValue.get(value) ?? []), node]);
-      }
+      const masked = (setup: PostfixSetup): string | undefined => maskHostNames(valuesOf(setup)[key], setup.names);
+const nodesByValue = groupEntries(nodes.map((node) => [masked(setups.get(node)!), node]));
       if (nodesByValue.size < 2) return [];
       const values = [...nodesByValue.values()].map((nodesWithValue) => {
         const value = valuesOf(setups.get(nodesWithValue[0]!)!)[key];

@@ -12,6 +12,7 @@ import { stageOnNode } from "../cluster/transaction/stageOnNode";
 import { observeShared } from "../cluster/cibReader";
 import type { ClusterSession } from "../session/clusterSession";
 import { scaleLimit } from "../common/timeoutFactor";
+import { errorMessage } from "../common/errors";
 
 /**
  * The total time that one run may spend on these simulations. It is limited because Pulumi diffs resources one after
@@ -148,6 +149,3 @@ function formatNames(changes: readonly PendingChange[]): string {
   return changes.map(({ what }) => what).join(", ");
 }
 
-function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

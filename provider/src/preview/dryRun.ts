@@ -31,6 +31,7 @@ import { locateOperations, belongsToOtherCluster, hostsOf } from "./otherCluster
 import { indexPredecessors, comesBefore, createsDependency } from "./order";
 import { explainStoppedResources } from "./stoppedResources";
 import { needsPackageFile } from "../lifecycle/providedFiles";
+import { errorMessage } from "../common/errors";
 
 /**
  * Performs Pulumi's planned operations on a shadow copy of the cluster. The real cluster is not changed.
@@ -111,7 +112,7 @@ export async function dryRun(
           operation,
           // An unreachable node means that the result is unknown, not that the change is refused.
           outcome: runsPreflight && isClusterUnreachableError(error) ? "not looked at" : "refused",
-          why: error instanceof Error ? error.message : String(error),
+          why: errorMessage(error),
         };
       }
     })();

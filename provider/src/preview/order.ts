@@ -2,15 +2,14 @@
 import { neededFile } from "../lifecycle/providedFiles";
 import { describeResource } from "../manifest/manifest";
 import type { Operation } from "./operation";
+import { groupEntries } from "../common/groups";
 
 /**
  * Returns a function that gives the indexes of an operation's possible predecessors: the operations with its own URN or
  * with a URN in `after`. For a delete, every operation is a possible predecessor.
  */
 export function indexPredecessors(operations: readonly Operation[]): (operation: Operation) => ReadonlySet<number> {
-  const indexesByUrn = new Map<string, number[]>();
-  for (const [position, { urn }] of operations.entries())
-    indexesByUrn.set(urn, [...(indexesByUrn.get(urn) ?? []), position]);
+  const indexesByUrn = groupEntries(operations.map(({ urn }, position) => [urn, position]));
   const allIndexes = new Set(operations.keys());
   return ({ verb, urn, after }) =>
     verb === "delete"

@@ -2,18 +2,15 @@
 import type { SimulatedAction, TransitionDiff } from "../model/simulatedActions";
 import { parseRestartDurations, type Effect } from "./effects";
 import { joinWithAnd } from "../diagnosis/causes/evidence";
+import { groupEntries } from "../common/groups";
 
 /**
  * Describes the actions that a change causes, for example "restart smtp_ip and smtp_service on node-01". Returns
  * undefined if it causes none.
  */
 export function describeTransitionDiff(diff: TransitionDiff): string | undefined {
-  const resources = new Map<string, string[]>();
-  for (const action of actionsCausedByChange(diff)) {
-    const [verb, place] = formatAction(action);
-    const key = `${verb}\n${place}`;
-    resources.set(key, [...(resources.get(key) ?? []), action.resource]);
-  }
+  const actions = actionsCausedByChange(diff);
+const resources = groupEntries(actions.map((action) => [formatAction(action).join("\n"), action.resource]));
   const parts = [...resources].map(([key, names]) => {
     const [verb, place] = key.split("\n");
     return `${verb} ${joinWithAnd(names)}${place}`;

@@ -27,6 +27,7 @@ import { ignoreWarning } from "../common/reporter";
 import { asPacemakerError, findNodeByName, type NodeClient } from "../cluster/nodes/nodeSet";
 import { findOnlineNodes } from "../cluster/nodes/online";
 import { printable } from "../common/toolOutput";
+import { groupEntries } from "../common/groups";
 
 /**
  * Verifies that the unit's Postfix instance exists on every reachable node. Debian's template unit accepts any instance
@@ -89,9 +90,7 @@ export async function assertPostfixSupportsHotStandby(
       return { node: clusterNode.node, reasons: addresses.flatMap((ip) => findHotStandbyProblems(settings, ip)) };
     }),
   );
-  const nodesByReason = new Map<string, string[]>();
-  for (const { node, reasons } of problemsByNode)
-    for (const reason of reasons) nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
+  const nodesByReason = groupEntries(problemsByNode.flatMap(({ node, reasons }) => reasons.map((one) => [one, node])));
   if (nodesByReason.size > 0) throw hotStandbyError(resource, nodesByReason);
 }
 

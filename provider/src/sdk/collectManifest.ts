@@ -6,6 +6,7 @@ import { buildManifest, type Declaration, type Manifest } from "../manifest/mani
 import type { ConnectionArgs } from "./connection";
 import { lintSettings } from "./lintSettings";
 import { findSecretPaths } from "./secrets";
+import { withTimeoutFallback } from "../common/deferred";
 
 /** The ids of a group's or a clone's resources that a destroy leaves in place, by the option that keeps them. */
 export interface Kept {
@@ -134,9 +135,7 @@ class ProgramRun {
       .filter(({ cluster, declaration }) => !cluster.hosts && declaration.id !== undefined && contributes(declaration))
       .map(({ cluster }) => cluster.resolved);
     if (pending.length === 0) return;
-    let timer: NodeJS.Timeout | undefined;
-    await Promise.race([new Promise((resolve) => (timer = setTimeout(resolve, hostsTimeoutMs))), Promise.all(pending)]);
-    clearTimeout(timer);
+    await withTimeoutFallback(hostsTimeoutMs, Promise.all(pending), () => undefined);
   }
 
   /** Without hosts, every resource counts as being in the cluster. With hosts, one whose hosts are not known does not. */

@@ -8,6 +8,7 @@ import { createLoginSteps, type SshCredentials, type LoginRecord } from "./ident
 import { createPasswordGuard, type PasswordGuard } from "./passwords";
 import type { HostKeyVerifier } from "./trust";
 import type { Duplex } from "node:stream";
+import { withTimeoutFallback } from "../common/deferred";
 
 /** The byte stream that carries an ssh connection. It keeps the process alive until `unref` is called. */
 export interface Wire {
@@ -211,15 +212,7 @@ function createClient(ssh: Ssh, wire: Wire, endpoint: Endpoint, timeouts: SshTim
       client.closed = true;
       client.ref();
       ssh.end();
-      let timer: NodeJS.Timeout | undefined;
-      const timedOut = new Promise<void>((resolve) => {
-        timer = setTimeout(() => {
-          wire.stream.destroy();
-          resolve();
-        }, timeouts.close);
-      });
-      await Promise.race([closed, timedOut]);
-      clearTimeout(timer);
+await withTimeoutFallback(timeouts.close, closed, () => void wire.stream.destroy());
       client.unref();
     },
   };

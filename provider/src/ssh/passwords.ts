@@ -1,5 +1,5 @@
 /** Keeps a wrong password from being sent to several hosts, which could lock the account. */
-import { deferred, type Deferred } from "../common/deferred";
+import { deferred, withTimeoutFallback, type Deferred } from "../common/deferred";
 
 /**
  * Tracks whether one user's password has been accepted or refused, across all hosts of a connection. The hosts often
@@ -41,7 +41,7 @@ export function createPasswordGuard(maxWaitMs: number): PasswordGuard {
       while (pendingAttempt && refusedBy === undefined && !wasAccepted) {
         const remainingMs = deadline - performance.now();
         if (remainingMs <= 0) return undefined;
-        await waitAtMost(remainingMs, pendingAttempt.promise);
+        await withTimeoutFallback(remainingMs, pendingAttempt.promise, () => undefined);
       }
       if (refusedBy === undefined && !wasAccepted) pendingAttempt = deferred();
       return refusedBy;
@@ -58,11 +58,3 @@ export function createPasswordGuard(maxWaitMs: number): PasswordGuard {
   };
 }
 
-async function waitAtMost(milliseconds: number, promise: Promise<void>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const timedOut = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, milliseconds);
-  });
-  await Promise.race([promise, timedOut]);
-  clearTimeout(timer);
-}

@@ -1,6 +1,6 @@
 /** Connects to a cluster's hosts, chooses the node that runs commands, and fails over to another if it is lost. */
 import { routeName, type Connection } from "../../common/connection";
-import { PacemakerError, type ErrorKind } from "../../common/errors";
+import { PacemakerError, errorMessage, type ErrorKind } from "../../common/errors";
 import type { Reporter } from "../../common/reporter";
 import type { SecretSet } from "../../common/secretSet";
 import { scaleLimit } from "../../common/timeoutFactor";
@@ -15,6 +15,7 @@ import { printable } from "../../common/toolOutput";
 import { formatArgvForMessage } from "../../ssh/command";
 import type { ClusterIdentity } from "../../model/identity";
 import { guardCibSecrets, withPrintableReasons } from "./cibSecrets";
+import { withTimeoutFallback } from "../../common/deferred";
 
 /** The result of connecting to one host: its cluster node, or the error. */
 export type HostAttempt =
@@ -173,20 +174,9 @@ export async function withNodeFailover<Result>(
 }
 
 /** Whether the promise resolves or rejects within the given time. */
-async function settlesWithin(work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const timedOut = new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), timeoutMs);
-  });
-  const settled = work.then(
-    () => true,
-    () => true,
-  );
-  try {
-    return await Promise.race([settled, timedOut]);
-  } finally {
-    clearTimeout(timer);
-  }
+function settlesWithin(work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
+const settled = Promise.allSettled([work]).then(() => true);
+return withTimeoutFallback(timeoutMs, settled, () => false);
 }
 
 /**
@@ -422,5 +412,5 @@ export function noUsableHostError(
 /** Returns a PacemakerError unchanged, and wraps any other error in one of kind "cluster". */
 export function asPacemakerError(error: unknown): PacemakerError {
   if (error instanceof PacemakerError) return error;
-  return new PacemakerError("cluster", error instanceof Error ? error.message : String(error));
+  return new PacemakerError("cluster", errorMessage(error));
 }

@@ -2,6 +2,7 @@
 import { quoteArgv } from "../../common/quote";
 import type { ClusterNode } from "../nodes/clusterNode";
 import { inspectUnit, systemctl } from "./inspect";
+import { groupEntries } from "../../common/groups";
 
 /** A record of a unit that was stopped or disabled on a node. */
 export interface UnitChange {
@@ -60,18 +61,15 @@ function restoreCommand({ name, wasEnabled, wasStopped }: UnitChange): string[] 
  * node-02`.
  */
 export function formatRestoreCommands(changes: readonly UnitChange[]): string {
-  const nodes = new Map<string, string[]>();
-  for (const change of changes) {
-    const [, ...args] = restoreCommand(change);
-    const command = `"systemctl ${quoteArgv(args)}"`;
-    nodes.set(command, [...(nodes.get(command) ?? []), change.clusterNode.node]);
-  }
-  return [...nodes].map(([command, names]) => `${command} on ${names.sort().join(", ")}`).join("; ");
+return formatWithNodes(changes, (change) => `"systemctl ${quoteArgv(restoreCommand(change).slice(1))}"`);
 }
 
 /** Formats the changed units with their nodes, such as `postfix on node-01, node-02`. */
 export function formatChangedUnits(changes: readonly UnitChange[]): string {
-  const nodes = new Map<string, string[]>();
-  for (const { name, clusterNode } of changes) nodes.set(name, [...(nodes.get(name) ?? []), clusterNode.node]);
+  return formatWithNodes(changes, ({ name }) => name);
+}
+
+function formatWithNodes(changes: readonly UnitChange[], textOf: (change: UnitChange) => string): string {
+const nodes = groupEntries(changes.map((change) => [textOf(change), change.clusterNode.node]));
   return [...nodes].map(([name, names]) => `${name} on ${names.sort().join(", ")}`).join("; ");
 }

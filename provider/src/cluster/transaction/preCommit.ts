@@ -1,5 +1,5 @@
 /** Pre-commit hooks: work outside the CIB that must be done before a change is pushed. */
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, errorMessage } from "../../common/errors";
 
 /**
  * Work outside the CIB that a change requires, such as stopping a systemd unit. It runs after the change has been
@@ -45,6 +45,3 @@ export async function rollBackPreCommitHook(hook: PreCommitHook, error: unknown)
   );
 }
 
-function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

@@ -1,6 +1,6 @@
 /** Applies changes to the CIB in batched transactions: observe, plan, stage on a copy, verify, and push. */
 import { deferred, withTimeoutFallback } from "../../common/deferred";
-import { PacemakerError } from "../../common/errors";
+import { PacemakerError, errorMessage } from "../../common/errors";
 import { observe, observeRecent, type ClusterReader } from "../cibReader";
 import type { Observation } from "../observation";
 import type { ChangeOptions, Plan } from "./plan";
@@ -308,7 +308,7 @@ async function runTransaction(
 function unverifiedPushError(pushError: PacemakerError, error: unknown): PacemakerError {
   return new PacemakerError(
     "unknown-outcome",
-    `${pushError.message}\nThe outcome could not be checked: ${error instanceof Error ? error.message : String(error)}`,
+    `${pushError.message}\nThe outcome could not be checked: ${errorMessage(error)}`,
     pushError.host,
   );
 }

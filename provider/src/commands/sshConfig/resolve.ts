@@ -5,6 +5,7 @@ import { maxJumpHosts } from "../../common/jumpHostLimit";
 import { UsageError } from "../usage";
 import { runOpenSsh } from "./openSsh";
 import { withReadableConfig, type ReadableConfig } from "./readableConfig";
+import { groupEntries } from "../../common/groups";
 
 /** The ssh settings for one host name, as `ssh -G` reports them. */
 export interface ResolvedHost {
@@ -139,10 +140,7 @@ async function querySsh(alias: string, options: QueryOptions, extraArgs: readonl
   const { stdout, problem } = await runOpenSsh("ssh", args);
   if (problem !== undefined)
     throw new UsageError(`--ssh-config: "ssh -G ${alias}" failed: ${options.withOriginalPaths(problem)}`);
-  const settings = new Map<string, string[]>();
-  for (const [, keyword = "", value = ""] of stdout.matchAll(/^(\S+) (.*)$/gm))
-    settings.set(keyword, [...(settings.get(keyword) ?? []), value]);
-  return settings;
+  return groupEntries([...stdout.matchAll(/^(\S+) (.*)$/gm)].map(([, keyword = "", value = ""]) => [keyword, value]));
 }
 
 /**

@@ -39,6 +39,7 @@ import {
   withoutRemedy,
   type Diagnostic,
 } from "../diagnostic";
+import { groupEntries } from "../../common/groups";
 
 /**
  * Diagnoses why Pacemaker does not start the resources. A cause that excludes only some nodes is reported only if no
@@ -226,8 +227,7 @@ function diagnoseUnexplainedNodes(evidence: Evidence, id: string, nodes: readonl
 
 /** Merges the causes with the same key into one diagnostic that lists all their nodes. */
 function mergeNodeCauses(causes: readonly NodeCause[]): Diagnostic[] {
-  const byKey = new Map<string, NodeCause[]>();
-  for (const cause of causes) byKey.set(cause.key, [...(byKey.get(cause.key) ?? []), cause]);
+  const byKey = groupEntries(causes.map((cause) => [cause.key, cause]));
   return [...byKey.values()].flatMap((sameKey) => {
     const nodes = [...new Set(sameKey.flatMap((cause) => cause.nodes))].sort();
     return nodes.length > 0 ? [sameKey[0]!.diagnose(nodes)] : [];

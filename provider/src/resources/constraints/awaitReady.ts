@@ -15,6 +15,7 @@ import { declaredConstraint } from "./inputs";
 import type { Ownership } from "./ownership";
 import type { Applied, Request } from "../../lifecycle/resourceType";
 import type { ConstraintInputs } from "./schema";
+import { groupEntries } from "../../common/groups";
 
 export async function awaitConstraintReady(
   kind: Constraint["kind"],
@@ -56,11 +57,7 @@ function isExpectedToStart(cib: Cib, id: string): boolean {
  * ungrouped resource.
  */
 function partitionByGroup(cib: Cib, ids: readonly string[]): string[][] {
-  const groups = new Map<string, string[]>();
-  for (const id of ids) {
-    const key = cib.primitives.get(id)?.group ?? id;
-    groups.set(key, [...(groups.get(key) ?? []), id]);
-  }
+  const groups = groupEntries(ids.map((id) => [cib.primitives.get(id)?.group ?? id, id]));
   return [...groups].map(([group, members]) =>
     (cib.groups.get(group)?.members ?? members).filter((member) => members.includes(member)),
   );

@@ -10,7 +10,7 @@ import { checkIntake } from "../../await/intake";
 import type { StartedResources } from "../../await/start";
 import type { Cib } from "../../model/cib";
 import { findHotStandby } from "../../model/hotStandby";
-import { flag, port, text, wrong } from "../../lifecycle/schema";
+import { flag, port, text, wrong, numeric } from "../../lifecycle/schema";
 import type { Verify } from "../../sdk/args";
 import type { ClusterSession } from "../../session/clusterSession";
 
@@ -25,9 +25,7 @@ const hostName = text(`a host name, such as "mail.example.org"`, (value) =>
 
 const expectedDays = `a non-negative number of days, such as 14`;
 
-const days = z
-  .number({ error: (issue) => wrong(issue.input, expectedDays) })
-  .refine((value) => value >= 0, { error: (issue) => wrong(issue.input, expectedDays) });
+const days = numeric(expectedDays, (value) => value >= 0);
 
 const expectedViewpoint = `"passive" (another node) or "pulumi" (the machine that runs Pulumi)`;
 
